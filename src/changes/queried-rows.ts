@@ -19,7 +19,7 @@ export type QueriedTable = {
 };
 
 /** With more rows of a table in one transaction, a single tag stands for them all. */
-export const namedRowsMax = 200;
+const namedRowsMax = 200;
 
 export class QueriedRows {
   readonly table: QueriedTable;

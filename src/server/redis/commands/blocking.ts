@@ -24,7 +24,7 @@ function run(items: Items, name: string, ...words: Words): Reply {
  * Milliseconds to wait, from a word with seconds; 0 = without end.
  * @throws {CommandError} when it is no time
  */
-export function secondsOf(word: Uint8Array = none): number {
+function secondsOf(word: Uint8Array = none): number {
   const text = textOf(word);
   const isNumber = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i.test(text);
   const ms = Math.ceil(Number(text) * 1000);

@@ -10,7 +10,7 @@ const partMax = 2n ** bits - 1n;
 export const lowestId: StreamId = 0n;
 export const highestId: StreamId = 2n ** 128n - 1n;
 
-export const invalidId = "ERR Invalid stream ID specified as stream command argument";
+const invalidId = "ERR Invalid stream ID specified as stream command argument";
 
 export function idOf(ms: bigint, number: bigint): StreamId {
   return (ms << bits) | number;
