@@ -64,11 +64,11 @@ type Move<State, Op> = { readonly take: Entry<Op> | Kind<Op>; readonly after: St
 /** How to undo a move that leads nowhere, and the alternatives to it. */
 type Frame<State, Op> = {
   readonly take: Entry<Op> | Kind<Op>;
-  readonly place: Place<State>;
+  readonly search: SearchState<State>;
   readonly others: readonly Move<State, Op>[];
 };
 
-type Place<State> = {
+type SearchState<State> = {
   readonly state: State;
   /** Set if an operation of unknown end was taken last: the state before it. */
   readonly unnoticed: { readonly before: State } | undefined;
@@ -101,7 +101,7 @@ class Search<State, Op> {
   readonly #visited = new Set<string>();
   readonly #sets = new TakenSets();
   readonly #stack: Frame<State, Op>[] = [];
-  #place: Place<State>;
+  #search: SearchState<State>;
   #best = -1;
   #stuckAt: Op[] = [];
 
@@ -112,12 +112,12 @@ class Search<State, Op> {
     this.#head = listOf(known);
     this.#kinds = kindsOf(model, history);
     const none = { unnoticed: undefined, high: -1, unknowns: 0, ended: 0 };
-    this.#place = { state: model.initial, ...none };
+    this.#search = { state: model.initial, ...none };
   }
 
   run(stepsMax: number, deadline: number): Verdict<Op> {
     let moves = this.#moves();
-    for (let steps = 0; this.#place.ended < this.#needed; steps++) {
+    for (let steps = 0; this.#search.ended < this.#needed; steps++) {
       const late = steps % 1024 === 1023 && workedMs() > deadline;
       if (steps > stepsMax || late) return { kind: "unknown" };
       const [move, ...others] = moves;
@@ -157,7 +157,7 @@ class Search<State, Op> {
   }
 
   #isPresent(state: State): boolean {
-    return this.#model.text(state) === this.#model.text(this.#place.state);
+    return this.#model.text(state) === this.#model.text(this.#search.state);
   }
 
   /** Operations of unknown end that began by then and on which something would depend. */
@@ -186,13 +186,13 @@ class Search<State, Op> {
   #notices(operation: Op, state: State): boolean {
     const then = this.#model.step(state, operation);
     if (then === undefined) return false;
-    const now = this.#model.step(this.#place.state, operation);
+    const now = this.#model.step(this.#search.state, operation);
     return now === undefined || this.#model.text(now) !== this.#model.text(then);
   }
 
   /** The state after an operation; undefined if it is illegal or useless here. */
   #step(operation: Op): State | undefined {
-    const { state, unnoticed } = this.#place;
+    const { state, unnoticed } = this.#search;
     const after = this.#model.step(state, operation);
     if (after === undefined || unnoticed === undefined) return after;
     const without = this.#model.step(unnoticed.before, operation);
@@ -202,9 +202,9 @@ class Search<State, Op> {
 
   /** Goes to the place that a move leads to, unless the search has been there. */
   #take({ take, after }: Move<State, Op>, others: readonly Move<State, Op>[]): boolean {
-    const before = this.#place;
+    const before = this.#search;
     if ("members" in take) {
-      this.#place = {
+      this.#search = {
         ...before,
         state: after,
         unnoticed: { before: before.state },
@@ -214,7 +214,7 @@ class Search<State, Op> {
     } else {
       const { high, unknowns, ended } = before;
       const raised = Math.max(high, take.index);
-      this.#place = {
+      this.#search = {
         state: after,
         unnoticed: undefined,
         high: raised,
@@ -223,8 +223,8 @@ class Search<State, Op> {
       };
       unlink(take);
     }
-    const name = this.#placeName();
-    const frame = { take, place: before, others };
+    const name = this.#searchKey();
+    const frame = { take, search: before, others };
     if (this.#visited.has(name)) {
       this.#undo(frame);
       return false;
@@ -234,15 +234,15 @@ class Search<State, Op> {
     return true;
   }
 
-  #undo({ take, place }: Frame<State, Op>): void {
-    this.#place = place;
+  #undo({ take, search }: Frame<State, Op>): void {
+    this.#search = search;
     if ("members" in take) take.taken--;
     else relink(take);
   }
 
   /** Equal names, equal places: the greatest index taken, and the lower ones that were not. */
-  #placeName(): string {
-    const { state, unnoticed, high, unknowns } = this.#place;
+  #searchKey(): string {
+    const { state, unnoticed, high, unknowns } = this.#search;
     let name = `${high} ${unknowns}`;
     for (let entry = this.#head.next; entry !== undefined; entry = entry.next) {
       if (entry.end === undefined) continue;
@@ -254,8 +254,8 @@ class Search<State, Op> {
   }
 
   #noteStuck(): void {
-    if (this.#place.ended <= this.#best) return;
-    this.#best = this.#place.ended;
+    if (this.#search.ended <= this.#best) return;
+    this.#best = this.#search.ended;
     this.#stuckAt = [];
     for (let entry = this.#head.next; entry?.end !== undefined; entry = entry.next) {
       this.#stuckAt.push(entry.timed.operation);

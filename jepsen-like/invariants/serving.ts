@@ -6,11 +6,11 @@ import type { RunningNode, SimNode } from "../world/sim/sim-node.js";
 import { demand } from "./violation.js";
 
 /** The shards that a process served when it was last asked, with their epochs. */
-type Known = Map<ShardId, number>;
+type ServedEpochs = Map<ShardId, number>;
 
 export class ServingWatch {
   readonly #nodes: ReadonlyMap<NodeId, SimNode>;
-  readonly #known = new WeakMap<RunningNode, Known>();
+  readonly #served = new WeakMap<RunningNode, ServedEpochs>();
   #lapses = 0;
 
   constructor(nodes: ReadonlyMap<NodeId, SimNode>) {
@@ -46,7 +46,7 @@ export class ServingWatch {
     }
   }
 
-  #lapsed(known: Known, shard: ShardId, stillPrimary: boolean): void {
+  #lapsed(known: ServedEpochs, shard: ShardId, stillPrimary: boolean): void {
     known.delete(shard);
     if (stillPrimary) this.#lapses++;
   }
@@ -66,11 +66,11 @@ export class ServingWatch {
     }
   }
 
-  #of(running: RunningNode): Known {
-    let known = this.#known.get(running);
+  #of(running: RunningNode): ServedEpochs {
+    let known = this.#served.get(running);
     if (known === undefined) {
       known = new Map();
-      this.#known.set(running, known);
+      this.#served.set(running, known);
     }
     return known;
   }

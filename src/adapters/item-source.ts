@@ -10,7 +10,7 @@ import { type Cache, CacheError, type Codec, type NamespaceClient } from "../sdk
 export type CacheSource = Cache | (() => Promise<Cache>);
 
 /** Where to find the items. */
-export type Place<Value> = {
+export type ItemNamespace<Value> = {
   readonly namespace: string;
   readonly codec: Codec<Value>;
   /** The settings that a namespace for such items should have, as `cachectl` takes them. */
@@ -25,14 +25,14 @@ const retryMs = 1000;
 /** One namespace of a {@link CacheSource}. */
 export class ItemSource<Value> {
   readonly #source: CacheSource;
-  readonly #place: Place<Value>;
+  readonly #place: ItemNamespace<Value>;
   #connection: Promise<Connection<Value>> | undefined;
   /** Why the last attempt failed. While there is a reason, nobody waits for the next attempt. */
   #failure: unknown;
   #failedAt = Number.NEGATIVE_INFINITY;
 
   /** @throws {CacheError} INVALID_ARGUMENT when the source or the name cannot be one */
-  constructor(source: CacheSource, place: Place<Value>) {
+  constructor(source: CacheSource, place: ItemNamespace<Value>) {
     this.#source = source;
     this.#place = place;
     if (typeof source === "function") return;

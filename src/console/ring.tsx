@@ -59,9 +59,9 @@ function isOf({ nodes }: Choice, node: string | null): boolean {
 }
 
 /** A shard and where its arc begins, in slots. */
-type Place = { readonly shard: ShardView; readonly at: number };
+type ShardArc = { readonly shard: ShardView; readonly at: number };
 
-function placesOf(shards: readonly ShardView[], colourOf: ColourOf): readonly Place[] {
+function arcsOf(shards: readonly ShardView[], colourOf: ColourOf): readonly ShardArc[] {
   if (shards.length <= singleShardsMax) return shards.map((shard) => ({ shard, at: shard.lo }));
   const coloursIn = ({ primary, copies }: ShardView): string =>
     [primary, ...copies].map((node) => colourOf(node) ?? "x").join();
@@ -82,7 +82,7 @@ const Arcs = memo(({ shards, colourOf, chosen, shard, onShard }: RingProps) => {
   const gap = isThin ? 0 : 0.0035;
   return (
     <g class={isThin ? "thin" : ""} onPointerLeave={() => onShard(undefined)}>
-      {placesOf(shards, colourOf).map(({ shard: view, at: begin }) => {
+      {arcsOf(shards, colourOf).map(({ shard: view, at: begin }) => {
         const { id, lo, hi, primary, copies, joining, serves } = view;
         const from = (2 * Math.PI * begin) / slots;
         const to = from + (2 * Math.PI * (hi + 1 - lo)) / slots - gap;

@@ -17,7 +17,7 @@ import {
   type HotHint,
   isRead,
   type LoadRequest,
-  type Position,
+  type PrimaryPosition,
   type RefusedRequest,
   type RequestIdentity,
   type ScanReply,
@@ -410,7 +410,7 @@ export class ShardDriver {
   }
 
   /** As primary: the shard's position, for a copy that wants to answer a read. */
-  position(now: Instant): Position | undefined {
+  position(now: Instant): PrimaryPosition | undefined {
     const { replica } = this;
     const position = { epoch: replica.epoch(), last: replica.last(), time: replica.shardTime(now) };
     // The lease is checked after the position: only a valid lease makes it the shard's last ⚑.

@@ -5,10 +5,10 @@
 
 import { bytesEqual } from "../base/bytes.js";
 import { after, earlier, type Instant, later, longAgo } from "../base/time.js";
+import { type KeyAddress, keyAddress } from "../control/origin/key-address.js";
 import { loadMsMax } from "../control/origin/lender.js";
 import type { LoadEnd, Origin } from "../control/origin/origin.js";
 import type { Origins } from "../control/origin/origins.js";
-import { type Place, placeOf } from "../control/origin/place.js";
 import type { CacheError } from "../model/cache-error.js";
 import { type DataRecord, recordsIn } from "../model/data-record.js";
 import type { FillRequest, GetReply, Loaded, LoadRequest } from "../model/data-request.js";
@@ -84,7 +84,7 @@ type Decision =
       readonly given?: Given | undefined;
     };
 
-type Found = "hit" | "stale" | "negative" | "miss";
+type LoadOutcome = "hit" | "stale" | "negative" | "miss";
 
 /** The time of a turn may be so many milliseconds old. */
 const tickMs = 25;
@@ -117,7 +117,7 @@ export class ShardLoads {
   ask(request: LoadRequest, call: ShardCall): boolean {
     const decision = this.#decide(request, call.now);
     if (decision.kind !== "wait") return this.#finish(decision, call);
-    if (this.#wait(request, call)) decision.origin?.await(this.#placeOf(request), call.now);
+    if (this.#wait(request, call)) decision.origin?.await(this.#addressOf(request), call.now);
     return true;
   }
 
@@ -197,7 +197,7 @@ export class ShardLoads {
       for (const { request, call } of late) this.#stillLoading(request, { ...call, now });
       const [first] = queue;
       if (first === undefined) continue;
-      const isAwaited = this.#originOf(first.request)?.isAwaited(this.#placeAt(position));
+      const isAwaited = this.#originOf(first.request)?.isAwaited(this.#addressAt(position));
       if (isAwaited !== true && !this.#isTaken(first.request, now)) this.#wake(position);
     }
   }
@@ -248,12 +248,12 @@ export class ShardLoads {
     const origin = this.#options.origins.of(id);
     const leaseMs = Math.min(request.leaseMs, origin?.timeoutMs ?? request.leaseMs);
     const right = store.loadRight(name, time, leaseMs);
-    const isPermitted = origin === undefined || origin.mayLoad(this.#placeOf(request), now);
+    const isPermitted = origin === undefined || origin.mayLoad(this.#addressOf(request), now);
     if (right.kind === "free" && isPermitted) {
       const stamp = append([right.record], now);
       // Until the caller is told, its time has not begun.
       const until = after(now, 2 * limits.loadLeaseMsMax);
-      origin?.begin(this.#nameOf(stamp), this.#placeOf(request), until, now);
+      origin?.begin(this.#nameOf(stamp), this.#addressOf(request), until, now);
       const leading = { lease: { stamp, leaseMs }, ...reply, loadStamp: stamp };
       return { kind: "answer", reply: leading, need, given: { request, lease: stamp, origin } };
     }
@@ -266,7 +266,7 @@ export class ShardLoads {
     return { kind: "answer", reply, need };
   }
 
-  #look({ key, lease, acceptStale }: LoadRequest, id: NamespaceId, time: ShardTime): Found {
+  #look({ key, lease, acceptStale }: LoadRequest, id: NamespaceId, time: ShardTime): LoadOutcome {
     const { store, read } = this.#options;
     if (store.read(id, key, time, read)) return "hit";
     const revealed = read.reveals;
@@ -276,7 +276,7 @@ export class ShardLoads {
     return found;
   }
 
-  #replyTo(request: LoadRequest, found: Found, now: Instant): GetReply {
+  #replyTo(request: LoadRequest, found: LoadOutcome, now: Instant): GetReply {
     const reply = this.#options.reply(request, found === "hit" || found === "stale", now);
     if (found === "stale") return { ...reply, status: "STALE", ttlMs: undefined };
     return found === "negative" ? { ...reply, status: "NEGATIVE" } : reply;
@@ -375,7 +375,7 @@ export class ShardLoads {
       const mayWait = besides === 0;
       const decision = this.#decide(request, now, mayWait);
       if (decision.kind === "wait") {
-        decision.origin?.await(this.#placeAt(position), now);
+        decision.origin?.await(this.#addressAt(position), now);
         return;
       }
       if (!mayWait && decision.kind === "answer" && isAlone(decision.reply)) besides--;
@@ -434,12 +434,12 @@ export class ShardLoads {
     return id && this.#options.origins.of(id);
   }
 
-  #placeOf(request: LoadRequest): Place {
-    return this.#placeAt(this.#positionOf(request));
+  #addressOf(request: LoadRequest): KeyAddress {
+    return this.#addressAt(this.#positionOf(request));
   }
 
-  #placeAt(position: number): Place {
-    return placeOf(this.#options.shard, position);
+  #addressAt(position: number): KeyAddress {
+    return keyAddress(this.#options.shard, position);
   }
 
   /** Names a load among those of the whole process. */

@@ -6,8 +6,8 @@ import { after, type Duration, type Instant, isSameBeat, longAgo } from "../base
 import { WorkList } from "../base/work-list.js";
 import type { Command, SealedCopies } from "../control/commands/command.js";
 import type { PositionReport, PrimaryReport, ReleasedShard } from "../control/lease/message.js";
+import { hashOfAddress, shardOfAddress } from "../control/origin/key-address.js";
 import type { Origins } from "../control/origin/origins.js";
-import { positionOfPlace, shardOfPlace } from "../control/origin/place.js";
 import {
   type ControlState,
   initialControlState,
@@ -325,8 +325,8 @@ export class ShardTable {
   /** Carries out the effects of all copies. */
   settle(): void {
     const now = this.#options.clock.now();
-    for (const place of this.#options.origins.admit(now)) {
-      this.#drivers.get(shardOfPlace(place))?.admitLoad(positionOfPlace(place));
+    for (const address of this.#options.origins.admit(now)) {
+      this.#drivers.get(shardOfAddress(address))?.admitLoad(hashOfAddress(address));
     }
     this.#makeRoom(now);
     // A copy that is marked again in the meantime gets another turn after the others.

@@ -446,7 +446,7 @@ export const position = struct({
   last: counter<Sequence>(),
   time: counter<ShardTime>(),
 });
-export type Position = ValueOf<typeof position>;
+export type PrimaryPosition = ValueOf<typeof position>;
 
 /** A read that a copy may answer instead of the primary, if its mode allows that. */
 export type CopyRead = GetRequest | ScanRequest | (StepRequest & { readonly isRead: true });

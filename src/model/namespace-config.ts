@@ -49,27 +49,31 @@ export type NamespaceSetting = Choice | Quantity | Toggle;
 
 type Range = { readonly min: number; readonly max?: number; readonly noneAllowed?: boolean };
 /** `since` is the cluster version that introduced a setting, if not the first. */
-type Told<T> = { readonly default: T; readonly help: string; readonly since?: number };
+type SettingSpec<T> = { readonly default: T; readonly help: string; readonly since?: number };
 
-function asOf<T>(shape: Shape<T>, told: Told<T>): Shape<T> {
-  return told.since === undefined ? shape : since(told.since, shape, told.default);
+function asOf<T>(shape: Shape<T>, spec: SettingSpec<T>): Shape<T> {
+  return spec.since === undefined ? shape : since(spec.since, shape, spec.default);
 }
 
 function choice<T extends string>(
   name: string,
   words: readonly T[],
-  told: Told<T> & Pick<Choice<T>, "later">,
+  spec: SettingSpec<T> & Pick<Choice<T>, "later">,
 ): Choice<T> {
-  return { kind: "choice", name, allowed: words, shape: asOf(word(words), told), ...told };
+  return { kind: "choice", name, allowed: words, shape: asOf(word(words), spec), ...spec };
 }
 
-function quantity(kind: Quantity["kind"], name: string, range: Range & Told<number>): Quantity {
+function quantity(
+  kind: Quantity["kind"],
+  name: string,
+  range: Range & SettingSpec<number>,
+): Quantity {
   const max = { bytes: 2 ** 50, count: 2 ** 50, ms: limits.ttlMsMax, percent: 100 }[kind];
   return { kind, name, max, noneAllowed: false, shape: asOf(counter(), range), ...range };
 }
 
-function toggle(name: string, told: Told<boolean>): Toggle {
-  return { kind: "toggle", name, shape: asOf(flag, told), ...told };
+function toggle(name: string, spec: SettingSpec<boolean>): Toggle {
+  return { kind: "toggle", name, shape: asOf(flag, spec), ...spec };
 }
 
 const mib = 1024 * 1024;

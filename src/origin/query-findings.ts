@@ -4,7 +4,7 @@
 import type { Database } from "./database.js";
 import { better, needed, type OriginFinding, quoted, tableInSql } from "./finding.js";
 
-type Found = {
+type TableRow = {
   readonly schema: string;
   readonly table: string;
   /** Whether the log can say which row was updated or deleted. */
@@ -33,7 +33,7 @@ export async function queryFindings(
   database: Database,
   publication: string,
 ): Promise<readonly OriginFinding[]> {
-  const tables = await database.rows<Found>(everyTable, [publication]);
+  const tables = await database.rows<TableRow>(everyTable, [publication]);
   const known = "SELECT FROM pg_publication WHERE pubname = $1";
   const isThere = (await database.rows(known, [publication])).length > 0;
   const findings = tables

@@ -10,7 +10,7 @@ export type Relation = Pick<FollowedTable, "guards" | "changes"> & {
   readonly trouble: string | undefined;
 };
 
-type Found = {
+type RelationRow = {
   readonly name: string;
   readonly kind: string;
   readonly isPart: boolean;
@@ -53,7 +53,7 @@ const kinds: Readonly<Record<string, string>> = {
 };
 
 export async function relationsOf(database: Database): Promise<readonly Relation[]> {
-  const found = await database.rows<Found>(relations);
+  const found = await database.rows<RelationRow>(relations);
   const byName = new Map(found.map((one) => [one.name, one]));
   return found.map(({ name, kind, isPart, isSecured, guards, isGuardedByCalls }) => {
     const trouble = isPart ? "is a part of another table: query that one" : kinds[kind];
@@ -63,7 +63,10 @@ export async function relationsOf(database: Database): Promise<readonly Relation
 }
 
 /** All tables that a write of this one changes, too; null = any. */
-function changesOf(name: string, byName: ReadonlyMap<string, Found>): readonly string[] | null {
+function changesOf(
+  name: string,
+  byName: ReadonlyMap<string, RelationRow>,
+): readonly string[] | null {
   const reached = new Set([name]);
   for (const one of reached) {
     const { isTriggered = true, cascades = [] } = byName.get(one) ?? {};

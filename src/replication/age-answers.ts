@@ -6,12 +6,12 @@ import type { Epoch, Incarnation, NodeId, Sequence, ShardId, ShardTime } from ".
 import type { AgeAnswer, AgeQuestion, ShardPosition } from "./age-message.js";
 
 /** A position, the first answer that contained it, and the last one that confirmed it. */
-type Told = { epoch: Epoch; last: Sequence; since: number; confirmed: number };
+type SentPosition = { epoch: Epoch; last: Sequence; since: number; confirmed: number };
 
 /** The answers of one process. */
 export class AgeAnswers {
   readonly #self: Incarnation;
-  readonly #told = new Map<NodeId, Map<ShardId, Told>>();
+  readonly #sent = new Map<NodeId, Map<ShardId, SentPosition>>();
   #number = 0;
 
   constructor(self: Incarnation) {
@@ -30,8 +30,8 @@ export class AgeAnswers {
     now: Instant,
   ): AgeAnswer {
     const heard = question.from === this.#self ? question.heard : 0;
-    const told = this.#told.get(asker) ?? new Map<ShardId, Told>();
-    this.#told.set(asker, told);
+    const told = this.#sent.get(asker) ?? new Map<ShardId, SentPosition>();
+    this.#sent.set(asker, told);
     const number = ++this.#number;
     const news: ShardPosition[] = [];
     let confirmed = 0;
@@ -47,11 +47,15 @@ export class AgeAnswers {
 
   /** Forgets nodes that have left the cluster. */
   retain(isMember: (node: NodeId) => boolean): void {
-    for (const node of this.#told.keys()) if (!isMember(node)) this.#told.delete(node);
+    for (const node of this.#sent.keys()) if (!isMember(node)) this.#sent.delete(node);
   }
 }
 
-function rowOf(told: Map<ShardId, Told>, position: ShardPosition, number: number): Told {
+function rowOf(
+  told: Map<ShardId, SentPosition>,
+  position: ShardPosition,
+  number: number,
+): SentPosition {
   const { shard, epoch, last } = position;
   const known = told.get(shard);
   if (known?.epoch === epoch && known.last === last) return known;
@@ -64,7 +68,7 @@ function rowOf(told: Map<ShardId, Told>, position: ShardPosition, number: number
  * The shards that this answer no longer confirms. The asker must hear of them: otherwise it would
  * count later answers as proofs of a position that another primary has left behind ⚑.
  */
-function endedIn(told: Map<ShardId, Told>, number: number, heard: number): ShardPosition[] {
+function endedIn(told: Map<ShardId, SentPosition>, number: number, heard: number): ShardPosition[] {
   const ended: ShardPosition[] = [];
   for (const [shard, row] of told) {
     if (row.confirmed === number) continue;

@@ -27,11 +27,11 @@ type Source = {
   at: number;
 };
 
-type Position = ShardPosition & { readonly at: number };
+type TimedPosition = ShardPosition & { readonly at: number };
 type Closed = AgeProof & { readonly last: Sequence };
 type Row = {
   readonly source: Source;
-  readonly position: Position;
+  readonly position: TimedPosition;
   /** Proofs of earlier positions, oldest first: the copy may not have reached a later one yet. */
   readonly older: readonly Closed[];
 };
@@ -88,7 +88,7 @@ export class AgeProofs {
     for (const shard of this.#rows.keys()) if (!isHere(shard)) this.#rows.delete(shard);
   }
 
-  #note(source: Source, position: Position): void {
+  #note(source: Source, position: TimedPosition): void {
     const { shard, epoch, last } = position;
     const known = this.#rows.get(shard);
     // Another node's late words about a shard that it has lost.
@@ -99,7 +99,7 @@ export class AgeProofs {
   }
 }
 
-function proofOf(position: Position, source: Source): AgeProof {
+function proofOf(position: TimedPosition, source: Source): AgeProof {
   const { askedAt, heardAt, at } = source;
   const time = position.time + Math.floor(at - position.at);
   return { epoch: position.epoch, askedAt, time, heardAt };

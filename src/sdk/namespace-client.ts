@@ -116,12 +116,12 @@ export class NamespaceClient<Value> {
   readonly #misnamed: Problem | undefined;
   readonly #codec: Codec<Value>;
   /** The application's near cache. */
-  readonly #near: NearReader<Value> | undefined;
-  /** The near cache for reads. Sessions have none: they read from the cluster. */
-  readonly #kept: NearReader<Value> | undefined;
+  readonly #appReader: NearReader<Value> | undefined;
+  /** The same, for reads outside of a session. A session reads from the cluster. */
+  readonly #plainReader: NearReader<Value> | undefined;
   readonly #hot: HotNamespace | undefined;
   /** For hot keys, where the application has no near cache. */
-  #hotKept: NearReader<Value> | undefined;
+  #hotKeyReader: NearReader<Value> | undefined;
   #loads: Loads<Value> | undefined;
 
   /** In a session's namespace: what the session has seen. */
@@ -146,8 +146,8 @@ export class NamespaceClient<Value> {
     const near = parts.near?.namespace(name);
     this.#hot = parts.hot?.namespace(name);
     if (parts.near && near)
-      this.#near = new NearReader(parts.near, near, codec, { hot: this.#hot });
-    if (seen === undefined) this.#kept = this.#near;
+      this.#appReader = new NearReader(parts.near, near, codec, { hot: this.#hot });
+    if (seen === undefined) this.#plainReader = this.#appReader;
   }
 
   /** The namespace's name. */
@@ -163,7 +163,7 @@ export class NamespaceClient<Value> {
 
   /** Not to be overridden: what calls it here is a part of another call. */
   #get(key: Key, options: GetOptions): Promise<Value | undefined> {
-    const kept = this.#found(key, options);
+    const kept = this.#nearValue(key, options);
     if (kept !== undefined) return kept.answer as Promise<Value>;
     return new Promise((resolve, reject) => {
       this.#read(key, options, foundValue<Value>, resolve, reject);
@@ -173,7 +173,7 @@ export class NamespaceClient<Value> {
   /** Reads a value with its version, age and remaining time to live. */
   lookup(key: Key, options: GetOptions = noOptions): Promise<Lookup<Value>> {
     if (options !== noOptions) warnOfOptions("get", options, getNames);
-    const kept = this.#found(key, options);
+    const kept = this.#nearValue(key, options);
     if (kept !== undefined) return Promise.resolve(keptLookup(kept.fields, this.#parts.now()));
     return new Promise((resolve, reject) => {
       this.#read(key, options, foundLookup<Value>, resolve, reject);
@@ -200,7 +200,7 @@ export class NamespaceClient<Value> {
     options: LoadOptions<Value> = noOptions,
   ): Promise<Value | undefined> {
     if (options !== noOptions) warnOfOptions("getOrLoad", options, loadNames);
-    const kept = this.#found(key, noOptions);
+    const kept = this.#nearValue(key, noOptions);
     if (kept !== undefined) return kept.answer as Promise<Value>;
     return this.#loading().one(key, loader, options);
   }
@@ -257,7 +257,7 @@ export class NamespaceClient<Value> {
       };
       return new SetOperation(slot, fields, this.#parts.own);
     });
-    const isAlone = this.#seen === undefined && this.#told === undefined;
+    const isAlone = this.#seen === undefined && this.#notifiedReader === undefined;
     if (!this.#parts.fallback.isOpen && isAlone) return written;
     return written.then((result) => {
       this.#wrote(key, slotOfKey(key), result.version);
@@ -432,8 +432,8 @@ export class NamespaceClient<Value> {
     this.#parts.fallback.worked();
     this.#seen?.noteAll(receipt.shards);
     this.#parts.own?.noteAll(receipt.shards);
-    if (targets.keys.length > 0) this.#told?.invalidatedKeys(targets.keys, receipt);
-    else this.#told?.invalidated(targets.tags);
+    if (targets.keys.length > 0) this.#notifiedReader?.invalidatedKeys(targets.keys, receipt);
+    else this.#notifiedReader?.invalidated(targets.tags);
     return receipt;
   }
 
@@ -443,7 +443,7 @@ export class NamespaceClient<Value> {
     this.#parts.fallback.worked();
     this.#seen?.note(slot, sequence);
     this.#parts.own?.note(slot, sequence);
-    this.#told?.wrote(key, sequence);
+    this.#notifiedReader?.wrote(key, sequence);
   }
 
   /** How reads that name no mode are to be done; undefined = by the primary. */
@@ -472,12 +472,12 @@ export class NamespaceClient<Value> {
       misnamed: this.#misnamed,
       codec: this.#codec,
       parts: this.#parts,
-      kept: (key) => this.#found(key, noOptions)?.fields,
+      kept: (key) => this.#nearValue(key, noOptions)?.fields,
       nearby: (key, timeoutMs) => this.#readNearby(key, timeoutMs),
       heldMs: () => heldMsOf(this.#followed()),
       mayDrop: () => this.#rules?.droppable ?? false,
       negativeMs: () => this.#rules?.negativeMs,
-      keep: (key) => this.#kept?.begin(key, slotOfKey(key)),
+      keep: (key) => this.#plainReader?.begin(key, slotOfKey(key)),
       hot: this.#hot,
       saw: (slot, sequence) => this.#seen?.note(slot, sequence),
       wrote: (key, sequence) => this.#wrote(key, slotOfKey(key), sequence),
@@ -501,15 +501,15 @@ export class NamespaceClient<Value> {
     const copyRead = mode === "linearizable" ? undefined : this.#copyRead(mode, asked);
     // Sessions read from the cluster.
     const hotKey = copyRead && this.#seen === undefined ? this.#hot?.find(key) : undefined;
-    const keeper = this.#kept ?? (hotKey?.isKept ? this.#told : undefined);
+    const keeper = this.#plainReader ?? (hotKey?.isKept ? this.#notifiedReader : undefined);
     const keep = mode === "session" ? undefined : keeper?.begin(key, slot);
     const spreads = hotKey !== undefined && keep === undefined && mode === "bounded";
     const asides = copyRead || keep ? { copyRead, keep, spreads } : undefined;
     const near = keep !== undefined;
     const plain = { namespace: this.#name, key: ownKey(key), readMode: 0, near };
     const fields = copyRead === undefined ? plain : this.#copyFields(plain, mode, slot, options);
-    const told = this.#noting(slot, mode, result);
-    const operation = new GetOperation(slot, fields, this.#codec, told, asides, this.#hot);
+    const readReply = this.#noting(slot, mode, result);
+    const operation = new GetOperation(slot, fields, this.#codec, readReply, asides, this.#hot);
     const failed = (error: CacheError): void => {
       // Reported once. After that, the session continues from the present state.
       if (error.code === "WRITE_LOST") this.#seen?.forget(slot);
@@ -520,25 +520,28 @@ export class NamespaceClient<Value> {
   }
 
   /** The near value of a key, if the read's options allow it. */
-  #found(key: Key, options: GetOptions): Kept | undefined {
+  #nearValue(key: Key, options: GetOptions): Kept | undefined {
     const policy = this.#followed();
     // It may be older than what this client has read from the cluster.
     if (policy?.mode === "session") return undefined;
-    if (this.#kept !== undefined) return this.#kept.find(key, options);
+    if (this.#plainReader !== undefined) return this.#plainReader.find(key, options);
     if (this.#hot === undefined || this.#hot.isIdle || this.#seen !== undefined) return undefined;
     const isPlain = options?.readMode === undefined && options?.maxStalenessMs === undefined;
-    return this.#told?.findBounded(key, isPlain && policy ? freshnessOf(policy) : options);
+    return this.#notifiedReader?.findBounded(
+      key,
+      isPlain && policy ? freshnessOf(policy) : options,
+    );
   }
 
   /** The near cache that is told of every change: the application's, or that of the hot keys. */
-  get #told(): NearReader<Value> | undefined {
+  get #notifiedReader(): NearReader<Value> | undefined {
     const own = this.#hot?.own;
-    if (this.#near !== undefined || own === undefined) return this.#near;
-    this.#hotKept ??= new NearReader(own, own.table.namespace(this.#name), this.#codec, {
+    if (this.#appReader !== undefined || own === undefined) return this.#appReader;
+    this.#hotKeyReader ??= new NearReader(own, own.table.namespace(this.#name), this.#codec, {
       hot: this.#hot,
       isShared: false,
     });
-    return this.#hotKept;
+    return this.#hotKeyReader;
   }
 
   /** @throws {CacheError} INVALID_ARGUMENT for a session's mode outside of one */

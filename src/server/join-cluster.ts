@@ -34,7 +34,7 @@ const quietMs = 700;
  * The result of a search. `silent`: nobody answers. `leaderless`: a node answers, but has no
  * leader.
  */
-type Found =
+type SearchResult =
   | { readonly kind: "cluster"; readonly voters: readonly ConfiguredVoter[] }
   | { readonly kind: "silent" | "leaderless"; readonly what: string };
 
@@ -109,8 +109,8 @@ async function clusterAmong(
   addresses: readonly string[],
   ways: readonly (() => ChannelCredentials)[],
   newcomer: string | undefined,
-): Promise<Found> {
-  let nearest: Found | undefined;
+): Promise<SearchResult> {
+  let nearest: SearchResult | undefined;
   for (const address of addresses) {
     for (const way of ways) {
       const found = await clusterAt(address, way(), newcomer);
@@ -131,7 +131,7 @@ async function clusterAt(
   address: string,
   secured: ChannelCredentials,
   newcomer: string | undefined,
-): Promise<Found> {
+): Promise<SearchResult> {
   const client = clientOf(address, secured);
   const status = await askNode(client, admin.getStatus, {}, askMsMax);
   const raft = await askNode(client, admin.raftStatus, {}, askMsMax);

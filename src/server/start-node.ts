@@ -35,6 +35,7 @@ import { RegionStatistics } from "../service/admin/region-statistics.js";
 import { Relief } from "../service/admin/relief.js";
 import { Resharding } from "../service/admin/resharding.js";
 import { CacheService } from "../service/cache-service.js";
+import { ClientConnection } from "../service/client-connection.js";
 import type { DataNode } from "../service/data-node.js";
 import { InvalidationService } from "../service/invalidation/invalidation.js";
 import { hasKeys, KeyScan } from "../service/key-scan.js";
@@ -183,10 +184,11 @@ async function compose(
     logger,
     backend,
   });
+  const connect = () => new ClientConnection(cache, slots);
   const grpc = new GrpcServer({
     context: { clock: systemClock, logger, guard, bounds },
     transport,
-    cache: { ...data, region: config.region, map: () => node.map() },
+    cache: { ...data, connect, region: config.region, map: () => node.map() },
     meter,
     topology: topologyOf(node),
     admin: { ...backend, reload: () => reload.run() },

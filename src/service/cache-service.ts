@@ -9,11 +9,9 @@ import { nearTerms } from "../driver/near-terms.js";
 import type { CallOutcome } from "../driver/peer-calls.js";
 import type { Executed, Respond } from "../driver/shard-call.js";
 import type { ReadSink, ShardDriver } from "../driver/shard-driver.js";
-import { unusedLoad } from "../driver/shard-loads.js";
 import { CacheError, type ErrorCode } from "../model/cache-error.js";
 import {
   type DataRequest,
-  type FillRequest,
   isCopyRead,
   isRead,
   type NearTerms,
@@ -22,7 +20,6 @@ import {
   waitMsOf,
 } from "../model/data-request.js";
 import type { ClientId, NodeId, ShardId } from "../model/ids.js";
-import { limits } from "../model/limits.js";
 import type { Shard, ShardMap } from "../model/shard-map.js";
 import { slotOf } from "../model/slot.js";
 import type { TraceContext } from "../model/trace-context.js";
@@ -36,13 +33,14 @@ import {
   forwardFormats,
 } from "./forward.js";
 import { ForwarderIdentity } from "./forwarder-identity.js";
+import { giveBack, type HeldLease } from "./give-back.js";
 import { LoadRates } from "./load-rates.js";
 import { NearbyReads } from "./nearby-reads.js";
 import { NewNamespaces } from "./new-namespaces.js";
 import { type ExecuteOptions, type Ongoing, ongoingOf } from "./ongoing.js";
 import { Parking } from "./parking.js";
 import { RememberedReads } from "./remembered-reads.js";
-import { shardOf } from "./request-place.js";
+import { shardOf } from "./request-shard.js";
 import { shardRecordView } from "./shard-record.js";
 
 /** The most parked requests that continue in one turn. Thousands would block it. */
@@ -56,8 +54,6 @@ const askAgainMsMin = 200;
 const endedWait = message(
   struct({ shard: counter<ShardId>(), clientId: text<ClientId>(), requestSeq: counter() }),
 );
-
-type HeldLease = Pick<FillRequest, "namespace" | "key" | "lease">;
 
 /** The entry point of the data plane on one node. */
 export class CacheService {
@@ -239,9 +235,7 @@ export class CacheService {
 
   /** Returns the load lease of a caller that has left, so that the next caller gets it at once. */
   giveBack(lease: HeldLease): void {
-    const deadline = after(this.#node.clock.now(), limits.defaultDeadlineMs);
-    const options = { deadline, mayForward: true, epoch: 0 };
-    this.execute(unusedLoad(lease), options, () => undefined);
+    giveBack(this, this.#node.clock, lease);
   }
 
   /** The copy here of a key's shard, if the map names it as primary at the epoch; 0 = at any. */

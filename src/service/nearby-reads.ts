@@ -16,7 +16,7 @@ import { noSequence } from "../model/sequence.js";
 import { holdersOf, type Shard } from "../model/shard-map.js";
 import type { CopyReads } from "./copy-reads.js";
 import type { DataNode } from "./data-node.js";
-import { shardOf } from "./request-place.js";
+import { shardOf } from "./request-shard.js";
 
 /** The first cluster version whose nodes know the question. */
 const version = 3;

@@ -5,27 +5,15 @@ import type { Respond } from "../driver/shard-call.js";
 import type { ReadSink } from "../driver/shard-driver.js";
 import type { DataRequest, SetRequest } from "../model/data-request.js";
 import { behind } from "../model/one-slot.js";
-import type { CacheService } from "./cache-service.js";
+import type { ClientCache } from "./client-cache.js";
 import type { OneSlots } from "./one-slots.js";
 import type { ExecuteOptions } from "./ongoing.js";
 
-type Service = Pick<
-  CacheService,
-  | "execute"
-  | "giveBack"
-  | "nearTerms"
-  | "noteNearReads"
-  | "readInto"
-  | "setNow"
-  | "loadRate"
-  | "clientLeft"
->;
-
-export class OneSlotCache implements Service {
-  readonly #cache: Service;
+export class OneSlotCache implements ClientCache {
+  readonly #cache: ClientCache;
   readonly #slots: OneSlots;
 
-  constructor(cache: Service, slots: OneSlots) {
+  constructor(cache: ClientCache, slots: OneSlots) {
     this.#cache = cache;
     this.#slots = slots;
   }
@@ -58,31 +46,9 @@ export class OneSlotCache implements Service {
     return epoch === 0 && this.#cache.readInto(sink, namespace, behind(home.tag, key), 0, mayLoad);
   }
 
-  setNow(request: SetRequest, epoch: number): ReturnType<Service["setNow"]> {
+  setNow(request: SetRequest, epoch: number): ReturnType<ClientCache["setNow"]> {
     const isElsewhere = this.#slots.homeOf(request.namespace) !== undefined;
     return isElsewhere ? undefined : this.#cache.setNow(request, epoch);
-  }
-
-  nearTerms(namespace: string, key: Uint8Array): ReturnType<Service["nearTerms"]> {
-    const isElsewhere = this.#slots.homeOf(namespace) !== undefined;
-    return isElsewhere ? undefined : this.#cache.nearTerms(namespace, key);
-  }
-
-  noteNearReads(namespace: string, key: Uint8Array, reads: number): void {
-    this.#cache.noteNearReads(namespace, this.#slots.stored(namespace, key), reads);
-  }
-
-  giveBack(lease: Parameters<Service["giveBack"]>[0]): void {
-    const { namespace, key } = lease;
-    this.#cache.giveBack({ ...lease, key: this.#slots.stored(namespace, key) });
-  }
-
-  loadRate(...client: Parameters<Service["loadRate"]>): ReturnType<Service["loadRate"]> {
-    return this.#cache.loadRate(...client);
-  }
-
-  clientLeft(client: object): void {
-    this.#cache.clientLeft(client);
   }
 }
 

@@ -20,10 +20,10 @@ const leaseMs = 10_000;
 
 /** A client and the node that it reads from. */
 type Side = { readonly client: SubjectProcess; readonly pids: readonly number[] };
-type Found = { readonly ops: number; readonly cpuUs: number };
+type Measurement = { readonly ops: number; readonly cpuUs: number };
 
 /** Makes load and tells operations a second, and the processor time of one at both ends. */
-async function measured({ client, pids }: Side, load: Load): Promise<Found> {
+async function measured({ client, pids }: Side, load: Load): Promise<Measurement> {
   const before = pids.map((pid) => processorUsOfThreads(pid) ?? 0);
   const { opsPerSecond: ops } = await client.run(load);
   const spent = pids.map((pid, at) => (processorUsOfThreads(pid) ?? 0) - (before[at] ?? 0));
@@ -48,7 +48,7 @@ export async function benchTls(
   };
   const [plain, secure] = [await start(false), await start(true)];
   const rows = depths.map((inFlight) => {
-    return { inFlight, plain: [] as Found[], secure: [] as Found[] };
+    return { inFlight, plain: [] as Measurement[], secure: [] as Measurement[] };
   });
   for (let round = 0; round <= runs && budget.fits(2 * ms * rows.length); round++) {
     for (const { inFlight, ...row } of rows) {
@@ -64,9 +64,9 @@ export async function benchTls(
   const ratios = rows.map((row) => {
     return rounded(median(row.secure.map(({ ops }, at) => ops / (row.plain[at]?.ops ?? 0))));
   });
-  const opsOf = (found: readonly Found[]): number =>
+  const opsOf = (found: readonly Measurement[]): number =>
     Math.round(median(found.map((one) => one.ops)));
-  const cpuOf = (found: readonly Found[]): string =>
+  const cpuOf = (found: readonly Measurement[]): string =>
     median(found.map((one) => one.cpuUs)).toFixed(1);
   const right = (head: string) => ({ head, align: "right" as const });
   const text = table(

@@ -19,7 +19,7 @@ export type RuledModel = Pick<NaiveShard, "dedupe" | "countOf" | "items" | "live
 type RuledNamespace = Omit<NaiveNamespace, "order">;
 
 type Moment = { readonly now: number; readonly last: number };
-type Place = {
+type Situation = {
   readonly model: RuledModel;
   readonly namespace: RuledNamespace;
   readonly key: string;
@@ -47,17 +47,17 @@ export function expectedOf(model: RuledModel, request: MutationRequest, at: Mome
   }
   const key = fromUtf8(request.key);
   const live = model.live(namespace.id, key, at.now);
-  const place: Place = { model, namespace, key, live, at };
+  const situation: Situation = { model, namespace, key, live, at };
   switch (request.kind) {
     case "set":
-      return expectedSet(place, request);
+      return expectedSet(situation, request);
     case "increment":
-      return expectedIncrement(place, request);
+      return expectedIncrement(situation, request);
     case "touch": {
-      const expiresAt = expiry(place, request.ttl);
+      const expiresAt = expiry(situation, request.ttl);
       if (live === undefined) return { kind: "answer", status: "MISS", version: 0 };
       const outcome = { status: "TOUCHED", value: 0, expiresAt } as const;
-      const insync = isInsync(place, request.writeConcern, false);
+      const insync = isInsync(situation, request.writeConcern, false);
       return { kind: "apply", existed: true, insync, outcome, put: undefined };
     }
     default: {
@@ -67,8 +67,11 @@ export function expectedOf(model: RuledModel, request: MutationRequest, at: Mome
   }
 }
 
-function expectedSet(place: Place, request: Extract<MutationRequest, { kind: "set" }>): Expected {
-  const { namespace, key, live, model, at } = place;
+function expectedSet(
+  situation: Situation,
+  request: Extract<MutationRequest, { kind: "set" }>,
+): Expected {
+  const { namespace, key, live, model, at } = situation;
   const late =
     request.loadStamp !== undefined &&
     model.tooLate(namespace.id, key, request.tags, request.loadStamp);
@@ -76,9 +79,9 @@ function expectedSet(place: Place, request: Extract<MutationRequest, { kind: "se
     return { kind: "answer", status: "CONDITION_NOT_MET", version: live?.version ?? 0 };
   }
   const { condition } = request;
-  const expiresAt = expiry(place, request.ttl);
+  const expiresAt = expiry(situation, request.ttl);
   return stored(
-    place,
+    situation,
     { status: "STORED", value: 0, expiresAt },
     {
       namespace: namespace.id,
@@ -90,24 +93,24 @@ function expectedSet(place: Place, request: Extract<MutationRequest, { kind: "se
       graceMs: request.graceMs ?? namespace.config.ttlGraceMs,
       sourceVersion:
         condition.kind === "source-version" ? condition.version : (live?.sourceVersion ?? 0),
-      insync: isInsync(place, request.writeConcern, live !== undefined),
+      insync: isInsync(situation, request.writeConcern, live !== undefined),
     },
   );
 }
 
 function expectedIncrement(
-  place: Place,
+  situation: Situation,
   request: Extract<MutationRequest, { kind: "increment" }>,
 ): Expected {
-  const { namespace, key, live, at } = place;
+  const { namespace, key, live, at } = situation;
   const text = live?.value ?? String(request.initial);
   const isDecimal = String(Number(text)) === text && Number.isSafeInteger(Number(text));
   if (!isDecimal) return { kind: "refuse", code: "NOT_AN_INTEGER" };
   const value = Number(text) + request.delta;
   if (!Number.isSafeInteger(value)) return { kind: "refuse", code: "NOT_AN_INTEGER" };
-  const expiresAt = shardTime(live?.expiresAt ?? expiry(place, request.ttl));
+  const expiresAt = shardTime(live?.expiresAt ?? expiry(situation, request.ttl));
   return stored(
-    place,
+    situation,
     { status: "INCREMENTED", value, expiresAt },
     {
       namespace: namespace.id,
@@ -118,17 +121,17 @@ function expectedIncrement(
       tags: live?.tags ?? [],
       graceMs: live?.graceMs ?? namespace.config.ttlGraceMs,
       sourceVersion: live?.sourceVersion ?? 0,
-      insync: isInsync(place, request.writeConcern, live !== undefined),
+      insync: isInsync(situation, request.writeConcern, live !== undefined),
     },
   );
 }
 
 function stored(
-  place: Place,
+  situation: Situation,
   outcome: Extract<Expected, { kind: "apply" }>["outcome"],
   put: Omit<NaiveItem, "version">,
 ): Expected {
-  const { model, namespace, key, live, at } = place;
+  const { model, namespace, key, live, at } = situation;
   const bytes = naiveFootprint(put);
   const bounded = namespace.config.maxItems !== 0;
   if (bytes > namespace.shareBytes || (bounded && namespace.shareItems === 0)) {
@@ -155,13 +158,17 @@ function holds(condition: SetCondition, live: NaiveItem | undefined): boolean {
   return true;
 }
 
-function isInsync(place: Place, asked: WriteConcern | undefined, replaces: boolean): boolean {
-  const concern = asked ?? place.namespace.config.writeConcern;
+function isInsync(
+  situation: Situation,
+  asked: WriteConcern | undefined,
+  replaces: boolean,
+): boolean {
+  const concern = asked ?? situation.namespace.config.writeConcern;
   if (concern === "coherent") return replaces;
   return concern === "insync";
 }
 
-function expiry(place: Place, choice: TtlChoice) {
-  const asked = choice === "default" ? place.namespace.config.ttlDefaultMs : choice;
-  return shardTime(asked === "none" || asked === 0 ? 0 : place.at.now + asked);
+function expiry(situation: Situation, choice: TtlChoice) {
+  const asked = choice === "default" ? situation.namespace.config.ttlDefaultMs : choice;
+  return shardTime(asked === "none" || asked === 0 ? 0 : situation.at.now + asked);
 }

@@ -86,7 +86,7 @@ describe("status and node list", () => {
     expect((await cachectl([...at, "status"], { isTerminal: true })).out).toContain(colour);
     const env = { NO_COLOR: "1" };
     expect((await cachectl([...at, "status"], { isTerminal: true, env })).out).not.toContain(
-      escape,
+      colour,
     );
   });
 });

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import type * as sdk from "../../src/sdk/index.js";
 import { type CacheClient, text } from "../../src/sdk/index.js";
 import { fill } from "./kept-items.js";
-import { type Known, packed } from "./stores.js";
+import { packed, type StoredFacts } from "./stores.js";
 import { MixedCluster } from "./upgrade/mixed-cluster.js";
 import { buildOf } from "./upgrade/release-build.js";
 
@@ -58,7 +58,7 @@ async function writeOn(client: CacheClient): Promise<void> {
 }
 
 /** Everything that operators see, as the release's own client tells it. */
-async function knownBy(cluster: MixedCluster, build: string): Promise<Known> {
+async function knownBy(cluster: MixedCluster, build: string): Promise<StoredFacts> {
   const { connect }: typeof sdk = await import(`${build}/dist/src/sdk/index.js`);
   const { admin } = await connect({ endpoints: cluster.endpoints });
   const { index, stateHash } = await cluster.untilAgreed();
@@ -74,7 +74,7 @@ async function knownBy(cluster: MixedCluster, build: string): Promise<Known> {
 }
 
 /** JSON with a line for each row of each list. */
-function jsonByRows(known: Known): string {
+function jsonByRows(known: StoredFacts): string {
   const parts = Object.entries(known).map(([name, value]) => {
     const rows = Array.isArray(value) && value.map((row) => `\n  ${JSON.stringify(row)}`).join();
     return `\n"${name}": ${rows === false ? JSON.stringify(value) : `[${rows}]`}`;

@@ -14,7 +14,7 @@ import { text } from "../../src/sdk/index.js";
 import { home } from "../house/scratch.js";
 import { filled, found } from "./kept-items.js";
 import { folderOf, leftBy, releases } from "./releases.js";
-import { type Known, unpack } from "./stores.js";
+import { type StoredFacts, unpack } from "./stores.js";
 import { MixedCluster } from "./upgrade/mixed-cluster.js";
 
 /** The control state that a store holds, up to an index. */
@@ -38,7 +38,7 @@ async function stateIn(
 
 for (const release of releases) {
   describe(`stores of release ${release.commit.slice(0, 7)}`, () => {
-    const known: Known = JSON.parse(leftBy(release, "known.json"));
+    const known: StoredFacts = JSON.parse(leftBy(release, "known.json"));
     const furnish = (folder: string) =>
       unpack(readFileSync(join(folderOf(release), "stores.br")), folder);
     let folder = "";

@@ -6,7 +6,7 @@ import { brotliCompressSync, brotliDecompressSync, constants } from "node:zlib";
 import type { HistoryView, LossView, NamespaceView, OperationView } from "../../src/sdk/index.js";
 
 /** The facts from the time when the stores were left. */
-export type Known = {
+export type StoredFacts = {
   /** The state of the control plane at an index. */
   readonly index: number;
   readonly stateHash: string;

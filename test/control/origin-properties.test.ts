@@ -3,8 +3,8 @@
 import { expect, it } from "vitest";
 import { Random } from "../../src/base/random.js";
 import { after } from "../../src/base/time.js";
+import { type KeyAddress, keyAddress } from "../../src/control/origin/key-address.js";
 import type { Origin } from "../../src/control/origin/origin.js";
-import { type Place, placeOf } from "../../src/control/origin/place.js";
 import { shardId } from "../../src/model/ids.js";
 import { defaultNamespaceName, firstNamespaceConfig } from "../../src/model/namespace-config.js";
 import type { FakeNode } from "./coordinator-fake-node.js";
@@ -49,17 +49,22 @@ class Callers {
       if (origin === undefined) continue;
       this.servedMs.set(node, (this.servedMs.get(node) ?? 0) + stepMs);
       if (node.origins.hasNews()) node.holder.hurry();
-      for (const place of [...node.origins.admit(now)]) this.#load(node, origin, place, now);
-      const place = placeOf(shardId(0), this.#random.u32());
-      if (origin.mayLoad(place, now)) this.#load(node, origin, place, now);
-      else if (origin.waiting < 50) origin.await(place, now);
+      for (const address of [...node.origins.admit(now)]) this.#load(node, origin, address, now);
+      const address = keyAddress(shardId(0), this.#random.u32());
+      if (origin.mayLoad(address, now)) this.#load(node, origin, address, now);
+      else if (origin.waiting < 50) origin.await(address, now);
     }
   }
 
-  #load(node: FakeNode, origin: Origin, place: Place, now: Parameters<Origin["tick"]>[0]): void {
+  #load(
+    node: FakeNode,
+    origin: Origin,
+    address: KeyAddress,
+    now: Parameters<Origin["tick"]>[0],
+  ): void {
     const load = `${++this.#loads}`;
     // By the node's clock, which may be the faster one.
-    origin.begin(load, place, after(now, timeoutMs * 2), now);
+    origin.begin(load, address, after(now, timeoutMs * 2), now);
     const lasts = this.#random.pick([5, 20, 20, 100, timeoutMs]);
     this.running.push({ node, load, endsAt: this.#world.t + lasts });
     this.begun.set(node, (this.begun.get(node) ?? 0) + 1);

@@ -3,18 +3,18 @@ import { describe, expect, it } from "vitest";
 import { Random } from "../../src/base/random.js";
 import { instant } from "../../src/base/time.js";
 import { AdaptiveLimit } from "../../src/control/origin/adaptive-limit.js";
-import { Origin } from "../../src/control/origin/origin.js";
 import {
-  type Place,
-  placeOf,
-  positionOfPlace,
-  shardOfPlace,
-} from "../../src/control/origin/place.js";
+  hashOfAddress,
+  type KeyAddress,
+  keyAddress,
+  shardOfAddress,
+} from "../../src/control/origin/key-address.js";
+import { Origin } from "../../src/control/origin/origin.js";
 import { fairShares } from "../../src/control/origin/shares.js";
 import { shardId } from "../../src/model/ids.js";
 import { defaultNamespaceConfig, type NamespaceConfig } from "../../src/model/namespace-config.js";
 
-const key = (position: number): Place => placeOf(shardId(3), position);
+const key = (position: number): KeyAddress => keyAddress(shardId(3), position);
 
 /** An origin whose permits are here, and a way to load at a time. */
 function origin(more: Partial<NamespaceConfig>, permits = more.originConcurrency ?? 0) {
@@ -28,7 +28,7 @@ function origin(more: Partial<NamespaceConfig>, permits = more.originConcurrency
   };
   const end = (position: number, how: "worked" | "failed" | "unused", now: number) =>
     one.end(`${position}`, how, instant(now));
-  const admitted = (now: number) => [...one.admit(instant(now))].map(positionOfPlace);
+  const admitted = (now: number) => [...one.admit(instant(now))].map(hashOfAddress);
   return { one, load, end, admitted };
 }
 
@@ -134,6 +134,6 @@ it("adapts to an origin that gets slower, and to one that is itself again", () =
 });
 
 it("names a key by its shard and position", () => {
-  const place = placeOf(shardId(16_383), 2 ** 32 - 1);
-  expect([shardOfPlace(place), positionOfPlace(place)]).toEqual([16_383, 2 ** 32 - 1]);
+  const address = keyAddress(shardId(16_383), 2 ** 32 - 1);
+  expect([shardOfAddress(address), hashOfAddress(address)]).toEqual([16_383, 2 ** 32 - 1]);
 });

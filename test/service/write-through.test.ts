@@ -17,7 +17,6 @@ function doorWith() {
   const answers: unknown[] = [];
   const cache = {
     execute: ({ kind }: DataRequest) => void asked.push(kind),
-    giveBack: () => undefined,
   };
   const writes = new WriteThrough({ cache, clock, workers });
   const request = { kind: "set", namespace: "users", condition: { kind: "none" } } as SetRequest;

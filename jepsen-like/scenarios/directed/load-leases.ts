@@ -19,10 +19,10 @@ import {
 } from "./parts.js";
 import type { Stage } from "./stage.js";
 
-type Place = { readonly namespace: string; readonly key: string };
+type ItemName = { readonly namespace: string; readonly key: string };
 
 export function loadRequest(
-  { namespace, key }: Place,
+  { namespace, key }: ItemName,
   more: Partial<LoadRequest> = {},
 ): LoadRequest {
   return {
@@ -38,7 +38,11 @@ export function loadRequest(
   };
 }
 
-export function fillRequest({ namespace, key }: Place, lease: number, value = "old"): FillRequest {
+export function fillRequest(
+  { namespace, key }: ItemName,
+  lease: number,
+  value = "old",
+): FillRequest {
   return {
     kind: "fill",
     namespace,
@@ -55,18 +59,18 @@ export function fillRequest({ namespace, key }: Place, lease: number, value = "o
 }
 
 /** Takes the lease of a key at a node. */
-function lease(stage: Stage, at: SimNode, place: Place, leaseMs = 10_000): number {
-  const answer = call(stage, at, loadRequest(place, { leaseMs }));
+function lease(stage: Stage, at: SimNode, item: ItemName, leaseMs = 10_000): number {
+  const answer = call(stage, at, loadRequest(item, { leaseMs }));
   const reply = answer.kind === "reply" && answer.reply.kind === "get" ? answer.reply : undefined;
   stage.demand(reply?.lease !== undefined, "I22", `no lease but ${told(answer)}`);
   return reply?.lease?.stamp ?? 0;
 }
 
 /** The load ends late: it must change nothing, and the key must be free for a new load. */
-function endTooLate(stage: Stage, at: SimNode, place: Place, stamp: number): void {
-  const answer = told(call(stage, at, fillRequest(place, stamp)));
+function endTooLate(stage: Stage, at: SimNode, item: ItemName, stamp: number): void {
+  const answer = told(call(stage, at, fillRequest(item, stamp)));
   stage.demand(answer === "SUPERSEDED", "load", `a load that was overtaken: ${answer}`);
-  const read = call(stage, at, getRequest(place.key, "linearizable", place.namespace));
+  const read = call(stage, at, getRequest(item.key, "linearizable", item.namespace));
   const reply = read.kind === "reply" && read.reply.kind === "get" ? read.reply : undefined;
   const isOld = reply?.status === "HIT" && new TextDecoder().decode(reply.value) === "old";
   stage.demand(!isOld, "I23", "the value from before is served");
@@ -76,18 +80,18 @@ function endTooLate(stage: Stage, at: SimNode, place: Place, stamp: number): voi
 function overtakenBy(
   name: string,
   what: string,
-  kill: (place: Place, stage: Stage, shard: number) => DataRequest,
+  kill: (item: ItemName, stage: Stage, shard: number) => DataRequest,
 ): Directed {
   return {
     name: `load-overtaken-by-${name}`,
     rule: `PROTOCOL §C4 what was loaded before ${what} is not stored after it`,
     script(stage) {
       const { shard, primary } = castOf(stage);
-      const place = { namespace: "loose", key: stage.keyIn(shard) };
-      const stamp = lease(stage, primary, place);
-      const done = told(call(stage, primary, kill(place, stage, shard)));
+      const item = { namespace: "loose", key: stage.keyIn(shard) };
+      const stamp = lease(stage, primary, item);
+      const done = told(call(stage, primary, kill(item, stage, shard)));
       stage.assume(!/^[A-Z]+_/.test(done), `${what} succeeds, not ${done}`);
-      endTooLate(stage, primary, place, stamp);
+      endTooLate(stage, primary, item, stamp);
     },
   };
 }
@@ -112,12 +116,12 @@ const nextLease: Directed = {
   rule: "PROTOCOL §C4 when a lease ran out and the next caller has one, the first is worth nothing",
   script(stage) {
     const { shard, primary } = castOf(stage);
-    const place = { namespace: "loose", key: stage.keyIn(shard) };
-    const first = lease(stage, primary, place, 50);
+    const item = { namespace: "loose", key: stage.keyIn(shard) };
+    const first = lease(stage, primary, item, 50);
     stage.runFor(100);
-    const second = lease(stage, primary, place);
-    endTooLate(stage, primary, place, first);
-    const answer = told(call(stage, primary, fillRequest(place, second)));
+    const second = lease(stage, primary, item);
+    endTooLate(stage, primary, item, first);
+    const answer = told(call(stage, primary, fillRequest(item, second)));
     stage.demand(answer === "STORED", "load", `the lease in force: ${answer}`);
   },
 };
@@ -127,18 +131,18 @@ const namespaceFreed: Directed = {
   rule: "PROTOCOL §C4 after a flush of the namespace the next caller loads, and does not wait",
   script(stage) {
     const { shard, primary } = castOf(stage);
-    const place = { namespace: "loose", key: stage.keyIn(shard) };
-    lease(stage, primary, place);
+    const item = { namespace: "loose", key: stage.keyIn(shard) };
+    lease(stage, primary, item);
     const waiting = send(stage, primary, {
       kind: "data",
-      request: loadRequest(place, { waitMs: 2000 }),
+      request: loadRequest(item, { waitMs: 2000 }),
       epoch: 0,
     });
     stage.runFor(20);
     stage.assume(waiting.answer === undefined, "the second caller waits");
     const { slots } = stage.shard(shard);
     const all = { kind: "invalidate", slots, tags: [], wait: "IN_SYNC" } as const;
-    call(stage, primary, { ...all, namespace: place.namespace });
+    call(stage, primary, { ...all, namespace: item.namespace });
     stage.runFor(100);
     stage.demand(
       told(waiting.answer) === "MISS",
@@ -177,16 +181,16 @@ const failedOver: Directed = {
   rule: "PROTOCOL §C4 ⚑ a failover ends all leases: it may have lost the writes that ended some",
   script(stage) {
     const { shard, primary } = castOf(stage);
-    const place = { namespace: "loose", key: stage.keyIn(shard) };
-    const stamp = lease(stage, primary, place);
+    const item = { namespace: "loose", key: stage.keyIn(shard) };
+    const stamp = lease(stage, primary, item);
     stage.runFor(50);
     const others = stage.others(primary);
     for (const to of others) stage.drop({ from: primary, to, replication: recordsOf(shard) });
     // Only the primary has acknowledged it, and it is lost with the primary.
-    const set = call(stage, primary, setRequest(place.key, "new", { namespace: place.namespace }));
+    const set = call(stage, primary, setRequest(item.key, "new", { namespace: item.namespace }));
     stage.assume(told(set) === "STORED", "an asynchronous set succeeds");
     stage.kill(primary);
-    endTooLate(stage, successor(stage, shard, primary), place, stamp);
+    endTooLate(stage, successor(stage, shard, primary), item, stamp);
   },
 };
 
@@ -195,13 +199,13 @@ const unacked: Directed = {
   rule: "PROTOCOL §C4 a fill answers who waits only once it has reached the namespace's concern",
   script(stage) {
     const { shard, primary } = castOf(stage);
-    const place = { namespace: "strict", key: stage.keyIn(shard) };
-    const stamp = lease(stage, primary, place);
-    const request = loadRequest(place, { waitMs: 1500 });
+    const item = { namespace: "strict", key: stage.keyIn(shard) };
+    const stamp = lease(stage, primary, item);
+    const request = loadRequest(item, { waitMs: 1500 });
     const waiting = send(stage, primary, { kind: "data", request, epoch: 0 });
     stage.runFor(20);
     const acks = stage.hold({ to: primary, replication: aboutShard(shard, "ack") });
-    send(stage, primary, { kind: "data", request: fillRequest(place, stamp), epoch: 0 });
+    send(stage, primary, { kind: "data", request: fillRequest(item, stamp), epoch: 0 });
     stage.runFor(60);
     stage.demand(
       waiting.answer === undefined,
@@ -224,18 +228,18 @@ const softened: Directed = {
   rule: "PROTOCOL §C3 a softly invalidated item is stale: a value for getOrLoad, a miss for others",
   script(stage) {
     const { shard, primary } = castOf(stage);
-    const place = { namespace: "strict", key: stage.keyIn(shard) };
-    call(stage, primary, setRequest(place.key, "old", { tags: ["red"], graceMs: 60_000 }));
+    const item = { namespace: "strict", key: stage.keyIn(shard) };
+    call(stage, primary, setRequest(item.key, "old", { tags: ["red"], graceMs: 60_000 }));
     const { slots } = stage.shard(shard);
-    const { namespace } = place;
+    const { namespace } = item;
     const soft = { kind: "invalidate", namespace, slots, tags: ["red"], soft: true } as const;
     call(stage, primary, { ...soft, wait: "IN_SYNC" });
     stage.kill(primary);
     const heir = successor(stage, shard, primary);
-    const read = told(call(stage, heir, getRequest(place.key, "linearizable", namespace)));
+    const read = told(call(stage, heir, getRequest(item.key, "linearizable", namespace)));
     stage.demand(read === "MISS", "I23", `a plain reader was told ${read}`);
     const more = { lease: "if-miss-or-stale", acceptStale: true } as const;
-    const load = told(call(stage, heir, loadRequest(place, more)));
+    const load = told(call(stage, heir, loadRequest(item, more)));
     stage.demand(load === "STALE", "load", `a loading one was told ${load}`);
   },
 };

@@ -1,25 +1,25 @@
 // Faults of disks: hanging, slow, full, with flipped bits, and crashes in the middle of a write.
 
 import type { SimNode } from "../../world/sim/sim-node.js";
-import { type Begun, nothingToUndo, type Place } from "./fault.js";
+import { type Begun, type FaultContext, nothingToUndo } from "./fault.js";
 
 /** No write ends for a while. */
-export function hangDisk({ duration }: Place, node: SimNode | undefined): Begun {
+export function hangDisk({ duration }: FaultContext, node: SimNode | undefined): Begun {
   if (node === undefined) return undefined;
   node.disk.hang(duration);
   return { whom: node.id, undo: nothingToUndo };
 }
 
 /** Every write takes longer. */
-export function slowDisk(place: Place, node: SimNode | undefined): Begun {
+export function slowDisk(context: FaultContext, node: SimNode | undefined): Begun {
   if (node === undefined) return undefined;
-  const extraMs = place.random.pick([5, 40, 150]);
+  const extraMs = context.random.pick([5, 40, 150]);
   node.disk.slow(extraMs);
   return { whom: `${node.id} by ${extraMs} ms`, undo: () => node.disk.slow(0) };
 }
 
 /** No write succeeds: the process must end, and may return only when there is room again. */
-export function fillDisk(_place: Place, node: SimNode | undefined): Begun {
+export function fillDisk(_place: FaultContext, node: SimNode | undefined): Begun {
   if (node?.running === undefined) return undefined;
   node.disk.fill(true);
   return {
@@ -38,7 +38,7 @@ const hangsMs = 30;
 
 /** The process dies while writes are under way: they are lost, or the last one is torn. */
 export function crashInWrite(
-  { cluster, random }: Place,
+  { cluster, random }: FaultContext,
   node: SimNode | undefined,
   fate: "lost" | "torn",
 ): Begun {
@@ -69,7 +69,7 @@ export function crashInWrite(
  * A bit of the stored log flips while the process is down: it must refuse to start. The disk is
  * repaired at the end, since voters cannot be replaced yet.
  */
-export function flipBit(_place: Place, node: SimNode | undefined): Begun {
+export function flipBit(_place: FaultContext, node: SimNode | undefined): Begun {
   if (node?.running === undefined) return undefined;
   node.kill();
   const flipped = node.disk.flipBit();

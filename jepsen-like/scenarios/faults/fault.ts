@@ -5,7 +5,7 @@ import type { SimCluster } from "../../world/sim/sim-cluster.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Load } from "../load.js";
 
-export type Place = {
+export type FaultContext = {
   readonly cluster: SimCluster;
   readonly random: Random;
   /** How long it will last, true milliseconds. */
@@ -26,22 +26,22 @@ export type Struck = {
 export type Begun = Struck | undefined;
 
 /** Begins a fault. */
-export type Fault = (place: Place) => Begun;
+export type Fault = (place: FaultContext) => Begun;
 
 /** For faults that end by themselves. */
 export const nothingToUndo = (): void => undefined;
 
 /** Some node, whether or not it runs. */
-export function anyNode({ cluster, random }: Place): SimNode {
+export function anyNode({ cluster, random }: FaultContext): SimNode {
   return random.pick([...cluster.nodes.values()]);
 }
 
 /** The node that is primary of some shard by the newest map. */
-export function somePrimary({ cluster, random }: Place): SimNode | undefined {
+export function somePrimary({ cluster, random }: FaultContext): SimNode | undefined {
   return cluster.primaryOf(random.between(0, cluster.shardCount - 1));
 }
 
-export function others({ cluster }: Place, ...nodes: readonly SimNode[]): SimNode[] {
+export function others({ cluster }: FaultContext, ...nodes: readonly SimNode[]): SimNode[] {
   return [...cluster.nodes.values()].filter((other) => !nodes.includes(other));
 }
 

@@ -5,20 +5,20 @@ import { instant } from "../../../src/base/time.js";
 import type { HandOverRecord } from "../../../src/control/state/operation.js";
 import type { SimCluster } from "../../world/sim/sim-cluster.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
-import { anyNode, type Begun, nothingToUndo, type Place, somePrimary } from "./fault.js";
+import { anyNode, type Begun, type FaultContext, nothingToUndo, somePrimary } from "./fault.js";
 import { pause } from "./process-faults.js";
 
 /** The phases of a hand-over, in order, as an observer can distinguish them. */
 export type HandOverPhase = "begun" | "draining" | "released" | "transferred";
 
 /** Asks for a hand-over of a shard. */
-export function handOver(place: Place): Begun {
-  const shard = place.random.between(0, place.cluster.shardCount - 1);
-  return ask(place, shard) ? { whom: `shard ${shard}`, undo: nothingToUndo } : undefined;
+export function handOver(context: FaultContext): Begun {
+  const shard = context.random.between(0, context.cluster.shardCount - 1);
+  return ask(context, shard) ? { whom: `shard ${shard}`, undo: nothingToUndo } : undefined;
 }
 
-function ask(place: Place, shard: number): boolean {
-  const door = anyNode(place).running;
+function ask(context: FaultContext, shard: number): boolean {
+  const door = anyNode(context).running;
   if (door === undefined) return false;
   door.process.run("client", () => {
     const deadline = instant(door.clock.now() + 3000);
@@ -30,18 +30,18 @@ function ask(place: Place, shard: number): boolean {
 
 /** Begins a hand-over, and a few steps later a fault hits one of the nodes involved. */
 export function soonAfterHandOver(
-  place: Place,
+  context: FaultContext,
   strike: (node: SimNode | undefined) => Begun,
 ): Begun {
-  const { cluster, random } = place;
-  const begun = handOver(place);
+  const { cluster, random } = context;
+  const begun = handOver(context);
   if (begun === undefined) return undefined;
   const striker = new Striker(cluster);
   cluster.scheduler.after(random.float() * random.pick([2, 10, 60]), () => {
     const whom = random.pick([
       () => cluster.leader(),
-      () => somePrimary(place),
-      () => anyNode(place),
+      () => somePrimary(context),
+      () => anyNode(context),
     ]);
     striker.strike(() => strike(whom()));
   });
@@ -54,12 +54,12 @@ const lookEveryMs = 0.5;
 const phaseAwaitedMs = 1200;
 
 /** Begins a hand-over and pauses one of its nodes exactly in a given phase. */
-export function pauseInPhase(place: Place, phase: HandOverPhase): Begun {
-  const { cluster, random } = place;
+export function pauseInPhase(context: FaultContext, phase: HandOverPhase): Begun {
+  const { cluster, random } = context;
   const shard = random.between(0, cluster.shardCount - 1);
   const from = cluster.primaryOf(shard);
   const before = cluster.control.newest.operationsBegun;
-  if (from === undefined || !ask(place, shard)) return undefined;
+  if (from === undefined || !ask(context, shard)) return undefined;
   const striker = new Striker(cluster);
   const until = cluster.now + phaseAwaitedMs;
   const look = (): void => {
@@ -73,7 +73,7 @@ export function pauseInPhase(place: Place, phase: HandOverPhase): Begun {
     const target = cluster.nodes.get(operation.to.node);
     // There may be no leader just now.
     const whom = random.pick([() => from, () => target, () => cluster.leader()]);
-    striker.strike(() => pause(place, whom()));
+    striker.strike(() => pause(context, whom()));
   };
   look();
   return { whom: `shard ${shard}, ${phase}`, undo: () => striker.end() };

@@ -1,15 +1,15 @@
 // Nemeses that only change the load: a hot key, memory pressure, and policies that flip under both.
 
-import type { Begun, Place } from "./fault.js";
+import type { Begun, FaultContext } from "./fault.js";
 
 /** Most operations of all clients go to one key. */
-export function hotKey({ load, random }: Place): Begun {
+export function hotKey({ load, random }: FaultContext): Begun {
   const { whom, end } = load.workload.heat(random);
   return { whom, undo: end };
 }
 
 /** Most operations are large writes into namespaces with little room. */
-export function memoryPressure({ load }: Place): Begun {
+export function memoryPressure({ load }: FaultContext): Begun {
   return { whom: "small and full", undo: load.workload.press() };
 }
 
@@ -17,7 +17,7 @@ export function memoryPressure({ load }: Place): Begun {
 const flipEveryMs = [40, 150, 400];
 
 /** The eviction policies and other limits of the workload's namespaces change repeatedly. */
-export function flipPolicies({ load, random, cluster, duration }: Place): Begun {
+export function flipPolicies({ load, random, cluster, duration }: FaultContext): Begun {
   const every = random.pick(flipEveryMs);
   let over = false;
   const flip = (): void => {

@@ -4,10 +4,17 @@ import { fullLease } from "../../../src/model/settings.js";
 import type { PeerFacts } from "../../../src/ports/peer-transport.js";
 import { firstRelease, thisRelease } from "../../world/sim/sim-network.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
-import { anyNode, type Begun, namesOf, nothingToUndo, type Place, shuffled } from "./fault.js";
+import {
+  anyNode,
+  type Begun,
+  type FaultContext,
+  namesOf,
+  nothingToUndo,
+  shuffled,
+} from "./fault.js";
 
 /** Kills processes at once; they start again when the fault ends. */
-export function kill(_place: Place, targets: readonly (SimNode | undefined)[]): Begun {
+export function kill(_place: FaultContext, targets: readonly (SimNode | undefined)[]): Begun {
   const nodes = [...new Set(targets)].filter((node) => node?.running !== undefined);
   const struck = nodes.filter((node) => node !== undefined);
   if (struck.length === 0) return undefined;
@@ -21,8 +28,8 @@ export function kill(_place: Place, targets: readonly (SimNode | undefined)[]): 
 }
 
 /** Kills so many nodes that at least half of the shards lose their primary. */
-export function killHalfOfPrimaries(place: Place): Begun {
-  const { cluster, random } = place;
+export function killHalfOfPrimaries(context: FaultContext): Begun {
+  const { cluster, random } = context;
   const owners = cluster.control.newest.shards.flatMap(({ primary }) =>
     primary === undefined ? [] : [primary.node],
   );
@@ -32,11 +39,11 @@ export function killHalfOfPrimaries(place: Place): Begun {
     if (owners.filter((owner) => dead.has(owner)).length * 2 >= owners.length) break;
     if (owners.includes(node.id)) targets.push(node);
   }
-  return kill(place, targets);
+  return kill(context, targets);
 }
 
 /** Asks a process to hand over and end. */
-export function terminate(_place: Place, node: SimNode | undefined): Begun {
+export function terminate(_place: FaultContext, node: SimNode | undefined): Begun {
   if (node?.running === undefined) return undefined;
   node.terminate();
   return {
@@ -53,8 +60,8 @@ export function terminate(_place: Place, node: SimNode | undefined): Begun {
 const awayMs = [500, 2500, 8000, 20_000];
 
 /** Stops processes as planned, shortly after one another. Each of them comes back. */
-export function stopAndReturn(place: Place, targets: readonly SimNode[]): Begun {
-  const { cluster, random } = place;
+export function stopAndReturn(context: FaultContext, targets: readonly SimNode[]): Begun {
+  const { cluster, random } = context;
   const stopped = targets.filter(({ running }) => running !== undefined);
   if (stopped.length === 0) return undefined;
   for (const node of stopped) {
@@ -71,10 +78,10 @@ export function stopAndReturn(place: Place, targets: readonly SimNode[]): Begun 
 }
 
 /** A process stops as planned, its machine is wiped, and later the old disk is put back. */
-export function stopAndWipe(place: Place, node: SimNode): Begun {
-  const begun = stopAndReturn(place, [node]);
+export function stopAndWipe(context: FaultContext, node: SimNode): Begun {
+  const begun = stopAndReturn(context, [node]);
   if (begun === undefined) return undefined;
-  const { cluster, random } = place;
+  const { cluster, random } = context;
   cluster.scheduler.after(400 + random.float() * 4000, () => {
     if (node.startEmpty()) cluster.facts.emptyRestarts++;
   });
@@ -85,7 +92,7 @@ export function stopAndWipe(place: Place, node: SimNode): Begun {
  * Ends all processes as somebody does who stops the cluster; some die on the way. What they wrote
  * down may be damaged when they begin again, or be that of an earlier stop.
  */
-export function stopCluster({ cluster, random }: Place): Begun {
+export function stopCluster({ cluster, random }: FaultContext): Begun {
   const nodes = shuffled(random, [...cluster.nodes.values()]);
   const older = nodes.map((node) => ({ node, putBack: node.disk.copyCheckpoint() }));
   for (const node of nodes) {
@@ -112,8 +119,8 @@ const rollPollMs = 50;
 const rollStepMsMax = 6000;
 
 /** Restarts every node in turn, each when the one before it is back. */
-export function rollingRestart(place: Place): Begun {
-  const { cluster, random } = place;
+export function rollingRestart(context: FaultContext): Begun {
+  const { cluster, random } = context;
   const queue = shuffled(random, [...cluster.nodes.values()]);
   let over = false;
   const until = (done: () => boolean, then: () => void, left = rollStepMsMax): void => {
@@ -140,7 +147,7 @@ export function rollingRestart(place: Place): Begun {
   next();
   return {
     whom: "all nodes in turn",
-    lastsMs: place.duration + cluster.nodes.size * 2500,
+    lastsMs: context.duration + cluster.nodes.size * 2500,
     undo: () => {
       over = true;
       for (const node of cluster.nodes.values()) {
@@ -152,7 +159,7 @@ export function rollingRestart(place: Place): Begun {
 }
 
 /** Stops a process between two pieces of work. */
-export function pause(_place: Place, node: SimNode | undefined): Begun {
+export function pause(_place: FaultContext, node: SimNode | undefined): Begun {
   if (node?.running === undefined) return undefined;
   const { process } = node.running;
   process.pause();
@@ -160,28 +167,35 @@ export function pause(_place: Place, node: SimNode | undefined): Begun {
 }
 
 /** Stops a process for one to three seconds: a snapshot of its machine, or a slow disk. */
-export function pauseForSeconds(place: Place, node: SimNode | undefined): Begun {
-  const begun = pause(place, node);
-  return begun && { ...begun, lastsMs: place.random.between(1000, 3000) };
+export function pauseForSeconds(context: FaultContext, node: SimNode | undefined): Begun {
+  const begun = pause(context, node);
+  return begun && { ...begun, lastsMs: context.random.between(1000, 3000) };
 }
 
 /** Calls that wait behind a pause. */
 const queuedCalls = 6;
 
 /** Stops a primary for this many leases, with calls of clients queued behind the stop. */
-export function pauseForLeases(place: Place, node: SimNode | undefined, leases: number): Begun {
-  const begun = pause(place, node);
+export function pauseForLeases(
+  context: FaultContext,
+  node: SimNode | undefined,
+  leases: number,
+): Begun {
+  const begun = pause(context, node);
   if (begun === undefined || node === undefined) return undefined;
-  const lastsMs = leases * fullLease(place.cluster.knobs.settings);
-  const callAt = (): number => place.random.float() * lastsMs;
+  const lastsMs = leases * fullLease(context.cluster.knobs.settings);
+  const callAt = (): number => context.random.float() * lastsMs;
   for (let i = 0; i < queuedCalls; i++) {
-    place.cluster.scheduler.after(callAt(), () => place.load.call(node.id, "behind-pause"));
+    context.cluster.scheduler.after(callAt(), () => context.load.call(node.id, "behind-pause"));
   }
   return { ...begun, lastsMs };
 }
 
 /** Stops a process in the middle of its work, at one of the next readings of its clock. */
-export function stall({ random, duration, cluster }: Place, node: SimNode | undefined): Begun {
+export function stall(
+  { random, duration, cluster }: FaultContext,
+  node: SimNode | undefined,
+): Begun {
   if (node?.running === undefined) return undefined;
   node.running.process.stallAtReading({
     nth: random.between(1, 400),
@@ -192,7 +206,7 @@ export function stall({ random, duration, cluster }: Place, node: SimNode | unde
   return { whom: node.id, undo: nothingToUndo };
 }
 
-export function suspend(_place: Place, node: SimNode | undefined): Begun {
+export function suspend(_place: FaultContext, node: SimNode | undefined): Begun {
   const running = node?.running;
   if (node === undefined || running === undefined || !node.sleep()) return undefined;
   return {
@@ -205,15 +219,15 @@ export function suspend(_place: Place, node: SimNode | undefined): Begun {
 }
 
 /** A second process of the same name starts on another machine with an empty disk. */
-export function replace(_place: Place, node: SimNode | undefined): Begun {
+export function replace(_place: FaultContext, node: SimNode | undefined): Begun {
   if (node === undefined || !node.replace()) return undefined;
   return { whom: node.id, undo: () => bringBack(node) };
 }
 
 /** The process dies with its disk; another starts under the same name with an empty one. */
-export function restartEmpty(place: Place, node: SimNode | undefined): Begun {
+export function restartEmpty(context: FaultContext, node: SimNode | undefined): Begun {
   if (node === undefined || !node.restartEmpty()) return undefined;
-  place.cluster.facts.emptyRestarts++;
+  context.cluster.facts.emptyRestarts++;
   return { whom: node.id, undo: () => bringBack(node) };
 }
 
@@ -221,7 +235,7 @@ export function restartEmpty(place: Place, node: SimNode | undefined): Begun {
  * Somebody copies a node's files, or its whole machine, and both processes live. A copied voter may
  * vote twice if the network is cut, too (ADR 23), so machines with a vote are not copied.
  */
-export function startTwin({ random }: Place, node: SimNode | undefined): Begun {
+export function startTwin({ random }: FaultContext, node: SimNode | undefined): Begun {
   const running = node?.running;
   if (node === undefined || running === undefined) return undefined;
   const { role } = running.driver.raftStatus();
@@ -240,7 +254,7 @@ function bringBack(node: SimNode): void {
  * Installs the newer release on a node that runs the older one. While the cluster version allows
  * it, a node with the newer one goes back, and gets it again when the fault ends.
  */
-export function changeRelease({ cluster }: Place, node: SimNode): Begun {
+export function changeRelease({ cluster }: FaultContext, node: SimNode): Begun {
   const isOld = node.release.versions.newest < thisRelease.versions.newest;
   const mayGoBack = cluster.control.newest.clusterVersion === 1;
   if (node.running === undefined || node.isOnSpareDisk || !(isOld || mayGoBack)) return undefined;
@@ -255,8 +269,8 @@ export function changeRelease({ cluster }: Place, node: SimNode): Begun {
 }
 
 /** Changes a machine's wall clock. */
-export function jumpWall(place: Place): Begun {
-  const node = anyNode(place);
-  const by = node.jumpWall(place.random.between(-20_000, 20_000));
+export function jumpWall(context: FaultContext): Begun {
+  const node = anyNode(context);
+  const by = node.jumpWall(context.random.between(-20_000, 20_000));
   return { whom: `${node.id} by ${by} ms`, undo: nothingToUndo };
 }

@@ -3,12 +3,19 @@
 import { instant } from "../../../src/base/time.js";
 import type { CutMode } from "../../world/sim/sim-network.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
-import { type Begun, namesOf, nothingToUndo, others, type Place, shuffled } from "./fault.js";
+import {
+  type Begun,
+  type FaultContext,
+  namesOf,
+  nothingToUndo,
+  others,
+  shuffled,
+} from "./fault.js";
 import { cutGroups, cutLinks, linksBetween } from "./network-faults.js";
 import { kill } from "./process-faults.js";
 
 /** The home region or any; undefined where the cluster has no regions. */
-function someRegion({ cluster, random }: Place): readonly SimNode[] | undefined {
+function someRegion({ cluster, random }: FaultContext): readonly SimNode[] | undefined {
   const { regions } = cluster.knobs;
   if (regions === undefined) return undefined;
   const { home } = cluster.control.newest.settings;
@@ -16,30 +23,30 @@ function someRegion({ cluster, random }: Place): readonly SimNode[] | undefined 
 }
 
 /** Cuts a region off from all others, not from its clients. */
-export function cutRegion(place: Place): Begun {
-  const nodes = someRegion(place);
-  return nodes && cutGroups(place, nodes, others(place, ...nodes));
+export function cutRegion(context: FaultContext): Begun {
+  const nodes = someRegion(context);
+  return nodes && cutGroups(context, nodes, others(context, ...nodes));
 }
 
 /** The region is heard but does not hear, or the other way round. */
-export function cutRegionOneWay(place: Place): Begun {
-  const nodes = someRegion(place);
+export function cutRegionOneWay(context: FaultContext): Begun {
+  const nodes = someRegion(context);
   if (nodes === undefined) return undefined;
-  const rest = others(place, ...nodes);
-  const isDeaf = place.random.chance(0.5);
+  const rest = others(context, ...nodes);
+  const isDeaf = context.random.chance(0.5);
   const [from, to] = isDeaf ? [rest, nodes] : [nodes, rest];
   const links = from.flatMap((a) => to.map((b) => [a.id, b.id] as const));
-  const mode = place.random.pick<CutMode>(["drop", "hold"]);
+  const mode = context.random.pick<CutMode>(["drop", "hold"]);
   const whom = `${nodes.map(({ id }) => id).join(" ")} ${isDeaf ? "deaf" : "mute"} (${mode})`;
-  return cutLinks(place, links, whom, mode);
+  return cutLinks(context, links, whom, mode);
 }
 
 /** Every message to and from the region takes 300 ms more. */
-export function slowRegion(place: Place): Begun {
-  const nodes = someRegion(place);
+export function slowRegion(context: FaultContext): Begun {
+  const nodes = someRegion(context);
   if (nodes === undefined) return undefined;
-  const { network } = place.cluster;
-  const links = linksBetween(nodes, others(place, ...nodes));
+  const { network } = context.cluster;
+  const links = linksBetween(nodes, others(context, ...nodes));
   const degrade = (delayMs: number): void => {
     for (const [from, to] of links) network.degrade(from, to, { delayMs, dropChance: 0 });
   };
@@ -48,41 +55,41 @@ export function slowRegion(place: Place): Begun {
 }
 
 /** All processes of the region die at once, and their memory is gone. */
-export function killRegion(place: Place): Begun {
-  const nodes = someRegion(place);
-  return nodes && kill(place, nodes);
+export function killRegion(context: FaultContext): Begun {
+  const nodes = someRegion(context);
+  return nodes && kill(context, nodes);
 }
 
 /** Cut off for so long that the others go on without what the region has. */
-export function loseRegion(place: Place): Begun {
-  const begun = cutRegion(place);
-  const { regionPatienceMs, leaseWaitMs } = place.cluster.control.newest.settings;
-  const lastsMs = regionPatienceMs + 3 * leaseWaitMs + place.duration;
+export function loseRegion(context: FaultContext): Begun {
+  const begun = cutRegion(context);
+  const { regionPatienceMs, leaseWaitMs } = context.cluster.control.newest.settings;
+  const lastsMs = regionPatienceMs + 3 * leaseWaitMs + context.duration;
   return begun && { ...begun, lastsMs: Math.min(lastsMs, 20_000) };
 }
 
 /** Two regions lose each other for a while, in one or both directions; others reach both. */
-export function cutBetweenRegions(place: Place): Begun {
-  const { cluster, random } = place;
+export function cutBetweenRegions(context: FaultContext): Begun {
+  const { cluster, random } = context;
   const names = [...new Set(cluster.knobs.regions?.of)];
   if (names.length < 2) return undefined;
   const [a = "", b = ""] = shuffled(random, names);
   const [some, rest] = [cluster.nodesIn(a), cluster.nodesIn(b)];
   const begun = random.chance(0.3)
-    ? cutLinks(place, linksFrom(some, rest), `${a} → ${b} (drop)`, "drop")
-    : cutGroups(place, some, rest);
+    ? cutLinks(context, linksFrom(some, rest), `${a} → ${b} (drop)`, "drop")
+    : cutGroups(context, some, rest);
   return begun && { ...begun, lastsMs: random.pick([3000, 8000, 20_000, 40_000, 90_000]) };
 }
 
 /** The region is cut off, and its nodes come back half a second apart. */
-export function returnApart(place: Place): Begun {
-  const nodes = someRegion(place);
+export function returnApart(context: FaultContext): Begun {
+  const nodes = someRegion(context);
   if (nodes === undefined) return undefined;
-  const { network, scheduler } = place.cluster;
-  const links = linksBetween(nodes, others(place, ...nodes));
-  const begun = cutLinks(place, links, `${namesOf(nodes)} (drop)`, "drop");
+  const { network, scheduler } = context.cluster;
+  const links = linksBetween(nodes, others(context, ...nodes));
+  const begun = cutLinks(context, links, `${namesOf(nodes)} (drop)`, "drop");
   const undo = (): void => {
-    for (const [turn, node] of shuffled(place.random, nodes).entries()) {
+    for (const [turn, node] of shuffled(context.random, nodes).entries()) {
       scheduler.after(500 * turn, () => {
         for (const [from, to] of links) {
           if (from === node.id || to === node.id) network.mend(from, to);
@@ -90,12 +97,12 @@ export function returnApart(place: Place): Begun {
       });
     }
   };
-  return begun && { ...begun, undo, lastsMs: place.random.pick([4000, 9000, 15_000]) };
+  return begun && { ...begun, undo, lastsMs: context.random.pick([4000, 9000, 15_000]) };
 }
 
 /** An operator lets another region lead the control plane, as it also happens after restarts. */
-export function leadFromRegion(place: Place): Begun {
-  const { cluster, random } = place;
+export function leadFromRegion(context: FaultContext): Begun {
+  const { cluster, random } = context;
   const leader = cluster.leader()?.running;
   if (leader === undefined) return undefined;
   const { voters } = leader.driver.raftStatus().membership;

@@ -7,7 +7,7 @@ import { isUnderWay } from "../../../src/control/state/operation.js";
 import type { ChangeTerms } from "../../../src/service/admin/admin-service.js";
 import type { SimCluster } from "../../world/sim/sim-cluster.js";
 import type { RunningNode, SimNode } from "../../world/sim/sim-node.js";
-import { anyNode, type Begun, nothingToUndo, type Place } from "./fault.js";
+import { anyNode, type Begun, type FaultContext, nothingToUndo } from "./fault.js";
 
 /** How long an operator waits for an answer, milliseconds. */
 const patienceMs = 3000;
@@ -28,14 +28,14 @@ function ask(node: SimNode, work: (running: RunningNode, options: ChangeTerms) =
 }
 
 /** Moves a random shard's copy between random nodes. */
-export function moveShard(place: Place): Begun {
-  const { cluster, random } = place;
+export function moveShard(context: FaultContext): Begun {
+  const { cluster, random } = context;
   const shard = random.between(0, cluster.shardCount - 1);
   const names = [...cluster.nodes.keys()];
   const from = random.chance(0.6) ? "" : random.pick(names);
   const to = random.pick(names);
   const request = { shard, from, to, reason: "the suite asks" };
-  const isAsked = ask(anyNode(place), ({ resharding }, options) => {
+  const isAsked = ask(anyNode(context), ({ resharding }, options) => {
     resharding.moveShard(request, options, () => undefined);
   });
   return isAsked ? { whom: `shard ${shard} to ${to}`, undo: nothingToUndo } : undefined;
@@ -45,28 +45,28 @@ export function moveShard(place: Place): Begun {
 const splitsMax = 6;
 
 /** Splits a random shard at a random slot. */
-export function splitShard(place: Place): Begun {
-  const { cluster, random } = place;
+export function splitShard(context: FaultContext): Begun {
+  const { cluster, random } = context;
   const shard = random.between(0, cluster.shardCount - 1);
   if (cluster.shardCount >= cluster.knobs.shards + splitsMax) return undefined;
   const slots = cluster.control.newest.shards[shard]?.slots;
   if (slots === undefined || slots.lo === slots.hi) return undefined;
   const at = random.chance(0.5) ? undefined : random.between(slots.lo + 1, slots.hi);
   const request = { shard, at, reason: "the suite asks" };
-  const isAsked = ask(anyNode(place), ({ resharding }, options) => {
+  const isAsked = ask(anyNode(context), ({ resharding }, options) => {
     resharding.splitShard(request, options, () => undefined);
   });
   return isAsked ? { whom: `shard ${shard}`, undo: nothingToUndo } : undefined;
 }
 
 /** Drains a node and takes it back at the end, however far the drain has come. */
-export function drainNode(place: Place, node: SimNode): Begun {
+export function drainNode(context: FaultContext, node: SimNode): Begun {
   const request = { node: node.id, reason: "the suite asks" };
-  const isAsked = ask(anyNode(place), ({ resharding }, options) => {
+  const isAsked = ask(anyNode(context), ({ resharding }, options) => {
     resharding.drainNode(request, options, () => undefined);
   });
   if (!isAsked) return undefined;
-  return { whom: node.id, undo: () => takeBack(place.cluster, place.random, node) };
+  return { whom: node.id, undo: () => takeBack(context.cluster, context.random, node) };
 }
 
 /**
@@ -101,10 +101,10 @@ function takeBack(
  * Removes a node for good once it is empty: its process ends by itself when its vote is no longer
  * needed. At the end it comes back under the same name with an empty disk.
  */
-export function removeNode(place: Place, node: SimNode): Begun {
-  const { cluster, random } = place;
+export function removeNode(context: FaultContext, node: SimNode): Begun {
+  const { cluster, random } = context;
   if (node.isOnSpareDisk) return undefined;
-  const drained = drainNode(place, node);
+  const drained = drainNode(context, node);
   if (drained === undefined) return undefined;
   let over = false;
   const record = () => cluster.control.newest.nodes.get(node.id);
@@ -137,14 +137,14 @@ export function removeNode(place: Place, node: SimNode): Begun {
 }
 
 /** Moves, splits, drains, rebalances and cancellations in quick succession. */
-export function reshardStorm(place: Place): Begun {
-  const { cluster, random } = place;
+export function reshardStorm(context: FaultContext): Begun {
+  const { cluster, random } = context;
   const every = random.pick(stormEveryMs);
   const drained = new Set<SimNode>();
   let over = false;
   const strike = (): void => {
     if (over) return;
-    strikeOnce(place, drained);
+    strikeOnce(context, drained);
     cluster.scheduler.after(every * (0.5 + random.float()), strike);
   };
   strike();
@@ -157,19 +157,19 @@ export function reshardStorm(place: Place): Begun {
   };
 }
 
-function strikeOnce(place: Place, drained: Set<SimNode>): void {
-  const { cluster, random } = place;
+function strikeOnce(context: FaultContext, drained: Set<SimNode>): void {
+  const { cluster, random } = context;
   const draw = random.float();
-  if (draw < 0.5) moveShard(place);
-  else if (draw < 0.6) splitShard(place);
-  else if (draw < 0.8) cancelSome(place);
+  if (draw < 0.5) moveShard(context);
+  else if (draw < 0.6) splitShard(context);
+  else if (draw < 0.8) cancelSome(context);
   else if (draw < 0.9) {
-    ask(anyNode(place), ({ resharding }, options) => {
+    ask(anyNode(context), ({ resharding }, options) => {
       resharding.rebalance({ onto: "", reason: "the suite asks" }, options, () => undefined);
     });
   } else if (drained.size === 0) {
-    const node = anyNode(place);
-    if (drainNode(place, node) !== undefined) drained.add(node);
+    const node = anyNode(context);
+    if (drainNode(context, node) !== undefined) drained.add(node);
   } else {
     for (const node of drained) takeBack(cluster, random, node);
     drained.clear();
@@ -177,12 +177,12 @@ function strikeOnce(place: Place, drained: Set<SimNode>): void {
 }
 
 /** Cancels a random operation under way, if there is one. */
-function cancelSome(place: Place): Begun {
-  const { operations } = place.cluster.control.newest;
+function cancelSome(context: FaultContext): Begun {
+  const { operations } = context.cluster.control.newest;
   const open = [...operations.values()].filter(isUnderWay);
   if (open.length === 0) return undefined;
-  const { id, kind } = place.random.pick(open);
-  ask(anyNode(place), ({ resharding }, options) => {
+  const { id, kind } = context.random.pick(open);
+  ask(anyNode(context), ({ resharding }, options) => {
     resharding.cancel({ id, reason: "the suite gives it up" }, options, () => undefined);
   });
   return { whom: `operation ${id} (${kind})`, undo: nothingToUndo };

@@ -3,14 +3,14 @@
 import { instant } from "../../../src/base/time.js";
 import type { NodeId } from "../../../src/model/ids.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
-import { type Begun, nothingToUndo, type Place } from "./fault.js";
+import { type Begun, type FaultContext, nothingToUndo } from "./fault.js";
 
 /** How long an operator waits for an answer, milliseconds. */
 const patienceMs = 2000;
 
 /** Gives a node a vote, takes one away, or both at once. */
-export function changeVoters(place: Place): Begun {
-  const { cluster, random } = place;
+export function changeVoters(context: FaultContext): Begun {
+  const { cluster, random } = context;
   const leader = cluster.leader()?.running;
   if (leader === undefined) return undefined;
   const { membership } = leader.driver.raftStatus();

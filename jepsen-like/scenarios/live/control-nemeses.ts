@@ -5,23 +5,23 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { LiveNode } from "../../world/live/live-node.js";
 import {
   type Nemesis,
+  type NemesisContext,
   nobody,
   type Outcome,
-  type Place,
   shardsOf,
   shuffled,
   somePrimary,
 } from "./nemesis.js";
 
 export const controlNemeses = {
-  "hand-over": async (place) => handOver(place, await somePrimary(place)),
-  "hand-over-and-kill": async (place) =>
-    strike(place, await somePrimary(place), {
+  "hand-over": async (context) => handOver(context, await somePrimary(context)),
+  "hand-over-and-kill": async (context) =>
+    strike(context, await somePrimary(context), {
       begin: (node) => node.kill(),
       end: async (node) => node.revive(),
     }),
-  "hand-over-and-pause": async (place) =>
-    strike(place, await somePrimary(place), {
+  "hand-over-and-pause": async (context) =>
+    strike(context, await somePrimary(context), {
       begin: async (node) => node.pause(),
       end: async (node) => node.resume(),
     }),
@@ -31,9 +31,9 @@ export const controlNemeses = {
 const shardsAtOnce = 4;
 
 /** Asks a node to hand over some shards; returns how many it did. */
-async function handOverSome(place: Place, node: LiveNode): Promise<number> {
-  const shards = shuffled(place.random, await shardsOf(place, node.id)).slice(0, shardsAtOnce);
-  const { operator } = place.cluster;
+async function handOverSome(context: NemesisContext, node: LiveNode): Promise<number> {
+  const shards = shuffled(context.random, await shardsOf(context, node.id)).slice(0, shardsAtOnce);
+  const { operator } = context.cluster;
   const done = await Promise.all(
     shards.map((shard) =>
       operator.handOver(shard).then(
@@ -45,23 +45,23 @@ async function handOverSome(place: Place, node: LiveNode): Promise<number> {
   return done.filter(Boolean).length;
 }
 
-async function handOver(place: Place, node: LiveNode | undefined): Promise<Outcome> {
+async function handOver(context: NemesisContext, node: LiveNode | undefined): Promise<Outcome> {
   if (node === undefined) return nobody;
-  place.bites();
-  const moved = await handOverSome(place, node);
+  context.bites();
+  const moved = await handOverSome(context, node);
   if (moved === 0) return { kind: "indeterminate", why: `${node.id} handed nothing over` };
   return {
     kind: "installed",
     whom: `${moved} shards of ${node.id}`,
     victims: [node.id],
-    lastsMs: place.leaseMs,
+    lastsMs: context.leaseMs,
     undo: async () => undefined,
   };
 }
 
 /** Begins hand-overs, and a few milliseconds later a fault hits the node. */
 async function strike(
-  place: Place,
+  context: NemesisContext,
   node: LiveNode | undefined,
   blow: {
     readonly begin: (node: LiveNode) => Promise<void>;
@@ -69,15 +69,15 @@ async function strike(
   },
 ): Promise<Outcome> {
   if (node === undefined) return nobody;
-  const asked = handOverSome(place, node);
-  await delay(place.random.float() * 25);
-  place.bites();
+  const asked = handOverSome(context, node);
+  await delay(context.random.float() * 25);
+  context.bites();
   await blow.begin(node);
   return {
     kind: "installed",
     whom: node.id,
     victims: [node.id],
-    lastsMs: 2.5 * place.leaseMs,
+    lastsMs: 2.5 * context.leaseMs,
     undo: async () => {
       await blow.end(node);
       await asked;

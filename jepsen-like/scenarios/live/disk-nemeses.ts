@@ -3,12 +3,12 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { demand } from "../../invariants/violation.js";
 import type { LiveNode } from "../../world/live/live-node.js";
-import { anyNode, type Nemesis, type Outcome, type Place } from "./nemesis.js";
+import { anyNode, type Nemesis, type NemesisContext, type Outcome } from "./nemesis.js";
 
 export const diskNemeses = {
-  "disk-full": async (place) => diskFull(place, anyNode(place)),
-  "store-bit-flip": async (place) => damageStore(place, anyNode(place), flipBit(place)),
-  "store-truncate": async (place) => damageStore(place, anyNode(place), truncate(place)),
+  "disk-full": async (context) => diskFull(context, anyNode(context)),
+  "store-bit-flip": async (context) => damageStore(context, anyNode(context), flipBit(context)),
+  "store-truncate": async (context) => damageStore(context, anyNode(context), truncate(context)),
 } as const satisfies Record<string, Nemesis>;
 
 /** Milliseconds within which a node must have started or refused to. */
@@ -18,7 +18,10 @@ const lookMs = 50;
 const promisedBytes = 4000;
 
 /** No file of the node's process may grow: every write of its log fails as on a full disk. */
-async function diskFull({ cluster, leaseMs, bites }: Place, node: LiveNode): Promise<Outcome> {
+async function diskFull(
+  { cluster, leaseMs, bites }: NemesisContext,
+  node: LiveNode,
+): Promise<Outcome> {
   bites();
   // The node may end; it must not continue as if it had written.
   node.mayEnd();
@@ -44,7 +47,7 @@ async function diskFull({ cluster, leaseMs, bites }: Place, node: LiveNode): Pro
 
 type Change = (bytes: Buffer) => Buffer;
 
-function flipBit({ random }: Place): Change {
+function flipBit({ random }: NemesisContext): Change {
   return (bytes) => {
     const changed = Buffer.from(bytes);
     const at = random.between(0, Math.max(0, bytes.length - 1));
@@ -53,7 +56,7 @@ function flipBit({ random }: Place): Change {
   };
 }
 
-function truncate({ random }: Place): Change {
+function truncate({ random }: NemesisContext): Change {
   return (bytes) => bytes.subarray(0, Math.floor(bytes.length * random.float()));
 }
 
@@ -62,7 +65,7 @@ function truncate({ random }: Place): Change {
  * continues with an empty disk, and gets the undamaged old one back at the end.
  */
 async function damageStore(
-  { cluster, leaseMs, bites }: Place,
+  { cluster, leaseMs, bites }: NemesisContext,
   node: LiveNode,
   change: Change,
 ): Promise<Outcome> {

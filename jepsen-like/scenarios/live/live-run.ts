@@ -18,7 +18,7 @@ import type { Episode } from "./availability.js";
 import { HarnessFailure, type LiveOptions } from "./live-report.js";
 import { type LiveScenario, type NemesisName, nemeses } from "./live-scenarios.js";
 import { Linearizable, OneOf, PassingKeys, ShardProbe } from "./live-workloads.js";
-import { type Installed, type Place, type Probes, shuffled } from "./nemesis.js";
+import { type Installed, type NemesisContext, type Probes, shuffled } from "./nemesis.js";
 
 /** Milliseconds for which clients keep their keys, and the number of keys in each namespace. */
 const generationMs = 4000;
@@ -236,7 +236,7 @@ export class LiveRun {
   async #nemesis(name: NemesisName): Promise<void> {
     const cluster = this.#cluster;
     let from: number | undefined;
-    const place: Place = {
+    const context: NemesisContext = {
       cluster,
       random: this.#random,
       leaseMs: cluster.options.leaseMs,
@@ -247,7 +247,7 @@ export class LiveRun {
       workload: this.#workload,
     };
     const [led, before] = await Promise.all([cluster.primaries(), cluster.operator.status()]);
-    const outcome = await nemeses[name](place);
+    const outcome = await nemeses[name](context);
     if (outcome.kind !== "installed") {
       const row = `${name}: ${outcome.why}`;
       this[outcome.kind][row] = (this[outcome.kind][row] ?? 0) + 1;

@@ -1,7 +1,7 @@
 // Nemeses that only change the load: hard requests of clients, and policies that flip under them.
 
 import { setTimeout as delay } from "node:timers/promises";
-import type { Nemesis, Outcome, Place } from "./nemesis.js";
+import type { Nemesis, NemesisContext, Outcome } from "./nemesis.js";
 
 export const loadNemeses = {
   "hot-key": async (place) => {
@@ -12,7 +12,7 @@ export const loadNemeses = {
   "flip-policies": (place) => flipPolicies(place),
 } as const satisfies Record<string, Nemesis>;
 
-function installed({ leaseMs }: Place, whom: string, end: () => void): Outcome {
+function installed({ leaseMs }: NemesisContext, whom: string, end: () => void): Outcome {
   const undo = async (): Promise<void> => end();
   return { kind: "installed", whom, victims: [], lastsMs: 4 * leaseMs, undo };
 }
@@ -21,7 +21,7 @@ function installed({ leaseMs }: Place, whom: string, end: () => void): Outcome {
 const flipEveryMs = 150;
 
 /** Eviction policies and other limits of the workload's namespaces change repeatedly. */
-async function flipPolicies(place: Place): Promise<Outcome> {
+async function flipPolicies(place: NemesisContext): Promise<Outcome> {
   const { cluster, random, workload } = place;
   let over = false;
   const flip = async (): Promise<void> => {

@@ -7,7 +7,7 @@ import type { LiveNode } from "../../world/live/live-node.js";
 import type { MixedWorkload } from "../workload.js";
 
 /** The tools of a nemesis. */
-export type Place = {
+export type NemesisContext = {
   readonly cluster: LiveCluster;
   readonly random: Random;
   readonly leaseMs: number;
@@ -47,13 +47,16 @@ export type Outcome =
   /** It was started, but it is unknown whether it took effect. Everything is undone already. */
   | { readonly kind: "indeterminate"; readonly why: string };
 
-export type Nemesis = (place: Place) => Promise<Outcome>;
+export type Nemesis = (context: NemesisContext) => Promise<Outcome>;
 
 /** There was no victim. */
 export const nobody: Outcome = { kind: "indeterminate", why: "nobody to hit was known" };
 
 /** Some node that leads shards now, preferably one that does not lead the control plane. */
-export async function somePrimary({ cluster, random }: Place): Promise<LiveNode | undefined> {
+export async function somePrimary({
+  cluster,
+  random,
+}: NemesisContext): Promise<LiveNode | undefined> {
   const [led, leader] = await Promise.all([cluster.primaries(), cluster.leader()]);
   const names = [...led.keys()];
   const others = names.filter((name) => name !== leader?.id);
@@ -62,16 +65,16 @@ export async function somePrimary({ cluster, random }: Place): Promise<LiveNode 
 }
 
 /** Some node. */
-export function anyNode({ cluster, random }: Place): LiveNode {
+export function anyNode({ cluster, random }: NemesisContext): LiveNode {
   return random.pick([...cluster.nodes.values()]);
 }
 
-export function othersThan({ cluster }: Place, names: readonly string[]): string[] {
+export function othersThan({ cluster }: NemesisContext, names: readonly string[]): string[] {
   return [...cluster.nodes.keys()].filter((name) => !names.includes(name));
 }
 
 /** The ids of the shards that a node leads now. */
-export async function shardsOf({ cluster }: Place, node: string): Promise<number[]> {
+export async function shardsOf({ cluster }: NemesisContext, node: string): Promise<number[]> {
   return ((await cluster.primaries()).get(node) ?? []).map(({ id }) => Number(id));
 }
 

@@ -5,9 +5,9 @@ import type { LiveNode } from "../../world/live/live-node.js";
 import {
   anyNode,
   type Nemesis,
+  type NemesisContext,
   nobody,
   type Outcome,
-  type Place,
   shuffled,
   somePrimary,
 } from "./nemesis.js";
@@ -18,23 +18,23 @@ const leaveMsMax = 20_000;
 const backMsMax = 60_000;
 
 export const processNemeses = {
-  "kill-primary": async (place) => kill(place, [await somePrimary(place)]),
-  "kill-leader": async (place) => kill(place, [await place.cluster.leader()]),
-  "kill-leader-and-primary": async (place) =>
-    kill(place, [await place.cluster.leader(), await somePrimary(place)]),
-  "kill-half-of-primaries": async (place) => kill(place, await halfOfPrimaries(place)),
-  "power-loss": (place) => powerLoss(place),
-  terminate: async (place) => terminate(place, await somePrimary(place)),
-  "rolling-restart": (place) => rollingRestart(place),
-  "pause-half-a-lease": async (place) => pause(place, 0.5, await somePrimary(place)),
-  "pause-1.5-leases": async (place) => pause(place, 1.5, await somePrimary(place)),
-  "pause-5-leases": async (place) => pause(place, 5, await somePrimary(place)),
-  "pause-leader": async (place) => pause(place, 1.5, await place.cluster.leader()),
-  "restart-empty": async (place) => restartEmpty(place, anyNode(place)),
+  "kill-primary": async (context) => kill(context, [await somePrimary(context)]),
+  "kill-leader": async (context) => kill(context, [await context.cluster.leader()]),
+  "kill-leader-and-primary": async (context) =>
+    kill(context, [await context.cluster.leader(), await somePrimary(context)]),
+  "kill-half-of-primaries": async (context) => kill(context, await halfOfPrimaries(context)),
+  "power-loss": (context) => powerLoss(context),
+  terminate: async (context) => terminate(context, await somePrimary(context)),
+  "rolling-restart": (context) => rollingRestart(context),
+  "pause-half-a-lease": async (context) => pause(context, 0.5, await somePrimary(context)),
+  "pause-1.5-leases": async (context) => pause(context, 1.5, await somePrimary(context)),
+  "pause-5-leases": async (context) => pause(context, 5, await somePrimary(context)),
+  "pause-leader": async (context) => pause(context, 1.5, await context.cluster.leader()),
+  "restart-empty": async (context) => restartEmpty(context, anyNode(context)),
 } as const satisfies Record<string, Nemesis>;
 
 async function kill(
-  { random, leaseMs, bites }: Place,
+  { random, leaseMs, bites }: NemesisContext,
   wanted: readonly (LiveNode | undefined)[],
 ): Promise<Outcome> {
   const nodes = [...new Set(wanted.filter((node) => node !== undefined))];
@@ -54,7 +54,7 @@ async function kill(
 }
 
 /** Half of the nodes that lead shards, but never a majority of all nodes. */
-async function halfOfPrimaries({ cluster, random }: Place): Promise<LiveNode[]> {
+async function halfOfPrimaries({ cluster, random }: NemesisContext): Promise<LiveNode[]> {
   const names = [...(await cluster.primaries()).keys()];
   const most = Math.floor((cluster.nodes.size - 1) / 2);
   const count = Math.min(most, Math.ceil(names.length / 2));
@@ -62,7 +62,7 @@ async function halfOfPrimaries({ cluster, random }: Place): Promise<LiveNode[]> 
   return chosen.map((name) => cluster.node(name));
 }
 
-async function powerLoss({ cluster, random, leaseMs, bites }: Place): Promise<Outcome> {
+async function powerLoss({ cluster, random, leaseMs, bites }: NemesisContext): Promise<Outcome> {
   const nodes = [...cluster.nodes.values()];
   bites();
   await Promise.all(nodes.map((node) => node.kill()));
@@ -77,7 +77,7 @@ async function powerLoss({ cluster, random, leaseMs, bites }: Place): Promise<Ou
   };
 }
 
-async function terminate({ bites }: Place, node: LiveNode | undefined): Promise<Outcome> {
+async function terminate({ bites }: NemesisContext, node: LiveNode | undefined): Promise<Outcome> {
   if (node === undefined) return nobody;
   bites();
   node.terminate();
@@ -95,7 +95,7 @@ async function terminate({ bites }: Place, node: LiveNode | undefined): Promise<
   };
 }
 
-async function rollingRestart({ cluster, bites }: Place): Promise<Outcome> {
+async function rollingRestart({ cluster, bites }: NemesisContext): Promise<Outcome> {
   bites();
   for (const node of cluster.nodes.values()) {
     node.terminate();
@@ -115,7 +115,7 @@ async function rollingRestart({ cluster, bites }: Place): Promise<Outcome> {
 }
 
 async function pause(
-  { leaseMs, bites }: Place,
+  { leaseMs, bites }: NemesisContext,
   leases: number,
   node: LiveNode | undefined,
 ): Promise<Outcome> {
@@ -133,7 +133,7 @@ async function pause(
 
 /** The node comes back without its disk, so it cannot vote; later it gets the disk back. */
 async function restartEmpty(
-  { leaseMs, bites }: Place,
+  { leaseMs, bites }: NemesisContext,
   node: LiveNode | undefined,
 ): Promise<Outcome> {
   if (node === undefined) return nobody;

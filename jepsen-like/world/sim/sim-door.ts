@@ -21,14 +21,14 @@ export type Attempt =
   | { readonly kind: "map"; readonly map: ShardMap }
   /** A flush is effective on every shard. */
   | { readonly kind: "flushed" }
-  | { readonly kind: "told"; readonly told: Told }
+  | { readonly kind: "told"; readonly told: OperatorReply }
   /** No connection: it surely did not happen. */
   | { readonly kind: "unreachable" }
   /** The connection broke, or nothing came in time: it may have happened. */
   | { readonly kind: "lost" };
 
 /** The answer to an operator: of a change, or the result of a read. */
-export type Told =
+export type OperatorReply =
   | { readonly kind: "changed"; readonly index: number; readonly value: number }
   | { readonly kind: "seen"; readonly namespace: SeenNamespace | undefined };
 

@@ -106,7 +106,7 @@ export function firstAddressOf(id: NodeId): string {
 }
 
 /** A disk with a process on it, and where that is reached. */
-type Place = { readonly disk: SimDisk; readonly address: string; readonly end: NodeId };
+type Machine = { readonly disk: SimDisk; readonly address: string; readonly end: NodeId };
 
 /** The other machine's name and address, where a second process of a node runs. */
 export function twinOf(id: NodeId): string {
@@ -208,7 +208,7 @@ export class SimNode {
   }
 
   /** Starts a process; `begun` gets it before it does anything. */
-  #start(place: Place, begun: (running: RunningNode) => void): void {
+  #start(place: Machine, begun: (running: RunningNode) => void): void {
     this.#boots++;
     const { scheduler, random, observer, clockRate } = this.#options;
     let running: RunningNode | undefined;
@@ -528,7 +528,7 @@ export class SimNode {
   }
 
   #nodeOptions(
-    { disk, address, end }: Place,
+    { disk, address, end }: Machine,
     { process, clock, of }: { process: SimProcess; clock: SimClock; of: TappedDriver },
   ): NodeOptions {
     const name = `${this.id}#${this.#boots}`;

@@ -6,7 +6,7 @@ import type { NodeId } from "../../../src/model/ids.js";
 import type { Changed, ChangeTerms } from "../../../src/service/admin/admin-service.js";
 import type { AdminAction, AdminHistory, AdminOperation } from "../../admin-history.js";
 import type { Scheduler } from "./scheduler.js";
-import type { Attempt, SimDoor, Told } from "./sim-door.js";
+import type { Attempt, OperatorReply, SimDoor } from "./sim-door.js";
 import type { RunningNode, SimNode } from "./sim-node.js";
 
 export type SimOperatorOptions = {
@@ -203,7 +203,7 @@ function toldOf(changed: Changed): Attempt {
   return { kind: "told", told: { kind: "changed", index, value } };
 }
 
-function seenAt({ driver }: RunningNode, name: string): Told {
+function seenAt({ driver }: RunningNode, name: string): OperatorReply {
   const record = driver.state.namespaces.get(name);
   if (record === undefined) return { kind: "seen", namespace: undefined };
   const { version, generation, config } = record;

@@ -19,7 +19,7 @@ type Stored<Content> = {
 };
 
 /** An item that may be served. */
-export type Found<Content> = Omit<Written<Content>, "expire"> & {
+export type ServableItem<Content> = Omit<Written<Content>, "expire"> & {
   /** Milliseconds since it was stored. */
   readonly ageMs: number;
   /** Whether one of its tags wants a new one, while this one may still be served. */
@@ -46,7 +46,10 @@ export class NextItems {
   }
 
   /** @param more tags that count for this reader, besides the item's own */
-  async read<Content>(key: string, more: readonly string[]): Promise<Found<Content> | undefined> {
+  async read<Content>(
+    key: string,
+    more: readonly string[],
+  ): Promise<ServableItem<Content> | undefined> {
     return this.#quietly(`read ${key}`, async () => {
       const found = await (await this.#source.items()).lookup(key, waiting);
       if (found.status !== "HIT") return undefined;

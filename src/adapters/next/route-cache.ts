@@ -4,7 +4,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { CacheSource } from "../item-source.js";
-import { clock, type Found, NextItems, type NextOptions } from "./next-items.js";
+import { clock, NextItems, type NextOptions, type ServableItem } from "./next-items.js";
 import type { Durations } from "./tag-marks.js";
 
 /** The options that Next.js gives a new handler, as far as they matter here. */
@@ -158,7 +158,10 @@ function tagsOf(value: Content | null): string[] {
  * An answer that Next.js serves while it makes a new one. It has no field for that, so the entry is
  * given an age above its time to revalidate.
  */
-function staleEntry({ content, ageMs }: Found<Kept>, { revalidate }: ReadContext): RouteEntry {
+function staleEntry(
+  { content, ageMs }: ServableItem<Kept>,
+  { revalidate }: ReadContext,
+): RouteEntry {
   const { value, cacheControl } = content;
   const now = clock();
   if (value?.kind === "FETCH") {

@@ -36,7 +36,7 @@ const tagBytesMax = 256;
 /** With more rows, a result has the tag of their table. */
 const rowsMax = 6;
 
-type Found = { readonly use: TableUse; readonly name: string; readonly table: FollowedTable };
+type UsedTable = { readonly use: TableUse; readonly name: string; readonly table: FollowedTable };
 
 export function planOf(
   kind: string,
@@ -48,7 +48,7 @@ export function planOf(
   if (facts.isReplica && !board.hasReplicas) {
     return "a replica answers, and the worker's configuration names none";
   }
-  const found: Found[] = [];
+  const found: UsedTable[] = [];
   // Policies look at further tables, which are added on the way.
   const all = [...uses];
   for (const use of all) {
@@ -121,7 +121,7 @@ function nameOf(use: TableUse, facts: SessionFacts, board: KnownBoard): string |
 }
 
 /** The tags of the only rows that count, or that of the table. */
-function tagsOf(database: string, { use, name, table }: Found): readonly string[] {
+function tagsOf(database: string, { use, name, table }: UsedTable): readonly string[] {
   const rows = rowsOf(use, table)?.map((key) => rowTag(database, name, key));
   const areShort = rows?.every((tag) => Buffer.byteLength(tag) <= tagBytesMax) ?? false;
   return rows && areShort ? [...rows, wholeTag(database, name)] : [tableTag(database, name)];

@@ -78,7 +78,7 @@ export function loadsOf(
     if (node.state !== "GONE") loads.set(node.id, { copies: 0, primaries: 0 });
   }
   for (const shard of state.shards) {
-    const { holders, primary } = placeAfter(shard, byShard.get(shard.id));
+    const { holders, primary } = placementAfter(shard, byShard.get(shard.id));
     for (const node of holders) {
       const load = loads.get(node);
       if (load === undefined) continue;
@@ -89,15 +89,15 @@ export function loadsOf(
   return loads;
 }
 
-type Place = { holders: NodeId[]; primary: NodeId | undefined };
+type Placement = { holders: NodeId[]; primary: NodeId | undefined };
 
 /** A zone's name counts within its region. */
 type Spot = { readonly region: string; readonly zone: string };
 
-function placeAfter(
+function placementAfter(
   shard: Shard,
   move: Pick<PlannedMove, "from" | "to" | "what"> | undefined,
-): Place {
+): Placement {
   const holders = copiesOf(shard).map(({ node }) => node);
   const primary = shard.primary?.node;
   if (move === undefined) return { holders, primary };
@@ -121,7 +121,7 @@ class Board {
   readonly #nodes: readonly NodeRecord[];
   readonly #ring: Ring;
   readonly #spots: ReadonlyMap<NodeId, Spot>;
-  readonly #places: Place[];
+  readonly #placements: Placement[];
   /** The shards that may still be moved, by the nodes that have copies of them. */
   readonly #movable = new Map<NodeId, Set<Shard>>();
   /** By node and shard: how many other nodes come before this one on the ring. */
@@ -156,9 +156,9 @@ class Board {
       ]),
     );
     const moving = movesByShard(state.underWay);
-    this.#places = state.shards.map((shard) => placeAfter(shard, moving.get(shard.id)));
+    this.#placements = state.shards.map((shard) => placementAfter(shard, moving.get(shard.id)));
     for (const shard of state.shards) {
-      const { holders = [], primary } = this.#places[shard.id] ?? {};
+      const { holders = [], primary } = this.#placements[shard.id] ?? {};
       const chosen = wish === undefined ? undefined : chosenOver(shard, state);
       const isFixed = moving.has(shard.id) || chosen !== undefined;
       for (const node of holders.filter(isHere)) {
@@ -230,7 +230,7 @@ class Board {
     ranked.sort((a, b) => b.rank - a.rank || b.shard.id - a.shard.id);
     const candidates: Candidates = { led: [], others: [] };
     for (const { shard } of ranked) {
-      const isLed = this.#places[shard.id]?.primary === from.id;
+      const isLed = this.#placements[shard.id]?.primary === from.id;
       candidates[isLed ? "led" : "others"].push(shard);
     }
     this.#ranked.set(name, candidates);
@@ -249,7 +249,7 @@ class Board {
 
   /** The rank of a shard's copy on that node: lower is better, undefined = impossible. */
   #rank(shard: Shard, from: NodeRecord, to: NodeRecord): number | undefined {
-    const place = this.#places[shard.id];
+    const place = this.#placements[shard.id];
     if (place === undefined || place.holders.includes(to.id)) return undefined;
     const others = place.holders.filter((node) => node !== from.id);
     if (this.#spread([...others, to.id]) < this.#spread(place.holders)) return undefined;
@@ -271,7 +271,8 @@ class Board {
   }
 
   #roleRank(shard: Shard, from: NodeRecord, to: NodeRecord): number | undefined {
-    const isLed = this.#places[shard.id]?.primary === from.id && shard.primary?.node === from.id;
+    const isLed =
+      this.#placements[shard.id]?.primary === from.id && shard.primary?.node === from.id;
     return isLed && hasMember(shard.inSync, memberOf(to)) ? shard.id : undefined;
   }
 
@@ -289,7 +290,7 @@ class Board {
     from: NodeRecord,
     to: NodeRecord,
   ): PlannedMove | undefined {
-    const place = this.#places[shard.id];
+    const place = this.#placements[shard.id];
     const member = copiesOf(shard).find(({ node }) => node === from.id);
     if (place === undefined || member === undefined) return undefined;
     for (const node of place.holders) this.#movableOf(node).delete(shard);

@@ -2,10 +2,10 @@
 
 import type { Random } from "../../base/random.js";
 import { after, type Duration, type Instant, longAgo } from "../../base/time.js";
-import type { Place } from "./place.js";
+import type { KeyAddress } from "./key-address.js";
 
 /** Outcomes of loads within one window. */
-type Counts = { worked: number; failed: number; readonly failedKeys: Set<Place> };
+type Counts = { worked: number; failed: number; readonly failedKeys: Set<KeyAddress> };
 
 const noCounts = (): Counts => ({ worked: 0, failed: 0, failedKeys: new Set() });
 
@@ -66,14 +66,14 @@ export class Breaker {
    * @param restMs how long, more or less
    */
   failed(
-    place: Place,
+    address: KeyAddress,
     { pct, restMs }: { readonly pct: number; readonly restMs: Duration },
     now: Instant,
   ): void {
     this.#turnOver(now);
     const { failedKeys } = this.#present;
     this.#present.failed++;
-    if (failedKeys.size < failedKeysMin) failedKeys.add(place);
+    if (failedKeys.size < failedKeysMin) failedKeys.add(address);
     if (this.#restsUntil !== undefined) {
       this.#worked = 0;
       return;

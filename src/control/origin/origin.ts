@@ -8,10 +8,10 @@ import type { NamespaceConfig } from "../../model/namespace-config.js";
 import { AdaptiveLimit } from "./adaptive-limit.js";
 import { Breaker } from "./breaker.js";
 import { FailedKeys } from "./failed-keys.js";
-import type { Place } from "./place.js";
+import type { KeyAddress } from "./key-address.js";
 import { permitsOf } from "./shares.js";
 
-type Load = { readonly place: Place; begunAt: Instant; until: Instant };
+type Load = { readonly address: KeyAddress; begunAt: Instant; until: Instant };
 
 /**
  * How a load ended. `unused` = it never asked the origin, or its caller has left: that says nothing
@@ -30,10 +30,10 @@ export class Origin {
   #granted = 0;
   readonly #loads = new Map<string, Load>();
   /** Keys whose callers wait, in the order of their arrival, and keys that rest meanwhile. */
-  readonly #queue = new Set<Place>();
-  readonly #resting = new Set<Place>();
+  readonly #queue = new Set<KeyAddress>();
+  readonly #resting = new Set<KeyAddress>();
   /** Keys whose turn has come. */
-  readonly #admitted = new Set<Place>();
+  readonly #admitted = new Set<KeyAddress>();
   readonly #failedKeys: FailedKeys;
   readonly #breaker: Breaker;
   readonly #rate = new RateBucket();
@@ -97,18 +97,18 @@ export class Origin {
   }
 
   /** Whether a load of this key may begin now. Keys that wait already come first. */
-  mayLoad(place: Place, now: Instant): boolean {
-    if (this.#admitted.has(place)) return true;
-    if (this.#failedKeys.restsUntil(place) > now) return false;
+  mayLoad(address: KeyAddress, now: Instant): boolean {
+    if (this.#admitted.has(address)) return true;
+    if (this.#failedKeys.restsUntil(address) > now) return false;
     return this.#queue.size === 0 && this.#hasRoom(now);
   }
 
   /** A load begins. `until` = the latest time at which it may end, as far as is known. */
-  begin(load: string, place: Place, until: Instant, now: Instant): void {
-    this.forget(place);
+  begin(load: string, address: KeyAddress, until: Instant, now: Instant): void {
+    this.forget(address);
     this.#rate.take(now);
     this.#breaker.began();
-    this.#loads.set(load, { place, begunAt: now, until });
+    this.#loads.set(load, { address, begunAt: now, until });
   }
 
   /** The caller is told only now that it may load, and may do so until then. */
@@ -123,52 +123,52 @@ export class Origin {
   end(load: string, how: LoadEnd, now: Instant): boolean {
     const ended = this.#loads.get(load);
     if (ended === undefined) return false;
-    const { place, begunAt } = ended;
+    const { address, begunAt } = ended;
     const running = this.#loads.size;
     this.#loads.delete(load);
     const { originBreakerPct: pct, originRestMs: restMs, originAdaptive } = this.#config;
     if (how === "worked") {
       const tookMs = now - begunAt;
-      this.#failedKeys.worked(place);
+      this.#failedKeys.worked(address);
       this.#breaker.worked(now);
       const bounds = { granted: this.#granted, ceiling: this.#total };
       if (originAdaptive) this.#adaptive.worked(tookMs, running, bounds);
       this.#measured = Math.min(this.#measured + 1, averagedLoads);
       this.#loadMs += (tookMs - this.#loadMs) / this.#measured;
     } else if (how === "failed") {
-      this.#failedKeys.failed(place, restMs, now);
-      this.#breaker.failed(place, { pct, restMs }, now);
+      this.#failedKeys.failed(address, restMs, now);
+      this.#breaker.failed(address, { pct, restMs }, now);
       if (originAdaptive) this.#adaptive.failed(this.#granted);
     }
     return true;
   }
 
   /** Callers wait for their turn to load this key. */
-  await(place: Place, now: Instant): void {
-    this.#admitted.delete(place);
-    if (this.#failedKeys.restsUntil(place) > now) this.#resting.add(place);
-    else this.#queue.add(place);
+  await(address: KeyAddress, now: Instant): void {
+    this.#admitted.delete(address);
+    if (this.#failedKeys.restsUntil(address) > now) this.#resting.add(address);
+    else this.#queue.add(address);
   }
 
-  isAwaited(place: Place): boolean {
-    return this.#queue.has(place) || this.#resting.has(place) || this.#admitted.has(place);
+  isAwaited(address: KeyAddress): boolean {
+    return this.#queue.has(address) || this.#resting.has(address) || this.#admitted.has(address);
   }
 
   /** Nobody waits for this key any more. */
-  forget(place: Place): void {
-    this.#queue.delete(place);
-    this.#resting.delete(place);
-    this.#admitted.delete(place);
+  forget(address: KeyAddress): void {
+    this.#queue.delete(address);
+    this.#resting.delete(address);
+    this.#admitted.delete(address);
   }
 
   /** The keys whose turn has come: their callers must ask again before the next call. */
-  admit(now: Instant): Iterable<Place> {
+  admit(now: Instant): Iterable<KeyAddress> {
     this.#admitted.clear();
-    for (const place of this.#queue) {
+    for (const address of this.#queue) {
       if (!this.#hasRoom(now)) break;
-      this.#queue.delete(place);
-      if (this.#failedKeys.restsUntil(place) > now) this.#resting.add(place);
-      else this.#admitted.add(place);
+      this.#queue.delete(address);
+      if (this.#failedKeys.restsUntil(address) > now) this.#resting.add(address);
+      else this.#admitted.add(address);
     }
     return this.#admitted;
   }
@@ -176,10 +176,10 @@ export class Origin {
   /** Ends loads whose time is up, and the rests of keys. */
   tick(now: Instant): void {
     for (const [load, { until }] of this.#loads) if (until <= now) this.end(load, "failed", now);
-    for (const place of this.#resting) {
-      if (this.#failedKeys.restsUntil(place) > now) continue;
-      this.#resting.delete(place);
-      this.#queue.add(place);
+    for (const address of this.#resting) {
+      if (this.#failedKeys.restsUntil(address) > now) continue;
+      this.#resting.delete(address);
+      this.#queue.add(address);
     }
   }
 

@@ -7,12 +7,12 @@ import type { NamespaceId } from "../../model/ids.js";
 import { type Settings, stretched } from "../../model/settings.js";
 import type { OriginGrant, OriginReport } from "../lease/message.js";
 import type { ControlState } from "../state/control-state.js";
+import type { KeyAddress } from "./key-address.js";
 import type { LostPermits } from "./loans.js";
 import { Origin } from "./origin.js";
-import type { Place } from "./place.js";
 import { permitsOf } from "./shares.js";
 
-type Known = {
+type OriginState = {
   readonly origin: Origin;
   /** The leader's newest count of lost permits; the next leader must hear of them. */
   lost: LostPermits;
@@ -24,7 +24,7 @@ const nothing: LostPermits = { permits: 0, until: longAgo };
 
 export class Origins {
   readonly #random: Random;
-  readonly #known = new Map<NamespaceId, Known>();
+  readonly #known = new Map<NamespaceId, OriginState>();
   /** The newest heartbeat whose confirmation counts. */
   #grantedSeq = 0;
 
@@ -103,7 +103,7 @@ export class Origins {
   }
 
   /** The keys whose turn has come. */
-  *admit(now: Instant): Iterable<Place> {
+  *admit(now: Instant): Iterable<KeyAddress> {
     for (const { origin } of this.#known.values()) yield* origin.admit(now);
   }
 }

@@ -29,11 +29,11 @@ const bytesPerUnit = 8192;
 /** A key is remembered when it is seen this often: most are never seen again. */
 const seenToKeep = 2;
 
-type Place = Omit<KeyUse, "key"> & { key: Uint8Array | undefined; seen: number };
+type SampledKey = Omit<KeyUse, "key"> & { key: Uint8Array | undefined; seen: number };
 
 export class KeySampler {
   readonly #heaviest = new SpaceSaving(places);
-  readonly #uses: Place[] = [];
+  readonly #uses: SampledKey[] = [];
   readonly #random = new Random(1);
   /** One of so many requests is looked at. The gaps vary, so that no client's rhythm fits them. */
   #interval = 1;
@@ -58,7 +58,7 @@ export class KeySampler {
 
   /** Counts reads that a near cache answered. They cost nothing here, but make the key heavy. */
   near(namespace: ResolvedNamespace, key: Uint8Array, reads: number): void {
-    const at = this.#placeOf(namespace, key);
+    const at = this.#indexOf(namespace, key);
     this.#heaviest.add(at, reads);
     const use = this.#uses[at];
     if (use === undefined) return;
@@ -68,7 +68,7 @@ export class KeySampler {
 
   /** The uses since the last call, and the cost of all requests together. */
   drain(): { readonly uses: readonly KeyUse[]; readonly cost: number } {
-    const uses = this.#uses.filter((use): use is Place & KeyUse => use.key !== undefined);
+    const uses = this.#uses.filter((use): use is SampledKey & KeyUse => use.key !== undefined);
     const cost = this.#cost;
     this.#heaviest.clear();
     this.#uses.length = 0;
@@ -90,7 +90,7 @@ export class KeySampler {
     if (++this.#samples % samplesPerStep === 0) this.#interval *= 2;
     const cost = weight * (1 + bytes / bytesPerUnit);
     this.#cost += cost;
-    const at = this.#placeOf(namespace, key);
+    const at = this.#indexOf(namespace, key);
     this.#heaviest.add(at, cost);
     const use = this.#uses[at];
     if (use === undefined) return;
@@ -101,7 +101,7 @@ export class KeySampler {
     if (++use.seen === seenToKeep) use.key ??= key.slice();
   }
 
-  #placeOf({ id, name }: ResolvedNamespace, key: Uint8Array): number {
+  #indexOf({ id, name }: ResolvedNamespace, key: Uint8Array): number {
     const hash = hash32(key, id);
     const known = this.#heaviest.find(hash);
     if (known >= 0) return known;

@@ -34,7 +34,7 @@ export type FeedParts = {
 type Stream = ClientDuplexStream<cache.v1.SubscribeRequest.$Properties, cache.v1.SubscribeResponse>;
 
 /** The feed's place in one shard, and the stream that it is followed on. */
-type Place = {
+type FollowedShard = {
   position: FeedPosition;
   slots: { readonly lo: number; readonly hi: number };
   link: Link | undefined;
@@ -62,7 +62,7 @@ const restMs = 500;
 
 export class InvalidationFeed {
   readonly #parts: FeedParts;
-  readonly #places = new Map<number, Place>();
+  readonly #shards = new Map<number, FollowedShard>();
   readonly #links = new Map<string, Link>();
   readonly #restUntil = new Map<string, number>();
   readonly #timer: NodeJS.Timeout;
@@ -78,13 +78,13 @@ export class InvalidationFeed {
 
   /** Of how many shards the receipts wait for this program, and how many there are. */
   get following(): { readonly shards: number; readonly of: number } {
-    const shards = [...this.#places.values()].filter(({ link }) => link?.isKnown).length;
+    const shards = [...this.#shards.values()].filter(({ link }) => link?.isKnown).length;
     return { shards, of: this.#parts.cache.map.shards.length };
   }
 
   /** Where the feed is in each shard, as far as all news have had their effect. */
   positions(): ReadonlyMap<number, FeedPosition> {
-    return new Map([...this.#places].map(([shard, { position }]) => [shard, position]));
+    return new Map([...this.#shards].map(([shard, { position }]) => [shard, position]));
   }
 
   close(): void {
@@ -110,37 +110,37 @@ export class InvalidationFeed {
     const moved = new Map<Link, number[]>();
     for (const { id, slots, primary, primaryAddress } of map.shards) {
       const address = (primary && map.nodes.get(primary.node)?.address) || primaryAddress;
-      const place = this.#placeOf(id, slots);
-      place.slots = slots;
+      const followed = this.#followedShard(id, slots);
+      followed.slots = slots;
       if (primary === undefined || address === "") continue;
       const link = this.#linkTo(address);
-      if (link === undefined || place.link === link) continue;
-      place.link = link;
+      if (link === undefined || followed.link === link) continue;
+      followed.link = link;
       moved.set(link, [...(moved.get(link) ?? []), id]);
     }
     for (const [link, shards] of moved) this.#follow(link, shards);
   }
 
   /** A shard that was split off goes on from where the other half was. */
-  #placeOf(shard: number, slots: Place["slots"]): Place {
-    const known = this.#places.get(shard);
+  #followedShard(shard: number, slots: FollowedShard["slots"]): FollowedShard {
+    const known = this.#shards.get(shard);
     if (known !== undefined) return known;
-    const from = [...this.#places.values()].find(
+    const from = [...this.#shards.values()].find(
       (one) => one.slots.lo <= slots.lo && slots.hi <= one.slots.hi,
     );
     const begin = { epoch: 0, sequence: 0 };
     const position = from?.position ?? this.#parts.positions.get(shard) ?? begin;
-    const place: Place = { position, slots, link: undefined, request: 0 };
-    this.#places.set(shard, place);
-    return place;
+    const followed: FollowedShard = { position, slots, link: undefined, request: 0 };
+    this.#shards.set(shard, followed);
+    return followed;
   }
 
   #follow(link: Link, shards: readonly number[]): void {
     const following = ++link.requests;
     const positions = shards.map((shard) => {
-      const place = this.#places.get(shard);
-      if (place !== undefined) place.request = following;
-      return { shard, ...place?.position };
+      const followed = this.#shards.get(shard);
+      if (followed !== undefined) followed.request = following;
+      return { shard, ...followed?.position };
     });
     link.stream.write({ following, positions });
     link.stream.write({ probe: ++link.probes });
@@ -168,7 +168,8 @@ export class InvalidationFeed {
       if (this.#links.get(address) !== link) return;
       this.#links.delete(address);
       this.#restUntil.set(address, performance.now() + restMs);
-      for (const place of this.#places.values()) if (place.link === link) place.link = undefined;
+      for (const followed of this.#shards.values())
+        if (followed.link === link) followed.link = undefined;
       client.close();
       if (error !== undefined && !this.#isClosed) onTrouble(address, error);
     };
@@ -186,15 +187,15 @@ export class InvalidationFeed {
     const reached: (() => void)[] = [];
     let all: string | undefined;
     for (const news of message.shards) {
-      const place = this.#places.get(news.shard);
+      const followed = this.#shards.get(news.shard);
       // News from before the node knew the present position prove nothing.
-      if (place?.link !== link || place.request > link.arrived) continue;
+      if (followed?.link !== link || followed.request > link.arrived) continue;
       if (news.ended) {
-        place.link = undefined;
+        followed.link = undefined;
         continue;
       }
       // With a position, something in between may be missing. Without one, it is the beginning.
-      if (news.gap && place.position.epoch !== 0) {
+      if (news.gap && followed.position.epoch !== 0) {
         all = `invalidations of shard ${news.shard} were missed`;
       }
       for (const event of news.events) {
@@ -205,7 +206,7 @@ export class InvalidationFeed {
       }
       const position = { epoch: news.epoch, sequence: news.sequence };
       reached.push(() => {
-        if (place.link === link) place.position = position;
+        if (followed.link === link) followed.position = position;
       });
     }
     const isNews = tags.size > 0 || all !== undefined;

@@ -27,7 +27,7 @@ const usualTimeoutMs = 5000;
 const attemptsMax = 4;
 const pauseMs = 50;
 
-type Told = {
+type ErrorBody = {
   readonly error?: {
     readonly code: ErrorCode;
     readonly message: string;
@@ -116,9 +116,9 @@ export class FetchCalls {
 }
 
 function refusalOf(body: string, status: number): CacheError {
-  let told: Told = {};
+  let told: ErrorBody = {};
   try {
-    told = JSON.parse(body) as Told;
+    told = JSON.parse(body) as ErrorBody;
   } catch {
     // Something in between has answered.
   }

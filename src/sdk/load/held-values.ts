@@ -14,7 +14,7 @@ type Held<Value> = {
 };
 
 /** A value that may still be used; undefined = the origin has none. */
-type Found<Value> = { readonly value: Value | undefined };
+type UsableValue<Value> = { readonly value: Value | undefined };
 
 export class HeldValues<Value> {
   readonly #values = new Map<string, Held<Value>>();
@@ -23,7 +23,7 @@ export class HeldValues<Value> {
    * The value under a name, if it may still be used.
    * @param worked how often the cache has worked so far: through it, changes may have been made
    */
-  find(name: string, now: number, worked: number): Found<Value> | undefined {
+  find(name: string, now: number, worked: number): UsableValue<Value> | undefined {
     const held = this.#values.get(name);
     if (held === undefined) return undefined;
     if (now < held.until && held.worked === worked) return { value: held.value?.copy() };

@@ -35,7 +35,7 @@ export class TopologyWatcher {
   #stream: ClientReadableStream<cache.v1.WatchTopologyResponse> | undefined;
   #watched: string | undefined;
   /** The map according to the current stream. */
-  #told: ClusterMap | undefined;
+  #streamedMap: ClusterMap | undefined;
   #failures = 0;
   #closed = false;
   #reconnect: NodeJS.Timeout | undefined;
@@ -101,7 +101,7 @@ export class TopologyWatcher {
         clusterId: router.map.clusterId,
       });
     this.#stream = stream;
-    this.#told = undefined;
+    this.#streamedMap = undefined;
     this.#watched = address;
     stream.on("data", (message: cache.v1.WatchTopologyResponse) => {
       this.#failures = 0;
@@ -146,9 +146,9 @@ export class TopologyWatcher {
   ): void {
     if (this.#stream !== stream) return;
     try {
-      this.#told = mapAfter(this.#told, message);
+      this.#streamedMap = mapAfter(this.#streamedMap, message);
       // The node belongs to another cluster. Try the next one.
-      if (!this.#learn(this.#told)) stream.cancel();
+      if (!this.#learn(this.#streamedMap)) stream.cancel();
     } catch {
       stream.cancel();
     }

@@ -40,17 +40,17 @@ export class WatchedNamespace<Value> extends NamespaceClient<Value> {
 
   override get(key: Key, options?: GetOptions): Promise<Value | undefined> {
     if (!this.#watch.isOn) return super.get(key, options);
-    return this.#told("get", () => super.get(key, options), one);
+    return this.#watched("get", () => super.get(key, options), one);
   }
 
   override lookup(key: Key, options?: GetOptions): Promise<Lookup<Value>> {
     if (!this.#watch.isOn) return super.lookup(key, options);
-    return this.#told("lookup", () => super.lookup(key, options), found);
+    return this.#watched("lookup", () => super.lookup(key, options), found);
   }
 
   override getMany(keys: readonly Key[], options?: GetOptions): Promise<(Value | undefined)[]> {
     if (!this.#watch.isOn) return super.getMany(keys, options);
-    return this.#told("getMany", () => super.getMany(keys, options), many, lengthOf(keys));
+    return this.#watched("getMany", () => super.getMany(keys, options), many, lengthOf(keys));
   }
 
   override getOrLoad(
@@ -66,7 +66,7 @@ export class WatchedNamespace<Value> extends NamespaceClient<Value> {
       loads = 1;
       return loader(context);
     };
-    return this.#told(
+    return this.#watched(
       "getOrLoad",
       () => super.getOrLoad(key, counted, options),
       () => 1 - loads,
@@ -87,12 +87,12 @@ export class WatchedNamespace<Value> extends NamespaceClient<Value> {
       return loader(missing, context);
     };
     const run = () => super.getOrLoadMany(keys, counted, options);
-    return this.#told("getOrLoadMany", run, ({ length }) => length - loads, lengthOf(keys));
+    return this.#watched("getOrLoadMany", run, ({ length }) => length - loads, lengthOf(keys));
   }
 
   override set(key: Key, value: Value, options?: SetOptions): Promise<SetResult> {
     if (!this.#watch.isOn) return super.set(key, value, options);
-    return this.#told("set", () => super.set(key, value, options));
+    return this.#watched("set", () => super.set(key, value, options));
   }
 
   override setMany(
@@ -100,17 +100,22 @@ export class WatchedNamespace<Value> extends NamespaceClient<Value> {
     options?: SetOptions,
   ): Promise<(SetResult | CacheError)[]> {
     if (!this.#watch.isOn) return super.setMany(entries, options);
-    return this.#told("setMany", () => super.setMany(entries, options), undefined, sizeOf(entries));
+    return this.#watched(
+      "setMany",
+      () => super.setMany(entries, options),
+      undefined,
+      sizeOf(entries),
+    );
   }
 
   override delete(key: Key, options?: CallOptions): Promise<boolean> {
     if (!this.#watch.isOn) return super.delete(key, options);
-    return this.#told("delete", () => super.delete(key, options));
+    return this.#watched("delete", () => super.delete(key, options));
   }
 
   override touch(key: Key, options?: WriteOptions): Promise<TouchResult> {
     if (!this.#watch.isOn) return super.touch(key, options);
-    return this.#told("touch", () => super.touch(key, options));
+    return this.#watched("touch", () => super.touch(key, options));
   }
 
   override increment(
@@ -119,26 +124,26 @@ export class WatchedNamespace<Value> extends NamespaceClient<Value> {
     options?: WriteOptions & { readonly initial?: number | undefined },
   ): Promise<IncrementResult> {
     if (!this.#watch.isOn) return super.increment(key, delta, options);
-    return this.#told("increment", () => super.increment(key, delta, options));
+    return this.#watched("increment", () => super.increment(key, delta, options));
   }
 
   override invalidateKeys(keys: readonly Key[], options?: InvalidateOptions): Promise<Receipt> {
     if (!this.#watch.isOn) return super.invalidateKeys(keys, options);
     const run = () => super.invalidateKeys(keys, options);
-    return this.#told("invalidateKeys", run, undefined, lengthOf(keys));
+    return this.#watched("invalidateKeys", run, undefined, lengthOf(keys));
   }
 
   override invalidateTags(tags: readonly string[], options?: InvalidateOptions): Promise<Receipt> {
     if (!this.#watch.isOn) return super.invalidateTags(tags, options);
-    return this.#told("invalidateTags", () => super.invalidateTags(tags, options));
+    return this.#watched("invalidateTags", () => super.invalidateTags(tags, options));
   }
 
   override invalidateAll(options?: InvalidateOptions): Promise<Receipt> {
     if (!this.#watch.isOn) return super.invalidateAll(options);
-    return this.#told("invalidateAll", () => super.invalidateAll(options));
+    return this.#watched("invalidateAll", () => super.invalidateAll(options));
   }
 
-  #told<Result>(
+  #watched<Result>(
     operation: string,
     run: () => Promise<Result>,
     hitsIn?: (result: Result) => number,

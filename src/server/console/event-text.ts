@@ -4,7 +4,7 @@ import type { HistoryRow } from "../../control/state/control-state.js";
 import type { HistoryKind } from "../../control/state/history.js";
 import type { EventView } from "./view.js";
 
-type Told = Pick<EventView, "kind" | "text">;
+type EventText = Pick<EventView, "kind" | "text">;
 type Row = Pick<HistoryRow, "shards" | "from" | "to" | "reason">;
 type Telling = readonly [EventView["kind"], (row: Row, shards: string) => string];
 
@@ -104,7 +104,7 @@ const tellings: Readonly<Record<HistoryKind, Telling>> = {
 };
 
 /** A row that a later release wrote may be of a kind that this one does not know. */
-export function eventText(row: HistoryRow): Told {
+export function eventText(row: HistoryRow): EventText {
   const telling = Object.hasOwn(tellings, row.kind) ? tellings[row.kind as HistoryKind] : undefined;
   if (telling === undefined) return { kind: "cluster", text: `${row.kind}${because(row)}.` };
   const [kind, tell] = telling;

@@ -9,6 +9,8 @@ import type { DataReply, DataRequest } from "../../model/data-request.js";
 import { limits } from "../../model/limits.js";
 import type { ShardMap } from "../../model/shard-map.js";
 import type { TraceContext } from "../../model/trace-context.js";
+import type { ClientCache } from "../../service/client-cache.js";
+import { giveBack } from "../../service/give-back.js";
 import type {
   InvalidationReceipt,
   InvalidationService,
@@ -39,7 +41,6 @@ import {
   setRequest,
   touchRequest,
 } from "./request-translation.js";
-import type { SessionBackend } from "./session-stream.js";
 import { tokenAfter } from "./session-tokens.js";
 import { type CallContext, type Reply, unary } from "./unary.js";
 
@@ -49,7 +50,7 @@ type V1 = typeof cache.v1;
 type Message<Name extends keyof V1> = V1[Name] extends { prototype: infer T } ? T : never;
 
 export type CacheBackend = {
-  readonly cache: SessionBackend["cache"];
+  readonly cache: ClientCache;
   readonly invalidations: Pick<InvalidationService, "invalidate" | "subscriptions" | "receipts">;
   readonly keys: Pick<KeyScan, "scan">;
   /** This node's region, for `served_by`. */
@@ -68,7 +69,9 @@ export function cacheHandlers(
   context: CallContext,
   backend: CacheBackend,
 ): UntypedServiceImplementation {
-  const leases = new HeldLeases(backend.cache);
+  const leases = new HeldLeases({
+    giveBack: (lease) => giveBack(backend.cache, context.clock, lease),
+  });
   const pasts = new ConnectionPasts();
   /** The handler of one operation, from how its request is read and its reply written. */
   function operation<Request extends { readonly epoch: number }, Response>(

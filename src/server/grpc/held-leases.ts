@@ -4,17 +4,18 @@
 import type { Executed } from "../../driver/shard-call.js";
 import type { DataRequest, LoadRequest } from "../../model/data-request.js";
 import { limits } from "../../model/limits.js";
-import { type CacheService, leaseOf } from "../../service/cache-service.js";
+import { leaseOf } from "../../service/cache-service.js";
+import type { ClientConnection } from "../../service/client-connection.js";
 
 type Held = { readonly request: LoadRequest; readonly lease: number };
 
 export class HeldLeases {
-  readonly #cache: Pick<CacheService, "giveBack">;
+  readonly #connection: Pick<ClientConnection, "giveBack">;
   /** By stamp and key. Stamps are unique only within a shard. */
   readonly #held = new Map<string, Held>();
 
-  constructor(cache: Pick<CacheService, "giveBack">) {
-    this.#cache = cache;
+  constructor(connection: Pick<ClientConnection, "giveBack">) {
+    this.#connection = connection;
   }
 
   /** Records a reply that the client has received. */
@@ -46,7 +47,7 @@ export class HeldLeases {
   }
 
   #giveBack({ namespace, key }: LoadRequest, lease: number): void {
-    this.#cache.giveBack({ namespace, key, lease });
+    this.#connection.giveBack({ namespace, key, lease });
   }
 }
 

@@ -21,6 +21,7 @@ import { guarded, provenNode } from "./guarded.js";
 import { addReflection, HealthService } from "./introspection.js";
 import { traceHandler } from "./invalidate-translation.js";
 import { type OriginBackend, OriginStreams } from "./origin-streams.js";
+import type { SessionBackend } from "./session-stream.js";
 import { cacheServiceWithFrames, Sessions } from "./sessions.js";
 import { invalidationServiceWithFrames, SubscribeStreams } from "./subscribe-streams.js";
 import { type TopologyBackend, topologyHandlers } from "./topology-handlers.js";
@@ -29,7 +30,7 @@ import { type CallContext, tolerant } from "./unary.js";
 
 export type GrpcServerOptions = {
   readonly context: CallContext;
-  readonly cache: CacheBackend;
+  readonly cache: CacheBackend & Pick<SessionBackend, "connect">;
   readonly topology: TopologyBackend;
   readonly admin: NodeBackend;
   readonly origins: OriginBackend;

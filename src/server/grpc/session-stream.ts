@@ -19,7 +19,8 @@ import { PlainSet } from "../../model/plain-set.js";
 import type { ShardMap } from "../../model/shard-map.js";
 import type { ReadResult } from "../../model/shard-store.js";
 import { type TraceContext, traceContextBytes } from "../../model/trace-context.js";
-import type { CacheService } from "../../service/cache-service.js";
+import type { ClientCache } from "../../service/client-cache.js";
+import type { ClientConnection } from "../../service/client-connection.js";
 import { FrameError, FrameReader } from "../../wire/frame-reader.js";
 import { readModes } from "../../wire/read-modes.js";
 import { resultStatus, writeHit, writeMiss, writeStored } from "../../wire/session-replies.js";
@@ -45,17 +46,9 @@ import {
 import { answerBy, type CallContext, reported } from "./unary.js";
 
 export type SessionBackend = {
-  readonly cache: Pick<
-    CacheService,
-    | "execute"
-    | "readInto"
-    | "setNow"
-    | "nearTerms"
-    | "noteNearReads"
-    | "giveBack"
-    | "loadRate"
-    | "clientLeft"
-  >;
+  readonly cache: ClientCache;
+  /** Called once for each stream. */
+  readonly connect: () => ClientConnection;
   readonly self: string;
   readonly region: string;
   readonly map: () => ShardMap;
@@ -80,6 +73,7 @@ export class SessionStream implements ReadSink {
   readonly #context: CallContext;
   readonly #caller: Caller;
   readonly #backend: SessionBackend;
+  readonly #connection: ClientConnection;
   readonly #share: TurnShare;
   readonly #out: OutgoingFrames;
   readonly #reader = new FrameReader();
@@ -116,7 +110,8 @@ export class SessionStream implements ReadSink {
     this.#caller = callerOf(call);
     this.#bound = context.bounds?.open(this.#caller.name);
     this.#backend = backend;
-    this.#leases = new HeldLeases(backend.cache);
+    this.#connection = backend.connect();
+    this.#leases = new HeldLeases(this.#connection);
     const envelope = { node: backend.self, mapVersion: () => backend.map().mapVersion };
     this.#out = new OutgoingFrames(call, envelope, () => this.#goOn());
     call.on("data", (frame: Buffer) => this.#take(frame));
@@ -208,7 +203,7 @@ export class SessionStream implements ReadSink {
       const { namespace, key, reads } = cache.v1.NearReads.decode(bytes);
       const refusal = this.#context.guard.mayDo(this.#caller, "read", namespace);
       if (refusal !== undefined) return;
-      this.#backend.cache.noteNearReads(namespaceName(namespace), keyField(key), reads);
+      this.#connection.noteNearReads(namespaceName(namespace), keyField(key), reads);
     } catch (error) {
       this.#context.logger.warn("dropped a malformed report", { reason: String(error) });
     }
@@ -275,10 +270,9 @@ export class SessionStream implements ReadSink {
     if (refusal !== undefined) throw refusal;
     this.#tag = tag;
     const key = shortKeys.read(this.#reader.buffer, item.keyAt, item.keyEnd);
-    const { cache: service } = this.#backend;
-    this.#near = item.near === 0 ? undefined : service.nearTerms(namespace, key);
+    this.#near = item.near === 0 ? undefined : this.#connection.nearTerms(namespace, key);
     // The primary's answer suits every mode.
-    return service.readInto(this, namespace, key, item.epoch, isLoad);
+    return this.#backend.cache.readInto(this, namespace, key, item.epoch, isLoad);
   }
 
   /** Executes a write without rare fields. Returns false if it has any. */
@@ -372,7 +366,7 @@ export class SessionStream implements ReadSink {
     } else {
       const result = batchResult(executed.reply, this.#backend.region, this.#takesHints);
       if (loads !== undefined && result.get) {
-        result.get.loadRate = this.#backend.cache.loadRate(this, loads) ?? 0;
+        result.get.loadRate = this.#connection.loadRate(loads) ?? 0;
       }
       results.bytes(0x0a, cache.v1.SessionResult.encode({ tag, ...result }).finish());
     }
@@ -423,7 +417,7 @@ export class SessionStream implements ReadSink {
     for (const open of this.#open) open.answered = true;
     this.#open.length = 0;
     this.#leases.giveBack();
-    this.#backend.cache.clientLeft(this);
+    this.#connection.close();
   }
 }
 

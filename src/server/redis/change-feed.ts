@@ -33,7 +33,7 @@ export type ChangeFeedOptions = {
   readonly missed: (shard: ShardId) => void;
 };
 
-type Position = { epoch: Epoch; sequence: Sequence; heardAt: Instant };
+type ShardCursor = { epoch: Epoch; sequence: Sequence; heardAt: Instant };
 
 /** Milliseconds between two questions to a node, and that it has to answer. */
 const pauseMs = 10;
@@ -42,7 +42,7 @@ const versionNeeded = 2;
 
 export class ChangeFeed {
   readonly #options: ChangeFeedOptions;
-  readonly #positions = new Map<ShardId, Position>();
+  readonly #cursors = new Map<ShardId, ShardCursor>();
   readonly #asking = new Set<NodeId>();
   #timer: NodeJS.Timeout | undefined;
   /** Those that wait until everything up to an instant is heard. */
@@ -64,7 +64,7 @@ export class ChangeFeed {
   stop(): void {
     clearInterval(this.#timer);
     this.#timer = undefined;
-    this.#positions.clear();
+    this.#cursors.clear();
   }
 
   /** Resolves once all changes until now were heard, or a primary is silent for too long. */
@@ -78,7 +78,7 @@ export class ChangeFeed {
   #tellWaiting(now: Instant): void {
     if (this.#waiting.length === 0) return;
     const { shards } = this.#options.map();
-    const heard = Math.min(...shards.map(({ id }) => this.#positions.get(id)?.heardAt ?? 0));
+    const heard = Math.min(...shards.map(({ id }) => this.#cursors.get(id)?.heardAt ?? 0));
     this.#waiting = this.#waiting.filter(({ since, done }) => {
       if (heard < since && now < since + answerMs) return true;
       done();
@@ -90,7 +90,7 @@ export class ChangeFeed {
   covers(slot: Slot): boolean {
     const map = this.#options.map();
     const shard = map.shards[map.slotTable[slot] ?? -1];
-    return shard !== undefined && this.#positions.get(shard.id)?.epoch === shard.epoch;
+    return shard !== undefined && this.#cursors.get(shard.id)?.epoch === shard.epoch;
   }
 
   #poll(): void {
@@ -98,10 +98,10 @@ export class ChangeFeed {
     const now = clock.now();
     const asked = new Map<NodeId, ReadPosition[]>();
     for (const { id: shard, primary } of map().shards) {
-      const known = this.#positions.get(shard);
+      const known = this.#cursors.get(shard);
       if (known !== undefined && now - known.heardAt > limits.nearStalenessMs) this.#lose(shard);
       if (primary === undefined || this.#asking.has(primary.node)) continue;
-      const { epoch = 0 as Epoch, sequence = 0 as Sequence } = this.#positions.get(shard) ?? {};
+      const { epoch = 0 as Epoch, sequence = 0 as Sequence } = this.#cursors.get(shard) ?? {};
       const positions = asked.get(primary.node);
       if (positions === undefined) asked.set(primary.node, [{ shard, epoch, sequence }]);
       else positions.push({ shard, epoch, sequence });
@@ -130,12 +130,12 @@ export class ChangeFeed {
       const { shard, epoch, sequence, gap, ended } = news;
       if (gap || ended) this.#lose(shard);
       if (ended) continue;
-      this.#positions.set(shard, { epoch, sequence, heardAt });
+      this.#cursors.set(shard, { epoch, sequence, heardAt });
       if (news.events.length > 0) this.#options.hear(news);
     }
   }
 
   #lose(shard: ShardId): void {
-    if (this.#positions.delete(shard)) this.#options.missed(shard);
+    if (this.#cursors.delete(shard)) this.#options.missed(shard);
   }
 }

@@ -15,14 +15,14 @@ export type ClusterViewOptions = {
   readonly isServed: (shard: ShardId) => boolean;
 };
 
-type Place = { readonly id: string; readonly host: string; readonly port: number };
+type NodeEndpoint = { readonly id: string; readonly host: string; readonly port: number };
 type Range = { readonly lo: Slot; readonly hi: Slot };
 
 const everySlot = { lo: 0 as Slot, hi: (slotCount - 1) as Slot };
 const notReady = errorReply("CLUSTERDOWN This node does not know the cluster yet");
 
 /** Slots with the same nodes, the primary first. */
-type Part = { readonly slots: Range[]; readonly nodes: readonly Place[] };
+type Part = { readonly slots: Range[]; readonly nodes: readonly NodeEndpoint[] };
 
 export class ClusterView {
   readonly #options: ClusterViewOptions;
@@ -79,13 +79,13 @@ export class ClusterView {
     const shards = this.#shards(home);
     const lines: string[] = [];
     for (const { id, state } of map.nodes.values()) {
-      const place = this.#placeOf(id);
-      if (place === undefined || state === "GONE") continue;
+      const endpoint = this.#endpointOf(id);
+      if (endpoint === undefined || state === "GONE") continue;
       const own = shards.filter(({ primary }) => this.#ownerOf(primary) === id);
       const flags = id === this.#options.self ? "myself,master" : "master";
-      const bus = `${place.host}:${place.port}@${place.port}`;
+      const bus = `${endpoint.host}:${endpoint.port}@${endpoint.port}`;
       const ranges = joined(own).map(({ lo, hi }) => (lo === hi ? `${lo}` : `${lo}-${hi}`));
-      const words = [place.id, bus, flags, "-", 0, 0, map.mapVersion, "connected", ...ranges];
+      const words = [endpoint.id, bus, flags, "-", 0, 0, map.mapVersion, "connected", ...ranges];
       lines.push(words.join(" "));
     }
     return { kind: "text", text: `${lines.join("\n")}\n` };
@@ -122,7 +122,7 @@ export class ClusterView {
     for (const shard of shards) {
       const primary = this.#ownerOf(shard.primary);
       const copies = shard.inSync.map(({ node }) => node).filter((node) => !leading.has(node));
-      const nodes = [primary, ...copies].flatMap((node) => this.#placeOf(node) ?? []);
+      const nodes = [primary, ...copies].flatMap((node) => this.#endpointOf(node) ?? []);
       const name = nodes.map(({ id }) => id).join();
       const known = parts.get(name);
       if (known === undefined) parts.set(name, { slots: joined([shard]), nodes });
@@ -147,7 +147,7 @@ export class ClusterView {
       : self;
   }
 
-  #placeOf(node: NodeId): Place | undefined {
+  #endpointOf(node: NodeId): NodeEndpoint | undefined {
     const address = this.#options.peers.addressOf(node);
     if (address === undefined) return undefined;
     const colon = address.lastIndexOf(":");

@@ -49,7 +49,7 @@ export type StepNews = {
   readonly seen: readonly SeenKey[];
 };
 
-type Place = { readonly namespace: string; readonly key: string };
+type ItemName = { readonly namespace: string; readonly key: string };
 
 const keysMost = 1_000_000;
 /** Expiries are noticed in steps of this many milliseconds. */
@@ -370,7 +370,7 @@ function placeName(namespace: string, key: string): string {
   return `${namespace}\0${key}`;
 }
 
-function placeOf(name: string): Place {
+function placeOf(name: string): ItemName {
   const end = name.indexOf("\0");
   return { namespace: name.slice(0, end), key: name.slice(end + 1) };
 }

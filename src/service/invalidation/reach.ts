@@ -12,7 +12,7 @@ import { lapseMs } from "./subscription.js";
 import type { Listener, Subscriptions } from "./subscriptions.js";
 
 type Copy = { readonly member: Member; ms: number | undefined };
-type Place = {
+type ObservedShard = {
   readonly driver: ShardDriver;
   readonly shard: ShardId;
   readonly sequence: Sequence;
@@ -81,7 +81,7 @@ class Observation {
   readonly isAwaited: boolean;
   readonly #node: DataNode;
   readonly #began: Instant;
-  readonly #places: readonly Place[];
+  readonly #shards: readonly ObservedShard[];
   /** Whether copies in all regions count, also in those that are cut off. */
   readonly #isEverywhere: boolean;
   #near: readonly Near[] = [];
@@ -97,7 +97,7 @@ class Observation {
     this.#began = node.clock.now();
     this.#end = end;
     this.#isEverywhere = question.region === undefined && node.state.settings.home !== "";
-    this.#places = placesOf(node, question, this.#isEverywhere);
+    this.#shards = placesOf(node, question, this.#isEverywhere);
   }
 
   /** Also waits for near caches. Calls `news` whenever one confirms. */
@@ -115,11 +115,12 @@ class Observation {
   look(isOver: boolean): boolean {
     const now = this.#node.clock.now();
     let open = 0;
-    for (const place of this.#places) {
+    for (const observed of this.#shards) {
       // Another node serves the shard now, or none does.
-      if (!place.driver.mayServe()) continue;
-      for (const copy of place.copies) {
-        if (copy.ms === undefined && has(this.#node, place, copy.member)) copy.ms = this.#elapsed();
+      if (!observed.driver.mayServe()) continue;
+      for (const copy of observed.copies) {
+        if (copy.ms === undefined && has(this.#node, observed, copy.member))
+          copy.ms = this.#elapsed();
         if (copy.ms === undefined && !this.#isAway(copy.member)) open++;
       }
     }
@@ -148,7 +149,7 @@ class Observation {
   }
 
   #reach(): Reach {
-    const shards = this.#places
+    const shards = this.#shards
       .filter(({ driver }) => driver.mayServe())
       .map(({ shard, copies }) => ({
         shard,
@@ -165,12 +166,12 @@ function placesOf(
   node: DataNode,
   { positions, region }: ReachQuestion,
   isEverywhere: boolean,
-): Place[] {
+): ObservedShard[] {
   const { nodes } = node.map();
   // A node that is cut off may still answer from copies that the map no longer lists.
   const shutOut = [...nodes.values()].filter(({ state }) => isEverywhere && state === "FENCED");
   const isMeant = (id: NodeId): boolean => region === undefined || nodes.get(id)?.region === region;
-  const places: Place[] = [];
+  const observed: ObservedShard[] = [];
   for (const { shard, sequence } of positions) {
     const driver = node.shard(shard);
     const record = driver?.record;
@@ -180,12 +181,12 @@ function placesOf(
     const unlisted = shutOut.map(memberOf).filter((member) => !hasMember(listed, member));
     const members = [...listed, ...unlisted];
     const copies = members.map((member) => ({ member, ms: undefined }));
-    places.push({ driver, shard, sequence, copies });
+    observed.push({ driver, shard, sequence, copies });
   }
-  return places;
+  return observed;
 }
 
-function has(node: DataNode, { driver, sequence }: Place, member: Member): boolean {
+function has(node: DataNode, { driver, sequence }: ObservedShard, member: Member): boolean {
   const { record, replica } = driver;
   // Whatever it has, nobody knows what it answers.
   if (node.map().nodes.get(member.node)?.state === "FENCED") return false;

@@ -46,7 +46,7 @@ export type Followed = {
 };
 
 /** Called with the receipt's id, who has not confirmed in each shard, and the trace. */
-export type Told = (
+export type ReceiptListener = (
   id: string,
   missing: ReadonlyMap<ShardId, readonly string[]>,
   trace: Trace,
@@ -85,7 +85,7 @@ export class Receipts {
    * Remembers and follows an invalidation, and returns its id. Calls `done` once, with the copies
    * and near caches of each shard that did not confirm by the deadline.
    */
-  follow(followed: Followed, done: Told): string {
+  follow(followed: Followed, done: ReceiptListener): string {
     const id = `${this.#node.self}.${this.#node.bootId.slice(0, 8)}.${++this.#count}`;
     const receipt = new Receipt(id, followed, done);
     this.#receipts.set(id, receipt);
@@ -207,9 +207,9 @@ class Receipt {
   readonly #origins = new Map<ShardId, ShardId>();
   /** By name, then by node. A near cache must have confirmed to every node that it follows. */
   readonly #nearCaches = new Map<string, Map<NodeId, number | undefined>>();
-  #done: Told | undefined;
+  #done: ReceiptListener | undefined;
 
-  constructor(id: string, followed: Followed, done: Told) {
+  constructor(id: string, followed: Followed, done: ReceiptListener) {
     this.#id = id;
     this.followed = followed;
     this.nextAt = followed.began;

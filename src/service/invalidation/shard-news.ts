@@ -52,12 +52,12 @@ export type Part = {
 const recordsPerPartMax = 4096;
 const bytesPerPartMax = 64 * 1024;
 
-type Known = { readonly name: string; readonly nearAllowed: boolean };
+type NamespaceFacts = { readonly name: string; readonly nearAllowed: boolean };
 
 /** Reads one shard's records for all its subscribers. */
 export class ShardReader {
   readonly #shard: ShardId;
-  readonly #namespaces = new Map<NamespaceId, Known>();
+  readonly #namespaces = new Map<NamespaceId, NamespaceFacts>();
   /** When the names of the namespaces were last read. */
   #begun: { driver: ShardDriver; epoch: Epoch; configsLoggedTo: number } | undefined;
   /** The last part that was read. Most subscribers are at the same position. */

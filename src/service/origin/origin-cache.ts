@@ -6,27 +6,16 @@ import type { ReadSink } from "../../driver/shard-driver.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { DataRequest, SetRequest } from "../../model/data-request.js";
 import type { NamespaceConfig } from "../../model/namespace-config.js";
-import type { CacheService } from "../cache-service.js";
+import type { ClientCache } from "../client-cache.js";
 import type { ExecuteOptions } from "../ongoing.js";
 import { type OriginParts, ReadThrough } from "./read-through.js";
 import { WriteBehind } from "./write-behind.js";
 import { WriteThrough } from "./write-through.js";
 
-type Service = Pick<
-  CacheService,
-  | "execute"
-  | "giveBack"
-  | "nearTerms"
-  | "noteNearReads"
-  | "readInto"
-  | "setNow"
-  | "loadRate"
-  | "clientLeft"
->;
 type Namespaces = ReadonlyMap<string, { readonly config: NamespaceConfig }>;
 
-export class OriginCache implements Service {
-  readonly #cache: Service;
+export class OriginCache implements ClientCache {
+  readonly #cache: ClientCache;
   readonly #namespaces: () => Namespaces;
   readonly #reads: ReadThrough;
   readonly #writes: WriteThrough;
@@ -37,7 +26,7 @@ export class OriginCache implements Service {
 
   /** @param namespaces the present ones; the same object as long as nothing changes */
   constructor(
-    parts: Omit<OriginParts, "cache"> & { readonly cache: Service },
+    parts: Omit<OriginParts, "cache"> & { readonly cache: ClientCache },
     namespaces: () => Namespaces,
   ) {
     this.#cache = parts.cache;
@@ -87,29 +76,9 @@ export class OriginCache implements Service {
     return this.#cache.readInto(sink, namespace, key, epoch, isLoad);
   }
 
-  setNow(request: SetRequest, epoch: number): ReturnType<Service["setNow"]> {
+  setNow(request: SetRequest, epoch: number): ReturnType<ClientCache["setNow"]> {
     const policy = this.#originOf(request.namespace)?.writePolicy ?? "cache";
     return policy === "cache" ? this.#cache.setNow(request, epoch) : undefined;
-  }
-
-  nearTerms(...item: Parameters<Service["nearTerms"]>): ReturnType<Service["nearTerms"]> {
-    return this.#cache.nearTerms(...item);
-  }
-
-  noteNearReads(...reads: Parameters<Service["noteNearReads"]>): void {
-    this.#cache.noteNearReads(...reads);
-  }
-
-  giveBack(...lease: Parameters<Service["giveBack"]>): void {
-    this.#cache.giveBack(...lease);
-  }
-
-  loadRate(...client: Parameters<Service["loadRate"]>): ReturnType<Service["loadRate"]> {
-    return this.#cache.loadRate(...client);
-  }
-
-  clientLeft(client: object): void {
-    this.#cache.clientLeft(client);
   }
 
   #originOf(namespace: string): NamespaceConfig | undefined {

@@ -7,12 +7,13 @@ import { CacheError } from "../../model/cache-error.js";
 import type { GetReply, GetRequest } from "../../model/data-request.js";
 import type { Clock } from "../../ports/clock.js";
 import type { CacheService } from "../cache-service.js";
+import { giveBack } from "../give-back.js";
 import type { ExecuteOptions } from "../ongoing.js";
 import { fillRequest, type LoadEnd, leaseRequest } from "./fill-requests.js";
 import type { OriginItem, OriginWorkers } from "./origin-workers.js";
 
 export type OriginParts = {
-  readonly cache: Pick<CacheService, "execute" | "giveBack">;
+  readonly cache: Pick<CacheService, "execute">;
   readonly workers: Pick<OriginWorkers, "ask" | "whenWritable">;
   readonly clock: Clock;
 };
@@ -96,7 +97,7 @@ export class ReadThrough {
     const options = { deadline: after(clock.now(), fillMs), mayForward: true, epoch: 0 };
     cache.execute(fillRequest(request, lease, loaded), options, (filled) => {
       // Others would wait for a value that is not stored.
-      if (!filled.ok) cache.giveBack({ ...request, lease });
+      if (!filled.ok) giveBack(cache, clock, { ...request, lease });
       done(filled);
     });
   }

@@ -5,6 +5,7 @@ import { after } from "../../base/time.js";
 import type { Executed, Respond } from "../../driver/shard-call.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { DataReply, DeleteRequest, SetRequest } from "../../model/data-request.js";
+import { giveBack } from "../give-back.js";
 import type { ExecuteOptions } from "../ongoing.js";
 import { fillRequest, leaseIn, leaseRequest } from "./fill-requests.js";
 import type { TaskEnd } from "./origin-workers.js";
@@ -160,7 +161,7 @@ export class WriteThrough {
     const { cache, clock } = this.#parts;
     const deadline = after(clock.now(), fillMs);
     cache.execute(request, { deadline, mayForward: true, epoch: 0 }, (filled) => {
-      if (!filled.ok) cache.giveBack(request);
+      if (!filled.ok) giveBack(cache, clock, request);
       done(filled);
     });
   }

@@ -5,34 +5,22 @@ import type { Respond } from "../../driver/shard-call.js";
 import type { ReadSink } from "../../driver/shard-driver.js";
 import type { DataRequest, SetRequest } from "../../model/data-request.js";
 import type { Clock } from "../../ports/clock.js";
-import type { CacheService } from "../cache-service.js";
+import type { ClientCache } from "../client-cache.js";
 import type { InvalidationService } from "../invalidation/invalidation.js";
 import type { ExecuteOptions } from "../ongoing.js";
 import type { DoorMeter } from "./request-meter.js";
 
-type Service = Pick<
-  CacheService,
-  | "clientLeft"
-  | "execute"
-  | "giveBack"
-  | "loadRate"
-  | "nearTerms"
-  | "noteNearReads"
-  | "readInto"
-  | "setNow"
->;
-
 /** One of so many requests that are answered at once is timed. The others count as equally fast. */
 const requestsPerLook = 16;
 
-export class MeteredCache implements Service {
-  readonly #cache: Service;
+export class MeteredCache implements ClientCache {
+  readonly #cache: ClientCache;
   readonly #clock: Clock;
   readonly #door: DoorMeter;
   #readsUntilLook = 0;
   #setsUntilLook = 0;
 
-  constructor(cache: Service, door: DoorMeter, clock: Clock) {
+  constructor(cache: ClientCache, door: DoorMeter, clock: Clock) {
     this.#cache = cache;
     this.#door = door;
     this.#clock = clock;
@@ -68,7 +56,7 @@ export class MeteredCache implements Service {
     return true;
   }
 
-  setNow(request: SetRequest, epoch: number): ReturnType<Service["setNow"]> {
+  setNow(request: SetRequest, epoch: number): ReturnType<ClientCache["setNow"]> {
     const row = this.#door.of("set", request.namespace);
     const isLook = this.#setsUntilLook <= 0 || !row.isTimed;
     const begun = isLook ? this.#clock.now() : 0;
@@ -83,26 +71,6 @@ export class MeteredCache implements Service {
       row.addAlike();
     }
     return done;
-  }
-
-  nearTerms(...item: Parameters<Service["nearTerms"]>): ReturnType<Service["nearTerms"]> {
-    return this.#cache.nearTerms(...item);
-  }
-
-  noteNearReads(...reads: Parameters<Service["noteNearReads"]>): void {
-    this.#cache.noteNearReads(...reads);
-  }
-
-  giveBack(...lease: Parameters<Service["giveBack"]>): void {
-    this.#cache.giveBack(...lease);
-  }
-
-  loadRate(...about: Parameters<Service["loadRate"]>): ReturnType<Service["loadRate"]> {
-    return this.#cache.loadRate(...about);
-  }
-
-  clientLeft(...client: Parameters<Service["clientLeft"]>): void {
-    this.#cache.clientLeft(...client);
   }
 }
 

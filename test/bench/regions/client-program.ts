@@ -7,7 +7,7 @@ import { type CacheClient, connect, type NamespaceClient, text } from "../../../
 import { dialThrough } from "./far-dialing.js";
 
 /** Where the application runs. */
-export type Place = {
+export type Location = {
   readonly region: string;
   readonly endpoints: readonly string[];
   readonly dials: readonly (readonly [number, number])[];
@@ -15,7 +15,7 @@ export type Place = {
 
 /** The requests of a parent. All keys are in the namespace `bench`. */
 export type Wishes = {
-  readonly begin: Place;
+  readonly begin: Location;
   readonly write: { readonly keys: readonly string[]; readonly value: string };
   readonly read: { readonly keys: readonly string[]; readonly ms: number };
   readonly remove: { readonly keys: readonly string[] };

@@ -2,7 +2,7 @@
 
 import { type ChildProcess, fork } from "node:child_process";
 import { fileURLToPath } from "node:url";
-import type { Answers, Place, Wishes } from "./client-program.js";
+import type { Answers, Location, Wishes } from "./client-program.js";
 
 type Waiting = {
   readonly resolve: (value: never) => void;
@@ -31,7 +31,7 @@ export class RegionClient {
   }
 
   /** Starts the process, and waits until it is connected. */
-  static async start(place: Place): Promise<RegionClient> {
+  static async start(place: Location): Promise<RegionClient> {
     const program = fileURLToPath(new URL("client-program.ts", import.meta.url));
     const child = fork(program, [], { execArgv: ["--import", "tsx"] });
     const client = new RegionClient(place.region, child);

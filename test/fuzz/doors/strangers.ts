@@ -21,7 +21,7 @@ type Visit = {
 };
 
 /** A node to visit. */
-export type Place = {
+export type Target = {
   readonly address: string;
   readonly httpAddress: string;
   /** Files of a certificate for some node of its cluster. */
@@ -35,12 +35,12 @@ export type Place = {
 export class Strangers {
   readonly #random: Random;
   readonly #ports: { readonly grpc: number; readonly http: number };
-  readonly #redis: Place["redis"];
+  readonly #redis: Target["redis"];
   readonly #node: ConnectionOptions;
 
-  constructor(seed: number, place: Place) {
-    const { address, httpAddress, cert, key } = place;
-    this.#redis = place.redis;
+  constructor(seed: number, target: Target) {
+    const { address, httpAddress, cert, key } = target;
+    this.#redis = target.redis;
     this.#random = new Random(seed);
     const portOf = (text: string): number => Number(text.split(":")[1]);
     this.#ports = { grpc: portOf(address), http: portOf(httpAddress) };
@@ -69,7 +69,7 @@ export class Strangers {
     return { port, tls, bytes };
   }
 
-  #nextOfRedis({ ports, token }: NonNullable<Place["redis"]>): Visit {
+  #nextOfRedis({ ports, token }: NonNullable<Target["redis"]>): Visit {
     const random = this.#random;
     const pipeline = redisPipeline(random, random.chance(0.8) ? token : undefined);
     const bytes = random.chance(0.5) ? mistaken(random, pipeline) : pipeline;

@@ -14,7 +14,7 @@ import {
 import { type Capture, PatternError, PatternSearch } from "./patterns.js";
 
 type Run = (state: LuaState) => number;
-type Found = { readonly start: number; readonly end: number; readonly search: PatternSearch };
+type Match = { readonly start: number; readonly end: number; readonly search: PatternSearch };
 
 const caret = "^".charCodeAt(0);
 const percent = "%".charCodeAt(0);
@@ -53,7 +53,7 @@ function searching<T>(state: LuaState, run: () => T): T {
 }
 
 /** The first place from `from` on where a pattern fits. A `^` allows no other place. */
-function search(text: Uint8Array, pattern: Uint8Array, from: number): Found | undefined {
+function search(text: Uint8Array, pattern: Uint8Array, from: number): Match | undefined {
   const isFixed = pattern[0] === caret;
   const one = new PatternSearch(text, pattern, counter());
   for (let start = from; start <= text.length; start++) {

@@ -7,11 +7,11 @@ import { slotOf } from "../model/slot.js";
 
 /** The shard that a request belongs to, or undefined while there are no shards. */
 export function shardOf(map: ShardMap, request: DataRequest): Shard | undefined {
-  const position = map.slotTable[placeOf(request)];
-  return position === undefined ? undefined : map.shards[position];
+  const index = map.slotTable[slotOfRequest(request)];
+  return index === undefined ? undefined : map.shards[index];
 }
 
-function placeOf(request: DataRequest): Slot {
+function slotOfRequest(request: DataRequest): Slot {
   if (request.kind === "invalidate") return slot(request.slots.lo);
   const isOfSlot = request.kind === "scan" || request.kind === "refused";
   return isOfSlot ? request.slot : slotOf(request.key);

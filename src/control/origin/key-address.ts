@@ -1,0 +1,21 @@
+// Names a key of this node's shards, wherever its callers wait.
+
+import type { Brand } from "../../base/brand.js";
+import type { ShardId } from "../../model/ids.js";
+
+/** A shard and the hash of a key in it, as one number. */
+export type KeyAddress = Brand<number, "KeyAddress">;
+
+const hashes = 2 ** 32;
+
+export function keyAddress(shard: ShardId, hash: number): KeyAddress {
+  return (shard * hashes + hash) as KeyAddress;
+}
+
+export function shardOfAddress(address: KeyAddress): ShardId {
+  return Math.floor(address / hashes) as ShardId;
+}
+
+export function hashOfAddress(address: KeyAddress): number {
+  return address % hashes;
+}

@@ -1,0 +1,19 @@
+// The return of a load lease that nobody will redeem, so that the next caller gets it at once.
+
+import { after } from "../base/time.js";
+import { unusedLoad } from "../driver/shard-loads.js";
+import type { FillRequest } from "../model/data-request.js";
+import { limits } from "../model/limits.js";
+import type { Clock } from "../ports/clock.js";
+import type { ExecuteOptions } from "./ongoing.js";
+
+/** A load lease, and the key that it is for. */
+export type HeldLease = Pick<FillRequest, "namespace" | "key" | "lease">;
+
+type Executor = { execute(request: FillRequest, options: ExecuteOptions, done: () => void): void };
+
+/** Does not wait for the answer: a lease that is not returned runs out. */
+export function giveBack(cache: Executor, clock: Clock, lease: HeldLease): void {
+  const deadline = after(clock.now(), limits.defaultDeadlineMs);
+  cache.execute(unusedLoad(lease), { deadline, mayForward: true, epoch: 0 }, () => undefined);
+}
