@@ -89,12 +89,13 @@ function removeLeftOvers() {
 }
 
 /**
- * Compiles into `target`. A syntax error stops the build; a type error only prints a warning,
- * because `npm run check` is the judge of types and a half-written tree must still install.
+ * Compiles into `target`. A syntax error stops the build. Types are left to `npm run check`:
+ * checking them takes three times as long, and a half-written tree must still install.
  */
 function compile(compiler, target) {
   const config = join(root, "tsconfig.build.json");
-  const words = [compiler.program, "-p", config, "--outDir", target, "--pretty", "false"];
+  const options = ["--outDir", target, "--noCheck", "--pretty", "false"];
+  const words = [compiler.program, "-p", config, ...options];
   const run = spawnSync(process.execPath, words, {
     cwd: root,
     encoding: "utf8",
@@ -109,7 +110,7 @@ function compile(compiler, target) {
   if (syntactic.length > 0) throw new Error(`syntax errors\n${syntactic.join("\n")}`);
   if (errors.length === 0) throw new Error(told.join("\n") || `the compiler failed: ${run.error}`);
   console.error(errors.slice(0, 5).join("\n"));
-  console.error(`prepare: built in spite of ${errors.length} type errors; see npm run check`);
+  console.error(`prepare: ${errors.length} declarations may be wrong; see npm run check`);
 }
 
 /** The console's page: what browsers load, in three files, with the licence of what is inside. */

@@ -118,7 +118,6 @@ it("builds in spite of a type error but refuses a syntax error, keeping the old 
   tree.write({ "src/base/value.ts": 'export const value: number = "4";\n' });
   const lenient = prepare(tree);
   expect(lenient.status).toBe(0);
-  expect(lenient.stderr).toContain("in spite of 1 type error");
   expect(output(tree)).toBe("4 2");
   tree.write({ "src/base/value.ts": "export const value = ;\n" });
   const strict = prepare(tree);
