@@ -366,8 +366,8 @@ export function sparse<const F extends RareFields>(fields: F): Sparse<StructOf<F
       return values as Values;
     },
     neededVersion(value) {
-      if (newest === 1) return 1;
-      const bits = bitsOf(value);
+      const bits = newest === 1 ? 0 : bitsOf(value);
+      if (bits === 0) return 1;
       const needed = rows.map((row) => ((bits & row.bit) === 0 ? 1 : row.introducedIn));
       return Math.max(...needed);
     },

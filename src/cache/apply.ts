@@ -24,7 +24,6 @@ import type {
   TouchRecord,
 } from "../model/data-record.js";
 import type { NamespaceId, Sequence, ShardTime } from "../model/ids.js";
-import { dirtyContent, dirtyRowOf } from "./behind.js";
 import type { LoadLeases } from "./load-leases.js";
 import type { Namespace } from "./namespace.js";
 import type { NewItem } from "./node-memory.js";
@@ -34,6 +33,7 @@ import { positionOf } from "./position.js";
 import type { ShardState } from "./shard-state.js";
 import { SoftStamps } from "./soft-stamps.js";
 import { neverFresh } from "./stale.js";
+import { dirtyContent, dirtyRowOf } from "./write/behind.js";
 
 export type ApplyContext = {
   readonly sequence: Sequence;

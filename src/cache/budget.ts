@@ -25,26 +25,15 @@ const excessStep = 256;
 const ownPart = 0.75;
 
 export type Demand = {
-  /** The memory that the new item takes. */
-  readonly bytes: number;
-  /** The part that is written, if an item's pages are only changed in part. Default: all. */
-  readonly written?: number;
-  /** The item that it replaces. Its memory becomes free, and it is never a victim. */
-  readonly replaced: Handle;
+  /** What a write adds to its namespace. */
+  readonly growth: Amount;
+  /** The items that it replaces. Their memory becomes free, and they are never victims. */
+  readonly replaced: ReadonlySet<Handle>;
   readonly now: ShardTime;
-  /** For several items at once: how many are new, and the others, whose bytes are deducted. */
-  readonly group?: { readonly added: number; readonly replaced: ReadonlySet<Handle> };
 };
 
 /** Shared by all callers that need no eviction. */
 const nobody: readonly Handle[] = [];
-
-/** What a write adds to its namespace. */
-export function growthOf(state: ShardState, { bytes, replaced, group }: Demand): Amount {
-  if (group !== undefined) return { bytes, items: group.added };
-  if (replaced === none) return { bytes, items: 1 };
-  return { bytes: bytes - state.items.bytes(replaced), items: 0 };
-}
 
 /** Bytes that must leave before a shard may have so many more; 0 or less = none. */
 function lackingBytes(namespace: Namespace, growth: number): number {
@@ -93,18 +82,17 @@ export function victimsFor(
   state: ShardState,
   namespace: Namespace,
   demand: Demand,
-  growth: Amount,
 ): readonly Handle[] | undefined {
   const { items, index } = state;
-  const { replaced, now, group } = demand;
+  const { growth, replaced, now } = demand;
   const excess = { bytes: lackingBytes(namespace, 0), items: lackingItems(namespace, 0) };
   let bytes = lackingBytes(namespace, growth.bytes);
   let count = lackingItems(namespace, growth.items);
   if ((bytes <= 0 && count <= 0) || isAlone(namespace, demand)) return nobody;
   if (needsOthers(namespace, growth)) return undefined;
-  // A replacement that is not larger than the old item always fits.
-  if (!namespace.evicts && replaced !== none && demand.bytes <= items.bytes(replaced)) {
-    if (state.isLive(namespace, replaced, now)) return nobody;
+  // Replacements that are not larger than the old items always fit.
+  if (!namespace.evicts && growth.items === 0 && growth.bytes <= 0) {
+    if ([...replaced].every((item) => state.isLive(namespace, item, now))) return nobody;
   }
   // A write need not evict all the surplus of a shrunken share, if it does not add to it.
   const isNoWorse = () => bytes <= Math.max(0, excess.bytes) && count <= Math.max(0, excess.items);
@@ -112,8 +100,7 @@ export function victimsFor(
     (bytes <= 0 && count <= 0) || (victims.length >= excessStep && isNoWorse());
   const victims: Handle[] = [];
   const isFree = (item: Handle) =>
-    item !== replaced &&
-    group?.replaced.has(item) !== true &&
+    !replaced.has(item) &&
     // ⚑ dirty-is-not-evicted
     !state.isDirty(namespace, item);
   const take = (item: Handle) => {
@@ -142,9 +129,10 @@ export function victimsFor(
 }
 
 /** Whether the budget's only item is written. It may exceed this node's part of the budget. */
-function isAlone({ budget }: Namespace, { replaced, group }: Demand): boolean {
-  const replacedItems = replaced === none ? 0 : 1;
-  return budget.isCommon && group === undefined && budget.held.items === replacedItems;
+function isAlone({ budget }: Namespace, { growth, replaced }: Demand): boolean {
+  return (
+    budget.isCommon && growth.items + replaced.size === 1 && budget.held.items === replaced.size
+  );
 }
 
 /** Whether a write is too large for one shard to make room for it. */

@@ -182,6 +182,10 @@ export class NodeMemory {
    * Reserves memory for several items that are created next, or for none. False = there is none.
    */
   keepRoomForAll(items: readonly NewItem[], version: Sequence): boolean {
+    const [only] = items;
+    if (items.length === 1 && only !== undefined && only.present === undefined) {
+      return this.keepRoom(only.key.length, only.item, version);
+    }
     const { room } = this.layout;
     room.release();
     for (const { key, item, present = none } of items) {

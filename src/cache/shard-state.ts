@@ -159,6 +159,17 @@ export class ShardState {
     return isKept || this.isDirty(namespace, item);
   }
 
+  /**
+   * The greatest sequence that a miss reveals: a delete in the key's bucket, or the record that
+   * killed the present item. Keys in the same bucket may wait unnecessarily, but never too little.
+   */
+  revealedByMiss(namespace: Namespace, position: number, present: Handle): Sequence {
+    const deleted = this.keyStamps.at(position);
+    if (present === none) return deleted;
+    const softened = namespace.softenedBy(present)?.sequence ?? 0;
+    return Math.max(deleted, namespace.killOf(present), softened) as Sequence;
+  }
+
   /** Whether records have killed the item, by an invalidation or after its expiry and grace. */
   isDead(namespace: Namespace, item: Handle): boolean {
     if (this.isPage(namespace, item)) return this.#isPageDead(namespace, item);

@@ -35,24 +35,22 @@ import {
 import type { StepProgram } from "../model/step.js";
 import type { Holding } from "./allowance.js";
 import { applyRecord } from "./apply.js";
-import { evaluateBehind } from "./behind.js";
 import { overflow } from "./budget.js";
 import { digestOf } from "./digest.js";
-import { evaluate, revealedByMiss } from "./evaluate.js";
 import type { CacheLimits, CacheRules } from "./limits.js";
 import type { Namespace } from "./namespace.js";
 import type { NodeMemory } from "./node-memory.js";
 import { type Handle, none } from "./order/item-access.js";
 import type { PastCounts } from "./past-counts.js";
-import { decidePlain } from "./plain-set.js";
 import { positionOf } from "./position.js";
 import { ShardState } from "./shard-state.js";
 import { SplitItems } from "./split-items.js";
 import { isRefreshDue, refreshLoadsMax, staleness } from "./stale.js";
-import { evaluateStep } from "./step.js";
 import { Sweeper } from "./sweeper.js";
 import { encodeTables, loadTables } from "./tables-codec.js";
 import { copiesAt, copyOf, hottestOf, keysFrom, namesFrom, walkFrom } from "./walk.js";
+import { evaluate } from "./write/evaluate.js";
+import { decidePlain } from "./write/plain-set.js";
 
 export type ShardStoreOptions = {
   readonly shard: ShardId;
@@ -111,7 +109,7 @@ export class CacheShardStore implements ShardStore {
     const item = this.#state.find(namespace, key, position);
     if (item === none || !this.#state.isLive(namespace, item, now)) {
       // ⚑ miss-waits-for-copies
-      out.reveals = revealedByMiss(this.#state, { namespace, position, present: item });
+      out.reveals = this.#state.revealedByMiss(namespace, position, item);
       namespace.counts.misses++;
       return false;
     }
@@ -181,10 +179,7 @@ export class CacheShardStore implements ShardStore {
   evaluate(request: MutationRequest, context: EvaluationContext): Evaluation {
     // What only reads may run on a copy, where the next record has nothing to do with it.
     if (request.kind !== "step" || !request.isRead) this.#state.asked = true;
-    if (request.kind === "step") return evaluateStep(this.#state, request, context, this.#steps);
-    return request.kind === "behind"
-      ? evaluateBehind(this.#state, request, context)
-      : evaluate(this.#state, request, context);
+    return evaluate(this.#state, request, context, this.#steps);
   }
 
   decidePlain(request: PlainSet, context: EvaluationContext): SetRecord | undefined {

@@ -1,12 +1,12 @@
 // The pages of one item as a step sees them, with the changes that it has made (PROTOCOL §18).
 
-import { CacheError } from "../model/cache-error.js";
-import type { PageChange, PageEdit, PagesOf } from "../model/data-record.js";
-import { limits } from "../model/limits.js";
-import { pageKey } from "../model/page-key.js";
-import type { StepPages } from "../model/step.js";
-import { footprintOf } from "./footprint.js";
-import { edited } from "./page-edits.js";
+import { CacheError } from "../../model/cache-error.js";
+import type { PageChange, PageEdit, PagesOf } from "../../model/data-record.js";
+import { limits } from "../../model/limits.js";
+import { pageKey } from "../../model/page-key.js";
+import type { StepPages } from "../../model/step.js";
+import { footprintOf } from "../footprint.js";
+import { edited } from "../page-edits.js";
 
 /** A page that was changed. */
 type Draft = {

@@ -1,10 +1,10 @@
 // Computes an item's expiry from the request, the namespace's default and limit, and a jitter. The
 // jitter depends only on the key and the shard's last sequence.
 
-import { mix32 } from "../base/hash.js";
-import type { TtlChoice } from "../model/data-request.js";
-import type { Sequence, ShardTime } from "../model/ids.js";
-import type { StoredConfig } from "../model/namespace-config.js";
+import { mix32 } from "../../base/hash.js";
+import type { TtlChoice } from "../../model/data-request.js";
+import type { Sequence, ShardTime } from "../../model/ids.js";
+import type { StoredConfig } from "../../model/namespace-config.js";
 
 /** The inputs of an expiry. */
 export type ExpiryBasis = {

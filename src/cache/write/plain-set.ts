@@ -2,17 +2,17 @@
 // with rare fields, and for which nothing must be evicted. For these, evaluate.ts decides the same.
 // Hot path: bench:sdk.
 
-import { hash32 } from "../base/hash.js";
-import type { Sequence } from "../model/ids.js";
-import type { PlainSet, PlainSetRecord } from "../model/plain-set.js";
-import type { EvaluationContext } from "../model/shard-store.js";
-import { fitsAsIs } from "./budget.js";
-import { plainFootprint } from "./footprint.js";
-import type { Namespace } from "./namespace.js";
-import { type Handle, none } from "./order/item-access.js";
+import { hash32 } from "../../base/hash.js";
+import type { Sequence } from "../../model/ids.js";
+import type { PlainSet, PlainSetRecord } from "../../model/plain-set.js";
+import type { EvaluationContext } from "../../model/shard-store.js";
+import { fitsAsIs } from "../budget.js";
+import { plainFootprint } from "../footprint.js";
+import type { Namespace } from "../namespace.js";
+import { type Handle, none } from "../order/item-access.js";
+import type { ShardState } from "../shard-state.js";
+import { nothing } from "../shared-budget.js";
 import { checkIdentity, checkKey, checkSet } from "./request-check.js";
-import type { ShardState } from "./shard-state.js";
-import { nothing } from "./shared-budget.js";
 import { expiresAt } from "./ttl.js";
 
 /** Whether something of the present item must stay: a source's version, or a dirty value. */

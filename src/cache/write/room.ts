@@ -1,15 +1,22 @@
-// Makes room for what a write stores: in its namespace's budget, and in the node's memory. Sets and
-// steps are fitted by the same rules.
+// Makes room for what a write stores: in its namespace's budget, and in the node's memory.
 
-import type { EvictRecord } from "../model/data-record.js";
-import type { Sequence } from "../model/ids.js";
-import { limits } from "../model/limits.js";
-import type { Evaluation } from "../model/shard-store.js";
-import { type Demand, evictionOf, growthOf, victimsFor } from "./budget.js";
-import type { Namespace } from "./namespace.js";
+import { needsVersion } from "../../model/cluster-version.js";
+import { type EvictRecord, hasKeptFields, rareFields } from "../../model/data-record.js";
+import type { Sequence } from "../../model/ids.js";
+import { limits } from "../../model/limits.js";
+import type { Evaluation } from "../../model/shard-store.js";
+import { type Demand, evictionOf, victimsFor } from "../budget.js";
+import { footprintOf } from "../footprint.js";
+import type { Namespace } from "../namespace.js";
+import type { NewItem } from "../node-memory.js";
+import { type Handle, none } from "../order/item-access.js";
+import type { ShardState } from "../shard-state.js";
+import { type Amount, nothing } from "../shared-budget.js";
+import type { Decision } from "./decision.js";
 import { refuse } from "./request-check.js";
-import type { ShardState } from "./shard-state.js";
-import { type Amount, nothing } from "./shared-budget.js";
+
+/** An item that a write stores, and the one that was under its key; `none` = there was none. */
+export type Stored = NewItem & { readonly replaced: Handle };
 
 type Refusal = Extract<Evaluation, { kind: "refuse" }>;
 
@@ -21,19 +28,34 @@ const shortByItems = 4;
 
 /**
  * The evictions that make room for a write, or its refusal.
- * @param keepMemory reserves the memory for a record with this sequence; false = there is none
+ * @param pages those of its items that it writes anew
  */
 export function roomFor(
-  state: ShardState,
-  namespace: Namespace,
-  demand: Demand,
-  last: Sequence,
-  keepMemory: (version: Sequence) => boolean,
+  decision: Decision,
+  items: readonly Stored[],
+  pages: readonly NewItem[] = [],
 ): readonly EvictRecord[] | Refusal {
-  const growth = growthOf(state, demand);
-  const tooMuch = demand.group && exceedsBudget(namespace, growth);
+  if (items.length === 0) return [];
+  const { state, namespace, last, now } = decision;
+  const growth = { bytes: 0, items: 0 };
+  const replaced = new Set<Handle>();
+  /** What is written, which leaves out the pages that stay as they are. */
+  let written = pages.reduce((sum, { item }) => sum + item.value.length, 0);
+  for (const { key, item, replaced: present } of items) {
+    const { value, tags, pages: paged } = item;
+    const rare = hasKeptFields(item);
+    const bytes = footprintOf({ key: key.length, value: value.length, tags, rare, pages: paged });
+    const refusal = tooNew(state, item) ?? tooLarge(namespace, bytes, paged !== undefined);
+    if (refusal !== undefined) return refusal;
+    written += bytes - (paged?.footprint ?? 0);
+    growth.bytes += present === none ? bytes : bytes - state.items.bytes(present);
+    if (present === none) growth.items++;
+    else replaced.add(present);
+  }
+  const demand: Demand = { growth, replaced, now };
+  const tooMuch = items.length > 1 ? exceedsBudget(namespace, growth) : undefined;
   if (tooMuch !== undefined) return tooMuch;
-  const victims = victimsFor(state, namespace, demand, growth);
+  const victims = victimsFor(state, namespace, demand);
   if (victims === undefined) {
     const { name } = namespace.settings;
     if (!namespace.evicts) {
@@ -49,12 +71,12 @@ export function roomFor(
   // First, because making room below may move items in memory.
   const evictions = victims.map((item) => evictionOf(state, namespace, item));
   // Logs nothing that this node could not apply. Copies that cannot follow are left behind.
-  if (!keepMemory((last + victims.length + 1) as Sequence)) {
+  const version = (last + victims.length + 1) as Sequence;
+  if (!state.memory.keepRoomForAll(pages.length === 0 ? items : [...items, ...pages], version)) {
     const text = "the memory of this node is exhausted";
     if (!namespace.evicts) return refuse("OUT_OF_MEMORY", text);
     const { budget } = namespace;
     // Many writes may wait, and each needs memory.
-    const { bytes, written = bytes } = demand;
     budget.shortBy = Math.max(budget.shortBy + written, shortByItems * written);
     return wait(state, namespace, nothing, text);
   }
@@ -63,6 +85,26 @@ export function roomFor(
     namespace.budget.wanted = nothing;
   if (growth.bytes >= namespace.ownWanted) namespace.ownWanted = 0;
   return evictions;
+}
+
+/** The refusal of a field that nodes of an older release may not know. */
+function tooNew({ rules }: ShardState, item: NewItem["item"]): Refusal | undefined {
+  const versions = { needed: rareFields.neededVersion(item), present: rules.clusterVersion };
+  if (versions.needed <= versions.present) return undefined;
+  const { code, message } = needsVersion("a field of this item", versions);
+  return refuse(code, message);
+}
+
+/** @param isPaged whether only the namespace's room bounds it, since no change writes all of it */
+function tooLarge(namespace: Namespace, bytes: number, isPaged: boolean): Refusal | undefined {
+  const most = namespace.itemBytesMax(isPaged);
+  if (bytes > most.bytes) {
+    const text = `the item's footprint of ${bytes} bytes exceeds ${most.limit}`;
+    return refuse("ITEM_TOO_LARGE", `${text}, ${most.bytes} bytes`);
+  }
+  const { maxItems } = namespace.config;
+  if (maxItems === 0 || namespace.budget.itemsMax >= 1) return undefined;
+  return refuse("ITEM_TOO_LARGE", `max_items of ${maxItems} leaves this shard's slots no item`);
 }
 
 /** A step is one record, so all that it writes must fit at the same time. */

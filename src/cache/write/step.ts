@@ -1,26 +1,23 @@
 // Decides a whole step against the present state, without changing it (PROTOCOL §16). A program
 // reads and writes through a view. The resulting changes become one record.
 
-import { byteText, emptyBytes } from "../base/bytes.js";
-import { hash32 } from "../base/hash.js";
-import { CacheError } from "../model/cache-error.js";
-import { needsVersion } from "../model/cluster-version.js";
+import { byteText, emptyBytes } from "../../base/bytes.js";
+import { CacheError } from "../../model/cache-error.js";
+import { needsVersion } from "../../model/cluster-version.js";
 import {
   type GroupChange,
   type GroupRecord,
-  hasKeptFields,
-  type MutationOutcome,
   type PageChange,
   type PagesOf,
   type RareFields,
   rareFields,
-} from "../model/data-record.js";
-import type { StepRequest, TtlChoice } from "../model/data-request.js";
-import type { Sequence, ShardTime, Slot } from "../model/ids.js";
-import { limits } from "../model/limits.js";
-import { pagesId } from "../model/page-key.js";
-import type { Evaluation, EvaluationContext } from "../model/shard-store.js";
-import { slotOf } from "../model/slot.js";
+} from "../../model/data-record.js";
+import type { StepRequest, TtlChoice } from "../../model/data-request.js";
+import type { Sequence, ShardTime, Slot } from "../../model/ids.js";
+import { limits } from "../../model/limits.js";
+import { pagesId } from "../../model/page-key.js";
+import type { Evaluation } from "../../model/shard-store.js";
+import { slotOf } from "../../model/slot.js";
 import type {
   StepItem,
   StepItems,
@@ -28,54 +25,32 @@ import type {
   StepProgram,
   StepWait,
   StepWrite,
-} from "../model/step.js";
-import {
-  answerRetry,
-  dedupeOf,
-  exceeds,
-  freshFields,
-  resolvesInsync,
-  revealedByMiss,
-  stillDirty,
-} from "./evaluate.js";
-import { footprintOf } from "./footprint.js";
-import type { Namespace } from "./namespace.js";
-import type { NewItem } from "./node-memory.js";
-import { type Handle, none } from "./order/item-access.js";
-import { pageItem, viewOf } from "./page-edits.js";
+} from "../../model/step.js";
+import { none } from "../order/item-access.js";
+import { pageItem, viewOf } from "../page-edits.js";
+import { type Decision, done, stillDirty, type Target } from "./decision.js";
 import { checkKey, checkTtl, type RequestRefusal, refuse } from "./request-check.js";
 import { roomFor } from "./room.js";
-import type { ShardState } from "./shard-state.js";
+import { freshFields } from "./set.js";
 import { DraftPages } from "./step-pages.js";
-import { expiresAt } from "./ttl.js";
 
 /** The cluster versions that introduced steps, and pages of their items. */
 const since = 2;
 const pagesSince = 3;
 
-const done: MutationOutcome = { status: "STORED", value: 0, expiresAt: 0 as ShardTime };
-
 type SetChange = Extract<GroupChange, { kind: "set" }>;
 
-/** See {@link ShardStore.evaluate}. */
-export function evaluateStep(
-  state: ShardState,
+export function decideStep(
+  decision: Decision,
   request: StepRequest,
-  context: EvaluationContext,
   program: StepProgram | undefined,
 ): Evaluation {
-  const repeated = answerRetry(state, request);
-  if (repeated !== undefined) return withResult(repeated);
-  const namespace = state.named(request.namespace);
-  if (namespace === undefined) {
-    return refuse("UNKNOWN_NAMESPACE", `namespace ${JSON.stringify(request.namespace)} is unknown`);
-  }
-  const { clusterVersion } = state.rules;
+  const { clusterVersion } = decision.state.rules;
   if (clusterVersion < since) {
     return refusalOf(needsVersion("a step", { needed: since, present: clusterVersion }));
   }
   if (program === undefined) return refuse("UNIMPLEMENTED", "this node has no program for steps");
-  const view = new StepView(state, namespace, request, context);
+  const view = new StepView(decision, request);
   let result: Uint8Array;
   let changes: GroupChange[];
   let pages: readonly WrittenChange[];
@@ -99,10 +74,10 @@ export function evaluateStep(
   }
   const insync = view.needsCopies();
   const group = {
-    namespace: namespace.id,
+    namespace: decision.namespace.id,
     changes: changes.map((one) => (one.kind === "set" ? { ...one, insync } : one)),
     insync,
-    dedupe: dedupeOf(request.identity, done),
+    dedupe: decision.dedupe(done),
     result:
       request.identity === undefined || result.length > limits.stepResultBytesMax
         ? undefined
@@ -112,67 +87,25 @@ export function evaluateStep(
     pages.length === 0
       ? { kind: "group", ...group }
       : { kind: "paged-group", ...group, pages: pages.map(({ change }) => change) };
-  return fitted(state, namespace, { record, pages }, context, { result, reveals });
-}
-
-/** The answer to a repeated step has to be known. */
-function withResult(repeated: Evaluation): Evaluation {
-  if (repeated.kind !== "answer" || repeated.result !== undefined) return repeated;
-  const text = "the step has taken effect, but its result was too long to be remembered";
-  return refuse("INDETERMINATE", text);
-}
-
-/** The record, behind the evictions that make room for all its items. */
-function fitted(
-  state: ShardState,
-  namespace: Namespace,
-  { record, pages }: { readonly record: GroupRecord; readonly pages: readonly WrittenChange[] },
-  { now, last }: EvaluationContext,
-  step: { readonly result: Uint8Array; readonly reveals: Sequence },
-): Evaluation {
-  const { insync } = record;
-  const sets = record.changes.filter((one) => one.kind === "set");
-  const demand = { bytes: 0, written: 0, added: 0, replaced: new Set<Handle>() };
-  for (const set of sets) {
-    const { key, value, tags, pages: more } = set;
-    const rare = hasKeptFields(set);
-    const bytes = footprintOf({ key: key.length, value: value.length, tags, rare, pages: more });
-    const tooLarge = exceeds(namespace, bytes, more !== undefined);
-    if (tooLarge !== undefined) return tooLarge;
-    const present = state.find(namespace, key);
-    demand.bytes += bytes;
-    demand.written += bytes - (more?.footprint ?? 0);
-    if (present === none) demand.added++;
-    else demand.replaced.add(present);
-  }
-  const [first] = demand.replaced;
-  const isOne = sets.length === 1;
-  if (!isOne) for (const item of demand.replaced) demand.bytes -= state.items.bytes(item);
-  const items: NewItem[] = sets.map((item) => ({ key: item.key, item }));
-  for (const { change, value } of pages) {
-    if (value === undefined) continue;
-    items.push({ key: change.key, item: pageItem(value, last) });
-    demand.written += value.length;
-  }
-  const replaced = isOne && first !== undefined ? first : none;
-  const { bytes, written } = demand;
-  const needed = { bytes, written, replaced, now, ...(isOne ? {} : { group: demand }) };
-  const evictions =
-    sets.length === 0
-      ? []
-      : roomFor(state, namespace, needed, last, (version) =>
-          state.memory.keepRoomForAll(items, version),
-        );
+  const { state, namespace, last } = decision;
+  const items = group.changes.flatMap((item) =>
+    item.kind === "set" ? [{ key: item.key, item, replaced: state.find(namespace, item.key) }] : [],
+  );
+  const newPages = pages.flatMap(({ change: { key }, value }) =>
+    value === undefined ? [] : [{ key, item: pageItem(value, last) }],
+  );
+  const evictions = roomFor(decision, items, newPages);
   if ("kind" in evictions) return evictions;
   const records = [...evictions, record];
+  const step = { result, reveals };
   return { kind: "apply", records, insync, outcome: done, existed: false, step };
 }
 
 /** The state of one key in a step. */
 type Draft = {
   readonly key: Uint8Array;
-  /** Whether a read would have hit before the step. */
-  readonly wasLive: boolean;
+  /** What was there before the step. */
+  readonly target: Target;
   item: StepItem | undefined;
   /** The fields that a modified value keeps. */
   kept: RareFields & { readonly stamp: Sequence };
@@ -198,8 +131,7 @@ class StepView implements StepItems {
   hasMissed = false;
   awaits: StepWait | undefined;
   readonly hasWaited: boolean;
-  readonly #state: ShardState;
-  readonly #namespace: Namespace;
+  readonly #decision: Decision;
   readonly #request: StepRequest;
   readonly #slot: Slot;
   readonly #drafts = new Map<string, Draft>();
@@ -207,14 +139,9 @@ class StepView implements StepItems {
   /** How many items were given new pages. */
   #paged = 0;
 
-  constructor(
-    state: ShardState,
-    namespace: Namespace,
-    request: StepRequest,
-    { now, last }: EvaluationContext,
-  ) {
-    this.#state = state;
-    this.#namespace = namespace;
+  constructor(decision: Decision, request: StepRequest) {
+    const { namespace, now, last } = decision;
+    this.#decision = decision;
     this.#request = request;
     this.#slot = slotOf(request.key);
     this.namespace = { name: request.namespace, config: namespace.config };
@@ -229,7 +156,7 @@ class StepView implements StepItems {
   }
 
   get hasPages(): boolean {
-    return this.#state.rules.clusterVersion >= pagesSince;
+    return this.#decision.state.rules.clusterVersion >= pagesSince;
   }
 
   pages(key: Uint8Array): StepPages | undefined {
@@ -254,7 +181,7 @@ class StepView implements StepItems {
     const isKept = ttl === "keep" && draft.item !== undefined;
     const expires = isKept
       ? (draft.item?.expiresAt ?? (0 as ShardTime))
-      : this.#expiryOf(key, ttl === "keep" ? "default" : ttl);
+      : this.#expiryOf(draft, ttl === "keep" ? "default" : ttl);
     draft.kept = isKept
       ? { ...draft.kept, pages: undefined }
       : { ...this.#plain(), tags: [...new Set(tags)] };
@@ -281,7 +208,7 @@ class StepView implements StepItems {
   expire(key: Uint8Array, ttl: TtlChoice): boolean {
     const draft = this.#draftForWrite(key);
     if (draft.item === undefined) return false;
-    draft.item = { ...draft.item, expiresAt: this.#expiryOf(key, ttl) };
+    draft.item = { ...draft.item, expiresAt: this.#expiryOf(draft, ttl) };
     draft.change ??= "touch";
     return true;
   }
@@ -292,11 +219,10 @@ class StepView implements StepItems {
 
   /** Whether the step is answered only when all in-sync copies have it. */
   needsCopies(): boolean {
-    const { writeConcern } = this.#request;
-    return [...this.#drafts.values()].some(({ change, wasLive }) => {
+    return [...this.#drafts.values()].some(({ change, target }) => {
       if (change === undefined) return false;
-      const replaces = change === "set" && wasLive;
-      return change === "delete" || resolvesInsync(writeConcern, this.#namespace, replaces);
+      const replaces = change === "set" && target.live !== none;
+      return change === "delete" || this.#decision.isInsync(replaces);
     });
   }
 
@@ -346,7 +272,7 @@ class StepView implements StepItems {
   }
 
   #pagesOf(pages: PagesOf): DraftPages {
-    const [state, namespace] = [this.#state, this.#namespace];
+    const { state, namespace } = this.#decision;
     return new DraftPages(pages, (key) => {
       const page = state.find(namespace, key);
       return page === none ? undefined : viewOf(state, page);
@@ -356,7 +282,7 @@ class StepView implements StepItems {
   #draftForWrite(key: Uint8Array): Draft {
     if (this.#request.isRead) throw new CacheError("INVALID_ARGUMENT", "this step may only read");
     const draft = this.#draftOf(key);
-    if (this.#state.dirty.has(this.#namespace.id, key)) {
+    if (this.#decision.state.dirty.has(this.#decision.namespace.id, key)) {
       throw new CacheError("ORIGIN_BUSY", stillDirty);
     }
     if (this.#drafts.size <= limits.stepChangesMax) return draft;
@@ -379,15 +305,14 @@ class StepView implements StepItems {
   }
 
   #read(key: Uint8Array): Draft {
-    const state = this.#state;
-    const namespace = this.#namespace;
-    const position = hash32(key, namespace.seed);
-    const present = state.find(namespace, key, position);
-    if (present === none || !state.isLive(namespace, present, this.now)) {
-      this.#reveal(revealedByMiss(state, { namespace, position, present }));
+    const { state, namespace } = this.#decision;
+    const target = this.#decision.target(key);
+    const { live: present } = target;
+    if (present === none) {
+      this.#reveal(this.#decision.revealedByMiss(target));
       this.hasMissed = true;
       namespace.counts.misses++;
-      return { key, wasLive: false, item: undefined, kept: this.#plain(), change: undefined };
+      return { key, target, item: undefined, kept: this.#plain(), change: undefined };
     }
     namespace.order.hit(present);
     namespace.counts.hits++;
@@ -403,7 +328,7 @@ class StepView implements StepItems {
       frequency: namespace.order.frequency(present),
     };
     const kept = { ...rareFields.of(fields), stamp };
-    return { key, wasLive: true, item, kept, change: undefined };
+    return { key, target, item, kept, change: undefined };
   }
 
   #reveal(sequence: Sequence): void {
@@ -412,22 +337,14 @@ class StepView implements StepItems {
   }
 
   #plain(): Draft["kept"] {
-    return { ...freshFields(this.#namespace), stamp: this.last };
+    return { ...freshFields(this.#decision.namespace), stamp: this.last };
   }
 
-  #expiryOf(key: Uint8Array, ttl: TtlChoice): ShardTime {
+  #expiryOf({ target }: Draft, ttl: TtlChoice): ShardTime {
     const refusal = checkTtl(ttl);
     if (refusal !== undefined) throw new CacheError(refusal.code, refusal.message);
-    const { config, seed } = this.#namespace;
-    return expiresAt({
-      ttl,
-      // A caller that names a time means it.
-      jitterPct: ttl === "default" ? undefined : 0,
-      config,
-      now: this.now,
-      position: hash32(key, seed),
-      last: this.last,
-    });
+    // A caller that names a time means it.
+    return this.#decision.expiry(target, ttl, ttl === "default" ? undefined : 0);
   }
 }
 

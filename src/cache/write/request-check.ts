@@ -1,6 +1,6 @@
 // The engine's checks of requests, using the common checks of model/argument-check.
 
-import { fromUtf8 } from "../base/bytes.js";
+import { fromUtf8 } from "../../base/bytes.js";
 import {
   identityProblem,
   keyProblem,
@@ -8,16 +8,16 @@ import {
   type Problem,
   tagsProblem,
   valueProblem,
-} from "../model/argument-check.js";
-import type { ErrorCode } from "../model/cache-error.js";
+} from "../../model/argument-check.js";
+import type { ErrorCode } from "../../model/cache-error.js";
 import type {
   IncrementRequest,
   RequestIdentity,
   SetCondition,
   SetRequest,
   TtlChoice,
-} from "../model/data-request.js";
-import { limits } from "../model/limits.js";
+} from "../../model/data-request.js";
+import { limits } from "../../model/limits.js";
 
 export type RequestRefusal = {
   readonly kind: "refuse";

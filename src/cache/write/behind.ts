@@ -1,0 +1,132 @@
+// Decides a write whose origin gets it later (PROTOCOL §14). Like all decisions here, it changes
+// nothing. The record marks the item as dirty.
+
+import { emptyBytes, utf8 } from "../../base/bytes.js";
+import { type DirtyRecord, type MutationOutcome, rareFields } from "../../model/data-record.js";
+import type { BehindRequest } from "../../model/data-request.js";
+import type { Sequence, ShardTime } from "../../model/ids.js";
+import { limits } from "../../model/limits.js";
+import type { Evaluation } from "../../model/shard-store.js";
+import { footprintOf } from "../footprint.js";
+import type { ItemContent } from "../item-extras.js";
+import { none } from "../order/item-access.js";
+import { neverFresh, staleness } from "../stale.js";
+import { type Decision, done, type Target } from "./decision.js";
+import {
+  checkCondition,
+  checkIncrement,
+  checkTtl,
+  checkValue,
+  type RequestRefusal,
+  refuse,
+} from "./request-check.js";
+import { roomFor } from "./room.js";
+import { sumOf } from "./set.js";
+
+/** The part of a shard's share that dirty items may fill: whatever else is there can be evicted. */
+const dirtyPart = 1 / 2;
+
+const unread: Evaluation = {
+  kind: "answer",
+  status: "UNREAD",
+  outcome: { ...done, status: "MISS" },
+  version: 0 as Sequence,
+  reveals: 0 as Sequence,
+  insync: false,
+};
+
+export function decideBehind(
+  decision: Decision,
+  target: Target,
+  { key, ttl, change }: BehindRequest,
+): Evaluation {
+  const wrong = checkTtl(ttl) ?? checkChange(change);
+  if (wrong !== undefined) return wrong;
+  const isGone = change.kind === "delete";
+  const isPlain = isGone || (change.kind === "set" && change.condition.kind === "none");
+  // ⚑ base-is-known
+  if (!isPlain && !hasBase(decision, target)) return unread;
+  if (change.kind === "set" && !decision.holds(change.condition, target)) {
+    return decision.remembered(decision.notMet(target, true));
+  }
+  const sum = change.kind === "increment" ? sumOf(decision, target, change) : undefined;
+  if (typeof sum === "object") return sum;
+  const expiresAt = decision.expiry(target, ttl);
+  const status = sum === undefined ? "STORED" : "INCREMENTED";
+  const outcome: MutationOutcome = { status, value: sum ?? 0, expiresAt };
+  const value = change.kind === "set" ? change.value : isGone ? emptyBytes : utf8(String(sum));
+  const record: DirtyRecord = {
+    ...{ kind: "dirty", namespace: decision.namespace.id, key, value },
+    ...{ isGone, expiresAt, dedupe: decision.dedupe(outcome) },
+  };
+  const item = dirtyContent(record, decision.last);
+  const evictions =
+    tooMuchWaits(decision, record) ?? roomFor(decision, [{ key, item, replaced: target.present }]);
+  if ("kind" in evictions) return evictions;
+  const records = [...evictions, record];
+  return { kind: "apply", records, insync: true, outcome, existed: target.live !== none };
+}
+
+function checkChange(change: BehindRequest["change"]): RequestRefusal | undefined {
+  if (change.kind === "increment") return checkIncrement(change);
+  return change.kind === "set"
+    ? (checkValue(change.value) ?? checkCondition(change.condition))
+    : undefined;
+}
+
+/**
+ * Whether the cache knows what the origin has, or will have. A clean item from before the fence may
+ * be older than a change that an earlier life of the shard sent there.
+ */
+function hasBase({ state, namespace, now }: Decision, { present, live }: Target): boolean {
+  if (present === none) return false;
+  if (state.isDirty(namespace, present)) return true;
+  const isThere = live !== none || staleness(state, namespace, present, now) === "negative";
+  // ⚑ base-from-behind-the-fence
+  return isThere && state.dirty.isFenced(namespace.id);
+}
+
+/** The refusal of one more change that would have to wait for the origin. */
+function tooMuchWaits(
+  { state, namespace }: Decision,
+  { key, value, isGone }: DirtyRecord,
+): RequestRefusal | undefined {
+  const waiting = state.dirty.sizeOf(namespace.id);
+  const before = state.dirty.get(namespace.id, key);
+  const items = waiting.items + (before === undefined ? 1 : 0);
+  const bytes = waiting.bytes - (before?.bytes ?? 0) + dirtyBytes(key, value, isGone);
+  // ⚑ dirty-is-bounded
+  const isTooMuch = items > 1 && bytes > namespace.share.bytes * dirtyPart;
+  if (items <= limits.dirtyItemsMax && !isTooMuch) return undefined;
+  const text = `${waiting.items} items of ${namespace.settings.name} wait here for their origin`;
+  return refuse("ORIGIN_BUSY", `${text}, and there is no room for more`);
+}
+
+/** How long a deleted item answers that there is none, at most. It is clean long before. */
+const goneMs = limits.ttlMsMax;
+
+function dirtyBytes(key: Uint8Array, value: Uint8Array, isGone: boolean): number {
+  return footprintOf({ key: key.length, value: value.length, tags: [], rare: isGone });
+}
+
+/** What a dirty item is stored as: it neither expires nor is older than any invalidation. */
+export function dirtyContent({ value, isGone }: DirtyRecord, stamp: Sequence): ItemContent {
+  return {
+    ...rareFields.usual,
+    value,
+    expiresAt: isGone ? neverFresh : (0 as ShardTime),
+    graceMs: isGone ? goneMs : 0,
+    insync: true,
+    stamp,
+  };
+}
+
+/** The row for a dirty item. */
+export function dirtyRowOf(
+  { key, value, isGone, expiresAt: expiry }: DirtyRecord,
+  { sequence, now }: { readonly sequence: Sequence; readonly now: ShardTime },
+) {
+  const bytes = dirtyBytes(key, value, isGone);
+  const common = { key: key.slice(), version: sequence, isGone, isKilled: false };
+  return { ...common, expiresAt: expiry, since: now, bytes };
+}

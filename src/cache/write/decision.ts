@@ -1,0 +1,139 @@
+// One write while it is decided: what every kind of write looks up, and the answers that all of
+// them give in the same way. A decision changes nothing; only its records do.
+
+import { unreachable } from "../../base/assert.js";
+import { hash32 } from "../../base/hash.js";
+import type { Dedupe, MutationOutcome } from "../../model/data-record.js";
+import type { RequestIdentity, SetCondition, TtlChoice } from "../../model/data-request.js";
+import type { Sequence, ShardTime } from "../../model/ids.js";
+import type { WriteConcern } from "../../model/namespace-config.js";
+import type { Evaluation, EvaluationContext } from "../../model/shard-store.js";
+import type { Namespace } from "../namespace.js";
+import { type Handle, none } from "../order/item-access.js";
+import type { ShardState } from "../shard-state.js";
+import { expiresAt } from "./ttl.js";
+
+/** A key's position and present item. */
+export type Target = {
+  readonly position: number;
+  /** The present item, even if dead or expired, since its memory becomes free. */
+  readonly present: Handle;
+  /** The same if a read would hit it, otherwise none. */
+  readonly live: Handle;
+};
+
+/** Who asks for a write, and how safe it has to be. */
+export type Writer = {
+  readonly identity?: RequestIdentity | undefined;
+  readonly writeConcern?: WriteConcern | undefined;
+};
+
+/** The outcome of a write that has nothing to report. */
+export const done: MutationOutcome = { status: "STORED", value: 0, expiresAt: 0 as ShardTime };
+
+/** Only another write for the same origin may replace a dirty item. */
+export const stillDirty = "the origin does not have the item's last change yet";
+
+export class Decision {
+  readonly state: ShardState;
+  readonly namespace: Namespace;
+  readonly now: ShardTime;
+  /** The shard's last sequence before the write. */
+  readonly last: Sequence;
+  readonly #writer: Writer;
+
+  constructor(state: ShardState, namespace: Namespace, writer: Writer, context: EvaluationContext) {
+    this.state = state;
+    this.namespace = namespace;
+    this.now = context.now;
+    this.last = context.last;
+    this.#writer = writer;
+  }
+
+  target(key: Uint8Array): Target {
+    const { state, namespace } = this;
+    const position = hash32(key, namespace.seed);
+    const present = state.find(namespace, key, position);
+    const live = present !== none && state.isLive(namespace, present, this.now) ? present : none;
+    return { position, present, live };
+  }
+
+  /** @param jitterPct undefined = the namespace's */
+  expiry({ position }: Target, ttl: TtlChoice, jitterPct?: number): ShardTime {
+    const { now, last } = this;
+    return expiresAt({ ttl, jitterPct, config: this.namespace.config, now, position, last });
+  }
+
+  /** Whether the answer waits for every in-sync copy, by the effective write concern. */
+  isInsync(replacesLive: boolean): boolean {
+    const concern = this.#writer.writeConcern ?? this.namespace.config.writeConcern;
+    return concern === "insync" || (concern === "coherent" && replacesLive);
+  }
+
+  /** What the write's record carries so that a repetition finds its outcome. */
+  dedupe(outcome: MutationOutcome): Dedupe | undefined {
+    const { identity } = this.#writer;
+    if (identity === undefined) return undefined;
+    const { clientId, requestSeq, ackedUpTo } = identity;
+    return { clientId, requestSeq, ackedUpTo, outcome };
+  }
+
+  holds(condition: SetCondition, { live }: Target): boolean {
+    const { items } = this.state;
+    switch (condition.kind) {
+      case "none":
+        return true;
+      case "if-absent":
+        return live === none;
+      case "if-present":
+        return live !== none;
+      case "if-version":
+        return live !== none && items.version(live) === condition.version;
+      case "source-version":
+        return live === none || condition.version >= items.kept(live).sourceVersion;
+      default:
+        return unreachable(condition);
+    }
+  }
+
+  /**
+   * The answer to a write whose condition does not hold.
+   * @param lateBy the record that has made its value outdated; 0 = none
+   */
+  notMet(target: Target, insync: boolean, lateBy = 0): Evaluation {
+    const { items } = this.state;
+    const { live } = target;
+    const version = live === none ? (0 as Sequence) : items.version(live);
+    const revealed = live === none ? this.revealedByMiss(target) : version;
+    // Even an async reply must not reveal an in-sync record before that is acknowledged.
+    const shows = live === none ? revealed > 0 : items.insync(live);
+    const expiry = live === none ? (0 as ShardTime) : items.expiresAt(live);
+    return {
+      kind: "answer",
+      status: "CONDITION_NOT_MET",
+      outcome: { status: "CONDITION_NOT_MET", value: version, expiresAt: expiry },
+      version,
+      // ⚑ refusal-waits-for-copies
+      reveals: Math.max(revealed, lateBy) as Sequence,
+      insync: insync || shows || lateBy > 0,
+    };
+  }
+
+  revealedByMiss({ position, present }: Target): Sequence {
+    return this.state.revealedByMiss(this.namespace, position, present);
+  }
+
+  /**
+   * Turns an answer without effect into a record if the request may be repeated. Otherwise a
+   * delayed repetition could take effect in a later state.
+   */
+  remembered(evaluation: Evaluation): Evaluation {
+    if (evaluation.kind !== "answer") return evaluation;
+    const { outcome, insync } = evaluation;
+    const dedupe = this.dedupe(outcome);
+    // ⚑ refusal-remembered
+    if (dedupe === undefined) return evaluation;
+    const records = [{ kind: "outcome", dedupe, insync } as const];
+    return { kind: "apply", records, insync, outcome, existed: false };
+  }
+}

@@ -1,0 +1,94 @@
+// The road of every write: a repetition is answered, the namespace is found, and the write's kind
+// decides against the present state, without changing it. Its records are physical and idempotent.
+
+import { unreachable } from "../../base/assert.js";
+import type { RequestIdentity } from "../../model/data-request.js";
+import type { Evaluation, EvaluationContext, MutationRequest } from "../../model/shard-store.js";
+import type { StepProgram } from "../../model/step.js";
+import { none } from "../order/item-access.js";
+import type { ShardState } from "../shard-state.js";
+import { decideBehind } from "./behind.js";
+import { Decision, stillDirty, type Writer } from "./decision.js";
+import { decideFill } from "./fill.js";
+import { decideDelete, decideInvalidation } from "./invalidate.js";
+import { checkIdentity, checkKey, refuse } from "./request-check.js";
+import { decideIncrement, decideSet, decideTouch } from "./set.js";
+import { decideStep } from "./step.js";
+
+/** See {@link ShardStore.evaluate}. */
+export function evaluate(
+  state: ShardState,
+  request: MutationRequest,
+  context: EvaluationContext,
+  program: StepProgram | undefined,
+): Evaluation {
+  const writer: Writer = request.kind === "delete" || request.kind === "invalidate" ? {} : request;
+  // This must come first: a retry of a successful mutation must never be told that it was refused.
+  const repeated = writer.identity && answerRetry(state, request, writer, writer.identity);
+  if (repeated !== undefined) return repeated;
+  const namespace = state.named(request.namespace);
+  if (namespace === undefined) {
+    return refuse("UNKNOWN_NAMESPACE", `namespace ${JSON.stringify(request.namespace)} is unknown`);
+  }
+  const decision = new Decision(state, namespace, writer, context);
+  if (request.kind === "step") return decideStep(decision, request, program);
+  if (request.kind === "invalidate") return decideInvalidation(decision, request);
+  const wrongKey = checkKey(request.key);
+  if (wrongKey !== undefined) return wrongKey;
+  const target = decision.target(request.key);
+  const isWrite = request.kind === "set" || request.kind === "increment";
+  // ⚑ dirty-is-not-replaced
+  if (isWrite && target.present !== none && state.isDirty(namespace, target.present)) {
+    const isLoaded = request.kind === "set" && request.loadStamp !== undefined;
+    return isLoaded ? decision.notMet(target, true) : refuse("ORIGIN_BUSY", stillDirty);
+  }
+  switch (request.kind) {
+    case "set":
+      return decision.remembered(decideSet(decision, target, request));
+    case "fill":
+      return decideFill(decision, target, request);
+    case "increment":
+      return decideIncrement(decision, target, request);
+    case "touch":
+      return decision.remembered(decideTouch(decision, target, request));
+    case "delete":
+      return decideDelete(decision, target, request);
+    case "behind":
+      return decideBehind(decision, target, request);
+    default:
+      return unreachable(request);
+  }
+}
+
+/** The answer to a repeated request; undefined = it is new. */
+function answerRetry(
+  state: ShardState,
+  { kind, namespace }: MutationRequest,
+  { writeConcern }: Writer,
+  identity: RequestIdentity,
+): Evaluation | undefined {
+  const malformed = checkIdentity(identity);
+  if (malformed !== undefined) return malformed;
+  const earlier = state.dedupe.lookup(identity);
+  if (earlier.kind === "new") return undefined;
+  if (earlier.kind === "expired") {
+    const text = `request_seq ${identity.requestSeq} of client ${identity.clientId}`;
+    return refuse("REQUEST_EXPIRED", `${text} is older than the remembered outcomes`);
+  }
+  const { outcome, version, insync, result } = earlier.row;
+  if (kind === "step" && result === undefined) {
+    const text = "the step has taken effect, but its result was too long to be remembered";
+    return refuse("INDETERMINATE", text);
+  }
+  const concern = writeConcern ?? state.named(namespace)?.config.writeConcern ?? "insync";
+  return {
+    kind: "answer",
+    status: "REPEATED",
+    outcome,
+    version,
+    // ⚑ repetition-waits-for-copies
+    reveals: version,
+    insync: insync || concern === "insync",
+    result,
+  };
+}

@@ -1,0 +1,70 @@
+// Decides the end of a load: it stores the value, or a note that the origin has none.
+
+import { emptyBytes } from "../../base/bytes.js";
+import { isRetryable } from "../../model/cache-error.js";
+import type { MutationOutcome } from "../../model/data-record.js";
+import type { FillRequest, SetRequest, TtlChoice } from "../../model/data-request.js";
+import { limits } from "../../model/limits.js";
+import type { StoredConfig } from "../../model/namespace-config.js";
+import type { Evaluation } from "../../model/shard-store.js";
+import { type Decision, done, type Target } from "./decision.js";
+import { decideSet, outdatedBy } from "./set.js";
+
+/** The least jitter of loaded values in percent, so that values loaded together expire apart. */
+const loadedJitterPct = 10;
+
+const overtaken: MutationOutcome = { ...done, status: "CONDITION_NOT_MET" };
+
+/**
+ * Stores a loaded value if its lease is still valid. The load began at the lease's stamp. In every
+ * case, the lease ends, so that nobody waits for its expiry. Late fills need not be remembered,
+ * since their lease never returns.
+ */
+export function decideFill(decision: Decision, target: Target, request: FillRequest): Evaluation {
+  const { state, namespace } = decision;
+  const { position } = target;
+  const lease = state.leases.at(position);
+  // ⚑ fill-needs-load-lease
+  if (lease?.stamp !== request.lease) return decision.notMet(target, false);
+  const records = [{ kind: "lease-end", position } as const];
+  if (leavesNothing(request, namespace.config)) {
+    // A caller that came after a change must not be told the state before it.
+    const isLate = outdatedBy(decision, target, request.lease, request.tags) > 0;
+    const outcome = isLate ? overtaken : done;
+    return { kind: "apply", records, insync: false, outcome, existed: false };
+  }
+  const isNegative = request.loaded.kind === "not-found";
+  const stored = decideSet(decision, target, setOfFill(request, namespace.config), isNegative);
+  if (stored.kind === "apply") namespace.noteLoad(decision.now - lease.from);
+  // Unless the same value may be stored later, nobody will redeem the lease.
+  if (stored.kind === "refuse") return isRetryable(stored.code) ? stored : { ...stored, records };
+  if (stored.kind !== "answer") return stored;
+  const { insync, outcome } = stored;
+  return { kind: "apply", records, insync, outcome, existed: false };
+}
+
+/** Whether a fill stores nothing: the load failed, or the namespace keeps no missing values. */
+function leavesNothing({ loaded, ttl }: FillRequest, config: StoredConfig): boolean {
+  if (loaded.kind === "not-found") return ttl === "default" && config.ttlNegativeMs === 0;
+  return loaded.kind === "failed";
+}
+
+/** The set that corresponds to a fill, without its lease. */
+function setOfFill(fill: FillRequest, config: StoredConfig): SetRequest {
+  const { loaded, lease, ...common } = fill;
+  return {
+    value: loaded.kind === "value" ? loaded.value : emptyBytes,
+    condition: { kind: "none" },
+    // ⚑ fill-is-dated
+    loadStamp: lease,
+    ...common,
+    kind: "set",
+    ttl: loaded.kind === "value" ? fill.ttl : negativeTtl(fill.ttl, config),
+    ttlJitterPct: fill.ttlJitterPct ?? Math.max(loadedJitterPct, config.ttlJitterPct),
+  };
+}
+
+function negativeTtl(ttl: TtlChoice, config: StoredConfig): number {
+  if (ttl === "default") return config.ttlNegativeMs;
+  return ttl === "none" ? limits.ttlMsMax : ttl;
+}

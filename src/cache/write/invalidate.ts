@@ -1,0 +1,59 @@
+// Decides the writes that take values away: of a key, of tags, or of a whole namespace.
+
+import type { DataRecord } from "../../model/data-record.js";
+import type { DeleteRequest, InvalidateShardRequest } from "../../model/data-request.js";
+import type { Evaluation } from "../../model/shard-store.js";
+import { none } from "../order/item-access.js";
+import { type Decision, done, type Target } from "./decision.js";
+import { checkTags, refuse } from "./request-check.js";
+
+/** Logs a record even for an absent key: fills whose load began earlier must be refused. */
+export function decideDelete(
+  { namespace }: Decision,
+  { live }: Target,
+  { key, soft }: DeleteRequest,
+): Evaluation {
+  return {
+    kind: "apply",
+    records: [{ kind: soft ? "soften-key" : "delete", namespace: namespace.id, key }],
+    insync: true,
+    outcome: done,
+    // ⚑ delete-in-sync
+    existed: live !== none,
+  };
+}
+
+export function decideInvalidation(
+  decision: Decision,
+  request: InvalidateShardRequest,
+): Evaluation {
+  const malformed = checkTags(request.tags);
+  if (malformed !== undefined) return malformed;
+  const tags = [...new Set(request.tags)];
+  const { tagsAtOnceMax } = decision.state.floors;
+  if (tags.length > tagsAtOnceMax) {
+    return refuse("INVALID_ARGUMENT", `tags: more than ${tagsAtOnceMax} at once`);
+  }
+  return {
+    kind: "apply",
+    records: request.soft ? softRecords(decision, tags) : hardRecords(decision, tags),
+    insync: true,
+    outcome: done,
+    // ⚑ invalidation-in-sync
+    existed: decision.namespace.heldItems() > 0,
+  };
+}
+
+/** Invalidates these tags of the namespace, or all of it if there are none. */
+function hardRecords({ state, namespace }: Decision, tags: readonly string[]): DataRecord[] {
+  const { id } = namespace;
+  if (tags.length === 0) return [{ kind: "invalidate-namespace", namespace: id }];
+  const records: DataRecord[] = state.floors.makeRoom(namespace, tags);
+  for (const tag of tags) records.push({ kind: "invalidate-tag", namespace: id, tag });
+  return records;
+}
+
+/** Makes the items with these tags stale, or all items of the namespace if there are none. */
+function softRecords({ namespace: { id } }: Decision, tags: readonly string[]): DataRecord[] {
+  return (tags.length === 0 ? [""] : tags).map((tag) => ({ kind: "soften", namespace: id, tag }));
+}

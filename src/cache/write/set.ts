@@ -1,0 +1,165 @@
+// Decides the writes that give one item a value or a lifetime: set, increment and touch.
+
+import { utf8 } from "../../base/bytes.js";
+import {
+  type DataRecord,
+  type MutationOutcome,
+  type RareFields,
+  rareFields,
+  type SetRecord,
+} from "../../model/data-record.js";
+import type {
+  IncrementRequest,
+  SetCondition,
+  SetRequest,
+  TouchRequest,
+} from "../../model/data-request.js";
+import type { Sequence } from "../../model/ids.js";
+import type { Evaluation } from "../../model/shard-store.js";
+import type { Namespace } from "../namespace.js";
+import { none } from "../order/item-access.js";
+import { neverFresh } from "../stale.js";
+import { type Decision, done, type Target } from "./decision.js";
+import {
+  checkIncrement,
+  checkSet,
+  checkTtl,
+  decimalOf,
+  type RequestRefusal,
+  refuse,
+} from "./request-check.js";
+import { roomFor } from "./room.js";
+
+/** @param isNegative whether it notes that the origin has no value */
+export function decideSet(
+  decision: Decision,
+  target: Target,
+  request: SetRequest,
+  isNegative = false,
+): Evaluation {
+  const malformed = checkSet(request);
+  if (malformed !== undefined) return malformed;
+  const { namespace, last } = decision;
+  const tags = request.tags.length < 2 ? request.tags : [...new Set(request.tags)];
+  const insync = decision.isInsync(target.live !== none);
+  const { loadStamp, condition } = request;
+  const lateBy = loadStamp === undefined ? 0 : outdatedBy(decision, target, loadStamp, tags);
+  if (lateBy > 0 || !decision.holds(condition, target)) {
+    return decision.notMet(target, insync, lateBy);
+  }
+  const expiry = decision.expiry(target, request.ttl, request.ttlJitterPct);
+  const outcome: MutationOutcome = { status: "STORED", value: 0, expiresAt: expiry };
+  return stored(decision, target, outcome, {
+    kind: "set",
+    namespace: namespace.id,
+    key: request.key,
+    value: request.value,
+    expiresAt: isNegative ? neverFresh : expiry,
+    // A stamp from the future would survive later invalidations.
+    stamp: Math.min(loadStamp ?? last, last) as Sequence,
+    tags,
+    graceMs: isNegative ? expiry - neverFresh : (request.graceMs ?? namespace.config.ttlGraceMs),
+    sourceVersion: sourceVersionOf(decision, target, condition),
+    insync,
+    dedupe: decision.dedupe(outcome),
+  });
+}
+
+/** The last record after a load began that makes its value outdated; 0 when it may be stored. */
+export function outdatedBy(
+  { state, namespace: { stamps, soft } }: Decision,
+  { position }: Target,
+  loadStamp: number,
+  tags: readonly string[],
+): number {
+  const deleted = state.keyStamps.at(position);
+  const softened = soft.of(loadStamp, tags)?.sequence ?? 0;
+  return Math.max(loadStamp < deleted ? deleted : 0, stamps.tooLateFor(loadStamp, tags), softened);
+}
+
+/** A set without an origin's version keeps the highest known one, to go on refusing older ones. */
+function sourceVersionOf({ state }: Decision, { live }: Target, condition: SetCondition): number {
+  if (condition.kind === "source-version") return condition.version;
+  return live === none ? 0 : state.items.kept(live).sourceVersion;
+}
+
+export function decideIncrement(
+  decision: Decision,
+  target: Target,
+  request: IncrementRequest,
+): Evaluation {
+  const sum = checkTtl(request.ttl) ?? checkIncrement(request) ?? sumOf(decision, target, request);
+  if (typeof sum !== "number") return sum;
+  const { state, namespace } = decision;
+  const item = target.live === none ? undefined : state.items.fields(target.live);
+  const expiry = item?.expiresAt ?? decision.expiry(target, request.ttl);
+  const outcome: MutationOutcome = { status: "INCREMENTED", value: sum, expiresAt: expiry };
+  return stored(decision, target, outcome, {
+    ...(item === undefined ? freshFields(namespace) : rareFields.of(item)),
+    kind: "set",
+    namespace: namespace.id,
+    key: request.key,
+    value: utf8(String(sum)),
+    expiresAt: expiry,
+    stamp: item?.stamp ?? decision.last,
+    insync: decision.isInsync(item !== undefined),
+    dedupe: decision.dedupe(outcome),
+  });
+}
+
+/** What a counter shows after an increment. */
+export function sumOf(
+  { state }: Decision,
+  { live }: Target,
+  { initial, delta }: Pick<IncrementRequest, "initial" | "delta">,
+): number | RequestRefusal {
+  const before = live === none ? initial : decimalOf(state.items.value(live));
+  if (before === undefined) return refuse("NOT_AN_INTEGER", "the value is not a decimal integer");
+  if (Number.isSafeInteger(before + delta)) return before + delta;
+  return refuse("NOT_AN_INTEGER", `${before} + ${delta} is not a safe integer`);
+}
+
+export function decideTouch(decision: Decision, target: Target, request: TouchRequest): Evaluation {
+  const malformed = checkTtl(request.ttl);
+  if (malformed !== undefined) return malformed;
+  const insync = decision.isInsync(false);
+  if (target.live === none) {
+    const reveals = decision.revealedByMiss(target);
+    return {
+      kind: "answer",
+      status: "MISS",
+      outcome: { ...done, status: "MISS" },
+      version: 0 as Sequence,
+      reveals,
+      insync: insync || reveals > 0,
+    };
+  }
+  const expiry = decision.expiry(target, request.ttl);
+  const outcome: MutationOutcome = { status: "TOUCHED", value: 0, expiresAt: expiry };
+  const record: DataRecord = {
+    kind: "touch",
+    namespace: decision.namespace.id,
+    key: request.key,
+    expiresAt: expiry,
+    dedupe: decision.dedupe(outcome),
+  };
+  return { kind: "apply", records: [record], insync, outcome, existed: true };
+}
+
+/** The rare fields of an item that nobody has described further. */
+export function freshFields({ config }: Namespace): RareFields {
+  return { ...rareFields.usual, graceMs: config.ttlGraceMs };
+}
+
+/** The record behind the evictions that make room for it, or why it cannot be stored. */
+function stored(
+  decision: Decision,
+  { present, live }: Target,
+  outcome: MutationOutcome,
+  record: SetRecord,
+): Evaluation {
+  const evictions = roomFor(decision, [{ key: record.key, item: record, replaced: present }]);
+  if ("kind" in evictions) return evictions;
+  const records = [...evictions, record];
+  return { kind: "apply", records, insync: record.insync, outcome, existed: live !== none };
+}
