@@ -52,8 +52,8 @@ export function profileOf(env: Env, name: string): Profile {
   const profiles = readProfiles(env);
   const profile = Object.hasOwn(profiles, name) ? profiles[name] : undefined;
   if (profile !== undefined) return profile;
-  const known = Object.keys(profiles).join(", ") || "none";
-  throw new UsageError(`there is no profile "${name}"; known are: ${known}`);
+  const names = Object.keys(profiles).join(", ") || "none";
+  throw new UsageError(`there is no profile "${name}"; known are: ${names}`);
 }
 
 export function writeProfiles(env: Env, profiles: Readonly<Record<string, Profile>>): void {

@@ -65,8 +65,8 @@ export async function runCachectl(args: readonly string[], terminal: Terminal): 
     await program.parseAsync([...args], { from: "user" });
     return code;
   } catch (error) {
-    const known = program.commands.map((command) => command.name());
-    return report(hintFor(error, args, known), args, terminal);
+    const verbNames = program.commands.map((command) => command.name());
+    return report(hintFor(error, args, verbNames), args, terminal);
   }
 }
 
@@ -194,12 +194,12 @@ const elsewhere: Readonly<Record<string, string>> = {
 };
 
 /** @param args in which an unknown verb may follow a known one, as in `node ls` */
-function hintFor(error: unknown, args: readonly string[], known: readonly string[]): unknown {
+function hintFor(error: unknown, args: readonly string[], verbNames: readonly string[]): unknown {
   const isVerb = error instanceof CommanderError && error.code === "commander.unknownCommand";
   const verb = isVerb ? (/'(.+?)'/.exec(error.message)?.[1] ?? "") : "";
   const other = Object.hasOwn(elsewhere, verb) ? elsewhere[verb] : undefined;
   const before = args.slice(0, args.indexOf(verb));
-  if (other === undefined || before.some((word) => known.includes(word))) return error;
+  if (other === undefined || before.some((word) => verbNames.includes(word))) return error;
   const words = other.startsWith("`") ? other : `\`cachectl ${other}\``;
   return new UsageError(`there is no \`cachectl ${verb}\`; see ${words}`);
 }

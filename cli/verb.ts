@@ -74,6 +74,6 @@ export function operationArgument(text: string): number {
 }
 
 /** A required argument, which commander has checked. */
-export function argument(call: Call<unknown>, position: number): string {
-  return call.args[position] ?? "";
+export function argument(call: Call<unknown>, index: number): string {
+  return call.args[index] ?? "";
 }

@@ -67,8 +67,8 @@ export function addInvalidate(program: Command, register: RegisterVerb): void {
     .argument("<receipt>", "the id that `invalidate` printed");
   register(trace, async (context, call) => {
     const asked = context.client.admin.traceInvalidation(argument(call, 0));
-    const found = await context.during("asking which copies have it", asked);
-    return context.emit(found, () => traceText(found));
+    const trace = await context.during("asking which copies have it", asked);
+    return context.emit(trace, () => traceText(trace));
   });
 }
 

@@ -42,18 +42,18 @@ function addGet(program: Command, register: RegisterVerb): void {
       const key = await keyOf(context, call);
       const items = await context.items();
       const asked = items.lookup(key, { readMode: call.options.readMode });
-      const found = await context.during(readingFrom(context), asked);
-      if (found.status === "MISS") {
+      const lookup = await context.during(readingFrom(context), asked);
+      if (lookup.status === "MISS") {
         context.note(`cachectl: no such key in namespace ${context.namespace}`);
         context.emit({ status: "MISS", key, value: null }, () => "");
         return exitCodes.notFound;
       }
-      const { version, ageMs, node, ttlMs } = found;
-      const shown = { status: "HIT", key, ...jsonBytes(found.value) };
+      const { version, ageMs, node, ttlMs } = lookup;
+      const shown = { status: "HIT", key, ...jsonBytes(lookup.value) };
       if (context.options.output === "json") {
         context.emit({ ...shown, version, ttlMs: ttlMs ?? null, ageMs, node }, () => "");
       } else {
-        context.terminal.out(found.value);
+        context.terminal.out(lookup.value);
         // Files and other programs get exactly the stored bytes.
         if (context.terminal.outIsTerminal) context.terminal.out("\n");
       }
@@ -181,12 +181,12 @@ function addTtl(program: Command, register: RegisterVerb): void {
           ? undefined
           : await context.change(writingInto(context), items.touch(key, { ttl: choice }));
       const exists = looked?.status === "HIT" || touched?.touched === true;
-      const found = looked?.status === "HIT" ? looked.ttlMs : touched?.ttlMs;
+      const remainingMs = looked?.status === "HIT" ? looked.ttlMs : touched?.ttlMs;
       if (!exists) context.note(`cachectl: no such key in namespace ${context.namespace}`);
       const status = exists ? (touched === undefined ? "HIT" : "TOUCHED") : "MISS";
-      context.emit({ status, key, ttlMs: found ?? null }, () => {
+      context.emit({ status, key, ttlMs: remainingMs ?? null }, () => {
         if (!exists) return "";
-        return found === undefined ? "does not expire" : durationText(found);
+        return remainingMs === undefined ? "does not expire" : durationText(remainingMs);
       });
       return exists ? exitCodes.ok : exitCodes.notFound;
     },

@@ -25,19 +25,19 @@ export function addKeys(program: Command, register: RegisterVerb): void {
       const items = await context.items();
       const options: KeysOptions = { pattern: call.args[0], prefix };
       const list = async () => {
-        const found: (string | Uint8Array)[] = [];
+        const keys: (string | Uint8Array)[] = [];
         for await (const key of items.keys(options)) {
-          if (found.length === limit) return { found, isCut: true };
-          found.push(key);
+          if (keys.length === limit) return { keys, isCut: true };
+          keys.push(key);
         }
-        return { found, isCut: false };
+        return { keys, isCut: false };
       };
-      const { found, isCut } = await context.during(
+      const { keys, isCut } = await context.during(
         `listing the keys of namespace ${context.namespace}`,
         list(),
       );
       if (isCut) context.note(`cachectl: there are more than ${limit} keys; see --limit`);
-      const rows = found.map((key) => {
+      const rows = keys.map((key) => {
         const { value, encoding } = jsonBytes(typeof key === "string" ? Buffer.from(key) : key);
         return { key: value, encoding };
       });

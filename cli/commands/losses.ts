@@ -16,7 +16,7 @@ function leftOutText(regions: readonly string[]): string {
 export function addLosses(program: Command, register: RegisterVerb): void {
   const losses = program.command("losses").description("what failovers lost, or may have lost");
   register(losses, async (context) => {
-    const found = await context.ask("for the losses", (admin, how) => admin.losses(how));
+    const losses = await context.ask("for the losses", (admin, how) => admin.losses(how));
     const { green, red, yellow } = context.colours;
     const count = (lost: number | "unknown") => {
       if (lost === "unknown") return yellow(lost);
@@ -26,8 +26,8 @@ export function addLosses(program: Command, register: RegisterVerb): void {
     const isText = context.options.output === "table";
     const regions = isText ? (await context.client.admin.status()).regions : null;
     const leftOut = regions?.leftOut ?? [];
-    const isOpen = found.some(({ lostCount, isEmptied }) => lostCount === "unknown" && !isEmptied);
-    return context.emit(found, () => {
+    const isOpen = losses.some(({ lostCount, isEmptied }) => lostCount === "unknown" && !isEmptied);
+    return context.emit(losses, () => {
       const rows = table(
         [
           { head: "TIME" },
@@ -37,7 +37,7 @@ export function addLosses(program: Command, register: RegisterVerb): void {
           { head: "TAKEOVER" },
           { head: "LOST", align: "right" },
         ],
-        found.map((loss) => [
+        losses.map((loss) => [
           loss.time === null ? "–" : timeText(loss.time),
           loss.shard,
           loss.fromEpoch,

@@ -36,8 +36,10 @@ const queueSettings = [
 export function addNamespace(program: Command, register: RegisterVerb): void {
   const namespace = program.command("namespace").description("namespaces and their policies");
   register(namespace.command("list").description("all namespaces"), async (context) => {
-    const found = await context.ask("for the namespaces", (admin, how) => admin.namespaces(how));
-    return context.emit(found.map(namespaceRecord), () => namespaceTable(found));
+    const namespaces = await context.ask("for the namespaces", (admin, how) =>
+      admin.namespaces(how),
+    );
+    return context.emit(namespaces.map(namespaceRecord), () => namespaceTable(namespaces));
   });
   const get = namespace.command("get").description("one namespace").argument("<name>");
   register(get, async (context, call) => {
@@ -175,8 +177,8 @@ async function applied(context: Context, name: string, change: ChangeView): Prom
   const deadline = performance.now() + (context.options.timeout ?? 5000);
   for (;;) {
     try {
-      const found = await context.client.admin.namespace(name);
-      if (found.configVersion >= change.index || performance.now() > deadline) return found;
+      const namespace = await context.client.admin.namespace(name);
+      if (namespace.configVersion >= change.index || performance.now() > deadline) return namespace;
     } catch (error) {
       const absent = error instanceof CacheError && error.code === "UNKNOWN_NAMESPACE";
       if (!absent || performance.now() > deadline) throw error;
@@ -254,8 +256,8 @@ function configText(config: NamespaceConfig): string {
 /** Tells how durations without a unit are understood, and lets a person think again. */
 async function noteBareNumbers(context: Context, assignments: readonly string[]): Promise<void> {
   for (const [name, text] of Object.entries(fieldsOf(assignments))) {
-    const isDuration = settingRows.some(([, { kind, name: known }]) => {
-      return kind === "ms" && known === name && !name.endsWith("_ms");
+    const isDuration = settingRows.some(([, { kind, name: rowName }]) => {
+      return kind === "ms" && rowName === name && !name.endsWith("_ms");
     });
     const ms = isDuration ? parseDuration(text) : undefined;
     if (ms === undefined) continue;

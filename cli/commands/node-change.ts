@@ -18,14 +18,14 @@ export function addNodeChanges(node: Command, register: RegisterVerb): void {
   register<BeginOptions>(withName(withBeginOptions(add)), async (context, call) => {
     const name = argument(call, 0);
     const { admin } = context.client;
-    const found = await context.during(`waiting for ${name}`, registered(context, name));
+    const node = await context.during(`waiting for ${name}`, registered(context, name));
     const { reason } = call.options;
-    if (found.state !== "ACTIVE") {
+    if (node.state !== "ACTIVE") {
       const back = admin.setNodeState({ node: name, state: "ACTIVE", reason });
       await context.change(`taking ${name} back`, back);
     }
-    const told = { value: { node: name, moves: 0 }, text: `${name} has its share already` };
-    return evenOut(context, call, { onto: name, ...told });
+    const result = { value: { node: name, moves: 0 }, text: `${name} has its share already` };
+    return evenOut(context, call, { onto: name, ...result });
   });
   const drain = node.command("drain").description("moves everything off a node");
   register<BeginOptions>(withName(withBeginOptions(drain)), async (context, call) => {
@@ -90,10 +90,10 @@ function withName(command: Command): Command {
  */
 export async function nodeNamed(context: Context, name: string): Promise<NodeView> {
   const nodes = await context.client.admin.nodes();
-  const found = nodes.find(({ id }) => id === name);
-  if (found !== undefined) return found;
-  const known = nodes.map(({ id }) => id).join(", ");
-  throw new NotFoundError(`there is no node "${name}"; there are ${known}`);
+  const match = nodes.find(({ id }) => id === name);
+  if (match !== undefined) return match;
+  const ids = nodes.map(({ id }) => id).join(", ");
+  throw new NotFoundError(`there is no node "${name}"; there are ${ids}`);
 }
 
 /** Waits for a newly started node to join the cluster. */
@@ -101,10 +101,10 @@ async function registered(context: Context, name: string): Promise<NodeView> {
   const deadline = performance.now() + (context.options.timeout ?? registrationMs);
   for (;;) {
     try {
-      const found = await nodeNamed(context, name);
-      const isHeard = found.state !== "FENCED";
-      if (found.pid !== null && isHeard) return found;
-      if (performance.now() > deadline) throw new CacheError("CONFLICT", absenceOf(found));
+      const node = await nodeNamed(context, name);
+      const isHeard = node.state !== "FENCED";
+      if (node.pid !== null && isHeard) return node;
+      if (performance.now() > deadline) throw new CacheError("CONFLICT", absenceOf(node));
     } catch (error) {
       if (!(error instanceof NotFoundError) || performance.now() > deadline) throw error;
     }

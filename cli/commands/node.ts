@@ -38,7 +38,7 @@ export function nodeRecord(node: NodeView) {
 
 export function nodeTable(context: Context, nodes: readonly NodeView[]): string {
   const { colours } = context;
-  const place = (node: NodeView) =>
+  const location = (node: NodeView) =>
     [node.region, node.zone].filter((part) => part !== "").join("/") || "–";
   return table(
     [
@@ -59,7 +59,7 @@ export function nodeTable(context: Context, nodes: readonly NodeView[]): string 
       node.address,
       node.httpAddress === "" ? "–" : node.httpAddress,
       node.pid ?? "–",
-      place(node),
+      location(node),
       isServing(node) ? node.primaries : colours.red(`${node.serving ?? 0} of ${node.primaries}`),
       isSilent(node) && node.backups > 0 ? colours.red(`0 of ${node.backups}`) : node.backups,
     ]),

@@ -26,18 +26,18 @@ export function addOperation(program: Command, register: RegisterVerb): void {
   list.option("--all", "those that have ended too");
   register<{ all?: boolean }>(list, async (context, call) => {
     const ended = call.options.all ?? false;
-    const found = await context.ask("for the operations", (admin, how) =>
+    const operations = await context.ask("for the operations", (admin, how) =>
       admin.operations({ ended }, how),
     );
-    return context.emit(found, () => operationTable(found));
+    return context.emit(operations, () => operationTable(operations));
   });
   const show = operation.command("show").description("one, and its parts").argument("<id>");
   register(show, async (context, call) => {
     const id = operationArgument(argument(call, 0));
-    const found = await context.ask(`for operation ${id}`, (admin, how) =>
+    const matches = await context.ask(`for operation ${id}`, (admin, how) =>
       admin.operations({ ids: [id] }, how),
     );
-    const [first, ...parts] = ordered(found, id);
+    const [first, ...parts] = ordered(matches, id);
     return context.emit({ ...first, parts }, () => operationText(first, parts));
   });
   const watch = operation
@@ -160,8 +160,8 @@ export async function untilEnded(
   const goesOn = `operation ${id} goes on: \`${verbs}\` gives it up${afterwards ?? ""}`;
   using progress = context.progress({ what: `operation ${id}`, total: barParts, goesOn });
   for (;;) {
-    const found = await context.client.admin.operations({ ids: [id] });
-    const [operation] = ordered(found, id);
+    const operations = await context.client.admin.operations({ ids: [id] });
+    const [operation] = ordered(operations, id);
     if (!operation.underWay) {
       if (operation.phase === "done") return operation;
       const why = operation.outcome === "" ? "" : `: ${operation.outcome}`;
@@ -209,12 +209,12 @@ function detailOf({ progress, step, kind }: OperationView, rate: Rate): string {
 
 /** The operation itself first, then its parts. */
 function ordered(
-  found: readonly OperationView[],
+  operations: readonly OperationView[],
   id: number,
 ): readonly [OperationView, ...OperationView[]] {
-  const first = found.find((one) => one.id === id);
+  const first = operations.find((one) => one.id === id);
   if (first === undefined) throw new NotFoundError(`there is no operation ${id}`);
-  return [first, ...found.filter((one) => one.id !== id)];
+  return [first, ...operations.filter((one) => one.id !== id)];
 }
 
 function operationTable(operations: readonly OperationView[]): string {

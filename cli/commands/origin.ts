@@ -32,9 +32,9 @@ export function addOrigin(program: Command, register: RegisterVerb): void {
     const { timeout: timeoutMs } = context.options;
     const { admin } = await context.connected();
     const work = admin.inspectOrigin(argument(call, 0), { sample, timeoutMs });
-    const found = await context.during("comparing items with their rows", work);
-    const { sampled, compared, wrong, wrongKeys } = found;
-    context.emit(found, () => {
+    const inspection = await context.during("comparing items with their rows", work);
+    const { sampled, compared, wrong, wrongKeys } = inspection;
+    context.emit(inspection, () => {
       const result = `${wrong} of ${compared} compared items are wrong (${sampled} sampled)`;
       return [result, ...wrongKeys.map((key) => `  ${key}`)].join("\n");
     });

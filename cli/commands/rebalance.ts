@@ -19,10 +19,10 @@ export function addRebalance(program: Command, register: RegisterVerb): void {
     .option("--onto <node>", "give shards to this node and to no other");
   register<Onto>(plan, async (context, call) => {
     const { onto } = call.options;
-    const found = await context.ask("for a plan", (admin, how) =>
+    const planned = await context.ask("for a plan", (admin, how) =>
       admin.planRebalance({ onto }, how),
     );
-    return showPlan(context, found);
+    return showPlan(context, planned);
   });
   const apply = withBeginOptions(
     rebalance
@@ -31,8 +31,8 @@ export function addRebalance(program: Command, register: RegisterVerb): void {
       .option("--onto <node>", "give shards to this node and to no other"),
   );
   register<Onto & BeginOptions>(apply, (context, call) => {
-    const told = { value: { moves: 0 }, text: "the load is even: nothing to move" };
-    return evenOut(context, call, { onto: call.options.onto, ...told });
+    const result = { value: { moves: 0 }, text: "the load is even: nothing to move" };
+    return evenOut(context, call, { onto: call.options.onto, ...result });
   });
 }
 

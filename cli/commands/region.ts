@@ -79,8 +79,8 @@ function regionsOf(context: Context): Promise<RegionsView> {
   return context.ask("for the regions", (admin, how) => admin.regions(how));
 }
 
-function show(context: Context, found: RegionsView): ExitCode {
-  const { regions, asOf: _, ...settings } = found;
+function show(context: Context, view: RegionsView): ExitCode {
+  const { regions, asOf: _, ...settings } = view;
   return context.emit({ ...settings, regions }, () => {
     const rows = table(
       [
@@ -93,7 +93,7 @@ function show(context: Context, found: RegionsView): ExitCode {
         { head: "FOLLOWED", align: "right" },
       ],
       regions.map((region) => [
-        region.name === found.home ? `${region.name} (home)` : region.name || "–",
+        region.name === view.home ? `${region.name} (home)` : region.name || "–",
         nodesText(context, region),
         region.voters.join(" ") || "–",
         sizeText(region.memoryBytes),
@@ -102,7 +102,7 @@ function show(context: Context, found: RegionsView): ExitCode {
         region.followers,
       ]),
     );
-    return found.home === null ? rows : `${facts(regionTexts(found))}\n\n${rows}`;
+    return view.home === null ? rows : `${facts(regionTexts(view))}\n\n${rows}`;
   });
 }
 

@@ -22,9 +22,9 @@ export function addShard(program: Command, register: RegisterVerb): void {
   const show = shard.command("show").description("one shard").argument("<id>", "its number");
   register(show, async (context, call) => {
     const id = shardArgument(argument(call, 0));
-    const [found] = await present(context, [id]);
-    if (found === undefined) throw new NotFoundError(`there is no shard ${id}`);
-    return context.emit(shardDetail(found), () => shardText(context, found));
+    const [view] = await present(context, [id]);
+    if (view === undefined) throw new NotFoundError(`there is no shard ${id}`);
+    return context.emit(shardDetail(view), () => shardText(context, view));
   });
   addMove(shard, register);
   addSplit(shard, register);
@@ -136,9 +136,9 @@ async function installed(
   const deadline = performance.now() + context.waitMs;
   const look = async (): Promise<ShardStatus> => {
     for (;;) {
-      const found = await shardOf(context.client.admin, before.id);
-      const { epoch, primary } = found.record;
-      if (epoch > before.epoch && primary !== undefined) return found;
+      const view = await shardOf(context.client.admin, before.id);
+      const { epoch, primary } = view.record;
+      if (epoch > before.epoch && primary !== undefined) return view;
       if (performance.now() > deadline) {
         const text = `shard ${before.id} has no new primary yet; see \`cachectl shard show\``;
         throw new CacheError("DEADLINE_EXCEEDED", text);
@@ -169,9 +169,9 @@ async function present(context: Context, ids: readonly number[]): Promise<readon
 }
 
 async function shardOf(admin: AdminClient, id: number): Promise<ShardStatus> {
-  const found = (await admin.shards([id])).find((one) => one.record.id === id);
-  if (found === undefined) throw new NotFoundError(`there is no shard ${id}`);
-  return found;
+  const view = (await admin.shards([id])).find((one) => one.record.id === id);
+  if (view === undefined) throw new NotFoundError(`there is no shard ${id}`);
+  return view;
 }
 
 function primaryOf(shard: ShardStatus): string {

@@ -14,8 +14,8 @@ import { nodeRecord, nodeTable } from "./node.js";
 export function addStatus(program: Command, register: RegisterVerb): void {
   const status = program.command("status").description("the cluster at a glance");
   register(status, async (context) => {
-    const found = await context.during("asking for the status", context.client.admin.status());
-    return context.emit(statusRecord(found), () => statusText(context, found));
+    const report = await context.during("asking for the status", context.client.admin.status());
+    return context.emit(statusRecord(report), () => statusText(context, report));
   });
   const health = program
     .command("health")
@@ -26,15 +26,15 @@ export function addStatus(program: Command, register: RegisterVerb): void {
 async function showHealth(context: Context): Promise<ExitCode> {
   const asked = context.client.admin.status();
   // If nobody answers, scripts still get the same fields.
-  const found = await context.during("asking for the status", asked).catch((error: unknown) => {
+  const report = await context.during("asking for the status", asked).catch((error: unknown) => {
     if (error instanceof CacheError) return error;
     throw error;
   });
-  const isSilent = found instanceof CacheError;
+  const isSilent = report instanceof CacheError;
   const { isHealthy, summary } = isSilent
-    ? { isHealthy: false, summary: found.message }
-    : healthIn(found);
-  const shards = isSilent ? null : found.shards;
+    ? { isHealthy: false, summary: report.message }
+    : healthIn(report);
+  const shards = isSilent ? null : report.shards;
   context.emit({ healthy: isHealthy, summary, shards }, () => {
     const { green, red } = context.colours;
     return `${isHealthy ? green("healthy") : red("unhealthy")}: ${summary}`;

@@ -60,10 +60,10 @@ export class Replay {
     let hit = false;
     const done = await persist(
       async (options) => {
-        const found = await items.lookup(key, options());
-        hit = found.status === "HIT";
-        if (found.status === "MISS") {
-          await items.set(key, value, { loadStamp: found.loadStamp, ...options() });
+        const lookup = await items.lookup(key, options());
+        hit = lookup.status === "HIT";
+        if (lookup.status === "MISS") {
+          await items.set(key, value, { loadStamp: lookup.loadStamp, ...options() });
         }
       },
       this.outcomes,

@@ -22,8 +22,8 @@ export class LatencyHistogram {
 
   /** Adds one sample in milliseconds. */
   add(ms: number): void {
-    const position = Math.ceil(Math.log(Math.max(ms, smallestMs) / smallestMs) / logGrowth);
-    const bucket = Math.min(Math.max(position, 0), bucketCount - 1);
+    const index = Math.ceil(Math.log(Math.max(ms, smallestMs) / smallestMs) / logGrowth);
+    const bucket = Math.min(Math.max(index, 0), bucketCount - 1);
     this.#buckets[bucket] = (this.#buckets[bucket] ?? 0) + 1;
     this.#count++;
     if (ms > this.#max) this.#max = ms;

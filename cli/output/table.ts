@@ -10,7 +10,7 @@ const noLines = Object.fromEntries(
     ...["top", "top-mid", "top-left", "top-right"],
     ...["bottom", "bottom-mid", "bottom-left", "bottom-right"],
     ...["left", "left-mid", "mid", "mid-mid", "right", "right-mid"],
-  ].map((place) => [place, ""]),
+  ].map((border) => [border, ""]),
 );
 
 /** A table without a final line end; `(none)` when there are no rows. */

@@ -72,7 +72,7 @@ export const regionMutants: readonly Mutant[] = [
     name: "cut-off-is-forgotten",
     rule: "§13 who waits for all copies hears of those in a region that is cut off",
     at: "cut-off-copies-are-named",
-    change: valued('found.state === "FENCED"'),
+    change: valued('address.state === "FENCED"'),
     scenarios: ["regions-cut-off-is-named"],
     seedsMax: 5,
   },

@@ -140,8 +140,8 @@ export class KeyvHoldfast extends EventEmitter {
     for await (const keys of portionsOf(items, prefixOf(namespace))) {
       const names = keys.filter((key) => typeof key === "string");
       const values = await items.getMany(names);
-      for (const [place, name] of names.entries()) {
-        if (values[place] !== undefined) yield [name, values[place] as Value];
+      for (const [index, name] of names.entries()) {
+        if (values[index] !== undefined) yield [name, values[index] as Value];
       }
     }
   }

@@ -51,9 +51,10 @@ class Sessions {
   }
 
   async get(id: string): Promise<StoredSession | undefined> {
-    const found = await (await this.#source.items()).lookup(`${this.#prefix}${id}`);
-    const session = sessionIn(found);
-    if (session !== undefined && found.status === "HIT") this.#versions.set(session, found.version);
+    const lookup = await (await this.#source.items()).lookup(`${this.#prefix}${id}`);
+    const session = sessionIn(lookup);
+    if (session !== undefined && lookup.status === "HIT")
+      this.#versions.set(session, lookup.version);
     return session;
   }
 
@@ -100,15 +101,15 @@ class Sessions {
   /** All sessions by their ids. */
   async all(): Promise<Record<string, StoredSession>> {
     const items = await this.#source.items();
-    const found = new Map<string, StoredSession>();
+    const sessions = new Map<string, StoredSession>();
     for await (const keys of portionsOf(items, this.#prefix)) {
       const answers = await Promise.all(keys.map((key) => items.lookup(key)));
-      for (const [place, key] of keys.entries()) {
-        const value = sessionIn(answers[place]);
-        if (value !== undefined) found.set(String(key).slice(this.#prefix.length), value);
+      for (const [index, key] of keys.entries()) {
+        const value = sessionIn(answers[index]);
+        if (value !== undefined) sessions.set(String(key).slice(this.#prefix.length), value);
       }
     }
-    return Object.fromEntries(found);
+    return Object.fromEntries(sessions);
   }
 
   async length(): Promise<number> {
@@ -219,9 +220,9 @@ function whenBack(sessions: Sessions, id: string, then: () => void): void {
  * A session as it was found. `touch` renews the item only, so the expiry inside it may be that of
  * an earlier visit. `req.session.save()` would store it again, and end the session.
  */
-function sessionIn(found: Lookup<StoredSession> | undefined): StoredSession | undefined {
-  if (found?.status !== "HIT") return undefined;
-  const { value, ttlMs } = found;
+function sessionIn(lookup: Lookup<StoredSession> | undefined): StoredSession | undefined {
+  if (lookup?.status !== "HIT") return undefined;
+  const { value, ttlMs } = lookup;
   const expiresAt = expiryOf(value);
   if (expiresAt === undefined || ttlMs === undefined) return value;
   const expires = new Date(Math.max(expiresAt, Date.now() + ttlMs)).toISOString();

@@ -242,13 +242,13 @@ export class Reader {
     return this;
   }
 
-  get position(): number {
+  get offset(): number {
     return this.#at;
   }
 
   /** A view of the bytes read since a position. */
-  since(position: number): Uint8Array {
-    return this.#bytes.subarray(position, this.#at);
+  since(offset: number): Uint8Array {
+    return this.#bytes.subarray(offset, this.#at);
   }
 
   get remaining(): number {
@@ -324,7 +324,7 @@ export class Reader {
   }
 
   /** Text that mostly repeats. */
-  known(texts: KnownTexts): string {
+  repeatedText(texts: KnownTexts): string {
     const length = this.varint();
     const start = this.#take(length);
     return texts.in(this.#bytes, start, length);

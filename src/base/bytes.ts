@@ -55,11 +55,11 @@ export class KnownTexts {
   /** The text in `bytes`, `length` of them from `start` on. */
   in(bytes: Uint8Array, start: number, length: number): string {
     const last = bytes[start + length - 1] ?? 0;
-    const place = (length + (bytes[start] ?? 0) * 7 + last * 31) & 0xff;
-    const known = this.#texts[place] ?? "";
-    if (known.length === length && isText(bytes, start, known)) return known;
+    const bucket = (length + (bytes[start] ?? 0) * 7 + last * 31) & 0xff;
+    const cached = this.#texts[bucket] ?? "";
+    if (cached.length === length && isText(bytes, start, cached)) return cached;
     const text = fromUtf8(bytes.subarray(start, start + length));
-    this.#texts[place] = text;
+    this.#texts[bucket] = text;
     return text;
   }
 }

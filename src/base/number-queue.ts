@@ -21,8 +21,8 @@ export class NumberQueue {
   }
 
   /** The number at a position from the front; 0 beyond the end. */
-  at(position: number): number {
-    return position < this.length ? (this.#numbers[this.#start + position] ?? 0) : 0;
+  at(index: number): number {
+    return index < this.length ? (this.#numbers[this.#start + index] ?? 0) : 0;
   }
 
   /** Removes this many from the front. */

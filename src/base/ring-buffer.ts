@@ -37,9 +37,9 @@ export class RingBuffer<T> {
   }
 
   /** The element at a position from the front, or undefined. */
-  at(position: number): T | undefined {
-    if (position < 0 || position >= this.#length) return undefined;
-    return this.#slots[(this.#head + position) & (this.#slots.length - 1)];
+  at(index: number): T | undefined {
+    if (index < 0 || index >= this.#length) return undefined;
+    return this.#slots[(this.#head + index) & (this.#slots.length - 1)];
   }
 
   clear(): void {

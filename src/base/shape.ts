@@ -146,10 +146,10 @@ export function word<const W extends string>(words: readonly W[]): Shape<W> {
     write: (writer, value) => writer.u8(words.indexOf(value)),
     read(reader) {
       const code = reader.u8();
-      const found = words[code];
-      if (found === undefined)
+      const word = words[code];
+      if (word === undefined)
         throw new DecodeError(`code ${code} where ${words.join(", ")} can be`);
-      return found;
+      return word;
     },
     wrong,
   };
@@ -279,11 +279,11 @@ export function flags<const F extends Readonly<Record<string, number>>>(
   bits: F,
 ): Struct<{ readonly [Name in keyof F]: boolean }> {
   const entries = Object.entries(bits);
-  const known = entries.reduce((all, [, bit]) => all | bit, 0);
+  const validBits = entries.reduce((all, [, bit]) => all | bit, 0);
   type Flags = { readonly [Name in keyof F]: boolean };
   const readInto = (reader: Reader, value: object): Flags => {
     const byte = reader.u8();
-    if ((byte & ~known) !== 0) throw new DecodeError(`flags of ${byte}`);
+    if ((byte & ~validBits) !== 0) throw new DecodeError(`flags of ${byte}`);
     const values = value as Record<string, boolean>;
     for (const [name, bit] of entries) values[name] = (byte & bit) !== 0;
     return value as Flags;
@@ -333,7 +333,7 @@ export function sparse<const F extends RareFields>(fields: F): Sparse<StructOf<F
     return { name, write, read, wrong, usual, introducedIn, bit: 1 << at, isBit: isBit(shape) };
   });
   assert(rows.length <= 8, "one byte announces at most eight fields");
-  const known = 2 ** rows.length - 1;
+  const validBits = 2 ** rows.length - 1;
   const newest = Math.max(1, ...rows.map(({ introducedIn }) => introducedIn));
   const usual = Object.freeze(
     Object.fromEntries(rows.map((row) => [row.name, row.usual])),
@@ -347,7 +347,7 @@ export function sparse<const F extends RareFields>(fields: F): Sparse<StructOf<F
   const read = (reader: Reader): Values => {
     const bits = reader.u8();
     if (bits === 0) return usual;
-    if ((bits & ~known) !== 0) throw new DecodeError(`flags ${bits}`);
+    if ((bits & ~validBits) !== 0) throw new DecodeError(`flags ${bits}`);
     const values = { ...usual } as Record<string, unknown>;
     for (const row of rows) {
       if ((bits & row.bit) !== 0) values[row.name] = row.isBit || row.read(reader);

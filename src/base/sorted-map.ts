@@ -9,12 +9,12 @@ export type MapPart<K, V> = { readonly keys: readonly K[]; readonly values: read
 export function ofPart<K, V, Result>(
   compute: (part: MapPart<K, V>) => Result,
 ): (part: MapPart<K, V>) => Result {
-  const known = new WeakMap<MapPart<K, V>, Result>();
+  const results = new WeakMap<MapPart<K, V>, Result>();
   return (part) => {
-    let result = known.get(part);
+    let result = results.get(part);
     if (result === undefined) {
       result = compute(part);
-      known.set(part, result);
+      results.set(part, result);
     }
     return result;
   };
@@ -52,49 +52,49 @@ export class SortedMap<K extends string | number, V> implements ReadonlyMap<K, V
   }
 
   get(key: K): V | undefined {
-    const part = this.#parts[this.#placeOf(key)];
+    const part = this.#parts[this.#indexOf(key)];
     if (part === undefined) return undefined;
     const at = firstFrom(part.keys, key);
     return part.keys[at] === key ? part.values[at] : undefined;
   }
 
   has(key: K): boolean {
-    const part = this.#parts[this.#placeOf(key)];
+    const part = this.#parts[this.#indexOf(key)];
     return part !== undefined && part.keys[firstFrom(part.keys, key)] === key;
   }
 
   with(key: K, value: V): SortedMap<K, V> {
-    const place = this.#placeOf(key);
-    const part = this.#parts[place];
+    const index = this.#indexOf(key);
+    const part = this.#parts[index];
     if (part === undefined) return new SortedMap([{ keys: [key], values: [value] }], 1);
     const { keys, values } = part;
     const at = firstFrom(keys, key);
     if (keys[at] === key) {
-      return this.#replaced(place, [{ keys, values: values.with(at, value) }], this.size);
+      return this.#replaced(index, [{ keys, values: values.with(at, value) }], this.size);
     }
-    const isEnd = at === keys.length && place === this.#parts.length - 1;
+    const isEnd = at === keys.length && index === this.#parts.length - 1;
     if (isEnd && keys.length >= partMax) {
       // Keys mostly grow, so leave this part full and start a new one.
-      return this.#replaced(place, [part, { keys: [key], values: [value] }], this.size + 1);
+      return this.#replaced(index, [part, { keys: [key], values: [value] }], this.size + 1);
     }
     const grown = { keys: keys.toSpliced(at, 0, key), values: values.toSpliced(at, 0, value) };
-    return this.#replaced(place, halvesOf(grown), this.size + 1);
+    return this.#replaced(index, halvesOf(grown), this.size + 1);
   }
 
   without(key: K): SortedMap<K, V> {
-    const place = this.#placeOf(key);
-    const part = this.#parts[place];
+    const index = this.#indexOf(key);
+    const part = this.#parts[index];
     if (part === undefined) return this;
     const at = firstFrom(part.keys, key);
     if (part.keys[at] !== key) return this;
     const rest = { keys: part.keys.toSpliced(at, 1), values: part.values.toSpliced(at, 1) };
-    const next = this.#parts[place + 1];
+    const next = this.#parts[index + 1];
     if (next !== undefined && rest.keys.length + next.keys.length <= partMax / 2) {
       const keys = [...rest.keys, ...next.keys];
       const one = { keys, values: [...rest.values, ...next.values] };
-      return this.#replaced(place, [one], this.size - 1, 2);
+      return this.#replaced(index, [one], this.size - 1, 2);
     }
-    return this.#replaced(place, rest.keys.length > 0 ? [rest] : [], this.size - 1);
+    return this.#replaced(index, rest.keys.length > 0 ? [rest] : [], this.size - 1);
   }
 
   /** The entries that `other` lacks or has with another value. Skips shared parts. */
@@ -127,7 +127,7 @@ export class SortedMap<K extends string | number, V> implements ReadonlyMap<K, V
   }
 
   /** The index of the part that would contain the key. */
-  #placeOf(key: K): number {
+  #indexOf(key: K): number {
     let low = 0;
     let high = this.#parts.length - 1;
     while (low < high) {
@@ -139,8 +139,8 @@ export class SortedMap<K extends string | number, V> implements ReadonlyMap<K, V
     return low;
   }
 
-  #replaced(place: number, by: readonly MapPart<K, V>[], size: number, count = 1): SortedMap<K, V> {
-    return new SortedMap(this.#parts.toSpliced(place, count, ...by), size);
+  #replaced(index: number, by: readonly MapPart<K, V>[], size: number, count = 1): SortedMap<K, V> {
+    return new SortedMap(this.#parts.toSpliced(index, count, ...by), size);
   }
 }
 

@@ -6,10 +6,10 @@ export class SpaceSaving {
   readonly #weights: Float64Array;
   #used = 0;
 
-  /** @param places items that are counted at once. One with more than 1/places of all is found */
-  constructor(places: number) {
-    this.#hashes = new Uint32Array(places);
-    this.#weights = new Float64Array(places);
+  /** @param capacity items that are counted at once. One with more than 1/places of all is found */
+  constructor(capacity: number) {
+    this.#hashes = new Uint32Array(capacity);
+    this.#weights = new Float64Array(capacity);
   }
 
   /** The number of places in use: 0 to `used` − 1. */

@@ -77,8 +77,8 @@ export class OutcomeRows {
   }
 
   #dropResultsUpTo(requestSeq: number): void {
-    for (const known of this.#results.keys()) {
-      if (known <= requestSeq) this.#results.delete(known);
+    for (const seq of this.#results.keys()) {
+      if (seq <= requestSeq) this.#results.delete(seq);
     }
   }
 

@@ -14,11 +14,11 @@ export class SharedViews {
 
   /** The common object for all configs equal to this one. */
   shared(view: ResolvedNamespace): ResolvedNamespace {
-    const known = this.#views.get(view.id);
-    const equal = known?.find((one) => one === view || isEqual(one, view));
+    const existing = this.#views.get(view.id);
+    const equal = existing?.find((one) => one === view || isEqual(one, view));
     if (equal !== undefined) return equal;
-    if (known === undefined) this.#add(view);
-    else if (known.unshift(view) > kept) known.pop();
+    if (existing === undefined) this.#add(view);
+    else if (existing.unshift(view) > kept) existing.pop();
     return view;
   }
 

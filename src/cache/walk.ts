@@ -41,7 +41,7 @@ export function walkFrom(
   withDead = false,
 ): WalkChunk {
   const copies: ItemCopy[] = [];
-  const known: number[] = [];
+  const skipped: number[] = [];
   const range: Handle[] = [];
   let bytes = 0;
   let dead = 0;
@@ -58,7 +58,7 @@ export function walkFrom(
         continue;
       }
       if (isKnown(position, state.items.version(item), state.items.expiresAt(item))) {
-        known.push(position);
+        skipped.push(position);
         continue;
       }
       const copy = copyOf(state, item);
@@ -68,7 +68,7 @@ export function walkFrom(
     }
   }
   const to = last === undefined ? end : last + 1;
-  return { items: copies, known, to, done: to >= walkEnd };
+  return { items: copies, known: skipped, to, done: to >= walkEnd };
 }
 
 /** Items from a position on, by their version and expiry. Two keys at one position are left out. */
@@ -77,24 +77,24 @@ export function namesFrom(
   from: number,
   max: number,
 ): { readonly items: readonly KeptItem[]; readonly to: number } {
-  const found: KeptItem[] = [];
+  const kept: KeptItem[] = [];
   const range: Handle[] = [];
   let last = -1;
   let to = from;
-  while (to < walkEnd && found.length < max) {
+  while (to < walkEnd && kept.length < max) {
     to = state.range(to, range);
     for (const item of range) {
       const position = state.items.position(item);
       if (position === last) {
-        if (found.at(-1)?.position === position) found.pop();
+        if (kept.at(-1)?.position === position) kept.pop();
       } else {
         const [version, expiresAt] = [state.items.version(item), state.items.expiresAt(item)];
-        found.push({ position, version, expiresAt });
+        kept.push({ position, version, expiresAt });
       }
       last = position;
     }
   }
-  return { items: found, to };
+  return { items: kept, to };
 }
 
 /** The keys of a namespace's live items from a position on; see {@link KeyQuery}. */
@@ -105,7 +105,7 @@ export function keysFrom(
   { prefix, pattern, looks, headBytes }: KeyQuery,
   now: ShardTime,
 ): FoundKeys {
-  const found: { key: Uint8Array; head: Uint8Array }[] = [];
+  const entries: { key: Uint8Array; head: Uint8Array }[] = [];
   const range: Handle[] = [];
   const { items } = state;
   let reveals = 0 as Sequence;
@@ -118,12 +118,12 @@ export function keysFrom(
       if (!startsWith(key, prefix) || (pattern.length > 0 && !matchesGlob(pattern, key))) continue;
       items.locate(item);
       const { source, start, length } = items;
-      found.push({ key, head: source.slice(start, start + Math.min(length, headBytes)) });
+      entries.push({ key, head: source.slice(start, start + Math.min(length, headBytes)) });
       // ⚑ scan-waits-for-copies
       if (items.insync(item) && items.version(item) > reveals) reveals = items.version(item);
     }
   }
-  return { found, to, reveals };
+  return { found: entries, to, reveals };
 }
 
 function startsWith(key: Uint8Array, prefix: Uint8Array): boolean {
@@ -156,9 +156,9 @@ export function copyOf(state: ShardState, item: Handle): ItemCopy {
 
 /** The live items at a position. Two keys rarely share one. */
 export function copiesAt(state: ShardState, position: number): ItemCopy[] {
-  const found: Handle[] = [];
-  state.range(position, found, 1);
-  return found
+  const handles: Handle[] = [];
+  state.range(position, handles, 1);
+  return handles
     .filter((item) => state.items.position(item) === position)
     .filter((item) => !state.isDead(state.ownerOf(item), item))
     .map((item) => copyOf(state, item));

@@ -49,7 +49,7 @@ export type FoundSlot = { readonly isLost: boolean };
 
 export type SlotFacts = {
   /** The slot with the right name, or else the last one for another picture of the tables. */
-  readonly found: FoundSlot | undefined;
+  readonly existing: FoundSlot | undefined;
   /** The end of the database's log, and how far this worker has followed it before. */
   readonly end: LogPosition;
   readonly followed: LogPosition;
@@ -65,11 +65,11 @@ export type SlotFacts = {
 export type SlotStep = "drop" | "create" | "stream";
 
 /** The next step towards a stream of which nothing is missing. */
-export function nextSlotStep({ found, end, followed, isCreated }: SlotFacts): SlotStep {
-  if (found === undefined) return isCreated ? "stream" : "create";
+export function nextSlotStep({ existing, end, followed, isCreated }: SlotFacts): SlotStep {
+  if (existing === undefined) return isCreated ? "stream" : "create";
   // The database has removed a part of the log, so nobody knows what changed there ⚑.
   // ⚑ lost-slot-is-dropped
-  if (found.isLost) return "drop";
+  if (existing.isLost) return "drop";
   // A restored backup has lost the end of its log: the cache may hold rows that never were ⚑.
   // ⚑ log-goes-on
   const goesOn = end >= followed;

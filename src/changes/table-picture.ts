@@ -83,9 +83,10 @@ export function hasSameRows(
   if (old !== present || before.labels.some((label) => !after.labels.includes(label))) return false;
   const left = new Map(before.parts.map((part) => [part.oid, JSON.stringify(part)]));
   for (const part of after.parts) {
-    const known = left.get(part.oid);
+    const previous = left.get(part.oid);
     left.delete(part.oid);
-    if (known === undefined ? !empty.has(part.oid) : known !== JSON.stringify(part)) return false;
+    if (previous === undefined ? !empty.has(part.oid) : previous !== JSON.stringify(part))
+      return false;
   }
   return left.size === 0;
 }

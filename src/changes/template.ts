@@ -38,13 +38,13 @@ export class Template {
    * not give the same text: compare it.
    */
   readings(text: string): readonly (readonly string[])[] {
-    const found: (readonly string[])[] = [];
+    const readings: (readonly string[])[] = [];
     let steps = 0;
     const read = (part: number, from: number, values: readonly string[]): void => {
-      if (++steps > stepsMax || found.length >= readingsMax) return;
+      if (++steps > stepsMax || readings.length >= readingsMax) return;
       const [present, next] = this.#parts.slice(part, part + 2);
       if (present === undefined) {
-        if (from === text.length) found.push(values);
+        if (from === text.length) readings.push(values);
       } else if ("text" in present) {
         if (text.startsWith(present.text, from)) read(part + 1, from + present.text.length, values);
       } else if (next === undefined || "column" in next) {
@@ -57,7 +57,7 @@ export class Template {
       }
     };
     read(0, 0, []);
-    return found;
+    return readings;
   }
 }
 

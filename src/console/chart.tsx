@@ -20,14 +20,14 @@ export type ChartProps = {
 
 export function Chart({ title, values, beside, text, max, stepMs }: ChartProps) {
   const [pointed, setPointed] = useState<number>();
-  const known = [...values, ...(beside?.values ?? [])].filter((one) => one !== null);
-  const top = Math.max(max ?? 0, ...known) * 1.08 || 1;
+  const present = [...values, ...(beside?.values ?? [])].filter((one) => one !== null);
+  const top = Math.max(max ?? 0, ...present) * 1.08 || 1;
   const at = pointed === undefined ? undefined : Math.min(pointed, values.length - 1);
   const last = latestAt(values);
   const value = values[at ?? last] ?? null;
   const x = (index: number): number => (index / Math.max(1, values.length - 1)) * width;
   const when = whenText(values, at ?? last, stepMs);
-  const most = known.length === 0 ? null : Math.max(...known);
+  const most = present.length === 0 ? null : Math.max(...present);
   const label = `${title} in the last ${spanText(values, stepMs)}: ${whenText(values, last, stepMs)} ${text(values[last] ?? null)}, at most ${text(most)}`;
   return (
     <figure class="chart">

@@ -26,10 +26,10 @@ export function ClusterPage(props: ClusterPageProps) {
   const [chosen, setChosen] = useState<Choice>();
   const [pointed, setPointed] = useState<number>();
   const [shard, setShard] = useState(0);
-  const places = nodes.map(({ id, region, zone }) => `${id} ${region} ${zone}`).join();
+  const layout = nodes.map(({ id, region, zone }) => `${id} ${region} ${zone}`).join();
   // Nodes come with new numbers every second, but their colours follow from names and places.
   // biome-ignore lint/correctness/useExhaustiveDependencies: `places` stands for the nodes
-  const colourOf = useMemo(() => coloursOf(nodes), [places]);
+  const colourOf = useMemo(() => coloursOf(nodes), [layout]);
   const silent = new Set(nodes.flatMap(({ id, answers }) => (answers ? [] : [id])));
   const news = (
     <>

@@ -44,12 +44,12 @@ function badgeOf({ answers, state, leads }: NodeView): string {
 
 export function Nodes({ nodes, shards, colourOf, chosen, onChoose, onDrain }: NodesProps) {
   const loads = loadsOf(shards);
-  const placeOf = ({ region, zone }: NodeView): string =>
+  const locationOf = ({ region, zone }: NodeView): string =>
     [region, zone].filter((part) => part !== "").join(" / ");
-  const places = [...Map.groupBy(nodes, placeOf)].sort(([a], [b]) => a.localeCompare(b));
+  const byLocation = [...Map.groupBy(nodes, locationOf)].sort(([a], [b]) => a.localeCompare(b));
   // Headings help only if some nodes share a place.
-  const groups = places.length === nodes.length ? [["", nodes] as const] : places;
-  const known = nodes.find(({ id }) => id === chosen?.name);
+  const groups = byLocation.length === nodes.length ? [["", nodes] as const] : byLocation;
+  const current = nodes.find(({ id }) => id === chosen?.name);
   const toggle = (name: string, members: readonly NodeView[]): void => {
     onChoose(chosen?.name === name ? undefined : { name, nodes: members.map(({ id }) => id) });
   };
@@ -84,7 +84,7 @@ export function Nodes({ nodes, shards, colourOf, chosen, onChoose, onDrain }: No
           </ul>
         </section>
       ))}
-      {known && <NodeDetail node={known} onDrain={onDrain} />}
+      {current && <NodeDetail node={current} onDrain={onDrain} />}
     </div>
   );
 }
@@ -132,14 +132,14 @@ function NodeTile({
 
 function NodeDetail({ node, onDrain }: { node: NodeView } & Pick<NodesProps, "onDrain">) {
   const { id, url, usedBytes, memoryBytes, state, region, zone } = node;
-  const place = [region && `region ${region}`, zone && `zone ${zone}`].filter(
+  const location = [region && `region ${region}`, zone && `zone ${zone}`].filter(
     (part) => part !== "",
   );
   return (
     <div class="detail" role="status">
       <span>
         <b>{id}</b> uses {usedBytes === null ? "an unknown part" : bytesText(usedBytes)} of{" "}
-        {bytesText(memoryBytes)} of memory · {[...place, ""].join(" · ")}
+        {bytesText(memoryBytes)} of memory · {[...location, ""].join(" · ")}
         {url && <a href={url}>its console</a>}
       </span>
       {onDrain && (

@@ -86,8 +86,8 @@ export function latest(values: readonly (number | null)[]): number | null {
 
 /** Where the latest known value is; the last place if there is none. */
 export function latestAt(values: readonly (number | null)[]): number {
-  const found = values.findLastIndex((value) => value !== null);
-  return found < 0 ? values.length - 1 : found;
+  const index = values.findLastIndex((value) => value !== null);
+  return index < 0 ? values.length - 1 : index;
 }
 
 /** How long ago a value was. The last one belongs to a time that is not over, as does "now". */

@@ -19,11 +19,11 @@ export function TrafficPage({
   readonly onPolicy: (namespace: NamespaceView) => void;
 }) {
   const [wanted, setWanted] = useState("");
-  const known = namespaces
+  const matching = namespaces
     .filter(({ name }) => name.includes(wanted))
     .map((namespace) => ({ namespace, series: traffic.of(namespace.name) }))
     .sort((a, b) => (latest(b.series.rate) ?? 0) - (latest(a.series.rate) ?? 0));
-  const hidden = known.length - cardsMax;
+  const hidden = matching.length - cardsMax;
   return (
     <>
       {namespaces.length > 3 && (
@@ -36,11 +36,11 @@ export function TrafficPage({
           onInput={(event) => setWanted(event.currentTarget.value)}
         />
       )}
-      {known.slice(0, cardsMax).map(({ namespace, series }) => (
+      {matching.slice(0, cardsMax).map(({ namespace, series }) => (
         <NamespaceCard key={namespace.name} {...{ namespace, series, onPolicy }} />
       ))}
       {hidden > 0 && <p class="quiet">{plural(hidden, "more namespace")} with fewer requests.</p>}
-      {known.length === 0 && <p class="quiet">No namespace has such a name.</p>}
+      {matching.length === 0 && <p class="quiet">No namespace has such a name.</p>}
     </>
   );
 }

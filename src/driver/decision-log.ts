@@ -24,8 +24,8 @@ const alarming: ReadonlySet<string> = new Set<HistoryKind>([
 export function logDecisions(after: ControlState, before: ControlState, logger: Logger): void {
   const { history } = after;
   if (history === before.history) return;
-  const known = history.findLastIndex(({ index }) => index <= before.appliedIndex);
-  for (const row of history.slice(known + 1)) {
+  const lastLogged = history.findLastIndex(({ index }) => index <= before.appliedIndex);
+  for (const row of history.slice(lastLogged + 1)) {
     const level = alarming.has(row.kind) ? "warn" : "info";
     logger[level](row.kind, fieldsOf(row));
   }

@@ -28,7 +28,7 @@ export type FoundingDriverOptions = {
   readonly calls: PeerCalls;
   readonly state: () => ControlState;
   /** The state on the node's disk; undefined = it already belongs to a group. */
-  readonly found: RecoveredLog["founding"];
+  readonly recovered: RecoveredLog["founding"];
   readonly onFatal: (reason: string) => void;
 };
 
@@ -48,10 +48,11 @@ export class FoundingDriver {
 
   constructor(options: FoundingDriverOptions) {
     this.#options = options;
-    const { node, calls, found } = options;
-    this.#isOpen = found !== undefined;
+    const { node, calls, recovered } = options;
+    this.#isOpen = recovered !== undefined;
     const addresses = [node.address, node.firstAddresses.get(node.self.id) ?? node.address];
-    this.#founding = found && new Founding(node.self, node.founders, { ...found, addresses });
+    this.#founding =
+      recovered && new Founding(node.self, node.founders, { ...recovered, addresses });
     calls.serve("found", ({ from, payload, reply }) => {
       const question = payload.length === 0 ? undefined : questionFormat.decode(payload);
       this.#founding?.asked(from, question);
@@ -77,13 +78,13 @@ export class FoundingDriver {
     this.#askAt = after(now, askEveryMs);
     const { calls } = this.#options;
     if (this.#founding === undefined) return;
-    const { known } = this.#founding;
+    const { members } = this.#founding;
     const payload = questionFormat.encode(this.#founding.question);
     for (const to of this.#founding.others) {
       const deadline = after(now, answerMsMax);
       const question = { to, method: "found", payload, deadline } as const;
       calls.call({ ...question, decode: wordFormat.decode }, (outcome) => {
-        if (outcome.kind === "answered") this.#founding?.hear(to, outcome.answer, known);
+        if (outcome.kind === "answered") this.#founding?.hear(to, outcome.answer, members);
         else this.#founding?.silent(to);
         this.#act();
       });

@@ -201,14 +201,14 @@ export class LeaderDriver {
     const members = [...membership.voters, ...membership.learners];
     for (const node of machine.state.nodes.values()) {
       if (node.state === "GONE") continue;
-      const known = members.find((member) => member.id === node.id);
+      const listed = members.find((member) => member.id === node.id);
       const member = { id: node.id, storeId: node.storeId };
-      if (known === undefined) {
+      if (listed === undefined) {
         raft.proposeMembership({ kind: "addLearner", member }, now);
         return;
       }
       const isLearner = membership.learners.some((learner) => learner.id === node.id);
-      if (isLearner && known.storeId !== node.storeId) {
+      if (isLearner && listed.storeId !== node.storeId) {
         raft.proposeMembership({ kind: "rebindLearner", member }, now);
         return;
       }

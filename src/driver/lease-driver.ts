@@ -113,7 +113,7 @@ export class LeaseDriver {
 
   /** Handles the leader's confirmation. True = the lease was renewed. */
   confirm(confirmation: Confirmation, now: Instant): boolean {
-    for (const wait of confirmation.serveAfter) this.#waits.told(wait, now);
+    for (const wait of confirmation.serveAfter) this.#waits.shorten(wait, now);
     const outcome = this.#holder.confirm(confirmation, now, this.#options.clock.wall());
     this.#options.metrics.count("holdfast_lease_confirmations_total", 1, { outcome });
     if (outcome !== "foreign") {
@@ -202,8 +202,8 @@ export class LeaseDriver {
     this.#silentSince = now;
     const shards = idRanges(led.map(({ id }) => id));
     const reason = "no leader confirms its lease";
-    const told = { leader: leader() ?? "none", shards, shardCount: led.length, reason };
-    logger.warn("its shards do not serve", told);
+    const fields = { leader: leader() ?? "none", shards, shardCount: led.length, reason };
+    logger.warn("its shards do not serve", fields);
   }
 
   #holdsAt(now: Instant): boolean {

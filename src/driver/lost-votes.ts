@@ -15,7 +15,7 @@ export type LostVotesOptions = {
 
 export class LostVotes {
   readonly #options: LostVotesOptions;
-  #told: readonly NodeId[] = [];
+  #reported: readonly NodeId[] = [];
   /** What the last look was based on. */
   #seen: readonly unknown[] = [];
 
@@ -39,12 +39,12 @@ export class LostVotes {
     this.#seen = [state.nodes, voters];
     const lost = this.in(state);
     for (const node of lost) {
-      if (this.#told.includes(node)) continue;
+      if (this.#reported.includes(node)) continue;
       const voter = voters.find(({ id }) => id === node);
       const hint = `run cachectl raft remove ${node}, then cachectl raft promote ${node}`;
-      const told = { voter: node, votingStore: voter?.storeId ?? "", hint };
-      this.#options.logger.warn("a voter has no vote: its data directory is another one", told);
+      const fields = { voter: node, votingStore: voter?.storeId ?? "", hint };
+      this.#options.logger.warn("a voter has no vote: its data directory is another one", fields);
     }
-    this.#told = lost;
+    this.#reported = lost;
   }
 }

@@ -62,7 +62,7 @@ export class Namesakes {
   /** Peers that know another process of this name, and when they last said so. */
   readonly #doubts = new Map<NodeId, Instant>();
   /** Where this node reached which processes, the latest last. */
-  readonly #places = new Map<NodeId, { readonly process: string; readonly address: string }[]>();
+  readonly #sightings = new Map<NodeId, { readonly process: string; readonly address: string }[]>();
 
   constructor(options: NamesakesOptions) {
     this.#options = options;
@@ -123,9 +123,9 @@ export class Namesakes {
     const before = processOf(bootId);
     // ⚑ earlier-one-stood-there
     return (
-      this.#places
+      this.#sightings
         .get(id)
-        ?.some((place) => place.address === address && place.process === before) === true
+        ?.some((sighting) => sighting.address === address && sighting.process === before) === true
     );
   }
 
@@ -161,11 +161,11 @@ export class Namesakes {
     process: string,
     { now, silenceMs }: { readonly now: Instant; readonly silenceMs: Duration },
   ): Rivalry {
-    const known = this.#rivalries.get(process);
+    const existing = this.#rivalries.get(process);
     // While the guest was away, nobody asked the other one.
-    if (known !== undefined && now < after(known.cameAt, silenceMs)) {
-      known.cameAt = now;
-      return known;
+    if (existing !== undefined && now < after(existing.cameAt, silenceMs)) {
+      existing.cameAt = now;
+      return existing;
     }
     this.#rivalries.delete(process);
     const [oldest] = this.#rivalries.keys();
@@ -210,8 +210,8 @@ export class Namesakes {
     this.#doubts.delete(by);
     const { process = "", address } = this.#options.node.ports.transport.factsOf(by) ?? {};
     if (address === undefined) return;
-    const places = this.#places.get(by) ?? [];
-    this.#places.set(by, [...places, { process, address }].slice(-placesMax));
+    const sightings = this.#sightings.get(by) ?? [];
+    this.#sightings.set(by, [...sightings, { process, address }].slice(-placesMax));
   }
 
   #end(refusal: string): void {

@@ -109,7 +109,7 @@ export class NodeDriver {
     this.#timedFor = options.settings;
     const { clock, timers, transport, logger, metrics } = options.ports;
     this.#restart = new Restart(options.ports, () => this.#registration.beginAnew());
-    const { stored, founding: found } = recoverLog(options);
+    const { stored, founding: recovered } = recoverLog(options);
     const [random, now] = [new Random(options.seed), clock.now()];
     this.#raft = new Raft({ self: options.self, config: options.raftConfig, stored, random, now });
     this.#role = { role: "follower", term: this.#raft.status().term, leader: undefined };
@@ -138,7 +138,7 @@ export class NodeDriver {
     const propose = (command: Command) => this.#submitInternal(command, true);
     const does = { propose, wake: () => this.#wake() };
     this.voters = new VoterChanges({ ...asking, node: options, raft, ...does });
-    this.#founding = new FoundingDriver({ node: options, raft, calls, state, found, onFatal });
+    this.#founding = new FoundingDriver({ node: options, raft, calls, state, recovered, onFatal });
     this.#namesakes = new Namesakes({
       ...asking,
       node: options,

@@ -71,10 +71,12 @@ export class PeerDirectory {
     const { self, peers, firstAddresses, ports } = this.#options;
     if (node === self.id) return;
     const registered = this.#state.nodes.get(node)?.address;
-    const known = [registered, this.#heard.get(node), firstAddresses.get(node)];
+    const candidates = [registered, this.#heard.get(node), firstAddresses.get(node)];
     const fixed = peers.get(node);
     // A voter that never registered may have no address.
-    const addresses = new Set((fixed === undefined ? known : [fixed]).flatMap((one) => one || []));
+    const addresses = new Set(
+      (fixed === undefined ? candidates : [fixed]).flatMap((one) => one || []),
+    );
     if (addresses.size > 0) ports.transport.setAddress(node, ...addresses);
   }
 }

@@ -147,7 +147,7 @@ export class RaftDriver {
   propose(
     commands: readonly Uint8Array[],
     now: Instant,
-    done: (end: ProposalEnd, position: number) => void,
+    done: (end: ProposalEnd, offset: number) => void,
   ): ProposeResult {
     const result = this.#options.raft.propose(commands, now);
     if (!result.ok) return result;

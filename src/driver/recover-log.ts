@@ -44,19 +44,19 @@ export function recoverLog(options: NodeOptions): RecoveredLog {
   if (snapshot !== undefined && snapshot.meta.lastIndex > 0) {
     return { stored: recovery.stored, founding: undefined };
   }
-  const known = snapshot?.meta.membership;
+  const membership = snapshot?.meta.membership;
   if (voters.length > 0) {
     // Fully configured members override the stored ones, which lets an operator correct a mistake.
     const bootstrap = { voters, learners: [] };
-    if (!hasVoters(known, voters)) write(firstBatch(voters, options.stored.hardState));
+    if (!hasVoters(membership, voters)) write(firstBatch(voters, options.stored.hardState));
     return { stored: { ...log, snapshot: undefined, bootstrap }, founding: undefined };
   }
   const isEmpty = log.entries.length === 0;
-  if (known === undefined && !isEmpty) {
+  if (membership === undefined && !isEmpty) {
     const text = `the data directory of ${self.id} does not name the first voters`;
     throw new CacheError("INVALID_ARGUMENT", `${text}; start it once with the original --voters`);
   }
-  const bootstrap = known ?? { voters: [], learners: [] };
+  const bootstrap = membership ?? { voters: [], learners: [] };
   const stored = { ...log, snapshot: undefined, bootstrap };
   // A node that has voted was part of a group, so the group exists.
   const isFounded = !isEmpty || log.hardState.term > 0 || founders.length === 0;
@@ -94,8 +94,9 @@ export function firstBatch(
   return { hardState, snapshot: encodeSnapshot(first), entries: [] };
 }
 
-function hasVoters(known: Membership | undefined, voters: readonly GroupMember[]): boolean {
+function hasVoters(membership: Membership | undefined, voters: readonly GroupMember[]): boolean {
   return (
-    known?.voters.length === voters.length && voters.every((one) => isRightfulVoter(known, one))
+    membership?.voters.length === voters.length &&
+    voters.every((one) => isRightfulVoter(membership, one))
   );
 }

@@ -20,12 +20,12 @@ export type ReadContext = {
   /** The copy's last sequence. */
   readonly last: Sequence;
   readonly servedBy: ServedBy;
-  readonly place: Omit<ReplyFence, "sequence">;
+  readonly origin: Omit<ReplyFence, "sequence">;
 };
 
 /** The reply to a read, with a copy of the value. */
 export function replyToRead(read: ReadResult, hit: boolean, context: ReadContext): GetReply {
-  const { now, last, servedBy, place } = context;
+  const { now, last, servedBy, origin } = context;
   const sequence = Math.max(read.reveals, hit ? read.version : 0);
   return {
     kind: "get",
@@ -36,7 +36,7 @@ export function replyToRead(read: ReadResult, hit: boolean, context: ReadContext
     ageMs: hit ? Math.max(0, Math.floor(now - read.writtenAt)) : 0,
     loadStamp: hit ? 0 : last,
     servedBy,
-    fence: { sequence, ...place },
+    fence: { sequence, ...origin },
   };
 }
 

@@ -684,7 +684,7 @@ export class ShardDriver {
       now: replica.shardTime(now),
       last: replica.last(),
       servedBy: { node: self.node, role, lagMs: isPrimary ? 0 : this.#lagMs(now) },
-      place: { shard: this.shard, epoch: replica.epoch(), mapVersion: mapVersion() },
+      origin: { shard: this.shard, epoch: replica.epoch(), mapVersion: mapVersion() },
     });
   }
 }
@@ -694,7 +694,7 @@ export class ShardDriver {
  * Times are whole milliseconds. `ttlMs` is −1 for items that do not expire.
  */
 export type ReadSink = {
-  hit(found: ReadResult, ttlMs: number, ageMs: number, hint: HotHint | undefined): void;
+  hit(item: ReadResult, ttlMs: number, ageMs: number, hint: HotHint | undefined): void;
   /** @param loadStamp to be sent with the value that will be loaded */
   miss(loadStamp: number): void;
 };

@@ -233,17 +233,17 @@ export class ShardLoads {
     const id = store.resolve(request.namespace)?.id;
     if (id === undefined) return { kind: "refuse", error: unknownNamespace(request.namespace) };
     const time = replica.shardTime(now);
-    const found = this.#look(request, id, time);
+    const outcome = this.#look(request, id, time);
     // ⚑ fill-waits-for-copies
     const need = read.reveals;
     const { expiresAt } = read;
     const name = { namespace: id, key: request.key };
-    const reply = this.#replyTo(request, found, now);
+    const reply = this.#replyTo(request, outcome, now);
     const wants =
       request.lease !== "none" &&
-      (found === "miss" ||
-        (found === "stale" && request.lease === "if-miss-or-stale") ||
-        (found === "hit" && store.refreshDue(name, time, expiresAt)));
+      (outcome === "miss" ||
+        (outcome === "stale" && request.lease === "if-miss-or-stale") ||
+        (outcome === "hit" && store.refreshDue(name, time, expiresAt)));
     if (!wants) return { kind: "answer", reply, need };
     const origin = this.#options.origins.of(id);
     const leaseMs = Math.min(request.leaseMs, origin?.timeoutMs ?? request.leaseMs);
@@ -257,7 +257,7 @@ export class ShardLoads {
       const leading = { lease: { stamp, leaseMs }, ...reply, loadStamp: stamp };
       return { kind: "answer", reply: leading, need, given: { request, lease: stamp, origin } };
     }
-    const lacks = found === "miss" || (found === "stale" && !request.acceptStale);
+    const lacks = outcome === "miss" || (outcome === "stale" && !request.acceptStale);
     if (right.kind === "taken" && lacks && mayWait) return { kind: "wait" };
     // Nobody may load beside the budget, not even where loads keep failing.
     if (origin !== undefined && lacks) {
@@ -271,15 +271,15 @@ export class ShardLoads {
     if (store.read(id, key, time, read)) return "hit";
     const revealed = read.reveals;
     const takesStale = acceptStale || lease === "if-miss-or-stale";
-    const found = store.readStale(id, key, time, read, takesStale);
+    const outcome = store.readStale(id, key, time, read, takesStale);
     if (read.reveals < revealed) read.reveals = revealed;
-    return found;
+    return outcome;
   }
 
-  #replyTo(request: LoadRequest, found: LoadOutcome, now: Instant): GetReply {
-    const reply = this.#options.reply(request, found === "hit" || found === "stale", now);
-    if (found === "stale") return { ...reply, status: "STALE", ttlMs: undefined };
-    return found === "negative" ? { ...reply, status: "NEGATIVE" } : reply;
+  #replyTo(request: LoadRequest, outcome: LoadOutcome, now: Instant): GetReply {
+    const reply = this.#options.reply(request, outcome === "hit" || outcome === "stale", now);
+    if (outcome === "stale") return { ...reply, status: "STALE", ttlMs: undefined };
+    return outcome === "negative" ? { ...reply, status: "NEGATIVE" } : reply;
   }
 
   #finish(decision: Exclude<Decision, { kind: "wait" }>, call: ShardCall): boolean {
@@ -302,7 +302,7 @@ export class ShardLoads {
       respond: (answer) => {
         const now = later(call.now, this.#now);
         const until = after(now, loadMsMax(lease?.leaseMs ?? 0, settings) + tickMs);
-        if (answer.ok) given.origin?.told(this.#nameOf(given.lease), until, now);
+        if (answer.ok) given.origin?.announced(this.#nameOf(given.lease), until, now);
         else this.#takeBack(given, now);
         call.respond(answer);
       },

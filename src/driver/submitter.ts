@@ -194,8 +194,8 @@ export class Submitter {
 
   #target(): NodeId {
     const { leader, self } = this.#options;
-    const known = leader();
-    if (known !== undefined) return known;
+    const leaderId = leader();
+    if (leaderId !== undefined) return leaderId;
     this.#turn++;
     const voters = this.#options.voters();
     return voters[this.#turn % Math.max(1, voters.length)] ?? self;
@@ -212,8 +212,8 @@ export class Submitter {
 
   #proposeHere(logged: LoggedCommand, settle: Settle): void {
     const { raft, machine, clock, refusal, leader, self } = this.#options;
-    const known = leader() === self ? registered(logged.command, machine.state) : undefined;
-    const answer = refusal(logged.command) ?? known;
+    const registration = leader() === self ? registered(logged.command, machine.state) : undefined;
+    const answer = refusal(logged.command) ?? registration;
     if (answer !== undefined) {
       settle("done", answer);
       return;

@@ -233,10 +233,10 @@ export class VoterChanges {
     if (removed === undefined) return false;
     const staying = voters.filter((one) => !isGone(one)).map(({ id }) => id);
     const able = learners.filter((one) => !isGone(one)).map(({ id }) => id);
-    const known = bySpread(state, staying, able);
+    const ranked = bySpread(state, staying, able);
     // Some may have the log before they are registered.
-    const rest = able.filter((id) => !known.includes(id));
-    const successors = [...known, ...rest].map((id) => [id]);
+    const rest = able.filter((id) => !ranked.includes(id));
+    const successors = [...ranked, ...rest].map((id) => [id]);
     for (const add of successors.length > 0 ? successors : [[]]) {
       const wish = { add, remove: [removed.id], force: false };
       const plan = planVoters(status, self, wish, after(now, -silenceMs));

@@ -52,7 +52,7 @@ export function healthOf(facts: HealthFacts): ClusterHealth {
   const { total, serving, unserved } = facts.shards;
   const idle = serving === 0 ? [] : unserved;
   const serve = `${serving} of ${total} shards serve${named(", not ", idle)}`;
-  const found = [
+  const problems = [
     ...(total === 0 ? [grave("the cluster is not set up yet")] : []),
     ...copyProblems(facts),
     ...regionProblems(facts),
@@ -60,11 +60,11 @@ export function healthOf(facts: HealthFacts): ClusterHealth {
     ...silence(facts),
     ...voteProblems(facts),
   ];
-  const texts = found.map(({ text }) => text);
+  const texts = problems.map(({ text }) => text);
   const isServing = serving === total;
   return {
-    isHealthy: isServing && !found.some(({ isGrave }) => isGrave),
-    isFlawless: isServing && found.length === 0,
+    isHealthy: isServing && !problems.some(({ isGrave }) => isGrave),
+    isFlawless: isServing && problems.length === 0,
     summary: [serve, ...texts].join("; "),
     problems: isServing ? texts : [serve, ...texts],
   };
@@ -87,17 +87,17 @@ function copyProblems({ shards, members, copies }: HealthFacts): Problem[] {
   if (members.length === 1) {
     return lacking === 0 ? [] : [remark("one node alone has the only copy of each")];
   }
-  const found: Problem[] = [];
+  const problems: Problem[] = [];
   if (lacking > 0) {
     const which = lacking === total ? [] : shortOfCopies;
     const verb = lacking === 1 ? "lacks" : "lack";
-    found.push(grave(`${lacking} of ${total} ${verb} a copy${named(": ", which)}`));
+    problems.push(grave(`${lacking} of ${total} ${verb} a copy${named(": ", which)}`));
   }
   if (copies !== undefined && copies > members.length && members.length > 0) {
     const wish = `copies=${copies} needs as many nodes`;
-    found.push(remark(`${wish}; there are ${members.length}, which have a copy each`));
+    problems.push(remark(`${wish}; there are ${members.length}, which have a copy each`));
   }
-  return found;
+  return problems;
 }
 
 const namedMax = 5;
@@ -111,24 +111,24 @@ function silence({ silent }: HealthFacts): Problem[] {
 
 function voteProblems(facts: HealthFacts): Problem[] {
   const { voters, silentVoters, lostVotes, members } = facts;
-  const found: Problem[] = [];
+  const problems: Problem[] = [];
   const majority = Math.floor(voters.length / 2) + 1;
   const missing = new Set([...silentVoters, ...lostVotes]);
   const left = voters.length - missing.size;
   if (missing.size > 0 && voters.length > 0 && left <= majority) {
     const state = `${left} of ${voters.length} votes are left, and a majority takes ${majority}`;
     const next = left < majority ? "nothing can be decided" : "the next loss of a voter stops all";
-    found.push(grave(`${state}: ${next} (\`cachectl raft status\`)`));
+    problems.push(grave(`${state}: ${next} (\`cachectl raft status\`)`));
   } else if (voters.length === 1 && members.length >= 3) {
     const cure = "`cachectl raft promote` gives others a vote";
-    found.push(grave(`${voters[0]} alone votes, and its loss stops all: ${cure}`));
+    problems.push(grave(`${voters[0]} alone votes, and its loss stops all: ${cure}`));
   }
   for (const id of lostVotes) {
     const cure = `\`cachectl raft remove ${id}\`, then \`raft promote ${id}\``;
     const why = "since it has another data directory than the voter";
-    found.push(remark(`${id} has no vote, ${why}: ${cure}`));
+    problems.push(remark(`${id} has no vote, ${why}: ${cure}`));
   }
-  return found;
+  return problems;
 }
 
 function named(before: string, shards: readonly number[]): string {

@@ -58,7 +58,7 @@ export type MutationOutcome = ValueOf<typeof mutationOutcome>;
 const clients = new KnownTexts();
 const knownClient: Shape<ClientId> = {
   write: (writer, id) => writer.string(id),
-  read: (reader) => reader.known(clients) as ClientId,
+  read: (reader) => reader.repeatedText(clients) as ClientId,
 };
 export const dedupeClient = sized(knownClient, 1, limits.clientIdMax);
 

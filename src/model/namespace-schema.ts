@@ -243,11 +243,11 @@ function rangeText(setting: NamespaceSetting): string {
 function unknownField(name: string): string {
   let nearest = "";
   let best = 4;
-  for (const known of namespaceFieldNames) {
-    const distance = editDistance(name.slice(0, 64), known);
+  for (const candidate of namespaceFieldNames) {
+    const distance = editDistance(name.slice(0, 64), candidate);
     if (distance < best) {
       best = distance;
-      nearest = known;
+      nearest = candidate;
     }
   }
   const hint = nearest === "" ? "" : ` (did you mean ${nearest}?)`;

@@ -32,8 +32,8 @@ export function pagesId(slot: Slot, last: Sequence, at: number): Uint8Array {
     0,
     0,
   );
-  for (let place = 12, rest: number = last; place > 5; place--, rest = Math.floor(rest / 256)) {
-    id[place] = rest % 256;
+  for (let index = 12, rest: number = last; index > 5; index--, rest = Math.floor(rest / 256)) {
+    id[index] = rest % 256;
   }
   id[13] = at >>> 8;
   id[14] = at;

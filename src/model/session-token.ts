@@ -37,16 +37,16 @@ export class SessionToken {
   }
 
   /** The last sequence seen of a slot's shard; 0 = none. */
-  of(place: Slot): Sequence {
-    return this.all(place).at(-1) ?? noSequence;
+  of(keySlot: Slot): Sequence {
+    return this.all(keySlot).at(-1) ?? noSequence;
   }
 
   /**
    * All sequences that must still exist, ascending. A later epoch does not prove that it includes
    * an earlier one, until a read finds that in the shard's past ⚑.
    */
-  all(place: Slot): readonly Sequence[] {
-    return this.#seen.find(({ lo, hi }) => lo <= place && place <= hi)?.sequences ?? nothing;
+  all(keySlot: Slot): readonly Sequence[] {
+    return this.#seen.find(({ lo, hi }) => lo <= keySlot && keySlot <= hi)?.sequences ?? nothing;
   }
 
   /** Notes that the session has seen these slots at a sequence of their shard. */
@@ -63,10 +63,10 @@ export class SessionToken {
   }
 
   /** A read of the slot found everything up to a sequence in the shard's past. */
-  confirm(place: Slot, upTo: Sequence): void {
+  confirm(keySlot: Slot, upTo: Sequence): void {
     this.#seen = joined(
       this.#seen.map((seen) => {
-        if (place < seen.lo || seen.hi < place || seen.sequences.length < 2) return seen;
+        if (keySlot < seen.lo || seen.hi < keySlot || seen.sequences.length < 2) return seen;
         const last = seen.sequences.at(-1);
         return { ...seen, sequences: seen.sequences.filter((at) => at >= upTo || at === last) };
       }),
@@ -99,18 +99,18 @@ export class SessionToken {
       next = hi + 1;
     }
     if (next <= slots.hi) parts.push({ lo: next, hi: slots.hi, sequences: change(nothing) });
-    const told = parts.filter(({ sequences }) => sequences.length > 0);
-    this.#seen = joined(told.sort((a, b) => a.lo - b.lo));
+    const filled = parts.filter(({ sequences }) => sequences.length > 0);
+    this.#seen = joined(filled.sort((a, b) => a.lo - b.lo));
   }
 }
 
 /** Adds a sequence and keeps the last one of each epoch. */
 function withSequence(sequences: readonly Sequence[], at: Sequence): readonly Sequence[] {
   const epoch = ordinalOf(at);
-  const known = sequences.find((one) => ordinalOf(one) === epoch);
-  if (known !== undefined && known >= at) return sequences;
+  const existing = sequences.find((one) => ordinalOf(one) === epoch);
+  if (existing !== undefined && existing >= at) return sequences;
   // ⚑ each-loss-is-known
-  const others = sequences.filter((one) => one !== known);
+  const others = sequences.filter((one) => one !== existing);
   const all = [...others, at].sort((a, b) => a - b);
   // The oldest one is kept, since it is the most likely to be lost.
   return all.length > epochsMax ? [...all.slice(0, 1), ...all.slice(1 - epochsMax)] : all;

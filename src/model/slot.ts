@@ -70,14 +70,14 @@ export function tagOf(slot: Slot): readonly [number, number] {
 
 /** Every slot has four such tags. One of them contains no brace. */
 function makeTags(): Uint16Array {
-  const found = new Uint16Array(slotCount);
+  const bySlot = new Uint16Array(slotCount);
   const bytes = new Uint8Array(2);
   for (let tag = 0; tag < 0x1_0000; tag++) {
     bytes[0] = tag >>> 8;
     bytes[1] = tag;
     if (!bytes.includes(openBrace) && !bytes.includes(closeBrace)) {
-      found[crc16(bytes) & (slotCount - 1)] = tag;
+      bySlot[crc16(bytes) & (slotCount - 1)] = tag;
     }
   }
-  return found;
+  return bySlot;
 }

@@ -45,9 +45,9 @@ export class VersionedFormat<T> {
    */
   decode(bytes: Uint8Array): T {
     const reader = new Reader(bytes);
-    const found = reader.u8();
-    const version = found - this.#first + 1;
-    if (version < 1) throw new DecodeError(`${this.#what} of format ${found}`);
+    const actual = reader.u8();
+    const version = actual - this.#first + 1;
+    if (version < 1) throw new DecodeError(`${this.#what} of format ${actual}`);
     if (version > spokenVersions.newest) throw new NewerFormatError(this.#what, version);
     const value = this.#shape.read(reader.at(version));
     reader.end();

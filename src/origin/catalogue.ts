@@ -158,10 +158,10 @@ export async function pictureOf(database: Database, about: CatalogueQuestion): P
  * @throws {Error} when there is no such publication
  */
 export async function lookAt(database: Database, about: CatalogueQuestion): Promise<Catalogue> {
-  const found = await pictureOf(database, about);
+  const picture = await pictureOf(database, about);
   // PostgreSQL would notice its absence at the next change.
-  if (!found.tables[0]?.publication) await database.publication(about.publication);
-  return found;
+  if (!picture.tables[0]?.publication) await database.publication(about.publication);
+  return picture;
 }
 
 /** The text of {@link lookAt} alone, for a moment when it is probably the same as before. */

@@ -53,14 +53,14 @@ export class FeedDriver {
   #isCounting = false;
   #isScheduled = false;
   #isPaused = false;
-  #told: LogPosition;
+  #confirmed: LogPosition;
   #heardAt = performance.now();
   #pingedAt = performance.now();
 
   constructor(feed: ChangeFeed, ports: FeedPorts) {
     this.#feed = feed;
     this.#ports = ports;
-    this.#told = feed.forgettable;
+    this.#confirmed = feed.forgettable;
     setMaxListeners(0, this.#end.signal);
   }
 
@@ -82,7 +82,7 @@ export class FeedDriver {
       clearInterval(timer);
     }
     if (signal.reason !== undefined && signal.reason !== stopped) throw signal.reason;
-    if (this.#feed.forgettable > this.#told) this.#confirm();
+    if (this.#feed.forgettable > this.#confirmed) this.#confirm();
   }
 
   stop(): void {
@@ -203,15 +203,15 @@ export class FeedDriver {
       this.#heardAt = now;
       this.#begin("ask");
     }
-    if (this.#feed.forgettable > this.#told) this.#confirm();
+    if (this.#feed.forgettable > this.#confirmed) this.#confirm();
     if (now - this.#pingedAt < pingMs) return;
     this.#pingedAt = now;
     this.#ports.ping();
   }
 
   #confirm(): void {
-    this.#told = this.#feed.forgettable;
-    this.#ports.confirm(this.#told);
+    this.#confirmed = this.#feed.forgettable;
+    this.#ports.confirm(this.#confirmed);
   }
 }
 

@@ -44,7 +44,7 @@ export class OutdatedParts extends Error {
 export class Fence {
   readonly #database: Database;
   readonly #cacheId: () => string;
-  #known: string | undefined;
+  #checkedId: string | undefined;
 
   /** @param cacheId the identity of the cluster */
   constructor(database: Database, cacheId: () => string) {
@@ -55,7 +55,7 @@ export class Fence {
   /** Makes the tables if they are missing, and adds the cache to them. */
   async prepare(): Promise<void> {
     const id = this.#cacheId();
-    if (this.#known === id) return;
+    if (this.#checkedId === id) return;
     await this.#database.transaction(
       async (client) => {
         await client.query("SELECT pg_advisory_xact_lock($1)", [lockOfTables]);
@@ -68,7 +68,7 @@ export class Fence {
       },
       (error) => error,
     );
-    this.#known = id;
+    this.#checkedId = id;
   }
 
   /**

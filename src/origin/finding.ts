@@ -22,6 +22,6 @@ export function quoted(name: string): string {
   return `"${name.replaceAll('"', '""')}"`;
 }
 
-export function tableInSql(place: { readonly schema: string; readonly table: string }): string {
-  return `${quoted(place.schema)}.${quoted(place.table)}`;
+export function tableInSql(name: { readonly schema: string; readonly table: string }): string {
+  return `${quoted(name.schema)}.${quoted(name.table)}`;
 }

@@ -55,9 +55,10 @@ export function identityFindings(about: About): OriginFinding[] {
 
 function partsLacking(about: About): Lacking[] {
   const { picture } = about;
-  const known = knownIn(about);
+  const published = knownIn(about);
   return picture.parts.flatMap(({ name, identity }) => {
-    const missing = identity === null ? [] : known.filter((column) => !identity.includes(column));
+    const missing =
+      identity === null ? [] : published.filter((column) => !identity.includes(column));
     if (identity === null || missing.length === 0) return [];
     const isNeeded = identity.length === 0;
     const effect = isNeeded
@@ -73,9 +74,9 @@ function topLacking(about: About): Lacking[] {
   const { table, picture, top, publication } = about;
   const isTold = top.kind === "p" && (publication?.via_root ?? true);
   if (!isTold || top.is_full !== false) return [];
-  const known = knownIn(about);
+  const published = knownIn(about);
   const isEnough = picture.parts.every(({ identity }) => {
-    return identity !== null && known.every((column) => identity.includes(column));
+    return identity !== null && published.every((column) => identity.includes(column));
   });
   if (isEnough && picture.parts.length > 0) return [];
   const effect = "so updates of its partitions may invalidate the whole namespace";

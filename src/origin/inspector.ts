@@ -74,18 +74,18 @@ async function compare(
 ): Promise<"right" | "wrong" | "unlike"> {
   const { cache, signal } = parts;
   const items = cache.namespace(namespace);
-  const found = await items.lookup(key, { signal });
-  if (found.status === "MISS") return "unlike";
-  const likeness = isLike(found.value, await loaded(parts, key));
+  const lookup = await items.lookup(key, { signal });
+  if (lookup.status === "MISS") return "unlike";
+  const likeness = isLike(lookup.value, await loaded(parts, key));
   if (likeness === undefined) return "unlike";
   if (likeness) return "right";
   for (let waitedMs = 0; waitedMs < boundMs; waitedMs += lookMs) {
     await delay(lookMs, undefined, { signal });
     const now = await items.lookup(key, { signal });
-    if (now.status === "MISS" || now.version !== found.version) return "right";
+    if (now.status === "MISS" || now.version !== lookup.version) return "right";
   }
   // The row may have followed the item, with write_behind.
-  const isLikeNow = isLike(found.value, await loaded(parts, key));
+  const isLikeNow = isLike(lookup.value, await loaded(parts, key));
   return isLikeNow === false ? "wrong" : "right";
 }
 

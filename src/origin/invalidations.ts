@@ -108,9 +108,9 @@ export class Invalidations {
     const byNode = new Map<string, string[]>(kind === "keys" ? [] : [[everywhere, [...names]]]);
     for (const name of kind === "keys" ? names : []) {
       const node = this.#nodeOf(name);
-      const known = byNode.get(node);
-      if (known === undefined) byNode.set(node, [name]);
-      else known.push(name);
+      const existing = byNode.get(node);
+      if (existing === undefined) byNode.set(node, [name]);
+      else existing.push(name);
     }
     for (const [node, all] of byNode) {
       const way = `${kind} ${namespace} ${node}`;

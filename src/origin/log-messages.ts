@@ -44,17 +44,17 @@ export function loggedTables(
     for (const { loggedAs, identity } of picture.parts) {
       if (loggedAs === null || (mappings.length === 0 && queried === undefined)) continue;
       const number = Number(loggedAs);
-      const known = logged.get(number) ?? newTable();
-      logged.set(number, known);
-      for (const column of needed) known.columns.add(column);
+      const entry = logged.get(number) ?? newTable();
+      logged.set(number, entry);
+      for (const column of needed) entry.columns.add(column);
       if (!names.has(loggedAs)) {
-        known.mappings.push(...mappings);
-        if (queried !== undefined) known.queried.push(queried);
+        entry.mappings.push(...mappings);
+        if (queried !== undefined) entry.queried.push(queried);
       }
       names.add(loggedAs);
       if (identity === null) continue;
-      const { identity: before } = known;
-      known.identity = new Set(identity.filter((name) => before === all || before.has(name)));
+      const { identity: before } = entry;
+      entry.identity = new Set(identity.filter((name) => before === all || before.has(name)));
     }
   }
   return logged;

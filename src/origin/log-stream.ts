@@ -304,8 +304,8 @@ class LogStream {
     const isLasting = !slot.isTemporary || slot.nameFor(text) !== undefined;
     // This worker has forgotten the log without the replicas, and the next one could not know.
     if (isLasting || feed.confirmed < feed.forgettable) return;
-    const place = { name: slot.name, as: slot.leftName(text) };
-    await leaveSlot(await loadPg(), this.#parts.url, place);
+    const renaming = { name: slot.name, as: slot.leftName(text) };
+    await leaveSlot(await loadPg(), this.#parts.url, renaming);
   }
 
   async #close(): Promise<void> {

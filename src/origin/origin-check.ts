@@ -52,9 +52,10 @@ export async function checkOrigin(
     if (isPossible) findings.push(...(await logFindings(parts)));
     const others = areAllRead ? await queryFindings(database, settings.publication) : [];
     findings.push(...others);
-    const known = new Set(others.map(({ problem }) => problem));
-    const found = tables.length > 0 ? await tableFindings(database, { ...settings, tables }) : [];
-    findings.push(...found.filter(({ problem }) => !known.has(problem)));
+    const problems = new Set(others.map(({ problem }) => problem));
+    const ofTables =
+      tables.length > 0 ? await tableFindings(database, { ...settings, tables }) : [];
+    findings.push(...ofTables.filter(({ problem }) => !problems.has(problem)));
   }
   const written = isReadOnly ? undefined : await writtenNamespaces(settings);
   findings.push(...(await rowFindings(parts, settings, written?.all)));
@@ -88,8 +89,8 @@ async function writtenNamespaces(settings: OriginSettings): Promise<Written> {
   let cache: CacheClient | undefined;
   try {
     cache = await connect({ ...settings.client, timeoutMs: cacheMsMax });
-    const found = await cache.admin.namespaces({ timeoutMs: cacheMsMax });
-    const written = found.filter(({ config }) => config.writePolicy !== "cache");
+    const listed = await cache.admin.namespaces({ timeoutMs: cacheMsMax });
+    const written = listed.filter(({ config }) => config.writePolicy !== "cache");
     const isBehind = written.some(
       ({ name, config }) =>
         config.writePolicy === "write_behind" &&

@@ -96,7 +96,7 @@ export type OriginSettings = {
   readonly mapping: string;
 };
 
-const known = [
+const allowed = [
   ...["cache", "postgres", "publication", "tables", "replicas", "slot", "name"],
   ...["queries", "services", "connections", "inspect", "tls", "token"],
 ];
@@ -110,7 +110,7 @@ const nameMax = 63;
 /** @throws {CacheError} INVALID_ARGUMENT naming the field that is wrong */
 export function originSettings(options: OriginOptions): OriginSettings {
   const given = objectOf("the options", options);
-  demandKnown("", given, known);
+  demandKnown("", given, allowed);
   const { publication = "holdfast", slot = "holdfast", name = "" } = options;
   for (const [field, value, max] of [
     ["publication", publication, nameMax],
@@ -153,12 +153,12 @@ export function followedTables({
   tables,
   queries = [],
 }: Pick<OriginSettings, "tables" | "queries">): readonly MappedTable[] {
-  const mapped = tables.flatMap(({ mappings, ...place }) => {
+  const mapped = tables.flatMap(({ mappings, ...table }) => {
     const followed = mappings.filter(({ follows }) => follows);
-    return followed.length === 0 ? [] : { ...place, mappings: followed };
+    return followed.length === 0 ? [] : { ...table, mappings: followed };
   });
   const others = queries === "all" ? [] : queries.filter((one) => !mapped.some(isAt(one)));
-  return [...mapped, ...others.map((place) => ({ ...place, mappings: [] }))];
+  return [...mapped, ...others.map((table) => ({ ...table, mappings: [] }))];
 }
 
 /** Whether a table has the place. */
@@ -175,18 +175,18 @@ function queriesOf(given: unknown): OriginSettings["queries"] {
 
 function servicesOf(services: unknown): ReadonlyMap<string, ServiceSettings> {
   const entries = Object.entries(objectOf("services", services)).map(([namespace, given]) => {
-    const place = `services.${namespace}`;
+    const path = `services.${namespace}`;
     const problem = namespaceNameProblem(namespace);
     if (problem !== undefined) throw invalid(`services: ${problem}`);
-    const service = objectOf(place, given);
-    demandKnown(`${place}.`, service, ["url", "headers"]);
-    const url = textOf(`${place}.url`, service["url"]);
+    const service = objectOf(path, given);
+    demandKnown(`${path}.`, service, ["url", "headers"]);
+    const url = textOf(`${path}.url`, service["url"]);
     // The key must not choose the host.
     if (!/^https?:\/\/[^/?#{}]+[/?][^{}]*\{key\}[^{}]*$/.test(url)) {
-      throw invalid(`${place}.url is no URL with {key} in its path or query`);
+      throw invalid(`${path}.url is no URL with {key} in its path or query`);
     }
-    const headers = Object.entries(objectOf(`${place}.headers`, service["headers"] ?? {}));
-    const texts = headers.map(([name, text]) => [name, textOf(`${place}.headers.${name}`, text)]);
+    const headers = Object.entries(objectOf(`${path}.headers`, service["headers"] ?? {}));
+    const texts = headers.map(([name, text]) => [name, textOf(`${path}.headers.${name}`, text)]);
     return [namespace, { url, headers: Object.fromEntries(texts) }] as const;
   });
   return new Map(entries);
@@ -207,32 +207,32 @@ function tableOf(name: string, mapped: unknown): MappedTable {
   };
 }
 
-function mappingOf(place: string, mapped: unknown): SourceMapping {
-  const { namespace, key, tags = [], ...rest } = objectOf(place, mapped);
-  demandKnown(`${place}.`, rest, knownOfTable);
+function mappingOf(path: string, mapped: unknown): SourceMapping {
+  const { namespace, key, tags = [], ...rest } = objectOf(path, mapped);
+  demandKnown(`${path}.`, rest, knownOfTable);
   const { value, follow = true } = rest;
-  if (typeof follow !== "boolean") throw invalid(`${place}.follow is true or false`);
-  const problem = namespaceNameProblem(textOf(`${place}.namespace`, namespace));
-  if (problem !== undefined) throw invalid(`${place}: ${problem}`);
-  const templates = listOf(`${place}.tags`, tags).map((tag) => templateOf(`${place}.tags`, tag));
+  if (typeof follow !== "boolean") throw invalid(`${path}.follow is true or false`);
+  const problem = namespaceNameProblem(textOf(`${path}.namespace`, namespace));
+  if (problem !== undefined) throw invalid(`${path}: ${problem}`);
+  const templates = listOf(`${path}.tags`, tags).map((tag) => templateOf(`${path}.tags`, tag));
   if (key === undefined && templates.length === 0) {
-    throw invalid(`${place} has neither a key nor tags`);
+    throw invalid(`${path} has neither a key nor tags`);
   }
   return {
     namespace: namespace as string,
-    key: key === undefined ? undefined : templateOf(`${place}.key`, key),
+    key: key === undefined ? undefined : templateOf(`${path}.key`, key),
     tags: templates,
-    value: value === undefined ? undefined : textOf(`${place}.value`, value),
+    value: value === undefined ? undefined : textOf(`${path}.value`, value),
     follows: follow,
   };
 }
 
-function templateOf(place: string, given: unknown): Template {
-  const text = textOf(place, given);
+function templateOf(path: string, given: unknown): Template {
+  const text = textOf(path, given);
   try {
     return new Template(text);
   } catch (error) {
-    throw invalid(`${place}: ${error instanceof Error ? error.message : String(error)}`);
+    throw invalid(`${path}: ${error instanceof Error ? error.message : String(error)}`);
   }
 }
 
@@ -245,18 +245,18 @@ function endpointsOf(given: unknown): readonly string[] {
   return endpoints;
 }
 
-function urlOf(place: string, given: unknown): string {
-  const text = textOf(place, given);
+function urlOf(path: string, given: unknown): string {
+  const text = textOf(path, given);
   // The text may contain a password, so no error shows it.
   if (!/^postgres(?:ql)?:\/\//.test(text)) {
-    throw invalid(`${place} is a URL that begins with postgres://`);
+    throw invalid(`${path} is a URL that begins with postgres://`);
   }
   if (/^[a-z]+:\/\/(?:[^/?]*@)?[^@/?]*,[^@/?]*(?:[/?]|$)/.test(text)) {
-    throw invalid(`${place} names several servers; name the primary one, or what leads to it`);
+    throw invalid(`${path} names several servers; name the primary one, or what leads to it`);
   }
   if (!isReadable(text)) {
     const codes = "%23 for #, %2F for /, %3F for ?, %25 for % and %40 for @";
-    throw invalid(`${place} is no URL that can be read; in a password, write ${codes}`);
+    throw invalid(`${path} is no URL that can be read; in a password, write ${codes}`);
   }
   return text;
 }
@@ -277,27 +277,27 @@ function isReadable(url: string): boolean {
   }
 }
 
-function textOf(place: string, given: unknown): string {
+function textOf(path: string, given: unknown): string {
   if (typeof given === "string") return given;
-  throw invalid(`${place} ${given === undefined ? "is missing" : "is not text"}`);
+  throw invalid(`${path} ${given === undefined ? "is missing" : "is not text"}`);
 }
 
-function listOf(place: string, given: unknown): readonly unknown[] {
+function listOf(path: string, given: unknown): readonly unknown[] {
   if (Array.isArray(given)) return given;
-  throw invalid(`${place} ${given === undefined ? "is missing" : "is not a list"}`);
+  throw invalid(`${path} ${given === undefined ? "is missing" : "is not a list"}`);
 }
 
-function objectOf(place: string, given: unknown): Readonly<Record<string, unknown>> {
+function objectOf(path: string, given: unknown): Readonly<Record<string, unknown>> {
   if (typeof given === "object" && given !== null && !Array.isArray(given)) {
     return given as Readonly<Record<string, unknown>>;
   }
-  throw invalid(`${place} ${given === undefined ? "is missing" : "has no fields"}`);
+  throw invalid(`${path} ${given === undefined ? "is missing" : "has no fields"}`);
 }
 
-function demandKnown(place: string, given: object, names: readonly string[]): void {
+function demandKnown(path: string, given: object, names: readonly string[]): void {
   const unknown = Object.keys(given).find((name) => !names.includes(name));
   if (unknown === undefined) return;
-  throw invalid(`${place}${unknown} is unknown; known are ${names.join(", ")}`);
+  throw invalid(`${path}${unknown} is unknown; known are ${names.join(", ")}`);
 }
 
 function invalid(message: string): CacheError {

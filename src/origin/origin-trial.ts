@@ -148,10 +148,10 @@ function indexFindings(
 ): OriginFinding[] {
   const name = tableInSql(table);
   const textOf = (columns: readonly string[]) => JSON.stringify([...new Set(columns)].sort());
-  const known = new Set(unique.map(textOf));
+  const uniqueTexts = new Set(unique.map(textOf));
   const cures = table.mappings.flatMap(({ namespace, key }) => {
     if (key === undefined || written?.has(namespace) !== true) return [];
-    if (known.has(textOf(key.columns))) return [];
+    if (uniqueTexts.has(textOf(key.columns))) return [];
     return `CREATE UNIQUE INDEX ON ${name} (${[...new Set(key.columns)].map(quoted).join(", ")});`;
   });
   const problem = `${name} has no unique index on the columns of the key, which writes need`;
@@ -224,7 +224,7 @@ function troubleWith(what: string, refusal: unknown): OriginFinding {
 
 /** Whether the worker can have its own tables, which `write_behind` needs. */
 export async function fenceFindings({ database, role }: TrialParts): Promise<OriginFinding[]> {
-  const [found] = await database.rows<{ exist: boolean; usable: boolean }>(
+  const [row] = await database.rows<{ exist: boolean; usable: boolean }>(
     `WITH its AS (
        SELECT relname AS name, has_schema_privilege(relnamespace, 'USAGE')
          AND has_table_privilege(oid, 'SELECT') AND has_table_privilege(oid, 'INSERT')
@@ -239,13 +239,13 @@ export async function fenceFindings({ database, role }: TrialParts): Promise<Ori
            AND has_schema_privilege(to_regnamespace('holdfast'), 'USAGE'), true)
        ) AS usable FROM its`,
   );
-  if (found === undefined || found.usable) return [];
+  if (row === undefined || row.usable) return [];
   const to = `TO ${quoted(role)};`;
   const grants = [
     `GRANT USAGE ON SCHEMA holdfast ${to}`,
     `GRANT SELECT, INSERT, UPDATE ON ALL TABLES IN SCHEMA holdfast ${to}`,
   ];
-  const verb = found.exist ? "use" : "make";
+  const verb = row.exist ? "use" : "make";
   const problem = `the worker may not ${verb} the tables that write_behind needs`;
   return [needed(problem, [fenceTables, ...grants].join("\n"))];
 }

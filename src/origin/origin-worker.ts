@@ -318,9 +318,9 @@ export class OriginWorker implements AsyncDisposable {
       if (this.#state !== "following") continue;
       for (const namespace of this.#tasks.writesFor) {
         // It fails while the database or the cache does, which is reported already.
-        const found = await this.inspect(namespace, inspectionSample).catch(() => undefined);
-        if (found === undefined || found.wrong === 0) continue;
-        const [key = new Uint8Array()] = found.wrongKeys;
+        const inspection = await this.inspect(namespace, inspectionSample).catch(() => undefined);
+        if (inspection === undefined || inspection.wrong === 0) continue;
+        const [key = new Uint8Array()] = inspection.wrongKeys;
         const example = Buffer.from(key).toString();
         this.#reports.logger?.error("outdated items stay cached", { namespace, example });
       }

@@ -34,8 +34,8 @@ export async function queryFindings(
   publication: string,
 ): Promise<readonly OriginFinding[]> {
   const tables = await database.rows<TableRow>(everyTable, [publication]);
-  const known = "SELECT FROM pg_publication WHERE pubname = $1";
-  const isThere = (await database.rows(known, [publication])).length > 0;
+  const exists = "SELECT FROM pg_publication WHERE pubname = $1";
+  const isThere = (await database.rows(exists, [publication])).length > 0;
   const findings = tables
     .filter(({ isTold, isPublished }) => !isTold && (isPublished || !isThere))
     .map((one) => {

@@ -80,7 +80,7 @@ export class RowBatch {
   }
 
   async #add(
-    place: Pick<Wanted, "part" | "row">,
+    item: Pick<Wanted, "part" | "row">,
     { key: name, value }: FlushRow,
     key: Template,
   ): Promise<void> {
@@ -90,11 +90,11 @@ export class RowBatch {
       const fields = value && (await this.#rows.fieldsOf(value, values));
       const columns = JSON.stringify(fields && [...fields.keys()]);
       const group = this.#groups.get(columns) ?? [];
-      group.push({ ...place, key: text, values, fields });
+      group.push({ ...item, key: text, values, fields });
       this.#groups.set(columns, group);
     } catch (error) {
       if (!(error instanceof RangeError)) throw error;
-      this.#refused.push({ ...place, message: error.message });
+      this.#refused.push({ ...item, message: error.message });
     }
   }
 
@@ -152,15 +152,15 @@ export class RowBatch {
     await client.query("SAVEPOINT piece");
     let refusal: unknown = new Error(misnamed);
     try {
-      const found = await this.#together(client, wanted);
+      const results = await this.#together(client, wanted);
       const keys = new Set(wanted.map(({ key }) => key));
       // A key such as 007 would write the row of key 7.
-      const isRight = found.every((row) => keys.has(this.#rows.keyOf(row) ?? ""));
-      if (isRight && (found.length === wanted.length || wanted[0]?.fields === undefined)) {
+      const isRight = results.every((row) => keys.has(this.#rows.keyOf(row) ?? ""));
+      if (isRight && (results.length === wanted.length || wanted[0]?.fields === undefined)) {
         await client.query("RELEASE SAVEPOINT piece");
         return;
       }
-      if (found.length === 0) refusal = new Error(untaken);
+      if (results.length === 0) refusal = new Error(untaken);
     } catch (error) {
       if (!isOfRow(error) && !(this.#mayDelay && isOfLock(error))) throw error;
       refusal = error;

@@ -50,12 +50,12 @@ export class ServiceSource implements Source {
     const { status } = response;
     const headers = Object.fromEntries(response.headers);
     if (status === 200 || status === 203)
-      return this.#found(key, headers, await bodyOf(response, signal));
+      return this.#itemOf(key, headers, await bodyOf(response, signal));
     await response.body?.cancel();
     if (status === 304 && kept !== undefined) {
       // It names only what has changed, and is itself as new as can be.
       const { age: _age, date: _date, ...before } = kept.headers;
-      return this.#found(key, { ...before, ...headers }, kept.value);
+      return this.#itemOf(key, { ...before, ...headers }, kept.value);
     }
     if (status === 404 || status === 410) {
       this.#kept.delete(key);
@@ -69,7 +69,7 @@ export class ServiceSource implements Source {
   }
 
   /** The item, after noting what the next request can ask with. */
-  #found(key: string, headers: Fields, value: Uint8Array): SourceItem {
+  #itemOf(key: string, headers: Fields, value: Uint8Array): SourceItem {
     const { isStorable, ttlMs } = lifetimeOf(headers);
     const canAsk = headers["etag"] !== undefined || headers["last-modified"] !== undefined;
     if (canAsk && isStorable) this.#kept.set(key, { headers, value });

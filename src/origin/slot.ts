@@ -81,27 +81,27 @@ export async function openSlot(parts: SlotParts): Promise<OpenSlot> {
   let created: LogPosition | undefined;
   for (;;) {
     const own = temporaryName(line);
-    const found = created === undefined ? await database.slot(names, line, own) : undefined;
-    if (found?.isActive) throw taken();
+    const existing = created === undefined ? await database.slot(names, line, own) : undefined;
+    if (existing?.isActive) throw taken();
     const end = logPosition(xlogpos);
-    switch (nextSlotStep({ found, end, followed, isCreated: created !== undefined })) {
+    switch (nextSlotStep({ existing, end, followed, isCreated: created !== undefined })) {
       case "drop":
-        if (found?.leftWith === undefined) await database.dropSlot(found?.name ?? name);
-        else await database.disconnect({ processID: found.leftWith });
+        if (existing?.leftWith === undefined) await database.dropSlot(existing?.name ?? name);
+        else await database.disconnect({ processID: existing.leftWith });
         followed = 0n;
         break;
       case "create":
         created = await createSlot(parts, own);
         break;
       case "stream": {
-        const isLasting = found !== undefined && found.leftWith === undefined;
-        if (found !== undefined && !isLasting) await takeSlot(parts, found, own);
+        const isLasting = existing !== undefined && existing.leftWith === undefined;
+        if (existing !== undefined && !isLasting) await takeSlot(parts, existing, own);
         const leftName = (present: string) => slotName(settings.slot, history, present);
         return {
-          name: isLasting ? found.name : own,
-          from: found?.from ?? created ?? 0n,
+          name: isLasting ? existing.name : own,
+          from: existing?.from ?? created ?? 0n,
           isTemporary: !isLasting,
-          tables: found?.name === name ? tables : undefined,
+          tables: existing?.name === name ? tables : undefined,
           nameFor: (present) => (isLasting || mayBeKept ? leftName(present) : undefined),
           leftName,
         };

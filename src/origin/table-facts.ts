@@ -117,12 +117,12 @@ export async function publicationOf(
   database: Database,
   name: string,
 ): Promise<Omit<Publication, "name"> | undefined> {
-  const [found] = await database.rows<Omit<Publication, "name">>(
+  const [row] = await database.rows<Omit<Publication, "name">>(
     `SELECT pubviaroot AS via_root,
        pubinsert AND pubupdate AND pubdelete AND pubtruncate AS complete,
        COALESCE(to_jsonb(p) ->> 'pubgencols' = 'n', false) AS lacks_generated
      FROM pg_publication p WHERE pubname = $1`,
     [name],
   );
-  return found;
+  return row;
 }

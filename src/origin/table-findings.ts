@@ -18,7 +18,7 @@ export async function tableFindings(
   { publication, tables }: Followed,
 ): Promise<readonly OriginFinding[]> {
   const its = quoted(publication);
-  const found = await publicationOf(database, publication);
+  const facts = await publicationOf(database, publication);
   const pictures = (await pictureOf(database, { publication, tables })).tables;
   const first: OriginFinding[] = [];
   const last: OriginFinding[] = [];
@@ -28,7 +28,7 @@ export async function tableFindings(
     const picture = pictures[at];
     if (picture === undefined) continue;
     const top = await topOf(database, table, { publication, picture });
-    const about = { table, picture, top, publication: found && { name: its, ...found } };
+    const about = { table, picture, top, publication: facts && { name: its, ...facts } };
     hasGenerated ||= top.has_generated;
     const problem = absence(about);
     if (problem !== undefined) {
@@ -38,15 +38,15 @@ export async function tableFindings(
     present.push(tableInSql(table));
     first.push(...partlyPublished(about), ...identityFindings(about));
     // A table that is not logged cannot be in a publication.
-    (found === undefined ? first : last).push(...unlogged(about));
+    (facts === undefined ? first : last).push(...unlogged(about));
     last.push(...publishedFindings(about));
   }
-  if (found === undefined) {
+  if (facts === undefined) {
     const options = hasGenerated ? `${rootOption}, ${generatedOption}` : rootOption;
     const all = present.length === 0 ? "" : `FOR TABLE ${present.join(", ")} `;
     const cure = `CREATE PUBLICATION ${its} ${all}WITH (${options});`;
     first.push(needed(`there is no publication ${publication}`, cure));
-  } else if (!found.complete) {
+  } else if (!facts.complete) {
     const cure = `ALTER PUBLICATION ${its} SET (publish = 'insert, update, delete, truncate');`;
     first.push(needed(`the publication ${publication} leaves out some kinds of changes`, cure));
   }

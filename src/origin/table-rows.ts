@@ -66,15 +66,15 @@ export class TableRows {
     if (column === undefined) {
       const fields = text.trimStart().startsWith("{") ? jsonParts(text) : undefined;
       if (fields === undefined) throw new RangeError("a row is written as a JSON object");
-      const columns = await this.#known([...fields.keys()]);
+      const columns = await this.#columnsWith([...fields.keys()]);
       const unknown = [...fields.keys()].find((field) => !columns.has(field));
       if (unknown === undefined) return new Map([...fields, ...keys]);
       throw new RangeError(`the table has no column ${unknown}`);
     }
-    const found = (await this.#known([column])).get(column);
-    if (found === undefined) throw new RangeError(`the table has no column ${column}`);
-    if (found.isComputed) throw new RangeError(`the table itself gives the column ${column}`);
-    return new Map([[column, found.isJson ? jsonIn(text) : JSON.stringify(text)], ...keys]);
+    const facts = (await this.#columnsWith([column])).get(column);
+    if (facts === undefined) throw new RangeError(`the table has no column ${column}`);
+    if (facts.isComputed) throw new RangeError(`the table itself gives the column ${column}`);
+    return new Map([[column, facts.isJson ? jsonIn(text) : JSON.stringify(text)], ...keys]);
   }
 
   /**
@@ -139,7 +139,7 @@ export class TableRows {
 
   /** Asks for the columns, so that a transaction need not. */
   async prepare(): Promise<void> {
-    await this.#known([]);
+    await this.#columnsWith([]);
   }
 
   /**
@@ -202,12 +202,12 @@ export class TableRows {
     keys: readonly Values[],
     isAll: boolean,
   ): Promise<ReadonlySet<string | null | undefined>> {
-    const found = `
+    const select = `
       SELECT ${this.#result()} FROM ${this.#table} AS t, ${this.#given}
       WHERE ${this.#isSame("given")}`;
-    const free = `${found} FOR ${isAll ? "UPDATE" : "NO KEY UPDATE"} OF t SKIP LOCKED`;
+    const free = `${select} FOR ${isAll ? "UPDATE" : "NO KEY UPDATE"} OF t SKIP LOCKED`;
     const own = (await client.query<FoundRow>(free, [this.#named(keys)])).rows;
-    const all = (await client.query<FoundRow>(found, [this.#named(keys)])).rows;
+    const all = (await client.query<FoundRow>(select, [this.#named(keys)])).rows;
     const held = new Set(all.map((row) => this.keyOf(row)));
     for (const row of own) held.delete(this.keyOf(row));
     return held;
@@ -282,7 +282,7 @@ export class TableRows {
   }
 
   /** Asked once, and again when a wanted column is not there: it may have been added since. */
-  async #known(wanted: readonly string[]): Promise<ReadonlyMap<string, Column>> {
+  async #columnsWith(wanted: readonly string[]): Promise<ReadonlyMap<string, Column>> {
     const isKnown = this.#columns.size > 0 && wanted.every((name) => this.#columns.has(name));
     if (!isKnown) this.#columns = await columnsOf(this.#database, this.#options.place);
     return this.#columns;

@@ -27,7 +27,7 @@ export class TableSource implements Source {
   readonly #fence: Fence;
   readonly #rows: TableRows;
   readonly #key: Template;
-  readonly #place: MappedTable;
+  readonly #table: MappedTable;
   /** Whether rows may exist that the worker's user does not see. */
   #hides: { readonly answer: Promise<boolean>; readonly until: number } | undefined;
 
@@ -36,7 +36,7 @@ export class TableSource implements Source {
     this.#fence = fence;
     this.#rows = new TableRows(database, options);
     this.#key = options.key;
-    this.#place = options.place;
+    this.#table = options.place;
   }
 
   async load(key: string, signal: AbortSignal): Promise<SourceItem | undefined> {
@@ -59,7 +59,7 @@ export class TableSource implements Source {
   async #demandSight(): Promise<void> {
     const now = performance.now();
     if (this.#hides === undefined || this.#hides.until < now) {
-      const answer = hidesRows(this.#database, this.#place);
+      const answer = hidesRows(this.#database, this.#table);
       this.#hides = { answer, until: now + seenMs };
     }
     const { answer } = this.#hides;
@@ -86,11 +86,11 @@ export class TableSource implements Source {
         signal.throwIfAborted();
         if (row === undefined && fields) throw new RangeError(untaken);
         // A key such as 007 would write the row of key 7.
-        const found = this.#itemOf(row, key);
-        if (row !== undefined && found === undefined) {
+        const loaded = this.#itemOf(row, key);
+        if (row !== undefined && loaded === undefined) {
           throw new RangeError(`the row's key is ${JSON.stringify(this.#rows.keyOf(row))}`);
         }
-        return { row, found };
+        return { row, found: loaded };
       },
       commitError,
       signal,

@@ -194,9 +194,9 @@ export class TableWatcher {
   async #compare(before: Catalogue | undefined): Promise<void> {
     const { database } = this.#parts;
     const { tables } = this.#catalogue;
-    const known = new Set(before?.tables.flatMap(({ parts }) => parts.map(({ oid }) => oid)));
+    const oids = new Set(before?.tables.flatMap(({ parts }) => parts.map(({ oid }) => oid)));
     const parts = tables.flatMap((table) => table.parts.map(({ oid }) => oid));
-    const added = before === undefined ? [] : parts.filter((oid) => !known.has(oid));
+    const added = before === undefined ? [] : parts.filter((oid) => !oids.has(oid));
     const empty = await neverFilled(database, added);
     this.#doubt(before, empty);
     this.#pictureAt = performance.now();

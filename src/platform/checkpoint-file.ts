@@ -30,12 +30,12 @@ const syncBytes = 64 * 1024 * 1024;
 /** Opens what the last process left in a data directory, if it left anything. */
 export async function openCheckpoints(directory: string): Promise<Checkpoints> {
   const path = join(directory, fileName);
-  const found = await summaryIn(path);
+  const summary = await summaryIn(path);
   return {
-    summary: found?.summary,
-    damage: found?.damage,
+    summary: summary?.summary,
+    damage: summary?.damage,
     read(take, done) {
-      readParts(path, found?.at ?? 0, take).then(() => done(undefined), tell(done));
+      readParts(path, summary?.at ?? 0, take).then(() => done(undefined), tell(done));
     },
     write(parts, done) {
       writeParts(path, parts).then(() => done(undefined), tell(done));

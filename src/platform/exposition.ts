@@ -30,8 +30,8 @@ export async function exposition(
   const pieces: Buffer[] = [];
   let text = "";
   for (const { name, help, kind, rows } of families) {
-    const told = help.replace(/\\/g, "\\\\").replace(/\n/g, "\\n");
-    let head = `# HELP ${name} ${told}\n# TYPE ${name} ${kind}\n`;
+    const escaped = help.replace(/\\/g, "\\\\").replace(/\n/g, "\\n");
+    let head = `# HELP ${name} ${escaped}\n# TYPE ${name} ${kind}\n`;
     for (const row of rows) {
       if (!isShown(row.labels)) continue;
       text += head + ("latencies" in row ? durationLines(name, row) : line(name, row));

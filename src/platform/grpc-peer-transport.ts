@@ -325,12 +325,12 @@ export class GrpcPeerTransport implements PeerTransport {
     links?.control.heard();
     links?.bulk.heard();
     for (const { kind, payload } of this.#messagesOf(from, frame)) {
-      const known = kindOf(kind);
-      if (known === undefined) {
+      const peerKind = kindOf(kind);
+      if (peerKind === undefined) {
         this.#options.logger.warn("message of unknown kind dropped", { from, kind });
         continue;
       }
-      this.#handler?.(from, { kind: known, payload }, process);
+      this.#handler?.(from, { kind: peerKind, payload }, process);
     }
   }
 }

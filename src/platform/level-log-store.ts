@@ -62,8 +62,8 @@ export async function formatStore(directory: string): Promise<StoreId> {
   const path = levelPath(directory);
   readFormat(directory);
   if (hasLevelFiles(path)) {
-    const known = readStoreIdFile(directory);
-    if (known !== undefined) return known;
+    const storedId = readStoreIdFile(directory);
+    if (storedId !== undefined) return storedId;
     const opened = await openLogStore(directory);
     await opened.close();
     return opened.storeId;
@@ -330,9 +330,9 @@ function readable(error: unknown, directory: string): Error {
 async function readStoreId(database: Database, directory: string): Promise<StoreId> {
   const bytes = (await database.get(keys.storeId)) ?? (await finishFormat(database, directory));
   const id = storeId(fromUtf8(bytes));
-  const known = readStoreIdFile(directory);
-  if (known === undefined) await writeStoreIdFile(directory, id);
-  else if (known !== id) throw corrupt(directory, "its store-id file belongs to another store");
+  const storedId = readStoreIdFile(directory);
+  if (storedId === undefined) await writeStoreIdFile(directory, id);
+  else if (storedId !== id) throw corrupt(directory, "its store-id file belongs to another store");
   return id;
 }
 

@@ -103,8 +103,8 @@ export class LogSink {
   #follow(file: string, done: () => void): void {
     const before = this.#fd;
     fstat(before, { bigint: true }, (_error, own) => {
-      stat(file, { bigint: true }, (_missing, found) => {
-        if (isSameFile(own, found)) {
+      stat(file, { bigint: true }, (_missing, current) => {
+        if (isSameFile(own, current)) {
           done();
           return;
         }

@@ -56,18 +56,18 @@ export class PrometheusMetrics implements Metrics {
   }
 
   count(name: string, amount = 1, labels: MetricLabels = {}): void {
-    const { metric, known } = this.#metric("counter", name, labels);
-    if (metric instanceof Counter) metric.inc(known, amount);
+    const { metric, values } = this.#metric("counter", name, labels);
+    if (metric instanceof Counter) metric.inc(values, amount);
   }
 
   gauge(name: string, value: number, labels: MetricLabels = {}): void {
-    const { metric, known } = this.#metric("gauge", name, labels);
-    if (metric instanceof Gauge) metric.set(known, value);
+    const { metric, values } = this.#metric("gauge", name, labels);
+    if (metric instanceof Gauge) metric.set(values, value);
   }
 
   observe(name: string, milliseconds: number, labels: MetricLabels = {}): void {
-    const { metric, known } = this.#metric("histogram", name, labels);
-    if (metric instanceof Histogram) metric.observe(known, milliseconds);
+    const { metric, values } = this.#metric("histogram", name, labels);
+    if (metric instanceof Histogram) metric.observe(values, milliseconds);
   }
 
   /**
@@ -98,12 +98,12 @@ export class PrometheusMetrics implements Metrics {
     kind: "counter" | "gauge" | "histogram",
     name: string,
     labels: MetricLabels,
-  ): { metric: Metric; known: MetricLabels } {
+  ): { metric: Metric; values: MetricLabels } {
     const present = this.#metrics.get(name);
     if (present !== undefined) {
-      const known: Record<string, string> = {};
-      for (const label of present.labels) known[label] = labels[label] ?? "";
-      return { metric: present.metric, known };
+      const values: Record<string, string> = {};
+      for (const label of present.labels) values[label] = labels[label] ?? "";
+      return { metric: present.metric, values };
     }
     const labelNames = Object.keys(labels);
     const help = metricHelp[name] ?? name;
@@ -115,6 +115,6 @@ export class PrometheusMetrics implements Metrics {
           ? new Gauge(base)
           : new Histogram({ ...base, buckets: bucketsMs });
     this.#metrics.set(name, { metric, labels: labelNames });
-    return { metric, known: labels };
+    return { metric, values: labels };
   }
 }

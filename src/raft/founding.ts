@@ -125,7 +125,7 @@ export class Founding {
   }
 
   /** The members of all lists that anybody agreed to, as far as this node has heard. */
-  get known(): readonly GroupMember[] {
+  get members(): readonly GroupMember[] {
     const lists = [...this.#words.values()].map((word) =>
       word.kind === "agreed" ? word.voters : [],
     );
@@ -223,13 +223,14 @@ export class Founding {
       // ⚑ late-answer-shows-no-loss
       return has(this.#knew.get(member.id) ?? [], member);
     };
-    const lost = this.known.filter(isLost);
-    const told = words.flatMap((word) => freshOf(word)?.gone ?? []);
-    const found: GroupMember[] = [];
-    for (const one of [...lost, ...told]) {
-      if (!has(this.#gone, one) && !has(found, one) && !has([this.#self], one)) found.push(one);
+    const lost = this.members.filter(isLost);
+    const reportedGone = words.flatMap((word) => freshOf(word)?.gone ?? []);
+    const gathered: GroupMember[] = [];
+    for (const one of [...lost, ...reportedGone]) {
+      if (!has(this.#gone, one) && !has(gathered, one) && !has([this.#self], one))
+        gathered.push(one);
     }
-    return found;
+    return gathered;
   }
 
   /** A group exists. Either this node agreed to it, or it was founded without this store. */
@@ -322,8 +323,10 @@ export class Founding {
     if (word.kind === "begun" && !has(word.voters, this.#self)) {
       return `${name}, which has begun without this data directory: empty its own, too`;
     }
-    const known = this.others.flatMap((other) => freshOf(this.#words.get(other))?.self ?? []);
-    const isAlone = fresh !== undefined && !this.#hasMet(name, known);
+    const freshMembers = this.others.flatMap(
+      (other) => freshOf(this.#words.get(other))?.self ?? [],
+    );
+    const isAlone = fresh !== undefined && !this.#hasMet(name, freshMembers);
     return isAlone ? `${name}, which has not reached all others itself` : undefined;
   }
 }

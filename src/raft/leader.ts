@@ -54,8 +54,8 @@ export function syncProgress(state: RaftState, leadership: RaftLeadership): void
   }
   for (const member of members) {
     if (member.id === state.self.id) continue;
-    const known = leadership.progress.get(member.id);
-    if (known?.member.storeId === member.storeId) known.member = member;
+    const existing = leadership.progress.get(member.id);
+    if (existing?.member.storeId === member.storeId) existing.member = member;
     else leadership.progress.set(member.id, new PeerProgress(member, leadership.noopIndex));
   }
 }
@@ -82,7 +82,7 @@ export function tickLeader(state: RaftState, leadership: RaftLeadership): void {
   }
   if (state.now < leadership.retryDueAt) return;
   leadership.retryDueAt = after(state.now, state.config.heartbeatMs);
-  if (transfer !== undefined) transfer.told = false;
+  if (transfer !== undefined) transfer.isAnnounced = false;
   continueTransfer(state, leadership);
   for (const { sender } of leadership.progress.values()) {
     sender?.retry(state.now, 2 * state.config.heartbeatMs);
@@ -223,7 +223,7 @@ export function startTransfer(state: RaftState, leadership: RaftLeadership, to: 
   if (!progress.storeMatches) return false;
   if (!isRightfulVoter(state.memberships.current, progress.member)) return false;
   const deadline = after(state.now, state.config.electionTimeoutMs[1]);
-  leadership.transfer = { to, deadline, told: false };
+  leadership.transfer = { to, deadline, isAnnounced: false };
   continueTransfer(state, leadership);
   return true;
 }
@@ -236,11 +236,11 @@ export function forgiveSilence(state: RaftState, leadership: RaftLeadership): vo
 /** Tells the chosen successor to campaign once it has the whole log. */
 function continueTransfer(state: RaftState, leadership: RaftLeadership): void {
   const { transfer } = leadership;
-  if (transfer === undefined || transfer.told) return;
+  if (transfer === undefined || transfer.isAnnounced) return;
   const progress = leadership.progress.get(transfer.to);
   if (progress === undefined) return;
   if (Math.min(progress.match, progress.countedMatch) < state.log.lastIndex) return;
-  transfer.told = true;
+  transfer.isAnnounced = true;
   state.send(transfer.to, { kind: "timeoutNow" });
 }
 

@@ -78,7 +78,7 @@ function sendAppend(state: RaftState, progress: PeerProgress): boolean {
   const to = progress.member.id;
   state.send(to, { kind: "append", prevIndex, prevTerm, entries, commitIndex });
   progress.sent(entries);
-  told(progress, commitIndex);
+  noteCommitSent(progress, commitIndex);
   return true;
 }
 
@@ -103,10 +103,10 @@ function askAfter(state: RaftState, progress: PeerProgress): void {
   const { commitIndex } = state;
   const to = progress.member.id;
   state.send(to, { kind: "append", prevIndex, prevTerm, entries: [], commitIndex });
-  told(progress, commitIndex);
+  noteCommitSent(progress, commitIndex);
 }
 
-function told(progress: PeerProgress, commitIndex: LogIndex): void {
+function noteCommitSent(progress: PeerProgress, commitIndex: LogIndex): void {
   progress.toldCommit = commitIndex;
   progress.nudged = false;
 }

@@ -135,10 +135,10 @@ export class MembershipHistory {
 
   /** The membership in effect at the index. */
   at(index: LogIndex): Membership {
-    let found = this.#rows[0];
-    for (const row of this.#rows) if (row.index <= index) found = row;
-    assert(found !== undefined && found.index <= index, () => `membership at ${index} is known`);
-    return found.membership;
+    let latest = this.#rows[0];
+    for (const row of this.#rows) if (row.index <= index) latest = row;
+    assert(latest !== undefined && latest.index <= index, () => `membership at ${index} is known`);
+    return latest.membership;
   }
 
   /** Removes memberships that are not needed at or above the index. */

@@ -29,7 +29,11 @@ export type Candidacy = {
 };
 
 /** A running transfer of leadership. */
-export type LeadershipTransfer = { readonly to: NodeId; readonly deadline: Instant; told: boolean };
+export type LeadershipTransfer = {
+  readonly to: NodeId;
+  readonly deadline: Instant;
+  isAnnounced: boolean;
+};
 
 /** The state that only a leader has. */
 export type RaftLeadership = {

@@ -22,7 +22,7 @@ export const encodeSnapshot = plainSnapshot.encode;
 
 /** @throws {DecodeError} when the bytes are not exactly one intact snapshot */
 export function decodeSnapshot(bytes: Uint8Array): Snapshot {
-  const found = plainSnapshot.decode(bytes);
-  if (!isIntact(found)) throw new DecodeError("snapshot with a wrong checksum");
-  return found;
+  const snapshot = plainSnapshot.decode(bytes);
+  if (!isIntact(snapshot)) throw new DecodeError("snapshot with a wrong checksum");
+  return snapshot;
 }

@@ -157,8 +157,8 @@ function inconsistency(
   return undefined;
 }
 
-function gap(missing: number, found: number): LogRefusal {
-  return refused("LOG_GAP", missing, `the next entry is ${found}`);
+function gap(missing: number, next: number): LogRefusal {
+  return refused("LOG_GAP", missing, `the next entry is ${next}`);
 }
 
 function refused(reason: RefusalReason, index: number, detail: string): LogRefusal {

@@ -30,18 +30,18 @@ export class AgeAnswers {
     now: Instant,
   ): AgeAnswer {
     const heard = question.from === this.#self ? question.heard : 0;
-    const told = this.#sent.get(asker) ?? new Map<ShardId, SentPosition>();
-    this.#sent.set(asker, told);
+    const sent = this.#sent.get(asker) ?? new Map<ShardId, SentPosition>();
+    this.#sent.set(asker, sent);
     const number = ++this.#number;
     const news: ShardPosition[] = [];
     let confirmed = 0;
     for (const position of positions) {
-      const row = rowOf(told, position, number);
+      const row = rowOf(sent, position, number);
       row.confirmed = number;
       confirmed++;
       if (row.since > heard) news.push(position);
     }
-    if (confirmed < told.size) news.push(...endedIn(told, number, heard));
+    if (confirmed < sent.size) news.push(...endedIn(sent, number, heard));
     return { from: this.#self, number, at: now, positions: news };
   }
 
@@ -52,15 +52,15 @@ export class AgeAnswers {
 }
 
 function rowOf(
-  told: Map<ShardId, SentPosition>,
+  sent: Map<ShardId, SentPosition>,
   position: ShardPosition,
   number: number,
 ): SentPosition {
   const { shard, epoch, last } = position;
-  const known = told.get(shard);
-  if (known?.epoch === epoch && known.last === last) return known;
+  const previous = sent.get(shard);
+  if (previous?.epoch === epoch && previous.last === last) return previous;
   const row = { epoch, last, since: number, confirmed: number };
-  told.set(shard, row);
+  sent.set(shard, row);
   return row;
 }
 
@@ -68,9 +68,9 @@ function rowOf(
  * The shards that this answer no longer confirms. The asker must hear of them: otherwise it would
  * count later answers as proofs of a position that another primary has left behind ⚑.
  */
-function endedIn(told: Map<ShardId, SentPosition>, number: number, heard: number): ShardPosition[] {
+function endedIn(sent: Map<ShardId, SentPosition>, number: number, heard: number): ShardPosition[] {
   const ended: ShardPosition[] = [];
-  for (const [shard, row] of told) {
+  for (const [shard, row] of sent) {
     if (row.confirmed === number) continue;
     if (row.epoch !== 0) {
       row.epoch = 0 as Epoch;
@@ -78,7 +78,7 @@ function endedIn(told: Map<ShardId, SentPosition>, number: number, heard: number
     }
     // ⚑ end-of-service-is-told
     if (row.since > heard) ended.push(unserved(shard));
-    else told.delete(shard);
+    else sent.delete(shard);
   }
   return ended;
 }

@@ -55,12 +55,12 @@ export class AgeProofs {
   /** Takes a node's answer to the question that was sent at `askedAt`. */
   take(node: NodeId, askedAt: AskedAt, answer: AgeAnswer, now: Instant): void {
     const { from, number, at, positions } = answer;
-    const known = this.#sources.get(node);
-    if (known !== undefined && known.from > from) return;
+    const previous = this.#sources.get(node);
+    if (previous !== undefined && previous.from > from) return;
     // An answer that was overtaken is older than what is known.
-    if (known?.from === from && known.number >= number) return;
-    const isSame = known?.from === from;
-    const source = isSame ? known : { from, number, askedAt, heardAt: now, at };
+    if (previous?.from === from && previous.number >= number) return;
+    const isSame = previous?.from === from;
+    const source = isSame ? previous : { from, number, askedAt, heardAt: now, at };
     this.#sources.set(node, source);
     for (const position of positions) this.#note(source, { ...position, at });
     source.number = number;
@@ -90,12 +90,17 @@ export class AgeProofs {
 
   #note(source: Source, position: TimedPosition): void {
     const { shard, epoch, last } = position;
-    const known = this.#rows.get(shard);
+    const previous = this.#rows.get(shard);
     // Another node's late words about a shard that it has lost.
-    if (known !== undefined && known.source !== source && known.position.epoch > epoch) return;
-    const isSame = known?.position.epoch === epoch && known.position.last === last;
-    if (known?.source === source && isSame) return;
-    this.#rows.set(shard, { source, position, older: known === undefined ? none : closed(known) });
+    if (previous !== undefined && previous.source !== source && previous.position.epoch > epoch)
+      return;
+    const isSame = previous?.position.epoch === epoch && previous.position.last === last;
+    if (previous?.source === source && isSame) return;
+    this.#rows.set(shard, {
+      source,
+      position,
+      older: previous === undefined ? none : closed(previous),
+    });
   }
 }
 

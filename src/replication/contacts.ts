@@ -18,23 +18,23 @@ type Contact = {
 };
 
 export class Contacts {
-  readonly #known = new Map<NodeId, Contact>();
+  readonly #contacts = new Map<NodeId, Contact>();
 
   /** A message left that the process answers. */
   asked({ node, incarnation }: Member, now: Instant): void {
-    const known = this.#of(node, incarnation);
-    if (known === undefined) {
-      this.#known.set(node, { incarnation, askedAt: now, silentSince: now });
+    const contact = this.#of(node, incarnation);
+    if (contact === undefined) {
+      this.#contacts.set(node, { incarnation, askedAt: now, silentSince: now });
       return;
     }
-    known.askedAt = now;
-    known.silentSince ??= now;
+    contact.askedAt = now;
+    contact.silentSince ??= now;
   }
 
   /** The process has answered for any of its copies. */
   heard({ node, incarnation }: Member): void {
-    const known = this.#of(node, incarnation);
-    if (known !== undefined) known.silentSince = undefined;
+    const contact = this.#of(node, incarnation);
+    if (contact !== undefined) contact.silentSince = undefined;
   }
 
   /**
@@ -47,9 +47,9 @@ export class Contacts {
     now: Instant,
     everyMs: Duration,
   ): boolean {
-    const known = this.#of(node, incarnation);
-    if (known === undefined) return false;
-    const { askedAt, silentSince } = known;
+    const contact = this.#of(node, incarnation);
+    if (contact === undefined) return false;
+    const { askedAt, silentSince } = contact;
     // If it is silent, every copy has to show for itself whether it is there.
     if (silentSince !== undefined && now - silentSince > everyMs) return false;
     // Copies whose own turn has come join the heartbeat that leaves just now.
@@ -59,7 +59,7 @@ export class Contacts {
 
   /** Whether a process has owed an answer for longer than `everyMs`. */
   isAnswerOwed(now: Instant, everyMs: Duration): boolean {
-    for (const { silentSince } of this.#known.values()) {
+    for (const { silentSince } of this.#contacts.values()) {
       if (silentSince !== undefined && now - silentSince > everyMs) return true;
     }
     return false;
@@ -71,7 +71,7 @@ export class Contacts {
   }
 
   #of(node: NodeId, incarnation: Incarnation): Contact | undefined {
-    const known = this.#known.get(node);
-    return known?.incarnation === incarnation ? known : undefined;
+    const contact = this.#contacts.get(node);
+    return contact?.incarnation === incarnation ? contact : undefined;
   }
 }

@@ -209,7 +209,7 @@ export class Feeder {
       this.#replaceRelay(progress, now);
       const { member, sentAt } = progress;
       if (now - sentAt < heartbeatMs) continue;
-      if (this.#isLevel(progress) && progress.told === this.#acked()) {
+      if (this.#isLevel(progress) && progress.ackedSent === this.#acked()) {
         if (this.#contacts.mayRest(member, sentAt, now, heartbeatMs)) continue;
         // What its process has owed to others, it has owed to this shard, too.
         const silentSince = this.#contacts.silentSince(member);
@@ -323,7 +323,7 @@ export class Feeder {
   ): void {
     progress.noteAsked(now);
     this.#contacts.asked(progress.member, now);
-    progress.told = this.#acked();
+    progress.ackedSent = this.#acked();
     // A copy that waits for its relay lacks nothing yet.
     const sent = progress.awaitsRelay ? progress.received : progress.sent;
     this.#outbox.send(progress.member, {

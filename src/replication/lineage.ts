@@ -49,8 +49,8 @@ export function sharedWithReader(
   epoch: Epoch,
   sequence: Sequence,
 ): Sequence | undefined {
-  const place = copy.lineage.findIndex((entry) => entry.epoch === epoch);
-  return place < 0 ? undefined : (Math.min(sequence, endOf(copy, place)) as Sequence);
+  const index = copy.lineage.findIndex((entry) => entry.epoch === epoch);
+  return index < 0 ? undefined : (Math.min(sequence, endOf(copy, index)) as Sequence);
 }
 
 /** The lineage without the epochs that began after a sequence. */

@@ -12,15 +12,15 @@ const changesMax = 10_000;
 
 /** The changes of this copy after `common`, as the invalidations that they amount to. */
 export function lostChanges(copy: ShardCopy, common: Sequence): readonly DataRecord[] {
-  const found = new Map<string, DataRecord>();
+  const byKey = new Map<string, DataRecord>();
   const isWhole = copy.log.indexAfter(common) !== undefined;
   for (const entry of isWhole ? copy.log.after(common) : []) {
     for (const record of recordsIn(entry.record)) {
       const lost = invalidationOf(record);
-      if (lost !== undefined) found.set(identityOf(lost), lost);
+      if (lost !== undefined) byKey.set(identityOf(lost), lost);
     }
   }
-  if (isWhole && found.size <= changesMax) return [...found.values()];
+  if (isWhole && byKey.size <= changesMax) return [...byKey.values()];
   // The log does not name everything any more, or far too much.
   return copy.store.namespaces().map(({ id }) => ({ kind: "invalidate-namespace", namespace: id }));
 }

@@ -41,7 +41,7 @@ export class CopyProgress {
   /** The last record sent, which the next one follows. */
   sent: Sequence = noSequence;
   /** What it was last told to be acked everywhere. */
-  told: Sequence = noSequence;
+  ackedSent: Sequence = noSequence;
   /** The last record that another copy of its region was told to pass on to it. */
   relayed: Sequence = noSequence;
   /** Until when it gets the stream from the primary itself: its relay was lost. */

@@ -113,8 +113,8 @@ export class Replica {
   /** Call it with the shard's record after every change, in log order. */
   configure(shard: Shard, now: Instant): void {
     assert(shard.id === this.#shardId, () => `shard ${shard.id} configured as ${this.#shardId}`);
-    const known = this.#shard;
-    if (known !== undefined && shard.configVersion < known.configVersion) return;
+    const previous = this.#shard;
+    if (previous !== undefined && shard.configVersion < previous.configVersion) return;
     this.#now = now;
     this.#shard = shard;
     this.#role = roleOf(shard, this.#self);

@@ -63,7 +63,7 @@ export class StreamEntry implements StreamRecord {
 
 /** Bytes that a record's place costs beside its content. */
 const placeBytes = 20;
-const placesMin = 16;
+const capacityMin = 16;
 /** Sizes of the pieces of memory for records; a larger record gets its own. */
 const pieceMin = 1024;
 const pieceMax = 32 * 1024;
@@ -89,11 +89,11 @@ export class ReplicationLog {
   #used = 0;
   readonly #writer = new Writer(emptyBytes);
   /** A ring, by absolute index modulo its length, which is a power of two. */
-  #sequences = new Float64Array(placesMin);
+  #sequences = new Float64Array(capacityMin);
   /** The piece's number times `pieceMax`, plus the offset in it. */
-  #places = new Float64Array(placesMin);
+  #offsets = new Float64Array(capacityMin);
   /** Twice the length, plus 1 for a record that removed items without naming them. */
-  #lengths = new Uint32Array(placesMin);
+  #lengths = new Uint32Array(capacityMin);
   readonly #recordsMax: number;
   readonly #memory: LogMemory;
   /** Absolute index of the oldest record, and of the next one; they only grow. */
@@ -111,7 +111,7 @@ export class ReplicationLog {
     this.#floor = floor;
     this.#settled = floor;
     memory.countLogs(1);
-    this.#hold(placesMin * placeBytes);
+    this.#hold(capacityMin * placeBytes);
   }
 
   /** The sequence just before the oldest record. */
@@ -166,7 +166,7 @@ export class ReplicationLog {
     if (this.length === this.#sequences.length) this.#resize(2 * this.length);
     const slot = this.#slot(this.#end);
     const length = this.#write(entry);
-    this.#places[slot] = (this.#firstPiece + this.#pieces.length - 1) * pieceMax + this.#used;
+    this.#offsets[slot] = (this.#firstPiece + this.#pieces.length - 1) * pieceMax + this.#used;
     this.#sequences[slot] = sequence;
     this.#lengths[slot] = length * 2 + (unnamed ? 1 : 0);
     this.#used += length;
@@ -179,10 +179,10 @@ export class ReplicationLog {
   at(index: number): StreamEntry | undefined {
     if (index < this.#start || index >= this.#end) return undefined;
     const slot = this.#slot(index);
-    const place = this.#places[slot] ?? 0;
-    const piece = this.#pieces.at(Math.floor(place / pieceMax) - this.#firstPiece);
+    const start = this.#offsets[slot] ?? 0;
+    const piece = this.#pieces.at(Math.floor(start / pieceMax) - this.#firstPiece);
     assert(piece !== undefined, () => `record ${this.#sequenceAt(index)} has lost its bytes`);
-    const offset = place % pieceMax;
+    const offset = start % pieceMax;
     const encoded = piece.bytes.subarray(offset, offset + this.#lengthAt(index));
     return new StreamEntry(this.#sequenceAt(index), encoded, (this.#lengths[slot] ?? 0) % 2 === 1);
   }
@@ -309,8 +309,8 @@ export class ReplicationLog {
       this.#release(this.#pieces.shift());
       this.#firstPiece++;
     }
-    const places = this.#sequences.length;
-    if (places > placesMin && this.length < places / 4) this.#resize(places / 2);
+    const capacity = this.#sequences.length;
+    if (capacity > capacityMin && this.length < capacity / 4) this.#resize(capacity / 2);
   }
 
   #release(piece: Piece | undefined): void {
@@ -326,15 +326,15 @@ export class ReplicationLog {
   #resize(to: number): void {
     const from = this.#sequences.length;
     const sequences = new Float64Array(to);
-    const places = new Float64Array(to);
+    const offsets = new Float64Array(to);
     const lengths = new Uint32Array(to);
     for (let index = this.#start; index < this.#end; index++) {
       sequences[index % to] = this.#sequences[index % from] ?? 0;
-      places[index % to] = this.#places[index % from] ?? 0;
+      offsets[index % to] = this.#offsets[index % from] ?? 0;
       lengths[index % to] = this.#lengths[index % from] ?? 0;
     }
     this.#sequences = sequences;
-    this.#places = places;
+    this.#offsets = offsets;
     this.#lengths = lengths;
     this.#hold((to - from) * placeBytes);
   }

@@ -153,8 +153,8 @@ export class ShardCopy {
 
   /** Notes that every copy that may be promoted has everything up to `acked`. */
   learnAcked(acked: Sequence): void {
-    const known = Math.min(acked, this.last) as Sequence;
-    if (known > this.sweepable) this.sweepable = known;
+    const held = Math.min(acked, this.last) as Sequence;
+    if (held > this.sweepable) this.sweepable = held;
   }
 
   /**

@@ -43,9 +43,9 @@ export function lostSuffix(copy: ShardCopy, common: Sequence): LostSuffix | unde
   const changed = new Set<string>();
   const touch = (name: KeyName, lost: boolean) => {
     const id = identityOf(name);
-    const known = names.get(id);
-    if (known === undefined) names.set(id, { name, lost });
-    else known.lost ||= lost;
+    const existing = names.get(id);
+    if (existing === undefined) names.set(id, { name, lost });
+    else existing.lost ||= lost;
     return id;
   };
   let ledEpoch: Epoch | undefined;
@@ -223,13 +223,13 @@ export class Staging {
 
   /** Installs answers from `next` on that were read up to `sequence`. Returns the new `next`. */
   #installUpTo(sequence: Sequence, next: number, copy: ShardCopy): number {
-    let place = next;
-    for (; place < this.#answers.length; place++) {
-      const answer = this.#answers[place];
+    let cursor = next;
+    for (; cursor < this.#answers.length; cursor++) {
+      const answer = this.#answers[cursor];
       if (answer === undefined || answer.at > sequence) break;
       if (answer.item !== undefined) copy.store.install(answer.item);
     }
-    return place;
+    return cursor;
   }
 }
 

@@ -64,7 +64,7 @@ export function encodeStreamRecord(writer: Writer, entry: StreamRecord): void {
  * @throws {DecodeError} when the bytes are no record
  */
 export function decodeStreamRecord(reader: Reader): StreamRecord {
-  const start = reader.position;
+  const start = reader.offset;
   return {
     sequence: streamSequence.read(reader),
     time: shardTime(reader.varint()),

@@ -17,9 +17,9 @@ const cr = 0x0d;
 const lf = 0x0a;
 const noBytes = new Uint8Array(0);
 /** "$0\r\n" to "$1023\r\n", and the same for numbers: most replies begin with one of them. */
-const known = 1024;
-const bulkHeads = Array.from({ length: known }, (_, length) => utf8(`$${length}\r\n`));
-const integers = Array.from({ length: known }, (_, value) => utf8(`:${value}\r\n`));
+const preparedCount = 1024;
+const bulkHeads = Array.from({ length: preparedCount }, (_, length) => utf8(`$${length}\r\n`));
+const integers = Array.from({ length: preparedCount }, (_, value) => utf8(`:${value}\r\n`));
 const okLine = utf8("+OK\r\n");
 const nulls = { 2: utf8("$-1\r\n"), 3: utf8("_\r\n") } as const;
 const noLists = { 2: utf8("*-1\r\n"), 3: utf8("_\r\n") } as const;

@@ -160,7 +160,12 @@ export class CacheClient implements AsyncDisposable {
     this.#isolation = isolation;
     const detours = new Detours({ now, answers });
     const found = (region: string) => router.moveTo(region);
-    this.#measured = new MeasuredRegion({ pool, now, told: settings.region, found });
+    this.#measured = new MeasuredRegion({
+      pool,
+      now,
+      configured: settings.region,
+      onRegion: found,
+    });
     const shared = { pool, router, settings, now, sleep, outage };
     this.#parts = {
       router,
@@ -226,7 +231,7 @@ export class CacheClient implements AsyncDisposable {
         const address = router.primaryAddress(router.shardOf(slot));
         if (address !== undefined) this.#streams.report(address, reads);
       },
-      found: (namespace, { key, isKept }) => {
+      onHot: (namespace, { key, isKept }) => {
         this.#events.emit("hotKey", { namespace, key, isKept });
         this.#helpWithHotKeys();
       },

@@ -125,9 +125,9 @@ export class Invalidator {
     const byNode = new Map<string | undefined, Uint8Array[]>();
     for (const key of targets.keys) {
       const address = router.primaryAddress(router.shardOf(slotOf(key)));
-      const known = byNode.get(address);
-      if (known === undefined) byNode.set(address, [key]);
-      else known.push(key);
+      const existing = byNode.get(address);
+      if (existing === undefined) byNode.set(address, [key]);
+      else existing.push(key);
     }
     return [...byNode.values()].map((keys) => ({ keys, tags: [] }));
   }
@@ -217,13 +217,13 @@ export async function inEach(
 
 /** The error to tell when parts of an invalidation failed. @param isBegun whether others worked */
 function worst(errors: readonly unknown[], isBegun: boolean): unknown {
-  const known = errors.filter((error) => error instanceof CacheError);
-  const [first] = known;
-  if (first === undefined || known.length < errors.length) {
+  const cacheErrors = errors.filter((error) => error instanceof CacheError);
+  const [first] = cacheErrors;
+  if (first === undefined || cacheErrors.length < errors.length) {
     return errors.find((error) => !(error instanceof CacheError));
   }
-  const isUncertain = isBegun || known.some(({ outcome }) => outcome === "indeterminate");
-  return final(known.length === 1 ? first : together(first, known), isUncertain);
+  const isUncertain = isBegun || cacheErrors.some(({ outcome }) => outcome === "indeterminate");
+  return final(cacheErrors.length === 1 ? first : together(first, cacheErrors), isUncertain);
 }
 
 /** One error for all parts: each may name others that did not confirm. */

@@ -40,7 +40,7 @@ export function foundLookup<Value>(
 ): Lookup<Value> {
   const isStale = status === cache.v1.GetResponse.Status.STALE;
   if (status !== resultStatus.hit && !isStale) return { status: "MISS", loadStamp, node };
-  const found = {
+  const hit = {
     status: "HIT",
     value: value as Value,
     version,
@@ -48,7 +48,7 @@ export function foundLookup<Value>(
     ageMs,
     node,
   } as const;
-  return isStale ? { ...found, isStale } : found;
+  return isStale ? { ...hit, isStale } : hit;
 }
 
 export function keptLookup<Value>(kept: NearFields, now: number): Lookup<Value> {

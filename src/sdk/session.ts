@@ -23,7 +23,7 @@ export class Session {
     this.#parts = parts;
     this.#seen = new SeenSlots(
       tokenOf(token ?? ""),
-      (place) => parts.router.shardOf(place)?.slots ?? { lo: place, hi: place },
+      (slot) => parts.router.shardOf(slot)?.slots ?? { lo: slot, hi: slot },
     );
   }
 

@@ -11,8 +11,8 @@ type Entry<Client> = { readonly client: Promise<Client>; users: number };
 const variables = ["HOLDFAST_ENDPOINTS", "HOLDFAST_CA", "HOLDFAST_TOKEN"];
 
 /** Outlives the copies of this module, too. */
-const place = Symbol.for("holdfast.clients");
-const home = globalThis as { [place]?: Map<string, Entry<Closable>> };
+const registryKey = Symbol.for("holdfast.clients");
+const home = globalThis as { [registryKey]?: Map<string, Entry<Closable>> };
 
 /** What clients must have in common to share one; undefined = this one is not to be shared. */
 export function sharedName({ shared, ...options }: ConnectOptions): string | undefined {
@@ -36,8 +36,8 @@ export async function sharedClient<Client extends Closable>(
   name: string,
   connect: () => Promise<Client>,
 ): Promise<Client> {
-  home[place] ??= new Map();
-  const all = home[place] as Map<string, Entry<Client>>;
+  home[registryKey] ??= new Map();
+  const all = home[registryKey] as Map<string, Entry<Client>>;
   const entry = all.get(name) ?? { client: connect(), users: 0 };
   all.set(name, entry);
   entry.users++;

@@ -11,11 +11,11 @@ const warningsMax = 100;
 const warned = new Set<string>();
 
 /** Call it with the options that an application gave to a method, and those that there are. */
-export function warnOfOptions(method: string, options: object | null, known: object): void {
+export function warnOfOptions(method: string, options: object | null, names: object): void {
   if (typeof options !== "object" || options === null) return;
   for (const name in options) {
-    if (name in known) continue;
-    const takes = Object.keys(known).join(", ");
+    if (name in names) continue;
+    const takes = Object.keys(names).join(", ");
     warnOnce(`${method} ${name}`, `${method} ignores the option ${name}; it takes ${takes}`);
   }
   const { ttl } = options as { readonly ttl?: unknown };

@@ -75,8 +75,8 @@ export class ClusterGauges {
     for (const { replica, shard } of this.#node.copies()) {
       if (replica.role() !== "primary") continue;
       const { last, copies } = replica.status();
-      const known = shards[shard];
-      const members = known === undefined ? [] : copiesOf(known).map(({ node }) => node);
+      const record = shards[shard];
+      const members = record === undefined ? [] : copiesOf(record).map(({ node }) => node);
       for (const { member, acked } of copies) {
         if (!members.includes(member.node)) continue;
         // Sequences of different epochs cannot be subtracted.

@@ -75,8 +75,8 @@ function repeatedName(value: ValueNode): { name: string; lines: number[] } | und
 
 function firstOf<T, U>(items: readonly T[], find: (item: T) => U | undefined): U | undefined {
   for (const item of items) {
-    const found = find(item);
-    if (found !== undefined) return found;
+    const inner = find(item);
+    if (inner !== undefined) return inner;
   }
   return undefined;
 }

@@ -70,14 +70,14 @@ export async function joined(
     ...(material === undefined || plainToo ? [credentials.createInsecure] : []),
   ];
   for (;;) {
-    const found = await clusterAmong(addresses, ways, isKnown ? undefined : id);
-    if (found.kind === "cluster") {
+    const search = await clusterAmong(addresses, ways, isKnown ? undefined : id);
+    if (search.kind === "cluster") {
       makeDirectory(data);
-      writeFileSync(`${file}.new`, `${JSON.stringify(found.voters, undefined, 2)}\n`);
+      writeFileSync(`${file}.new`, `${JSON.stringify(search.voters, undefined, 2)}\n`);
       renameSync(`${file}.new`, file);
-      return { ...config, join: addresses.join(","), voters: found.voters, founders: [] };
+      return { ...config, join: addresses.join(","), voters: search.voters, founders: [] };
     }
-    const { kind, what } = found;
+    const { kind, what } = search;
     const waitedMs = Date.now() - beganAt;
     if (isKnown && waitedMs >= knownPatienceMs) {
       const voters = readVoters(file);
@@ -113,9 +113,9 @@ async function clusterAmong(
   let nearest: SearchResult | undefined;
   for (const address of addresses) {
     for (const way of ways) {
-      const found = await clusterAt(address, way(), newcomer);
-      if (found.kind === "cluster") return found;
-      if (nearest?.kind !== "leaderless") nearest = found;
+      const search = await clusterAt(address, way(), newcomer);
+      if (search.kind === "cluster") return search;
+      if (nearest?.kind !== "leaderless") nearest = search;
     }
   }
   const isOnlyOne = nearest?.kind === "leaderless" || addresses.length === 1;

@@ -59,12 +59,12 @@ function main(): void {
   onEndSignal(() => process.exit(0));
   const words = process.argv.slice(2);
   run(words[0] === "dev" ? words.slice(1) : words).catch((error: unknown) => {
-    const known =
+    const isExpected =
       error instanceof UsageError ||
       error instanceof DataDirectoryError ||
       error instanceof AddressInUseError ||
       error instanceof CacheError;
-    const text = error instanceof Error && !known ? error.stack : (error as Error).message;
+    const text = error instanceof Error && !isExpected ? error.stack : (error as Error).message;
     process.stderr.write(`holdfast: ${text}\n`);
     process.exit(exitCodeOfStart(error));
   });

@@ -13,8 +13,8 @@ export function withVariables(
 ): unknown {
   if (typeof value === "string") {
     return value.replace(/\$\{([A-Za-z_]\w*)\}/g, (_, name: string) => {
-      const found = environment[name];
-      if (found !== undefined && found !== "") return found;
+      const value = environment[name];
+      if (value !== undefined && value !== "") return value;
       throw new UsageError(`${path} needs ${name}, which the environment does not have`);
     });
   }

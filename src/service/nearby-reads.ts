@@ -51,16 +51,16 @@ export class NearbyReads {
       const { request: asked, isCutOff, ...mode } = question.decode(payload);
       const now = node.clock.now();
       const map = node.map();
-      let found: CopyReply | undefined;
+      let copyReply: CopyReply | undefined;
       // If this node alone is cut off, the other one still reaches the primary.
       if (isCopyRead(asked) && (isCutOff || !node.isCutOff())) {
         const request = { ...asked, ...mode };
         const shard = shardOf(map, asked);
-        found = shard && copies.read(request, shard, now);
-        if (shard && node.isCutOff()) found ??= copies.readStale(request, shard, now);
-        if (found !== undefined) node.copyReads++;
+        copyReply = shard && copies.read(request, shard, now);
+        if (shard && node.isCutOff()) copyReply ??= copies.readStale(request, shard, now);
+        if (copyReply !== undefined) node.copyReads++;
       }
-      reply(answer.encode(found));
+      reply(answer.encode(copyReply));
     });
   }
 

@@ -29,13 +29,13 @@ const chainMax = 10;
 /** All certificates in a text. @throws {PemError} when there is none, or one is malformed */
 export function certificatesIn({ text, source }: PemText): readonly X509Certificate[] {
   const blocks = blocksIn(text);
-  const found = blocks.filter(({ label }) => label.endsWith("CERTIFICATE"));
-  if (found.length === 0) {
+  const certificates = blocks.filter(({ label }) => label.endsWith("CERTIFICATE"));
+  if (certificates.length === 0) {
     const isKey = blocks.some(({ label }) => label.endsWith("PRIVATE KEY"));
     const instead = isKey ? ", but a private key" : "";
     throw new PemError(`${source} holds no certificate in PEM form${instead}`);
   }
-  return found.map(({ pem }) => {
+  return certificates.map(({ pem }) => {
     try {
       return new X509Certificate(pem);
     } catch {
@@ -57,13 +57,13 @@ export function keyPairIn(cert: PemText, key: PemText): KeyPair {
 
 /**
  * The certificates from this one up to the authority that signed it, as far as these are known.
- * @param known in any order
+ * @param candidates in any order
  */
-export function chainFrom(own: X509Certificate, known: readonly X509Certificate[]): Chain {
+export function chainFrom(own: X509Certificate, candidates: readonly X509Certificate[]): Chain {
   const chain: [X509Certificate, ...X509Certificate[]] = [own];
   for (let last = own; chain.length < chainMax; ) {
     if (isSignedBy(last, last)) break;
-    const next = known.find((one) => isSignedBy(last, one));
+    const next = candidates.find((one) => isSignedBy(last, one));
     if (next === undefined) break;
     chain.push(next);
     last = next;
@@ -77,18 +77,18 @@ function isSignedBy(certificate: X509Certificate, issuer: X509Certificate): bool
 
 function privateKeyIn({ text, source }: PemText): KeyObject {
   const blocks = blocksIn(text);
-  const found = blocks.find(({ label }) => label.endsWith("PRIVATE KEY"));
-  if (found === undefined) {
+  const block = blocks.find(({ label }) => label.endsWith("PRIVATE KEY"));
+  if (block === undefined) {
     const isOther = blocks.some(({ label }) => label.endsWith("CERTIFICATE"));
     const instead = isOther ? ", but a certificate" : "";
     throw new PemError(`${source} holds no private key in PEM form${instead}`);
   }
-  if (/ENCRYPTED/.test(found.pem)) {
+  if (/ENCRYPTED/.test(block.pem)) {
     const cure = "`openssl pkey -in OLD -out NEW` does it";
     throw new PemError(`${source} is encrypted; save it without a passphrase: ${cure}`);
   }
   try {
-    return createPrivateKey(found.pem);
+    return createPrivateKey(block.pem);
   } catch {
     throw new PemError(`${source} holds a damaged private key`);
   }

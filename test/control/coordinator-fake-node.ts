@@ -150,7 +150,7 @@ export class FakeNode {
           const { heartbeatSeq, origins = [] } = message;
           this.origins.granted(heartbeatSeq, origins, { settings: state.settings, now });
         }
-        for (const wait of message.serveAfter) this.waits.told(wait, now);
+        for (const wait of message.serveAfter) this.waits.shorten(wait, now);
         return undefined;
       case "position-query":
         if (!this.answersPositions) return undefined;

@@ -35,7 +35,7 @@ describe("a takeover", () => {
   it("waits the shorter remainder it is told, from receipt and stretched ⚑", () => {
     const waits = new TakeoverWaits(settings);
     waits.learned(taken(10, 1, "fenced"), start as Instant);
-    waits.told({ shard, epoch: epoch(10), remainingMs: 100 }, (start + 50) as Instant);
+    waits.shorten({ shard, epoch: epoch(10), remainingMs: 100 }, (start + 50) as Instant);
     const until = start + 50 + (100 * 1.01) / 0.99;
     expect(over(waits, 10, until - 0.1)).toBe(false);
     expect(over(waits, 10, until)).toBe(true);
@@ -44,15 +44,15 @@ describe("a takeover", () => {
   it("is never lengthened by a remainder", () => {
     const waits = new TakeoverWaits(settings);
     waits.learned(taken(10, 1, "fenced"), start as Instant);
-    waits.told({ shard, epoch: epoch(10), remainingMs: 5000 }, (start + 10) as Instant);
+    waits.shorten({ shard, epoch: epoch(10), remainingMs: 5000 }, (start + 10) as Instant);
     expect(over(waits, 10, start + fullLease(settings))).toBe(true);
   });
 
   it("ignores a remainder for another epoch", () => {
     const waits = new TakeoverWaits(settings);
     waits.learned(taken(10, 1, "fenced"), start as Instant);
-    waits.told({ shard, epoch: epoch(9), remainingMs: 0 }, start as Instant);
-    waits.told({ shard, epoch: epoch(11), remainingMs: 0 }, start as Instant);
+    waits.shorten({ shard, epoch: epoch(9), remainingMs: 0 }, start as Instant);
+    waits.shorten({ shard, epoch: epoch(11), remainingMs: 0 }, start as Instant);
     expect(over(waits, 10, start + 1)).toBe(false);
   });
 

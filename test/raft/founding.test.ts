@@ -63,7 +63,7 @@ class World {
     this.#processes.get(other)?.founding.asked(id, process.founding.question);
     if (word === undefined) process.founding.silent(other);
     else if (!random.chance(chances.loss)) {
-      const { known: knew } = process.founding;
+      const { members: knew } = process.founding;
       this.#answers.push({ to: id, by: process, from: other, word, knew });
     }
     const [late] = this.#answers.splice(random.between(0, this.#answers.length), 1);
@@ -269,7 +269,7 @@ describe("R10", () => {
     const fresh = member("n1", "empty");
     founding.hear(n1.id, { kind: "new", self: fresh, names });
     expect(founding.next(), "an answer from before").toBeUndefined();
-    founding.hear(n1.id, { kind: "new", self: fresh, names }, founding.known);
+    founding.hear(n1.id, { kind: "new", self: fresh, names }, founding.members);
     expect(founding.next()).toEqual({ kind: "give-up", agreed: undefined, gone });
     founding.gaveUp({ agreed: undefined, gone });
     // n3 may still begin with the lost one.

@@ -68,7 +68,7 @@ export class SimHot {
         };
         if (to !== undefined) door.ask(to, question, patienceMs, () => undefined);
       },
-      found: () => undefined,
+      onHot: () => undefined,
       now,
       random: () => random.float(),
     });

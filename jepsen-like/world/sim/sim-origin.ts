@@ -104,7 +104,7 @@ export class SimOrigin {
     const isLost = slot !== undefined && database.lostSlots.has(slot);
     const found = slot === undefined || created !== undefined ? undefined : { isLost };
     const isCreated = created !== undefined;
-    switch (nextSlotStep({ found, end, followed: this.#followed, isCreated })) {
+    switch (nextSlotStep({ existing: found, end, followed: this.#followed, isCreated })) {
       case "drop":
         database.dropSlot(slot ?? name);
         this.#followed = 0n;

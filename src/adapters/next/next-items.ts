@@ -51,10 +51,10 @@ export class NextItems {
     more: readonly string[],
   ): Promise<ServableItem<Content> | undefined> {
     return this.#quietly(`read ${key}`, async () => {
-      const found = await (await this.#source.items()).lookup(key, waiting);
-      if (found.status !== "HIT") return undefined;
-      const { content, tags, madeInMs } = found.value as Stored<Content>;
-      const { ageMs } = found;
+      const lookup = await (await this.#source.items()).lookup(key, waiting);
+      if (lookup.status !== "HIT") return undefined;
+      const { content, tags, madeInMs } = lookup.value as Stored<Content>;
+      const { ageMs } = lookup;
       const state = await this.marks.judge([...tags, ...more], ageMs + madeInMs, waiting);
       if (state === "expired") return undefined;
       return { content, tags, madeInMs, ageMs, isStale: state === "stale" };

@@ -90,11 +90,11 @@ export function createCacheHandler(
       if (name === undefined) return null;
       if (!this.#askedAt.has(key)) this.#askedAt.set(key, clock());
       const more = [...(context.tags ?? []), ...(context.softTags ?? [])];
-      const found = await items.read<Kept>(name, more);
-      if (found === undefined) return null;
-      const { value, cacheControl } = found.content;
-      if (found.isStale) return staleEntry(found, context);
-      const lastModified = clock() - found.ageMs;
+      const item = await items.read<Kept>(name, more);
+      if (item === undefined) return null;
+      const { value, cacheControl } = item.content;
+      if (item.isStale) return staleEntry(item, context);
+      const lastModified = clock() - item.ageMs;
       return { value, lastModified, ...(cacheControl && { cacheControl }) };
     }
 
@@ -137,8 +137,8 @@ class Builds {
   /** undefined while there is none: Next.js is building, and keeps its pages in files. */
   idOf(serverDistDir: string | undefined): string | undefined {
     if (serverDistDir === undefined) return undefined;
-    const known = this.#ids.get(serverDistDir);
-    if (known !== undefined) return known;
+    const cached = this.#ids.get(serverDistDir);
+    if (cached !== undefined) return cached;
     try {
       const id = readFileSync(join(serverDistDir, "..", "BUILD_ID"), "utf8").trim();
       this.#ids.set(serverDistDir, id);

@@ -64,9 +64,9 @@ export class TagMarks {
       const { expire = Number.POSITIVE_INFINITY } = stale.value as Durations;
       return stale.ageMs >= expire * 1000 ? "expired" : "stale";
     });
-    const found = new Set(await Promise.all(states));
-    if (found.has("expired")) return "expired";
-    return found.has("stale") ? "stale" : "fresh";
+    const distinct = new Set(await Promise.all(states));
+    if (distinct.has("expired")) return "expired";
+    return distinct.has("stale") ? "stale" : "fresh";
   }
 
   /**

@@ -60,17 +60,17 @@ export function createUseCacheHandler(
   return {
     async get(key, softTags) {
       await pending.get(key);
-      const found = await items.read<Kept>(nameOf(key), softTags);
-      if (found === undefined) return undefined;
-      const { bytes, stale, expire, revalidate } = found.content;
+      const item = await items.read<Kept>(nameOf(key), softTags);
+      if (item === undefined) return undefined;
+      const { bytes, stale, expire, revalidate } = item.content;
       return {
         value: new Blob([new Uint8Array(bytes)]).stream(),
-        tags: [...found.tags],
+        tags: [...item.tags],
         stale,
-        timestamp: clock() - found.ageMs - found.madeInMs,
+        timestamp: clock() - item.ageMs - item.madeInMs,
         expire,
         // Below zero, Next.js serves it once more and makes a new one.
-        revalidate: found.isStale ? -1 : revalidate,
+        revalidate: item.isStale ? -1 : revalidate,
       };
     },
 

@@ -59,9 +59,9 @@ export class DatabaseSession {
   get(): SessionFacts | string | Promise<SessionFacts | string> {
     const now = performance.now();
     if (now >= this.#nextAt) this.#asking ??= this.#refresh(now);
-    const known = this.#known(now);
-    if (known !== undefined || this.#asking === undefined) return known ?? "the session is unknown";
-    return this.#asking.then(() => this.#known(performance.now()) ?? "the session is unknown");
+    const facts = this.#factsAt(now);
+    if (facts !== undefined || this.#asking === undefined) return facts ?? "the session is unknown";
+    return this.#asking.then(() => this.#factsAt(performance.now()) ?? "the session is unknown");
   }
 
   /** Somebody has changed the settings of one connection, and nobody knows who gets it next. */
@@ -69,7 +69,7 @@ export class DatabaseSession {
     this.#trouble = { text, until: Number.POSITIVE_INFINITY };
   }
 
-  #known(now: number): SessionFacts | string | undefined {
+  #factsAt(now: number): SessionFacts | string | undefined {
     if (this.#trouble !== undefined && now < this.#trouble.until) return this.#trouble.text;
     return this.#facts;
   }

@@ -61,12 +61,12 @@ export class ResultCodec {
     if (prototype === Object.prototype) return this.#packFields(value as Fields);
     if (value instanceof Date || value instanceof Uint8Array) return value;
     const at = this.#classes.findIndex((one) => one.is(value));
-    const found = this.#classes[at];
-    if (found === undefined) {
+    const valueClass = this.#classes[at];
+    if (valueClass === undefined) {
       throw new Unkeepable(`it contains an object of class ${prototype?.constructor?.name}`);
     }
     this.#hasFound = true;
-    return { [stand]: at, text: found.write(value) };
+    return { [stand]: at, text: valueClass.write(value) };
   }
 
   /** Copies the object only if one of its fields is kept as something else. */

@@ -35,7 +35,7 @@ export class PositionIndex {
   #due = neverDue;
   /** The position where the search for expired items continues. */
   #dueFrom = 0;
-  readonly #found: Handle[] = [];
+  readonly #matches: Handle[] = [];
 
   constructor(items: IndexedItems) {
     this.#items = items;
@@ -126,7 +126,7 @@ export class PositionIndex {
     this.#segments.now = unit;
     if (unit < this.#due) return false;
     this.#findDue(now, unit, 1, dueSlots);
-    const item = this.#found[0];
+    const item = this.#matches[0];
     if (item === undefined) return false;
     // Lets the next search for expired items begin with this one.
     this.#dueFrom = this.#items.position(item);
@@ -147,8 +147,8 @@ export class PositionIndex {
     this.#segments.now = unit;
     if (unit < this.#due || limits.max <= 0) return 0;
     this.#findDue(now, unit, limits.max, limits.slotsMax);
-    for (const item of this.#found) visit(item);
-    return this.#found.length;
+    for (const item of this.#matches) visit(item);
+    return this.#matches.length;
   }
 
   clear(): void {
@@ -196,10 +196,10 @@ export class PositionIndex {
       do {
         const item = region[at + 1]!;
         if (item === none) return none;
-        const found = region[at]! >>> 16;
-        if (found >= tag) {
+        const slotTag = region[at]! >>> 16;
+        if (slotTag >= tag) {
           this.#slot = slot;
-          return found === tag ? item : none;
+          return slotTag === tag ? item : none;
         }
         at += 2;
         slot++;
@@ -210,13 +210,13 @@ export class PositionIndex {
   /** Goes through all segments, at most once, and fills `#found` with up to `max` expired items. */
   #findDue(now: number, unit: number, max: number, slotsMax: number): void {
     const { table } = this.#segments;
-    const found = this.#found;
-    found.length = 0;
+    const matches = this.#matches;
+    matches.length = 0;
     let slots = slotsMax;
     let due = neverDue;
     let from = this.#dueFrom;
     // If the first segment was begun in the middle, it is searched again at the end.
-    for (let i = 0; i < table.count || (i === table.count && found.length === 0); i++) {
+    for (let i = 0; i < table.count || (i === table.count && matches.length === 0); i++) {
       const segment = this.#segmentOf(from);
       const row = table.row(segment);
       const end = this.#endOf(segment, from);
@@ -227,8 +227,8 @@ export class PositionIndex {
         }
         slots -= table.slots(segment);
         const first = table.tagOf(segment, from);
-        const tag = this.#segments.collectDue(segment, now, first, found, max);
-        if (found.length >= max) {
+        const tag = this.#segments.collectDue(segment, now, first, matches, max);
+        if (matches.length >= max) {
           this.#dueFrom = (tag < 0 ? end : this.#positionOf(segment, from, tag)) % positions;
           return;
         }

@@ -325,14 +325,14 @@ export class IndexSegments {
       const item = moving[at + 1]!;
       const column = moving[at]! & columnMax;
       const tag = this.table.tagOf(segment, this.#items.position(item));
-      let place = at;
+      let cursor = at;
       // Only entries that had equal tags can be out of order.
-      for (; place > 2 * from && moving[place - 2]! >>> 16 > tag; place -= 2) {
-        moving[place] = moving[place - 2]!;
-        moving[place + 1] = moving[place - 1]!;
+      for (; cursor > 2 * from && moving[cursor - 2]! >>> 16 > tag; cursor -= 2) {
+        moving[cursor] = moving[cursor - 2]!;
+        moving[cursor + 1] = moving[cursor - 1]!;
       }
-      moving[place] = (tag << 16) | column;
-      moving[place + 1] = item;
+      moving[cursor] = (tag << 16) | column;
+      moving[cursor + 1] = item;
     }
   }
 

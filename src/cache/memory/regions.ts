@@ -64,16 +64,16 @@ export class Regions {
     const number = this.#fullest() || this.#add();
     const region = this.#regions[number];
     if (region === undefined) return 0;
-    const place = region.taken.indexOf(0);
-    if (place === region.touched) {
+    const index = region.taken.indexOf(0);
+    if (index === region.touched) {
       if (!this.#memory.hold(this.#pageBytes)) return 0;
       region.touched++;
       this.#touched++;
     }
-    region.taken[place] = 1;
+    region.taken[index] = 1;
     region.used++;
     this.#used++;
-    return number * regionPagesMax + place;
+    return number * regionPagesMax + index;
   }
 
   free(page: number): void {
@@ -124,9 +124,9 @@ export class Regions {
   }
 
   /** The first used page from `place` on in the region being emptied; 0 = none. */
-  leavingPage(place: number): number {
-    const found = this.#at(this.#leaving).taken.indexOf(1, place);
-    return found < 0 ? 0 : this.#leaving * regionPagesMax + found;
+  leavingPage(index: number): number {
+    const taken = this.#at(this.#leaving).taken.indexOf(1, index);
+    return taken < 0 ? 0 : this.#leaving * regionPagesMax + taken;
   }
 
   /** @throws {AssertionError} when its counts are wrong */

@@ -27,7 +27,7 @@ const rows = 4;
 const stepSalt = 0x9e3779b9;
 
 /** The numbers of the counters of one key or several. Used only during a call. */
-const found = new Uint32Array(rows * usesMax);
+const counterNumbers = new Uint32Array(rows * usesMax);
 
 /** Counts up to 15 requests for each key. */
 export class FrequencySketch {
@@ -87,7 +87,7 @@ export class FrequencySketch {
     for (let i = 0; i < count; i++) this.#find(hashes[i]!, i * rows);
     let fetched = 0;
     for (let i = 0; i < count * rows; i++) {
-      const counter = found[i]!;
+      const counter = counterNumbers[i]!;
       fetched ^= this.#regions[counter >>> 15]![(counter >>> 3) & (regionWords - 1)]!;
     }
     this.fetched = fetched;
@@ -112,7 +112,7 @@ export class FrequencySketch {
     const one = mix32(hash);
     const step = mix32(one ^ stepSalt) | 1;
     for (let row = 0, at = one; row < rows; row++, at = (at + step) >>> 0) {
-      found[first + row] = this.#counter(at);
+      counterNumbers[first + row] = this.#counter(at);
     }
   }
 
@@ -120,7 +120,7 @@ export class FrequencySketch {
   #least(first: number): number {
     let least = counterMax;
     for (let at = first; at < first + rows; at++) {
-      const counter = found[at]!;
+      const counter = counterNumbers[at]!;
       const word = this.#regions[counter >>> 15]![(counter >>> 3) & (regionWords - 1)]!;
       const count = (word >>> ((counter & 7) << 2)) & counterMax;
       if (count < least) least = count;
@@ -139,12 +139,12 @@ export class FrequencySketch {
     const isDense = this.#length < this.#keys * wordsPerKey;
     const highest = isDense ? least : counterMax - 1;
     for (let at = first; at < first + rows; at++) {
-      const counter = found[at]!;
+      const counter = counterNumbers[at]!;
       const shift = (counter & 7) << 2;
       const words = this.#regions[counter >>> 15]!;
-      const place = (counter >>> 3) & (regionWords - 1);
-      const word = words[place]!;
-      if (((word >>> shift) & counterMax) <= highest) words[place] = word + (1 << shift);
+      const wordIndex = (counter >>> 3) & (regionWords - 1);
+      const word = words[wordIndex]!;
+      if (((word >>> shift) & counterMax) <= highest) words[wordIndex] = word + (1 << shift);
     }
     if (++this.#requests >= this.#keys * requestsPerKey) this.age();
   }
@@ -184,8 +184,8 @@ export class FrequencySketch {
     const end = Math.min(this.#length, this.#halved + words);
     for (let at = this.#halved; at < end; at++) {
       const region = this.#regions[at >>> 12]!;
-      const place = at & (regionWords - 1);
-      region[place] = (region[place]! >>> 1) & 0x77777777;
+      const word = at & (regionWords - 1);
+      region[word] = (region[word]! >>> 1) & 0x77777777;
     }
     this.#halved = end;
   }

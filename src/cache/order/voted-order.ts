@@ -132,8 +132,8 @@ export class VotedOrder implements EvictionOrder {
 
   /** The shadows of a backup do not know the requests that its primary had. */
   frequency(item: Handle): number {
-    const known = this.#trials.frequency(this.#items.keyHash(item));
-    return known > 0 ? known : Math.floor(this.#items.mark(item) / usesUnit);
+    const frequency = this.#trials.frequency(this.#items.keyHash(item));
+    return frequency > 0 ? frequency : Math.floor(this.#items.mark(item) / usesUnit);
   }
 
   checkInvariants(): void {

@@ -36,9 +36,9 @@ export class TagChanges {
   }
 
   /** The change at a position, counted from the oldest; undefined outside. */
-  at(place: number): TagChange | undefined {
-    if (place < 0 || place >= this.#length) return undefined;
-    const row = this.#rowAt(place);
+  at(index: number): TagChange | undefined {
+    if (index < 0 || index >= this.#length) return undefined;
+    const row = this.#rowAt(index);
     return {
       sequence: this.#rows[row]! as Sequence,
       number: this.#rows[row + 1]!,
@@ -71,11 +71,11 @@ export class TagChanges {
   }
 
   *[Symbol.iterator](): Iterator<TagChange> {
-    for (let place = 0; place < this.#length; place++) yield this.at(place)!;
+    for (let index = 0; index < this.#length; index++) yield this.at(index)!;
   }
 
-  #rowAt(place: number): number {
-    return (this.#head + place * width) & (this.#rows.length - 1);
+  #rowAt(index: number): number {
+    return (this.#head + index * width) & (this.#rows.length - 1);
   }
 
   #shrink(): void {

@@ -29,7 +29,7 @@ export class TagNames {
   #starts = new Uint32Array(numbersMin);
   #uses = new Uint32Array(numbersMin);
   /** Hash table of numbers with linear probing, with twice as many places as numbers. */
-  #places = new Uint32Array(2 * numbersMin);
+  #buckets = new Uint32Array(2 * numbersMin);
   #texts = new Uint8Array(textsMin);
   #textsEnd = 0;
   #textsUsed = 0;
@@ -48,7 +48,7 @@ export class TagNames {
   /** The memory for tags, including their stamps; 0 without tags. */
   get bytes(): number {
     if (this.#size === 0) return 0;
-    const own = this.#texts.byteLength + this.#places.byteLength + this.#hashes.length * rowBytes;
+    const own = this.#texts.byteLength + this.#buckets.byteLength + this.#hashes.length * rowBytes;
     return own + this.stampBytes;
   }
 
@@ -56,14 +56,14 @@ export class TagNames {
   find(owner: TagOwner, bytes: Uint8Array, start = 0, end = bytes.length): number {
     if (this.#size === 0) return 0;
     const hash = hashRange(bytes, start, end, owner.seed);
-    return this.#places[this.#placeOf(owner, hash, bytes, start, end)]!;
+    return this.#buckets[this.#bucketOf(owner, hash, bytes, start, end)]!;
   }
 
   /** The number of a tag. Counts another use. */
   use(owner: TagOwner, text: Uint8Array): number {
     const hash = hashRange(text, 0, text.length, owner.seed);
-    const known = this.#places[this.#placeOf(owner, hash, text, 0, text.length)]!;
-    const number = known || this.#add(owner, hash, text);
+    const existing = this.#buckets[this.#bucketOf(owner, hash, text, 0, text.length)]!;
+    const number = existing || this.#add(owner, hash, text);
     this.#uses[number]!++;
     return number;
   }
@@ -93,13 +93,13 @@ export class TagNames {
 
   /** @throws {AssertionError} when a tag would not be found, or a count is wrong */
   checkInvariants(): void {
-    const found = this.#places.filter((number) => number !== 0);
-    assert(found.length === this.#size, "every tag has one place");
+    const numbers = this.#buckets.filter((number) => number !== 0);
+    assert(numbers.length === this.#size, "every tag has one place");
     let texts = 0;
-    for (const number of found) {
-      const home = this.#hashes[number]! & (this.#places.length - 1);
-      for (let place = home; this.#places[place] !== number; place = this.#after(place)) {
-        assert(this.#places[place] !== 0, "a tag is found from its hash on");
+    for (const number of numbers) {
+      const home = this.#hashes[number]! & (this.#buckets.length - 1);
+      for (let bucket = home; this.#buckets[bucket] !== number; bucket = this.#after(bucket)) {
+        assert(this.#buckets[bucket] !== 0, "a tag is found from its hash on");
       }
       assert(this.#uses[number]! > 0, "a tag with a number is in use");
       texts += lengthBytes + this.#lengthOf(number);
@@ -108,17 +108,17 @@ export class TagNames {
   }
 
   /** The place of the tag's number, or the free place for it. */
-  #placeOf(owner: TagOwner, hash: number, bytes: Uint8Array, start: number, end: number): number {
-    for (let place = hash & (this.#places.length - 1); ; place = this.#after(place)) {
-      const number = this.#places[place]!;
-      if (number === 0) return place;
+  #bucketOf(owner: TagOwner, hash: number, bytes: Uint8Array, start: number, end: number): number {
+    for (let bucket = hash & (this.#buckets.length - 1); ; bucket = this.#after(bucket)) {
+      const number = this.#buckets[bucket]!;
+      if (number === 0) return bucket;
       if (this.#hashes[number] !== hash || this.#owners[number] !== owner.id) continue;
-      if (this.#hasText(number, bytes, start, end)) return place;
+      if (this.#hasText(number, bytes, start, end)) return bucket;
     }
   }
 
-  #after(place: number): number {
-    return (place + 1) & (this.#places.length - 1);
+  #after(bucket: number): number {
+    return (bucket + 1) & (this.#buckets.length - 1);
   }
 
   #lengthOf(number: number): number {
@@ -140,7 +140,7 @@ export class TagNames {
     this.#owners[number] = owner.id;
     this.#starts[number] = this.#write(text);
     this.#size++;
-    this.#place(number);
+    this.#insert(number);
     return number;
   }
 
@@ -164,29 +164,29 @@ export class TagNames {
     this.#owners = grown(new Float64Array(length), this.#owners);
     this.#starts = grown(new Uint32Array(length), this.#starts);
     this.#uses = grown(new Uint32Array(length), this.#uses);
-    const placed = this.#places;
-    this.#places = new Uint32Array(2 * length);
-    for (const number of placed) if (number !== 0) this.#place(number);
+    const placed = this.#buckets;
+    this.#buckets = new Uint32Array(2 * length);
+    for (const number of placed) if (number !== 0) this.#insert(number);
   }
 
-  #place(number: number): void {
-    let place = this.#hashes[number]! & (this.#places.length - 1);
-    while (this.#places[place] !== 0) place = this.#after(place);
-    this.#places[place] = number;
+  #insert(number: number): void {
+    let bucket = this.#hashes[number]! & (this.#buckets.length - 1);
+    while (this.#buckets[bucket] !== 0) bucket = this.#after(bucket);
+    this.#buckets[bucket] = number;
   }
 
   #remove(number: number): void {
-    const mask = this.#places.length - 1;
+    const mask = this.#buckets.length - 1;
     let hole = this.#hashes[number]! & mask;
-    while (this.#places[hole] !== number) hole = this.#after(hole);
+    while (this.#buckets[hole] !== number) hole = this.#after(hole);
     // Later entries move up, so that each is still found from its hash on.
-    for (let at = this.#after(hole); this.#places[at] !== 0; at = this.#after(at)) {
-      const home = this.#hashes[this.#places[at]!]! & mask;
+    for (let at = this.#after(hole); this.#buckets[at] !== 0; at = this.#after(at)) {
+      const home = this.#hashes[this.#buckets[at]!]! & mask;
       if (((at - home) & mask) < ((at - hole) & mask)) continue;
-      this.#places[hole] = this.#places[at]!;
+      this.#buckets[hole] = this.#buckets[at]!;
       hole = at;
     }
-    this.#places[hole] = 0;
+    this.#buckets[hole] = 0;
     this.#textsUsed -= lengthBytes + this.#lengthOf(number);
     this.#starts[number] = this.#free;
     this.#free = number;
@@ -199,7 +199,7 @@ export class TagNames {
     this.#owners = new Float64Array(numbersMin);
     this.#starts = new Uint32Array(numbersMin);
     this.#uses = new Uint32Array(numbersMin);
-    this.#places = new Uint32Array(2 * numbersMin);
+    this.#buckets = new Uint32Array(2 * numbersMin);
     this.#texts = new Uint8Array(textsMin);
     this.#textsEnd = 0;
     this.#free = 0;
@@ -224,7 +224,7 @@ export class TagNames {
     const before = this.#texts;
     const texts = new Uint8Array(Math.max(textsMin, 2 * (this.#textsUsed + more)));
     let end = 0;
-    for (const number of this.#places) {
+    for (const number of this.#buckets) {
       if (number === 0) continue;
       const start = this.#starts[number]!;
       const bytes = lengthBytes + (before[start]! | (before[start + 1]! << 8));

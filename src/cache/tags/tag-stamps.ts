@@ -207,11 +207,11 @@ export class TagStamps {
 
   /** The stamps up to a sequence, oldest first. */
   upTo(through: Sequence): TagStamp[] {
-    const found: TagStamp[] = [];
+    const stamps: TagStamp[] = [];
     this.#each((number, stamp) => {
-      if (stamp <= through) found.push({ number, stamp });
+      if (stamp <= through) stamps.push({ number, stamp });
     });
-    return found.sort((a, b) => a.stamp - b.stamp);
+    return stamps.sort((a, b) => a.stamp - b.stamp);
   }
 
   /** The numbers of all tags with a stamp, by namespace, and sorted by stamp if requested. */
@@ -219,9 +219,9 @@ export class TagStamps {
     const numbers = new Map<NamespaceId, number[]>();
     this.#each((number) => {
       const owner = this.#names.ownerOf(number);
-      const known = numbers.get(owner);
-      if (known === undefined) numbers.set(owner, [number]);
-      else known.push(number);
+      const existing = numbers.get(owner);
+      if (existing === undefined) numbers.set(owner, [number]);
+      else existing.push(number);
     });
     if (isSorted) for (const some of numbers.values()) some.sort((a, b) => this.at(a) - this.at(b));
     return numbers;

@@ -54,8 +54,8 @@ export function applyBeginHandOver(draft: Draft, command: BeginHandOver): Comman
 export function applyHandOverShard(draft: Draft, command: HandOverShard): CommandResult {
   const shard = draft.shard(command.shard);
   if (shard === undefined) {
-    const known = `the cluster has shards 0 to ${draft.shards.length - 1}`;
-    return refused(draft, "NOT_FOUND", `no shard ${command.shard}; ${known}`);
+    const range = `the cluster has shards 0 to ${draft.shards.length - 1}`;
+    return refused(draft, "NOT_FOUND", `no shard ${command.shard}; ${range}`);
   }
   const to = successorOf(draft, shard, command.to);
   if ("code" in to) return refused(draft, to.code, to.message);

@@ -14,10 +14,10 @@ export function applyReportLoss(draft: Draft, command: ReportLoss): CommandResul
   if (!Number.isSafeInteger(lostCount) || lostCount < 0) {
     return refused(draft, "INVALID_ARGUMENT", "lostCount must be a whole number");
   }
-  const position = draft.losses.findIndex(
+  const index = draft.losses.findIndex(
     (one) => one.shard === command.shard && one.fromEpoch === command.fromEpoch,
   );
-  const loss = draft.losses[position];
+  const loss = draft.losses[index];
   if (loss === undefined || command.toEpoch < loss.toEpoch) {
     const what = `shard ${command.shard}, epoch ${command.fromEpoch}`;
     return refused(draft, "NOT_FOUND", `no loss is recorded of ${what}`);
@@ -28,7 +28,7 @@ export function applyReportLoss(draft: Draft, command: ReportLoss): CommandResul
   if (loss.lostCount !== "unknown") {
     return refused(draft, "CONFLICT", `the loss is known already: ${loss.lostCount}`);
   }
-  draft.replaceLoss(position, { ...loss, lostCount });
+  draft.replaceLoss(index, { ...loss, lostCount });
   // Each shard reports on its own. Where nothing was lost, the loss record is enough: a thousand
   // rows of no loss would push the failover itself out of the history.
   if (lostCount === 0 && draft.clusterVersion >= 2) return done(draft);

@@ -85,6 +85,6 @@ function noShard(id: ShardId): Refusal {
   return { code: "NOT_FOUND", message: `no shard ${id}` };
 }
 
-function isShard(found: Shard | Refusal): found is Shard {
-  return "slots" in found;
+function isShard(result: Shard | Refusal): result is Shard {
+  return "slots" in result;
 }

@@ -15,8 +15,8 @@ export function answerWithoutApplying(
   const { requestId, basisIndex } = logged;
   if (requestId === undefined) return undefined;
   // ⚑ request-once
-  const known = state.requests.get(requestId);
-  if (known !== undefined) return known.result;
+  const remembered = state.requests.get(requestId);
+  if (remembered !== undefined) return remembered.result;
   if (requestId === "" || basisIndex >= index) {
     const message = "a request needs an id and a basisIndex below its own index";
     return { ok: false, index, code: "INVALID_ARGUMENT", message };

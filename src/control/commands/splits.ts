@@ -34,9 +34,9 @@ function cutRefusal(draft: Draft, shard: Shard, at: Slot): Refusal | undefined {
     const message = `shard ${shard.id} can be cut at slots ${lo + 1} to ${hi}, not at ${at}`;
     return { code: "INVALID_ARGUMENT", message };
   }
-  const known = splitsByShard(draft.underWay).get(shard.id);
-  if (known !== undefined)
-    return conflict(`operation ${known.id} splits shard ${shard.id} already`);
+  const existing = splitsByShard(draft.underWay).get(shard.id);
+  if (existing !== undefined)
+    return conflict(`operation ${existing.id} splits shard ${shard.id} already`);
   return fullRefusal(draft);
 }
 

@@ -93,11 +93,11 @@ export function planPlacement(
 ): readonly (readonly Member[])[] {
   const shardCount = state.shards.length;
   const sites = sitesOf(state, excluding);
-  const known = placements.get(state.nodes) ?? new Map<string, readonly (readonly Member[])[]>();
-  placements.set(state.nodes, known);
+  const cached = placements.get(state.nodes) ?? new Map<string, readonly (readonly Member[])[]>();
+  placements.set(state.nodes, cached);
   const key = JSON.stringify([shardCount, sites, [...excluding].sort()]);
-  const plan = known.get(key) ?? placed(activeNodes(state, excluding), sites, shardCount);
-  known.set(key, plan);
+  const plan = cached.get(key) ?? placed(activeNodes(state, excluding), sites, shardCount);
+  cached.set(key, plan);
   return plan;
 }
 

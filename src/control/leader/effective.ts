@@ -27,8 +27,8 @@ const pending = new WeakMap<ControlState["namespaces"], boolean>();
 
 /** Whether the leader waits for reports of primaries, so that somebody may wait for it. */
 export function isReportAwaited({ namespaces }: ControlState): boolean {
-  const known = pending.get(namespaces);
-  if (known !== undefined) return known;
+  const cached = pending.get(namespaces);
+  if (cached !== undefined) return cached;
   const isAwaited = [...namespaces.values()].some((one) => one.effectiveVersion < one.version);
   pending.set(namespaces, isAwaited);
   return isAwaited;

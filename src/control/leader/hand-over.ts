@@ -106,8 +106,8 @@ export class HandOvers {
         if (isOver) releasing.set(id, (releasing.get(id) ?? 0) - 1);
       } else {
         const [move, split] = [moves.get(shard.id), splits.get(shard.id)];
-        const found = { primary, load, releasing, led, move, split, home };
-        this.#begin(shard, found, cluster, findings);
+        const facts = { primary, load, releasing, led, move, split, home };
+        this.#begin(shard, facts, cluster, findings);
       }
     }
     this.#forgetEnded(cluster);

@@ -70,15 +70,15 @@ function reconsider(shard: number, owners: NodeId[], ground: Ground, loads: Load
 export class Ground {
   readonly nodes: readonly PlacementNode[];
   readonly #ring: Ring;
-  readonly #places: ReadonlyMap<NodeId, PlacementNode>;
+  readonly #byId: ReadonlyMap<NodeId, PlacementNode>;
   readonly #regions: number;
   readonly #zones: number;
 
-  /** @param known all nodes that may hold copies, including those that may not own new ones */
-  constructor(nodes: readonly PlacementNode[], known: readonly PlacementNode[] = nodes) {
+  /** @param holders all nodes that may hold copies, including those that may not own new ones */
+  constructor(nodes: readonly PlacementNode[], holders: readonly PlacementNode[] = nodes) {
     this.nodes = nodes;
     this.#ring = ringOf(this.nodes.map((node) => ({ id: node.id, weight: weightOf(node) })));
-    this.#places = new Map(known.map((node) => [node.id, node]));
+    this.#byId = new Map(holders.map((node) => [node.id, node]));
     this.#regions = new Set(nodes.map((node) => node.region)).size;
     this.#zones = new Set(nodes.map(zoneOf)).size;
   }
@@ -100,16 +100,16 @@ export class Ground {
     loads: Loads,
     barred?: NodeId,
   ): NodeId | undefined {
-    const owners = taken.flatMap((id) => this.#places.get(id) ?? []);
+    const owners = taken.flatMap((id) => this.#byId.get(id) ?? []);
     const regions = new Set(owners.map((node) => node.region));
     const zones = new Set(owners.map(zoneOf));
     // The best rank that can exist; a node that has it ends the search.
     const spread = (regions.size < this.#regions ? 0 : 2) + (zones.size < this.#zones ? 0 : 1);
     let best: { node: NodeId; rank: number; load: number } | undefined;
     for (const id of candidates) {
-      const place = this.#places.get(id);
-      if (place === undefined || taken.includes(id) || id === barred) continue;
-      const rank = (regions.has(place.region) ? 2 : 0) + (zones.has(zoneOf(place)) ? 1 : 0);
+      const node = this.#byId.get(id);
+      if (node === undefined || taken.includes(id) || id === barred) continue;
+      const rank = (regions.has(node.region) ? 2 : 0) + (zones.has(zoneOf(node)) ? 1 : 0);
       const load = loads.isBelowBound(id) ? 0 : loads.relative(id);
       if (best !== undefined && (rank > best.rank || (rank === best.rank && load >= best.load))) {
         continue;

@@ -67,10 +67,10 @@ export function ringOf(nodes: readonly WeightedNode[]): Ring {
   const isSame = (one: KeptRing): boolean =>
     one.nodes.length === nodes.length &&
     one.nodes.every(({ id, weight }, at) => id === nodes[at]?.id && weight === nodes[at].weight);
-  const found = kept.find(isSame);
-  if (found !== undefined && found === kept[0]) return found.ring;
-  const latest = found ?? { nodes, ring: new Ring(nodes) };
-  kept = [latest, ...kept.filter((one) => one !== found)].slice(0, ringsKept);
+  const cached = kept.find(isSame);
+  if (cached !== undefined && cached === kept[0]) return cached.ring;
+  const latest = cached ?? { nodes, ring: new Ring(nodes) };
+  kept = [latest, ...kept.filter((one) => one !== cached)].slice(0, ringsKept);
   return latest.ring;
 }
 

@@ -112,8 +112,8 @@ function judge(bound: Instant, earlier: Shard, shard: Shard, seen: ServeObservat
   if (shard.takeover === "clean") {
     return sameMember(old, shard.primary) ? bound : longAgo;
   }
-  const known = replaced ? later(bound, seen.leaseEnd(old)) : bound;
+  const earliest = replaced ? later(bound, seen.leaseEnd(old)) : bound;
   // This leader missed a primary in between: its lease is over after a full lease.
   const skipped = shard.ordinal > earlier.ordinal + 1 || shard.primary === undefined;
-  return skipped ? later(known, after(seen.now, fullLease(seen.after.settings))) : known;
+  return skipped ? later(earliest, after(seen.now, fullLease(seen.after.settings))) : earliest;
 }

@@ -22,8 +22,8 @@ export class SlowJoins {
         continue;
       }
       const who = joining.map(memberText).join(" ");
-      const known = this.#since.get(id);
-      const since = known?.who === who ? known : { who, at: time.now };
+      const entry = this.#since.get(id);
+      const since = entry?.who === who ? entry : { who, at: time.now };
       this.#since.set(id, since);
       if (time.hasCome(after(since.at, slowMs))) slow.add(id);
     }

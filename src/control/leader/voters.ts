@@ -28,13 +28,13 @@ export function nextVoters(
   const reachable = Math.min(votersFor(nodes.length), voters.length + left.length);
   // ⚑ odd-voters
   const wanted = reachable % 2 === 0 ? reachable - 1 : reachable;
-  const places = voters.flatMap((id) => state.nodes.get(id) ?? []);
+  const records = voters.flatMap((id) => state.nodes.get(id) ?? []);
   const chosen: NodeId[] = [];
   while (voters.length + chosen.length < wanted) {
-    const next = leastCrowded(left, places);
+    const next = leastCrowded(left, records);
     if (next === undefined) break;
     left.splice(left.indexOf(next), 1);
-    places.push(next);
+    records.push(next);
     chosen.push(next.id);
   }
   return chosen;

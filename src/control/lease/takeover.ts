@@ -46,7 +46,7 @@ export class TakeoverWaits {
   }
 
   /** The leader sent the remaining time, counted from now. It can only shorten the wait. */
-  told(wait: ServeAfter, now: Instant): void {
+  shorten(wait: ServeAfter, now: Instant): void {
     const own = this.#waits.get(wait.shard);
     if (own === undefined || own.epoch !== wait.epoch) return;
     const until = after(now, stretched(wait.remainingMs, this.#settings));

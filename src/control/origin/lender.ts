@@ -42,12 +42,12 @@ export class PermitLender {
     for (const one of state.nodes.values()) if (one.state !== "GONE") nodes++;
     const { settings } = state;
     for (const { namespace, lost: permits, lostMs, ...report } of origins) {
-      const known = this.#namespaces.get(namespace);
-      if (known === undefined) continue;
+      const existing = this.#namespaces.get(namespace);
+      if (existing === undefined) continue;
       // Each process on the way has stretched the time a little.
-      const most = fullLease(settings) + loadMsMax(known.longestMs, settings);
+      const most = fullLease(settings) + loadMsMax(existing.longestMs, settings);
       const until = after(now, Math.min(stretched(lostMs, settings), most));
-      known.loans.heard(name, { report, heardSeq, lost: { permits, until } }, nodes);
+      existing.loans.heard(name, { report, heardSeq, lost: { permits, until } }, nodes);
     }
   }
 
@@ -85,7 +85,7 @@ export class PermitLender {
   }
 
   #reconfigure({ namespaces }: ControlState): void {
-    const known = new Set<NamespaceId>();
+    const namespaceIds = new Set<NamespaceId>();
     for (const { id, config } of namespaces.values()) {
       const present = this.#namespaces.get(id);
       // A new budget: nothing was lent of it before.
@@ -94,9 +94,10 @@ export class PermitLender {
         present.loans.total = permitsOf(config);
         present.longestMs = Math.max(present.longestMs, config.originTimeoutMs);
       }
-      if (permitsOf(config) > 0) known.add(id);
+      if (permitsOf(config) > 0) namespaceIds.add(id);
     }
-    for (const id of this.#namespaces.keys()) if (!known.has(id)) this.#namespaces.delete(id);
+    for (const id of this.#namespaces.keys())
+      if (!namespaceIds.has(id)) this.#namespaces.delete(id);
   }
 
   #open(id: NamespaceId, config: NamespaceConfig, unknownUntil: Instant): void {

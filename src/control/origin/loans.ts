@@ -52,9 +52,9 @@ export class Loans {
   /** The permits that earlier leaders had lost. */
   #inherited: LostPermits = { permits: 0, until: longAgo };
   /** The permits that processes had when this leader first heard of them. */
-  #found = 0;
+  #permitsAtFirst = 0;
   /** The lost permits that a later leader would hear of, too. */
-  #known = 0;
+  #lostRecorded = 0;
   #sharedAt: Instant = longAgo;
   #shares: ReadonlyMap<string, number> = new Map();
 
@@ -78,7 +78,7 @@ export class Loans {
     // Every later leader hears a majority, too.
     if (this.#loans.size * 2 <= nodes) return;
     const least = Math.min(...[...this.#loans.values()].map(({ knows }) => knows));
-    this.#known = Math.max(this.#known, least);
+    this.#lostRecorded = Math.max(this.#lostRecorded, least);
   }
 
   /** A process has ended, or must be treated so. Its loads may run until then. */
@@ -121,7 +121,7 @@ export class Loans {
     this.#ended.delete(member);
     this.#loans.set(member, loan);
     if (returned === undefined) {
-      this.#found += report.held;
+      this.#permitsAtFirst += report.held;
       // Every process repeats the same, as of different times.
       const permits = Math.max(lost.permits, this.#inherited.permits);
       this.#inherited = { permits, until: later(lost.until, this.#inherited.until) };
@@ -136,9 +136,9 @@ export class Loans {
    */
   #room(lost: number): number {
     const { total } = this;
-    this.#known = Math.min(this.#known, lost);
+    this.#lostRecorded = Math.min(this.#lostRecorded, lost);
     // ⚑ lost-loads-are-known
-    const unheard = lost - this.#known;
+    const unheard = lost - this.#lostRecorded;
     return Math.max(0, Math.min(total - unheard, 2 * total - lost));
   }
 
@@ -151,7 +151,10 @@ export class Loans {
     // All permits are lent at any time. So those that nobody reports to a new leader were lent to
     // processes that are gone.
     // ⚑ unreported-loads-count
-    lost.push({ permits: Math.max(0, this.total - this.#found), until: this.#unknownUntil });
+    lost.push({
+      permits: Math.max(0, this.total - this.#permitsAtFirst),
+      until: this.#unknownUntil,
+    });
     let permits = 0;
     let until = longAgo;
     for (const one of lost) {

@@ -112,7 +112,7 @@ export class Origin {
   }
 
   /** The caller is told only now that it may load, and may do so until then. */
-  told(load: string, until: Instant, now: Instant): void {
+  announced(load: string, until: Instant, now: Instant): void {
     const begun = this.#loads.get(load);
     if (begun === undefined) return;
     begun.begunAt = now;

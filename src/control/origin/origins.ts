@@ -24,7 +24,7 @@ const nothing: LostPermits = { permits: 0, until: longAgo };
 
 export class Origins {
   readonly #random: Random;
-  readonly #known = new Map<NamespaceId, OriginState>();
+  readonly #states = new Map<NamespaceId, OriginState>();
   /** The newest heartbeat whose confirmation counts. */
   #grantedSeq = 0;
 
@@ -34,40 +34,40 @@ export class Origins {
 
   /** A namespace's origin; undefined if it has no budget. */
   of(namespace: NamespaceId): Origin | undefined {
-    return this.#known.get(namespace)?.origin;
+    return this.#states.get(namespace)?.origin;
   }
 
   /** The origins with a budget, with their namespaces. */
   all(): readonly (readonly [NamespaceId, Origin])[] {
-    return [...this.#known].map(([id, { origin }]) => [id, origin]);
+    return [...this.#states].map(([id, { origin }]) => [id, origin]);
   }
 
   reconfigure({ namespaces }: ControlState, now: Instant): void {
-    const gone = new Set(this.#known.keys());
+    const gone = new Set(this.#states.keys());
     for (const { id, config } of namespaces.values()) {
       if (permitsOf(config) === 0) continue;
       gone.delete(id);
-      const present = this.#known.get(id);
+      const present = this.#states.get(id);
       if (present !== undefined) {
         present.origin.reconfigure(config, now);
         continue;
       }
       const origin = new Origin(config, this.#random);
-      this.#known.set(id, { origin, lost: nothing, reported: origin.report });
+      this.#states.set(id, { origin, lost: nothing, reported: origin.report });
     }
-    for (const id of gone) this.#known.delete(id);
+    for (const id of gone) this.#states.delete(id);
   }
 
   /** The part of a heartbeat. */
   report(now: Instant): readonly OriginReport[] {
-    return [...this.#known].map(([namespace, known]) => {
-      const { lost, origin } = known;
-      known.reported = origin.report;
+    return [...this.#states].map(([namespace, entry]) => {
+      const { lost, origin } = entry;
+      entry.reported = origin.report;
       const isOver = lost.until <= now || lost.permits === 0;
       const late = isOver
         ? { lost: 0, lostMs: 0 }
         : { lost: lost.permits, lostMs: Math.ceil(lost.until - now) };
-      return { namespace, ...known.reported, ...late };
+      return { namespace, ...entry.reported, ...late };
     });
   }
 
@@ -81,17 +81,17 @@ export class Origins {
     if (heartbeatSeq <= this.#grantedSeq) return;
     this.#grantedSeq = heartbeatSeq;
     const byNamespace = new Map(grants.map((grant) => [grant.namespace, grant]));
-    for (const [id, known] of this.#known) {
+    for (const [id, entry] of this.#states) {
       const grant = byNamespace.get(id);
-      known.origin.granted(grant?.permits ?? 0, now);
+      entry.origin.granted(grant?.permits ?? 0, now);
       if (grant === undefined) continue;
-      known.lost = { permits: grant.lost, until: after(now, stretched(grant.lostMs, settings)) };
+      entry.lost = { permits: grant.lost, until: after(now, stretched(grant.lostMs, settings)) };
     }
   }
 
   /** Whether the leader should hear at once: permits are free, or needed and not there. */
   hasNews(): boolean {
-    for (const { origin, reported } of this.#known.values()) {
+    for (const { origin, reported } of this.#states.values()) {
       const { held, wanted } = origin.report;
       if (held < reported.held || (wanted > held && reported.wanted <= reported.held)) return true;
     }
@@ -99,11 +99,11 @@ export class Origins {
   }
 
   tick(now: Instant): void {
-    for (const { origin } of this.#known.values()) origin.tick(now);
+    for (const { origin } of this.#states.values()) origin.tick(now);
   }
 
   /** The keys whose turn has come. */
   *admit(now: Instant): Iterable<KeyAddress> {
-    for (const { origin } of this.#known.values()) yield* origin.admit(now);
+    for (const { origin } of this.#states.values()) yield* origin.admit(now);
   }
 }

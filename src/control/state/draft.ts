@@ -175,8 +175,8 @@ export class Draft {
     this.#losses.push(loss);
   }
 
-  replaceLoss(position: number, loss: LossRecord): void {
-    this.#change({ losses: this.losses.with(position, loss) });
+  replaceLoss(index: number, loss: LossRecord): void {
+    this.#change({ losses: this.losses.with(index, loss) });
   }
 
   note(note: HistoryNote): void {

@@ -155,6 +155,6 @@ export function handOverOf(
   shard: { readonly pendingOp: number | undefined },
 ): HandOverRecord | undefined {
   if (shard.pendingOp === undefined) return undefined;
-  const found = operations.get(shard.pendingOp);
-  return found?.kind === "hand-over" ? found : undefined;
+  const pending = operations.get(shard.pendingOp);
+  return pending?.kind === "hand-over" ? pending : undefined;
 }

@@ -11,8 +11,8 @@ const maps = new WeakMap<readonly Shard[], ShardMap>();
 
 /** The state's shard map; the same object as long as neither shards nor nodes changed. */
 export function shardMapOf(state: ControlState): ShardMap {
-  const known = maps.get(state.shards);
-  if (known?.mapVersion === state.mapVersion) return known;
+  const cached = maps.get(state.shards);
+  if (cached?.mapVersion === state.mapVersion) return cached;
   const map: ShardMap = {
     mapVersion: state.mapVersion,
     shards: state.shards,
@@ -27,14 +27,14 @@ const addresses = new WeakMap<ControlState["nodes"], ReadonlyMap<NodeId, NodeAdd
 
 /** The same object as long as no node changed. */
 function addressesOf(nodes: ControlState["nodes"]): ReadonlyMap<NodeId, NodeAddress> {
-  const known = addresses.get(nodes);
-  if (known !== undefined) return known;
-  const found = new Map<NodeId, NodeAddress>();
+  const cached = addresses.get(nodes);
+  if (cached !== undefined) return cached;
+  const byNode = new Map<NodeId, NodeAddress>();
   for (const { id, address, httpAddress, region, zone, incarnation, state } of nodes.values()) {
-    found.set(id, { id, address, httpAddress, region, zone, incarnation, state });
+    byNode.set(id, { id, address, httpAddress, region, zone, incarnation, state });
   }
-  addresses.set(nodes, found);
-  return found;
+  addresses.set(nodes, byNode);
+  return byNode;
 }
 
 let lastTable = { shards: [] as readonly Shard[], table: new Uint16Array(slotCount) };

@@ -63,8 +63,8 @@ export function copiesAt(sites: readonly Site[]): number {
 /** The regions with nodes: the chosen ones in their order, then those with more memory. */
 function regionsFrom(chosen: readonly string[], nodes: readonly NodeRecord[]): readonly string[] {
   const rank = (region: string): number => {
-    const place = chosen.indexOf(region);
-    return place < 0 ? chosen.length : place;
+    const rank = chosen.indexOf(region);
+    return rank < 0 ? chosen.length : rank;
   };
   const memory = new Map<string, number>();
   for (const { region, memoryBytes } of nodes) {

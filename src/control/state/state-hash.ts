@@ -28,17 +28,17 @@ type HashOfMap<K, T> = (map: ReadonlyMap<K, T>) => number;
  * The hashes so far, separate for each cluster version ⚑: a record has other bytes in the next
  * version, and a node that began from a snapshot has no hashes of the older one.
  */
-const known = new Map<ClusterVersion, StateHasher>();
+const hashers = new Map<ClusterVersion, StateHasher>();
 
 /**
  * A 32-bit hash of the whole state. The cost depends on what changed since the last call, plus a
  * few nanoseconds for every record of a changed list, and for every part of a changed map.
  */
 export function stateHash(state: ControlState): number {
-  let hasher = known.get(state.clusterVersion);
+  let hasher = hashers.get(state.clusterVersion);
   if (hasher === undefined) {
     hasher = new StateHasher(state.clusterVersion);
-    known.set(state.clusterVersion, hasher);
+    hashers.set(state.clusterVersion, hasher);
   }
   return hasher.hash(state);
 }
@@ -46,7 +46,7 @@ export function stateHash(state: ControlState): number {
 /** The state's hashes in one cluster version. */
 class StateHasher {
   readonly #version: ClusterVersion;
-  readonly #known = new WeakMap<object, number>();
+  readonly #hashes = new WeakMap<object, number>();
   /** The latest list of each kind, with the hashes of its records. */
   readonly #lists = new Map<unknown, { list: readonly unknown[]; hashes: Uint32Array }>();
 
@@ -92,8 +92,8 @@ class StateHasher {
       for (let at = 0; at < list.length; at++) {
         const record = list[at] as T;
         const isKnown = before.list[at + lost] === record;
-        const known = isKnown ? before.hashes[at + lost] : undefined;
-        hashes[at] = known ?? this.#hashOf(record, shape);
+        const cached = isKnown ? before.hashes[at + lost] : undefined;
+        hashes[at] = cached ?? this.#hashOf(record, shape);
       }
       this.#lists.set(shape, { list, hashes });
       return combined([hashes]);
@@ -127,10 +127,10 @@ class StateHasher {
   }
 
   #once(key: object, compute: () => number): number {
-    const before = this.#known.get(key);
+    const before = this.#hashes.get(key);
     if (before !== undefined) return before;
     const hash = compute();
-    this.#known.set(key, hash);
+    this.#hashes.set(key, hash);
     return hash;
   }
 }

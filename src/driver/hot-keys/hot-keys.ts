@@ -108,17 +108,17 @@ export class HotKeys {
     const hot: Treated[] = [];
     const before = new Set(this.#hot);
     for (const use of uses) {
-      const known = this.#hot.find((one) => isSame(one, use));
+      const previous = this.#hot.find((one) => isSame(one, use));
       // A key that clients keep near looks cold here, would be given up, and be hot again ⚑.
       // ⚑ near-reads-count
       const demand = use.cost + use.nearReads;
       const weight = demand / seconds / this.#ability;
-      if (known !== undefined) before.delete(known);
-      const isHot = weight >= (known === undefined ? hotFrom : staysFrom);
-      const until = isHot ? after(now, hintMs) : (known?.until ?? now);
+      if (previous !== undefined) before.delete(previous);
+      const isHot = weight >= (previous === undefined ? hotFrom : staysFrom);
+      const until = isHot ? after(now, hintMs) : (previous?.until ?? now);
       if (until > now) {
         const load = use.cost / seconds / this.#ability;
-        hot.push(treated(use, { known, weight, load, seconds, now, until }));
+        hot.push(treated(use, { previous, weight, load, seconds, now, until }));
       }
     }
     // Hardly used in this window, but clients go on helping for a while.
@@ -137,7 +137,7 @@ function isSame(one: HotKey, { namespace, key }: KeyUse): boolean {
 function treated(
   { namespace, key, reads, nearReads, writes, bytes }: KeyUse,
   at: {
-    readonly known: Treated | undefined;
+    readonly previous: Treated | undefined;
     readonly weight: number;
     readonly load: number;
     readonly seconds: number;
@@ -145,8 +145,8 @@ function treated(
     readonly until: Instant;
   },
 ): Treated {
-  const { known, weight, load, seconds, now, until } = at;
-  const perWrite = known?.isKept === true ? readsToStayKept : readsToBeKept;
+  const { previous, weight, load, seconds, now, until } = at;
+  const perWrite = previous?.isKept === true ? readsToStayKept : readsToBeKept;
   // ⚑ rewritten-is-not-kept
   const isKept = reads + nearReads >= perWrite * writes;
   return {
@@ -158,7 +158,7 @@ function treated(
     nearReads: nearReads / seconds,
     writes: writes / seconds,
     bytes: bytes / seconds,
-    since: known?.since ?? now,
+    since: previous?.since ?? now,
     isKept,
     until,
     hint: isKept ? kept : spread,

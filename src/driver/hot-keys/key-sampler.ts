@@ -21,7 +21,7 @@ export type KeyUse = {
 };
 
 /** Keys that are counted at once. One that makes up more than a 64th of the work is found. */
-const places = 64;
+const capacity = 64;
 /** After so many requests, the sampler skips every second one, then three of four, and so on. */
 const samplesPerStep = 1024;
 /** Bytes of a value that cost as much as a small request. */
@@ -32,7 +32,7 @@ const seenToKeep = 2;
 type SampledKey = Omit<KeyUse, "key"> & { key: Uint8Array | undefined; seen: number };
 
 export class KeySampler {
-  readonly #heaviest = new SpaceSaving(places);
+  readonly #heaviest = new SpaceSaving(capacity);
   readonly #uses: SampledKey[] = [];
   readonly #random = new Random(1);
   /** One of so many requests is looked at. The gaps vary, so that no client's rhythm fits them. */
@@ -103,8 +103,8 @@ export class KeySampler {
 
   #indexOf({ id, name }: ResolvedNamespace, key: Uint8Array): number {
     const hash = hash32(key, id);
-    const known = this.#heaviest.find(hash);
-    if (known >= 0) return known;
+    const existing = this.#heaviest.find(hash);
+    if (existing >= 0) return existing;
     const at = this.#heaviest.take(hash);
     const none = { reads: 0, writes: 0, nearReads: 0, bytes: 0, cost: 0, seen: 0 };
     this.#uses[at] = { namespace: name, key: undefined, ...none };

@@ -122,11 +122,11 @@ export function coordinate(call: Uint8Array, items: PlainItems): Uint8Array {
   if (value !== undefined && value.kind !== asked.kind) throw taken(asked.kind);
   if (asked.kind === "limit") {
     const { marks: before } = value?.kind === "limit" ? value : { marks: [] };
-    const { marks, ...told } = take(before, asked, now);
+    const { marks, ...verdict } = take(before, asked, now);
     if (marks !== undefined) {
       items.set(key, values.encode({ kind: "limit", marks }), { ttl: asked.periodMs, tags: [] });
     }
-    return answers.encode({ kind: "limit", ...told });
+    return answers.encode({ kind: "limit", ...verdict });
   }
   const obstacle = asked.want === "take" ? lockObstacle(items.namespace) : undefined;
   if (obstacle !== undefined) throw obstacle;

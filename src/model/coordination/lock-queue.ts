@@ -78,15 +78,15 @@ export function decide(
   // ⚑ who-left-does-not-come-back
   if (gone.some((one) => one.owner === owner))
     return { fence: 0, ahead: 0, heldMs, state: undefined };
-  const place = waiting.findIndex((one) => one.owner === owner);
-  const ahead = (place < 0 ? waiting.length : place) + (holder === undefined ? 0 : 1);
+  const index = waiting.findIndex((one) => one.owner === owner);
+  const ahead = (index < 0 ? waiting.length : index) + (holder === undefined ? 0 : 1);
   // ⚑ locks-wait-in-order
   if (ahead === 0) {
     const others = waiting.filter((one) => one.owner !== owner);
     const state = { holder: { owner, fence: nextFence, until }, waiting: others, gone };
     return { fence: nextFence, ahead, heldMs: wish.ttlMs, state };
   }
-  return { fence: 0, ahead, heldMs, state: queued({ holder, waiting, gone }, wish, place, now) };
+  return { fence: 0, ahead, heldMs, state: queued({ holder, waiting, gone }, wish, index, now) };
 }
 
 function left({ holder, waiting, gone }: LockState, owner: string, now: number): LockAnswer {
@@ -104,12 +104,12 @@ function left({ holder, waiting, gone }: LockState, owner: string, now: number):
 function queued(
   { holder, waiting, gone }: LockState,
   { owner, placeMs }: LockWish,
-  place: number,
+  index: number,
   now: number,
 ): LockState | undefined {
   if (placeMs === 0) return undefined;
   const until = Math.ceil(now + placeMs);
-  const present = waiting[place];
+  const present = waiting[index];
   if (present === undefined) {
     if (waiting.length >= limits.lockWaitersMax) {
       throw new CacheError("OVERLOADED", `${waiting.length} callers wait for this lock already`);
@@ -118,5 +118,5 @@ function queued(
   }
   // Each change is a record for all copies, so not every question makes one.
   if (present.until - now > placeMs / 2) return undefined;
-  return { holder, waiting: waiting.with(place, { owner, until }), gone };
+  return { holder, waiting: waiting.with(index, { owner, until }), gone };
 }

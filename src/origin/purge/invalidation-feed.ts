@@ -123,8 +123,8 @@ export class InvalidationFeed {
 
   /** A shard that was split off goes on from where the other half was. */
   #followedShard(shard: number, slots: FollowedShard["slots"]): FollowedShard {
-    const known = this.#shards.get(shard);
-    if (known !== undefined) return known;
+    const existing = this.#shards.get(shard);
+    if (existing !== undefined) return existing;
     const from = [...this.#shards.values()].find(
       (one) => one.slots.lo <= slots.lo && slots.hi <= one.slots.hi,
     );
@@ -147,8 +147,8 @@ export class InvalidationFeed {
   }
 
   #linkTo(address: string): Link | undefined {
-    const known = this.#links.get(address);
-    if (known !== undefined) return known;
+    const existing = this.#links.get(address);
+    if (existing !== undefined) return existing;
     if ((this.#restUntil.get(address) ?? 0) > performance.now()) return undefined;
     const { dial, name, namespaces, onTrouble } = this.#parts;
     const client = dial(address);

@@ -40,11 +40,11 @@ export class NginxFiles implements FrontCache {
   async purge(keys: readonly string[] | undefined, signal: AbortSignal): Promise<void> {
     try {
       const wanted = keys && new Set(keys);
-      const found: string[] = [];
+      const paths: string[] = [];
       await this.#visit(this.#root, 0, signal, (path, page) => {
-        if (wanted === undefined || page.keys.some((key) => wanted.has(key))) found.push(path);
+        if (wanted === undefined || page.keys.some((key) => wanted.has(key))) paths.push(path);
       });
-      await each(found, (path) => rm(path, { force: true }));
+      await each(paths, (path) => rm(path, { force: true }));
     } catch (error) {
       if (signal.aborted) throw error;
       throw new PurgeError(error instanceof Error ? error.message : String(error));
@@ -66,16 +66,16 @@ export class NginxFiles implements FrontCache {
   }
 
   async #folder(path: string): Promise<Folder> {
-    const known = this.#folders.get(path);
+    const cached = this.#folders.get(path);
     const { mtimeMs } = await stat(path);
-    if (known !== undefined && known.changedAt === mtimeMs) return known;
+    if (cached !== undefined && cached.changedAt === mtimeMs) return cached;
     const entries = await readdir(path, { withFileTypes: true });
     const folders = entries.filter((one) => one.isDirectory()).map(({ name }) => name);
     const files = new Map<string, Page>();
     // Files that nginx still writes have longer names.
     const pages = entries.filter((one) => one.isFile() && /^[0-9a-f]{32}$/.test(one.name));
     await each(pages, async ({ name }) => {
-      const page = await pageOf(join(path, name), known?.files.get(name));
+      const page = await pageOf(join(path, name), cached?.files.get(name));
       if (page !== undefined) files.set(name, page);
     });
     // A change within the same tick of the clock would not show.
@@ -87,7 +87,7 @@ export class NginxFiles implements FrontCache {
 }
 
 /** Undefined = the file has gone meanwhile. */
-async function pageOf(path: string, known: Page | undefined): Promise<Page | undefined> {
+async function pageOf(path: string, cached: Page | undefined): Promise<Page | undefined> {
   const file = await open(path).catch((error: NodeJS.ErrnoException) => {
     if (error.code === "ENOENT") return undefined;
     throw error;
@@ -95,7 +95,7 @@ async function pageOf(path: string, known: Page | undefined): Promise<Page | und
   if (file === undefined) return undefined;
   try {
     const { mtimeMs }: Stats = await file.stat();
-    if (known?.writtenAt === mtimeMs) return known;
+    if (cached?.writtenAt === mtimeMs) return cached;
     const { buffer, bytesRead } = await file.read(Buffer.alloc(headBytes), 0, headBytes, 0);
     const head = buffer.toString("latin1", 0, bytesRead);
     const start = head.indexOf("\nKEY: ");

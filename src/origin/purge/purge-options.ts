@@ -52,7 +52,7 @@ export type PurgeSettings = {
   readonly againMs: number;
 };
 
-const known = new Set([
+const allowed = new Set([
   "cache",
   "tls",
   "token",
@@ -67,8 +67,8 @@ const usualAgain = "5s";
 /** @throws {CacheError} INVALID_ARGUMENT naming the option that is wrong */
 export function purgeSettings(options: PurgeOptions): PurgeSettings {
   for (const name of Object.keys(options)) {
-    if (known.has(name as keyof PurgeOptions)) continue;
-    throw invalid(`${name} is no option; known are ${[...known].join(", ")}`);
+    if (allowed.has(name as keyof PurgeOptions)) continue;
+    throw invalid(`${name} is no option; known are ${[...allowed].join(", ")}`);
   }
   const { cache, tls, token, purge, name = "purge", state, again = usualAgain } = options;
   const endpoints = typeof cache === "string" ? [cache] : cache;

@@ -575,8 +575,8 @@ export class AdminClient {
   async #basis(options: AdminOptions): Promise<Basis> {
     const { router, settings } = this.#parts;
     const { addresses } = router;
-    const known = this.#leader;
-    const order = known === undefined ? addresses : [...new Set([known, ...addresses])];
+    const lastLeader = this.#leader;
+    const order = lastLeader === undefined ? addresses : [...new Set([lastLeader, ...addresses])];
     const any = await this.#basisAt(order, waitOf(options, settings), options);
     this.#leader = any.leader === "" ? undefined : router.addressOf(any.leader);
     if (this.#leader === undefined || any.node === any.leader) return any;

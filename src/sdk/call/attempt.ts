@@ -43,7 +43,7 @@ export class Attempt {
   /** The caller's trace, for the node's log. */
   trace: TraceContext | undefined;
   /** Its position among all attempts written to the stream. */
-  place = 0;
+  ticket = 0;
   /** Its size on the stream in bytes. */
   bytes = 0;
 

@@ -38,7 +38,7 @@ export class Detours {
   }
 
   /** A node has answered for a primary that was silent. */
-  found(primary: string, via: string): void {
+  noteDetour(primary: string, via: string): void {
     this.#ways.set(primary, { via, askedAt: this.#parts.now() });
   }
 

@@ -20,15 +20,15 @@ class EndingResolver implements experimental.Resolver {
 
   constructor(target: Uri, listener: experimental.ResolverListener, options: ChannelOptions) {
     const signal: unknown = options[signalOption];
-    const told: experimental.ResolverListener = (found, ...more) => {
-      if (!found.ok) return listener(found, ...more);
+    const filter: experimental.ResolverListener = (result, ...more) => {
+      if (!result.ok) return listener(result, ...more);
       // grpc-js hands the address to `net.connect`, which takes a signal beside host and port.
-      const value = found.value.map(({ addresses }) => ({
+      const value = result.value.map(({ addresses }) => ({
         addresses: addresses.map((address) => ({ ...address, signal })),
       }));
       return listener({ ok: true, value }, ...more);
     };
-    this.#names = experimental.createResolver({ ...target, scheme: "dns" }, told, options);
+    this.#names = experimental.createResolver({ ...target, scheme: "dns" }, filter, options);
   }
 
   updateResolution(): void {

@@ -264,7 +264,7 @@ export class NodeStream {
    * Whether the node is still working towards this attempt: it answers, but has answered nothing
    * that was written later. Asking another node would only make both busier.
    */
-  #isInLine({ place }: Attempt, now: number): boolean {
+  #isInLine({ ticket: place }: Attempt, now: number): boolean {
     return place > this.#reached && now - this.#answeredAt < this.#progressMs;
   }
 
@@ -292,7 +292,7 @@ export class NodeStream {
     if (this.#open++ === 0) this.#askedAt = this.#parts.turn.now();
     if (attempt.operation.waitMs !== undefined) this.#waiting.add(attempt);
     attempt.tag = tag;
-    attempt.place = ++this.#written;
+    attempt.ticket = ++this.#written;
     attempt.bytes = this.#frame.length - before;
     this.#openBytes += attempt.bytes;
     attempt.overdueAt += this.#openBytes / bytesPerMs;
@@ -449,9 +449,9 @@ export class NodeStream {
     this.#openBytes -= attempt.bytes;
     this.#waiting.answered(attempt);
     this.#learn(attempt);
-    if (attempt.place > this.#reached) {
-      this.#reached = attempt.place;
-      this.#waiting.reached(attempt.place);
+    if (attempt.ticket > this.#reached) {
+      this.#reached = attempt.ticket;
+      this.#waiting.reached(attempt.ticket);
     }
     if (attempt.owner.over) {
       attempt.operation.unheard?.(this.#reader, result);
@@ -507,7 +507,7 @@ export class NodeStream {
       (failure.outcome === "refused" ? failure : unsentError(this.#address, failure.message));
     for (const attempt of attempts) {
       if (attempt === undefined || attempt.owner.over) continue;
-      attempt.owner.failed(attempt, attempt.place > sent ? unsent : failure);
+      attempt.owner.failed(attempt, attempt.ticket > sent ? unsent : failure);
     }
     for (const attempt of backlog) {
       if (!attempt.owner.over) attempt.owner.failed(attempt, unsent);

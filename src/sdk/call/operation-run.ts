@@ -231,8 +231,8 @@ export class OperationRun<Result> implements AttemptOwner {
     const { router, isolation } = this.#parts;
     const address = this.#isCutOffThere ? isolation?.undecided : undefined;
     if (address === undefined) return undefined;
-    const known = router.epochOf(this.#operation.slot);
-    return { address, epoch: noEpoch, known, settled: false };
+    const latestEpoch = router.epochOf(this.#operation.slot);
+    return { address, epoch: noEpoch, latestEpoch, settled: false };
   }
 
   /** Remembers a node that has answered for a primary which does not answer this client. */
@@ -240,7 +240,8 @@ export class OperationRun<Result> implements AttemptOwner {
     const { router, detours } = this.#parts;
     const primary = router.primaryAddress(router.shardOf(this.#operation.slot));
     const wasTried = this.#tried.some((one) => one.address === primary);
-    if (primary !== undefined && primary !== address && wasTried) detours?.found(primary, address);
+    if (primary !== undefined && primary !== address && wasTried)
+      detours?.noteDetour(primary, address);
   }
 
   #detour(): Route | undefined {
@@ -252,7 +253,7 @@ export class OperationRun<Result> implements AttemptOwner {
       detours?.failed(address);
       return undefined;
     }
-    return { address, epoch: noEpoch, known: router.epochOf(slot), settled: false };
+    return { address, epoch: noEpoch, latestEpoch: router.epochOf(slot), settled: false };
   }
 
   /** A copy that may answer instead of the primary: the nearest, or one that has less to do. */
@@ -275,13 +276,13 @@ export class OperationRun<Result> implements AttemptOwner {
       isolation?.end();
       return undefined;
     }
-    const known = router.epochOf(this.#operation.slot);
-    return { address, epoch: noEpoch, known, settled: false };
+    const latestEpoch = router.epochOf(this.#operation.slot);
+    return { address, epoch: noEpoch, latestEpoch, settled: false };
   }
 
   #submit(route: Route, at: number): void {
     const { streams, settings } = this.#parts;
-    this.#routedAt = route.known;
+    this.#routedAt = route.latestEpoch;
     this.#attempts++;
     this.#open++;
     const patienceMs = tryTimeout(this.#attempts, settings.tryTimeoutMs);

@@ -24,10 +24,10 @@ export class WaitingCallers {
   }
 
   /** The node has read everything up to this place in the stream. */
-  reached(place: number): void {
+  reached(ticket: number): void {
     for (;;) {
       const attempt = this.#untaken.at(0);
-      if (attempt === undefined || attempt.place > place) return;
+      if (attempt === undefined || attempt.ticket > ticket) return;
       this.#untaken.shift();
       if (attempt.isAnswered) continue;
       attempt.isParked = true;

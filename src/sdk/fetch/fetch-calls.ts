@@ -116,13 +116,13 @@ export class FetchCalls {
 }
 
 function refusalOf(body: string, status: number): CacheError {
-  let told: ErrorBody = {};
+  let failure: ErrorBody = {};
   try {
-    told = JSON.parse(body) as ErrorBody;
+    failure = JSON.parse(body) as ErrorBody;
   } catch {
     // Something in between has answered.
   }
-  const { error } = told;
+  const { error } = failure;
   if (typeof error === "object") {
     const { code, message, outcome, retryable, retryAfterMs } = error;
     const cause = retryAfterMs === undefined ? undefined : { retryAfterMs };

@@ -66,9 +66,9 @@ export class ProtoMessage {
         kind === bytesKind ? varint() : kind === fixed64Kind ? 8 : kind === fixed32Kind ? 4 : 0;
       const value = kind === varintKind ? varint() : bytes.subarray(at, at + length);
       at += length;
-      const known = this.#fields.get(tag >> 3);
-      if (known === undefined) this.#fields.set(tag >> 3, [value]);
-      else known.push(value);
+      const existing = this.#fields.get(tag >> 3);
+      if (existing === undefined) this.#fields.set(tag >> 3, [value]);
+      else existing.push(value);
     }
   }
 

@@ -75,7 +75,7 @@ export class Claims<Value> {
     const isNear = waitMs === 0 && !this.#home.parts.outage.isOn;
     const reading = isNear ? this.#findNearby(key, settings) : undefined;
     if (reading === undefined) return this.#askPrimary(key, settings, waitMs);
-    return reading.then((found) => found ?? this.#askPrimary(key, settings, waitMs));
+    return reading.then((claim) => claim ?? this.#askPrimary(key, settings, waitMs));
   }
 
   /** Not an async function: `getOrLoad` is as fast as its hits, and each promise costs time. */

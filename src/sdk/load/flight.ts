@@ -32,7 +32,7 @@ export class Flight<Result> {
   }
 
   /** Whether the answer is valid for the caller at this place. */
-  isFor(place: number): boolean {
-    return place <= this.#answered;
+  isFor(ticket: number): boolean {
+    return ticket <= this.#answered;
   }
 }

@@ -181,8 +181,8 @@ export class LoadCalls<Value> {
       const ttl = ttlFields(value === undefined ? ttlOf(negativeTtl) : ttlMs);
       const jitter = ttlJitterPct === undefined ? {} : { ttlJitterPct };
       const kept = { tags: [...tags], ...ttl, ...grace, ...jitter, writeConcern };
-      const found = value === undefined ? { notFound: true } : { value: value.bytes };
-      return await this.#fill(keyBytes(key), { token, ...found, ...kept });
+      const outcome = value === undefined ? { notFound: true } : { value: value.bytes };
+      return await this.#fill(keyBytes(key), { token, ...outcome, ...kept });
     } catch (reason) {
       const { name: namespace } = this.#home;
       const isOld = status !== "MISS" && isUnstorable(reason);

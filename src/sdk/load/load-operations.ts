@@ -89,7 +89,7 @@ export class LoadOperation<Value> implements Operation<Claim<Value>> {
     if (plain.readGet(from, result.end) && plain.status === Status.HIT) {
       if (plain.hotMs !== 0) claimant.hot?.learn(this.#request.key, this.slot, plain);
       claimant.saw(this.slot, plain.version);
-      return this.#found(hit, plain, node, from);
+      return this.#withValue(hit, plain, node, from);
     }
     const reply = this.#decode(from, result);
     const status = statuses[reply.status] ?? "MISS";
@@ -106,11 +106,11 @@ export class LoadOperation<Value> implements Operation<Claim<Value>> {
       originBusy,
     };
     if (status !== "HIT" && status !== "STALE") return claim;
-    return this.#found(claim, nearReplyOf(reply), reply.servedBy?.node || node, reply.value);
+    return this.#withValue(claim, nearReplyOf(reply), reply.servedBy?.node || node, reply.value);
   }
 
   /** Adds the value to the claim, or changes the claim's status if the codec cannot read it. */
-  #found(
+  #withValue(
     { status, token, loadStamp, leaseMs }: Claim<Value>,
     near: NearReply,
     node: string,

@@ -92,10 +92,10 @@ export class Loads<Value> {
     if (present?.isLoading && isInLoader())
       for (const name of this.#namesOf([key])) checkEnds(name);
     const flight = present ?? this.#begin(key, loader, settings);
-    const place = flight.join();
-    if (place === 1) return flight.result;
+    const ticket = flight.join();
+    if (ticket === 1) return flight.result;
     return flight.result.then((value) => {
-      if (flight.isFor(place) || signal?.aborted) return flight.copy ? flight.copy() : value;
+      if (flight.isFor(ticket) || signal?.aborted) return flight.copy ? flight.copy() : value;
       return this.#shared(key, loader, settings, signal);
     });
   }
@@ -159,9 +159,9 @@ export class Loads<Value> {
     for (const key of keys) slotOfKey(key);
     options.signal?.throwIfAborted();
     const names = keys.map(distinctName);
-    const places = new Map(keys.map((key, at) => [names[at], key]));
+    const keysByName = new Map(keys.map((key, at) => [names[at], key]));
     // The caller may reuse its buffers. Its loader gets them if they still hold the keys.
-    const given = new Map([...places.values()].map((key) => [ownKey(key) as Name, key]));
+    const given = new Map([...keysByName.values()].map((key) => [ownKey(key) as Name, key]));
     const different = [...given.keys()];
     const asGiven: ManyLoader<Name, Value> = (some, context) => {
       return loader(
@@ -171,8 +171,8 @@ export class Loads<Value> {
     };
     const load = () => this.#many(different, asGiven, options, settings);
     const loading = isInLoader() ? awaited(this.#namesOf(different), load) : load();
-    const found = await orAborted(loading, options.signal);
-    const values = new Map([...places.keys()].map((name, at) => [name, found[at]]));
+    const results = await orAborted(loading, options.signal);
+    const values = new Map([...keysByName.keys()].map((name, at) => [name, results[at]]));
     const taken = new Set<string>();
     return names.map((name) => {
       const value = values.get(name);
@@ -191,7 +191,7 @@ export class Loads<Value> {
     settings: LoadSettings<Value>,
   ): Promise<readonly (Value | undefined)[]> {
     const claims = await this.#claimAll(keys, settings, options.signal);
-    const found = claims.map(({ value }) => value);
+    const results = claims.map(({ value }) => value);
     const owed: Owed<Value>[] = [];
     const waits: Promise<void>[] = [];
     const held = claims.some(({ token }) => token !== undefined);
@@ -206,7 +206,7 @@ export class Loads<Value> {
         };
         waits.push(
           this.one(key, alone, options).then((value) => {
-            found[at] = value;
+            results[at] = value;
           }),
         );
       } else if (claim.status === "MISS" || claim.token !== undefined)
@@ -216,7 +216,7 @@ export class Loads<Value> {
     const isWithoutCache = owed.length > 0 && owed.every(({ claim }) => claim === nothing);
     const loading = isWithoutCache ? this.#alone(load, settings) : load();
     const fresh = loading.then((values) => {
-      for (const [place, { at }] of owed.entries()) found[at] = values[place];
+      for (const [index, { at }] of owed.entries()) results[at] = values[index];
     });
     const isMissing = owed.some(({ claim }) => claim.status === "MISS");
     const isStale = owed.some(({ claim }) => claim.status === "STALE");
@@ -224,11 +224,11 @@ export class Loads<Value> {
     // If one key has to be waited for anyway, the others get their new values too.
     const loaded = isMissing ? fresh : this.#freshOr(undefined, fresh, softMs);
     await Promise.all([loaded, ...waits]);
-    if (later.length === 0) return found;
+    if (later.length === 0) return results;
     const rest = later.map((at) => keys[at] as Name);
     const next = await this.#many(rest, loader, options, settings);
-    for (const [place, at] of later.entries()) found[at] = next[place];
-    return found;
+    for (const [index, at] of later.entries()) results[at] = next[index];
+    return results;
   }
 
   /**
@@ -353,12 +353,12 @@ export class Loads<Value> {
     let loaded: LoaderResult<Value>[];
     try {
       const keys = owed.map(({ key }) => key as Name);
-      const found = await this.#asLoader(keys, () =>
+      const loaderResult = await this.#asLoader(keys, () =>
         withinTime(settings.hardMs, (signal) => loader(keys, { signal })),
       );
-      const values = oneEach(keys, found);
-      loaded = owed.map((_, place) => {
-        const value = values[place];
+      const values = oneEach(keys, loaderResult);
+      loaded = owed.map((_, index) => {
+        const value = values[index];
         const tags = tagsOf(value, settings);
         return { value: formOf(this.#home.codec, value), tags, negativeTtl: undefined };
       });
@@ -366,8 +366,8 @@ export class Loads<Value> {
       for (const { key, claim } of owed) this.#calls.failed(key, claim);
       throw error;
     }
-    const filled = loaded.map((one, place) => {
-      const { key, claim } = owed[place] ?? { key: "", claim: nothing };
+    const filled = loaded.map((one, index) => {
+      const { key, claim } = owed[index] ?? { key: "", claim: nothing };
       return claim === nothing ? undefined : this.#calls.fill(key, claim, one, settings);
     });
     await Promise.all(filled);

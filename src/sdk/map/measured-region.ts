@@ -9,9 +9,9 @@ export type MeasuredRegionParts = {
   /** Monotonic milliseconds. */
   readonly now: () => number;
   /** The region of the client's options; empty = none. */
-  readonly told: string;
+  readonly configured: string;
   /** Called with every other region than before. */
-  readonly found: (region: string) => void;
+  readonly onRegion: (region: string) => void;
 };
 
 /** The health check of gRPC: every node answers it at once, whatever its release. */
@@ -54,12 +54,12 @@ export class MeasuredRegion {
 
   constructor(parts: MeasuredRegionParts) {
     this.#parts = parts;
-    this.#region = parts.told;
+    this.#region = parts.configured;
   }
 
   /** Looks for the nearest region if the map has several and the options name none of them. */
   follow(map: ClusterMap): void {
-    const { told, now } = this.#parts;
+    const { configured, now } = this.#parts;
     const regions = new Map<string, string[]>();
     for (const { region, address, state } of map.nodes.values()) {
       if (state === "GONE" || address === "") continue;
@@ -67,7 +67,7 @@ export class MeasuredRegion {
       if (addresses === undefined) regions.set(region, [address]);
       else if (addresses.length < nodesEach) addresses.push(address);
     }
-    if (regions.size < 2 || regions.has(told)) return;
+    if (regions.size < 2 || regions.has(configured)) return;
     const names = [...regions.keys()].sort().join(" ");
     if (names === this.#compared && now() - this.#comparedAt < againMs) return;
     this.#compared = names;
@@ -85,7 +85,7 @@ export class MeasuredRegion {
     const nearest = times.reduce((best, one) => (one.ms < best.ms ? one : best));
     if (nearest.ms === Number.POSITIVE_INFINITY || nearest.region === this.#region) return;
     this.#region = nearest.region;
-    this.#parts.found(nearest.region);
+    this.#parts.onRegion(nearest.region);
   }
 
   async #fastest(address: string): Promise<number> {

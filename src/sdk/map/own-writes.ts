@@ -10,19 +10,19 @@ export class OwnWrites {
   #sequences: Float64Array | undefined;
 
   /** The greatest sequence that this client has written in the slot; 0 = none. */
-  of(place: Slot): number {
-    return this.#sequences?.[place] ?? 0;
+  of(slot: Slot): number {
+    return this.#sequences?.[slot] ?? 0;
   }
 
-  note(place: Slot, sequence: number): void {
+  note(slot: Slot, sequence: number): void {
     this.#sequences ??= new Float64Array(slotCount);
-    if (sequence > (this.#sequences[place] ?? 0)) this.#sequences[place] = sequence;
+    if (sequence > (this.#sequences[slot] ?? 0)) this.#sequences[slot] = sequence;
   }
 
   /** Notes an invalidation. */
   noteAll(parts: readonly { readonly slots: SlotRange; readonly sequence: number }[]): void {
     for (const { slots, sequence } of parts) {
-      for (let place = slots.lo; place <= slots.hi; place++) this.note(place as Slot, sequence);
+      for (let slot = slots.lo; slot <= slots.hi; slot++) this.note(slot as Slot, sequence);
     }
   }
 

@@ -12,7 +12,7 @@ export type Route = {
   /** The epoch to send, which made this node the primary. 0 = not routed by the map. */
   readonly epoch: Epoch;
   /** The latest known epoch of the shard; 0 = unknown. */
-  readonly known: Epoch;
+  readonly latestEpoch: Epoch;
   /**
    * Whether the node should answer at once and without help. Attempts that a node must forward, or
    * hold until a takeover is over, go separately, so that they do not delay the others.
@@ -98,8 +98,8 @@ export class Router {
    * taken only once nobody else answers.
    */
   learn(map: ClusterMap, now: number): boolean {
-    const known = this.#map.clusterId;
-    if (known !== "" && map.clusterId !== known) {
+    const clusterId = this.#map.clusterId;
+    if (clusterId !== "" && map.clusterId !== clusterId) {
       if (map.clusterId === "") return true;
       if (!this.#isAllThereIs(map.clusterId, now)) return false;
       this.#map = emptyMap;
@@ -145,8 +145,8 @@ export class Router {
 
   /** The shard that owns the slot, or undefined while no map is known. */
   shardOf(slot: Slot): ShardView | undefined {
-    const position = this.#map.slotTable[slot];
-    return position === undefined ? undefined : this.#map.shards[position];
+    const index = this.#map.slotTable[slot];
+    return index === undefined ? undefined : this.#map.shards[index];
   }
 
   /** Whether the primary of the slot's shard is in another region than this client. */
@@ -178,10 +178,10 @@ export class Router {
     const primary = this.primaryAddress(shard);
     if (primary !== undefined && !tried.has(primary) && this.#health.admits(primary, now)) {
       const settled = this.#isSettled(shard, now);
-      return { address: primary, epoch: present, known: present, settled };
+      return { address: primary, epoch: present, latestEpoch: present, settled };
     }
     const address = this.#other(shard, tried, now);
-    return { address, epoch: noEpoch, known: present, settled: false };
+    return { address, epoch: noEpoch, latestEpoch: present, settled: false };
   }
 
   /**
@@ -202,7 +202,9 @@ export class Router {
     }
     const address = best === undefined ? undefined : this.addressOf(best.node);
     const { epoch } = shard;
-    return address === undefined ? undefined : { address, epoch, known: epoch, settled: true };
+    return address === undefined
+      ? undefined
+      : { address, epoch, latestEpoch: epoch, settled: true };
   }
 
   /**
@@ -227,7 +229,7 @@ export class Router {
     if (this.#health.isSuspect(a, now) || this.#health.isSuspect(b, now)) return undefined;
     const address = busy(b) < busy(a) ? b : a;
     const { epoch } = shard;
-    return { address, epoch, known: epoch, settled: address === this.primaryAddress(shard) };
+    return { address, epoch, latestEpoch: epoch, settled: address === this.primaryAddress(shard) };
   }
 
   #take(map: ClusterMap): void {
@@ -235,7 +237,9 @@ export class Router {
     this.#direct = map.shards.map((shard) => {
       const address = this.primaryAddress(shard);
       const { epoch } = shard;
-      return address === undefined ? undefined : { address, epoch, known: epoch, settled: true };
+      return address === undefined
+        ? undefined
+        : { address, epoch, latestEpoch: epoch, settled: true };
     });
   }
 

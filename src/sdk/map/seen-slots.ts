@@ -7,32 +7,32 @@ import type { Seen } from "../call/operation.js";
 
 /** The newest version that a session has seen, for each slot. */
 export class SeenSlots implements Seen {
-  readonly #slotsAround: (place: Slot) => SlotRange;
+  readonly #slotsAround: (slot: Slot) => SlotRange;
   token: SessionToken;
 
   /** @param slotsAround the slots of the same shard, which share one series of sequences */
-  constructor(token: SessionToken, slotsAround: (place: Slot) => SlotRange) {
+  constructor(token: SessionToken, slotsAround: (slot: Slot) => SlotRange) {
     this.token = token;
     this.#slotsAround = slotsAround;
   }
 
-  tokenOf(place: Slot): Uint8Array {
+  tokenOf(slot: Slot): Uint8Array {
     const own = new SessionToken();
-    for (const one of this.token.all(place)) own.note({ lo: place, hi: place }, one);
+    for (const one of this.token.all(slot)) own.note({ lo: slot, hi: slot }, one);
     return own.bytes();
   }
 
-  last(place: Slot): number {
-    return this.token.of(place);
+  last(slot: Slot): number {
+    return this.token.of(slot);
   }
 
-  confirm(place: Slot, upTo: number): void {
-    this.token.confirm(place, upTo as Sequence);
+  confirm(slot: Slot, upTo: number): void {
+    this.token.confirm(slot, upTo as Sequence);
   }
 
-  note(place: Slot, sequence: number): void {
-    if (sequence > this.token.of(place)) {
-      this.token.note(this.#slotsAround(place), sequence as Sequence);
+  note(slot: Slot, sequence: number): void {
+    if (sequence > this.token.of(slot)) {
+      this.token.note(this.#slotsAround(slot), sequence as Sequence);
     }
   }
 
@@ -42,7 +42,7 @@ export class SeenSlots implements Seen {
   }
 
   /** Forgets the slot's shard after the writes that the session saw were lost. */
-  forget(place: Slot): void {
-    this.token.forget(this.#slotsAround(place));
+  forget(slot: Slot): void {
+    this.token.forget(this.#slotsAround(slot));
   }
 }

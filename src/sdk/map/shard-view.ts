@@ -70,10 +70,10 @@ export function clusterMapOf(parts: {
 }
 
 /** Whether a shard's record is newer than the known one. */
-export function isNewer(shard: ShardView, known: ShardView | undefined): boolean {
-  if (known === undefined) return true;
-  if (shard.epoch !== known.epoch) return shard.epoch > known.epoch;
-  return shard.configVersion > known.configVersion;
+export function isNewer(shard: ShardView, previous: ShardView | undefined): boolean {
+  if (previous === undefined) return true;
+  if (shard.epoch !== previous.epoch) return shard.epoch > previous.epoch;
+  return shard.configVersion > previous.configVersion;
 }
 
 /** The map with these records, as far as they are newer than its own. */
@@ -82,8 +82,8 @@ export function mapWithShards(map: ClusterMap, records: readonly ShardView[]): C
   const newer = records.filter((record) => isNewer(record, byId.get(record.id)));
   if (newer.length === 0) return map;
   const sameSlots = newer.every((record) => {
-    const known = byId.get(record.id);
-    return known?.slots.lo === record.slots.lo && known.slots.hi === record.slots.hi;
+    const previous = byId.get(record.id);
+    return previous?.slots.lo === record.slots.lo && previous.slots.hi === record.slots.hi;
   });
   for (const record of newer) byId.set(record.id, record);
   const shards = [...byId.values()].sort((a, b) => a.id - b.id);
@@ -92,8 +92,8 @@ export function mapWithShards(map: ClusterMap, records: readonly ShardView[]): C
 
 function slotTableOf(shards: readonly ShardView[]): Uint16Array {
   const table = new Uint16Array(slotCount).fill(noShard);
-  shards.forEach((shard, position) => {
-    table.fill(position, shard.slots.lo, shard.slots.hi + 1);
+  shards.forEach((shard, index) => {
+    table.fill(index, shard.slots.lo, shard.slots.hi + 1);
   });
   return table;
 }

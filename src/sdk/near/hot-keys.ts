@@ -39,7 +39,7 @@ export type HotKeysParts = {
   /** Tells the primary of a slot's shard what a near cache has answered. */
   readonly report: (slot: Slot, reads: cache.v1.NearReads.$Properties) => void;
   /** Called when a key becomes hot. From now on, {@link HotKeys.tick} has work. */
-  readonly found: (namespace: string, key: HotKey) => void;
+  readonly onHot: (namespace: string, key: HotKey) => void;
   /** Monotonic milliseconds. */
   readonly now: () => number;
   /** From 0 up to 1. */
@@ -118,19 +118,19 @@ export class HotNamespace {
 
   /** Takes the hint of a reply. */
   learn(key: Key, slot: Slot, { hotMs, hot: isKept, isCopys = false }: HotReply): void {
-    const { now, found, near, open, random } = this.#parts;
+    const { now, onHot, near, open, random } = this.#parts;
     const until = now() + hotMs * (1 + spreadShare * random());
     const name = nameOf(key);
-    const known = this.#keys.get(name);
-    if (known !== undefined) {
-      known.until = until;
-      if (known.isKept === isKept || isCopys) return;
-      known.isKept = isKept;
+    const existing = this.#keys.get(name);
+    if (existing !== undefined) {
+      existing.until = until;
+      if (existing.isKept === isKept || isCopys) return;
+      existing.isKept = isKept;
     } else {
       if (this.#keys.size >= keysMax) return;
       const hotKey: HotKey = { key, slot, isKept, until, reads: 0 };
       this.#keys.set(name, hotKey);
-      found(this.name, hotKey);
+      onHot(this.name, hotKey);
     }
     if (near?.namespace(this.name) !== undefined) return;
     if (isKept) this.own ??= open(this.name, (shard) => this.#isIn(shard));

@@ -47,13 +47,13 @@ export class NearItem {
   #answer: Promise<unknown> | undefined;
 
   constructor(
-    place: { readonly namespace: Home; readonly key: string; readonly slot: Slot },
+    name: { readonly namespace: Home; readonly key: string; readonly slot: Slot },
     fields: NearFields,
     since: number,
   ) {
-    this.namespace = place.namespace;
-    this.key = place.key;
-    this.slot = place.slot;
+    this.namespace = name.namespace;
+    this.key = name.key;
+    this.slot = name.slot;
     this.fields = fields;
     this.keepUntil = Math.min(fields.keepUntil, fields.expiresAt);
     this.codec = fields.codec;

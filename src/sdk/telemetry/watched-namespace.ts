@@ -21,7 +21,7 @@ import type { SetOptions, WriteOptions } from "../set-fields.js";
 import type { CallWatch } from "./call-watch.js";
 
 const one = (value: unknown): number => (value === undefined ? 0 : 1);
-const found = ({ status }: { readonly status: string }): number => (status === "HIT" ? 1 : 0);
+const hitsOf = ({ status }: { readonly status: string }): number => (status === "HIT" ? 1 : 0);
 const many = (values: readonly unknown[]): number =>
   values.reduce<number>((sum, value) => sum + one(value), 0);
 
@@ -45,7 +45,7 @@ export class WatchedNamespace<Value> extends NamespaceClient<Value> {
 
   override lookup(key: Key, options?: GetOptions): Promise<Lookup<Value>> {
     if (!this.#watch.isOn) return super.lookup(key, options);
-    return this.#watched("lookup", () => super.lookup(key, options), found);
+    return this.#watched("lookup", () => super.lookup(key, options), hitsOf);
   }
 
   override getMany(keys: readonly Key[], options?: GetOptions): Promise<(Value | undefined)[]> {

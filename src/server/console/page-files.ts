@@ -19,8 +19,8 @@ const read = new Map<string, PageFile>();
 
 /** The file at a path, or undefined when there is none. It is read once. */
 export function pageFile(path: string): PageFile | undefined {
-  const known = read.get(path);
-  if (known !== undefined || !Object.hasOwn(files, path)) return known;
+  const cached = read.get(path);
+  if (cached !== undefined || !Object.hasOwn(files, path)) return cached;
   const [name = "", type = ""] = files[path] ?? [];
   let content: Buffer;
   try {

@@ -224,13 +224,13 @@ function nodeName(text: string): NodeId {
 /** @throws {CacheError} when the node cannot get that state */
 export function nodeStateCommand(
   request: Pick<cache.v1.SetNodeStateRequest, "node" | "state" | "reason">,
-  known: ControlState,
+  current: ControlState,
 ): Command {
   const state = nodeStateOf(request.state);
   if (state === undefined || state === "FENCED") {
     throw refusal(`state ${request.state} cannot be set; use ACTIVE, DRAINING or GONE`);
   }
-  const record = isNodeId(request.node) ? known.nodes.get(request.node) : undefined;
+  const record = isNodeId(request.node) ? current.nodes.get(request.node) : undefined;
   if (record === undefined) throw refusal(`no node "${request.node}"`, "NOT_FOUND");
   if (record.state === "FENCED" && state !== "GONE") {
     const then = "it takes part again by itself as soon as that changes";
@@ -246,8 +246,8 @@ function chosenShards(state: ControlState, ids: readonly number[]): ControlState
   return ids.map((id) => {
     const shard = state.shards[id];
     if (shard !== undefined) return shard;
-    const known = `the cluster has shards 0 to ${state.shards.length - 1}`;
-    throw refusal(`no shard ${id}; ${known}`, "NOT_FOUND");
+    const range = `the cluster has shards 0 to ${state.shards.length - 1}`;
+    throw refusal(`no shard ${id}; ${range}`, "NOT_FOUND");
   });
 }
 

@@ -17,11 +17,11 @@ export class ConnectionPasts {
 
   /** undefined = there are too many. */
   of(peer: string, now: Instant): OwnPast | undefined {
-    const known = this.#entries.get(peer);
-    if (known === undefined && this.#entries.size >= connectionsMax && !this.#forgetOne(now)) {
+    const existing = this.#entries.get(peer);
+    if (existing === undefined && this.#entries.size >= connectionsMax && !this.#forgetOne(now)) {
       return undefined;
     }
-    const entry = known ?? { past: new OwnPast(), usedAt: now };
+    const entry = existing ?? { past: new OwnPast(), usedAt: now };
     entry.usedAt = now;
     this.#entries.delete(peer);
     this.#entries.set(peer, entry);

@@ -29,8 +29,12 @@ export function namespaceStatsHandlers(
           else {
             const { rows, silent, asOf } = answer;
             const stats = rows.map(statsMessage);
-            regions.ask(deadline, (found) => {
-              const answer = { stats, silentNodes: [...silent], regions: found.map(regionMessage) };
+            regions.ask(deadline, (byRegion) => {
+              const answer = {
+                stats,
+                silentNodes: [...silent],
+                regions: byRegion.map(regionMessage),
+              };
               reply.ok({ ...answer, asOf: asOfMessage(asOf, self) });
             });
           }

@@ -32,10 +32,10 @@ export class RepeatedText {
 
   /** The text in `buffer` from `at` to `end`. @throws any error of `check` */
   read(buffer: Buffer, at: number, end: number): string {
-    const known = this.#bytes;
+    const previous = this.#bytes;
     const length = end - at;
-    let same = length === known.length && this.#text !== "";
-    for (let i = 0; same && i < length; i++) same = known[i] === buffer[at + i];
+    let same = length === previous.length && this.#text !== "";
+    for (let i = 0; same && i < length; i++) same = previous[i] === buffer[at + i];
     if (!same) {
       this.#text = "";
       this.#text = this.#check(textIn(buffer.subarray(at, end)));

@@ -36,8 +36,8 @@ export function tokenAfter(
 ): Uint8Array {
   const token = read === undefined ? new SessionToken() : tokenOf(read.sessionToken);
   if (read !== undefined) {
-    const place = slotOf(read.key);
-    token.confirm(place, token.of(place));
+    const keySlot = slotOf(read.key);
+    token.confirm(keySlot, token.of(keySlot));
   }
   const slots = map.shards[reply.shard]?.slots;
   if (slots !== undefined) token.note(slots, reply.sequence as Sequence);

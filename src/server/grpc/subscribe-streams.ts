@@ -100,18 +100,18 @@ export class SubscribeStreams {
   };
 
   #within(view: NamespaceView, wanted: ReadonlySet<string> | undefined): NamespaceView {
-    const known = this.#limited.get(view) ?? new Map<string, NamespaceView>();
-    this.#limited.set(view, known);
+    const cached = this.#limited.get(view) ?? new Map<string, NamespaceView>();
+    this.#limited.set(view, cached);
     const key = wanted === undefined ? "" : [...wanted].sort().join(" ");
-    let filter = known.get(key);
+    let filter = cached.get(key);
     if (filter === undefined) {
       filter =
         wanted === undefined
           ? view
           : { has: (namespace) => wanted.has(namespace) && view.has(namespace) };
       // A client may invent any number of lists.
-      if (known.size >= filtersMax) known.clear();
-      known.set(key, filter);
+      if (cached.size >= filtersMax) cached.clear();
+      cached.set(key, filter);
     }
     return filter;
   }

@@ -101,12 +101,12 @@ export function deltaUpdate(
   // ⚑ map-change-has-shards
   const shards = changedShards(before.map, map);
   const { nodes, removedNodes } = changedNodes(before.map, map);
-  const known = SortedMap.of(before.state.namespaces);
+  const previous = SortedMap.of(before.state.namespaces);
   const present = SortedMap.of(state.namespaces);
-  const namespaces = [...present.unlike(known)]
+  const namespaces = [...present.unlike(previous)]
     .map(([, one]) => one)
-    .filter((one) => known.get(one.name)?.version !== one.version);
-  const removedNamespaces = [...known.unlike(present)]
+    .filter((one) => previous.get(one.name)?.version !== one.version);
+  const removedNamespaces = [...previous.unlike(present)]
     .map(([name]) => name)
     .filter((name) => !present.has(name));
   const lists = [shards, nodes, removedNodes, namespaces, removedNamespaces];

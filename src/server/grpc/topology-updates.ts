@@ -28,11 +28,11 @@ export class TopologyUpdates {
    * The update from one topology to another; undefined when the client would see no change.
    * @param seen the namespaces that the client may see; undefined = all
    */
-  between(told: Topology | undefined, now: Topology, seen?: NamespaceView): Buffer | undefined {
+  between(sent: Topology | undefined, now: Topology, seen?: NamespaceView): Buffer | undefined {
     if (this.#latest !== now.state) this.#updates.clear();
     this.#latest = now.state;
-    if (!this.#updates.has(told?.state)) this.#updates.set(told?.state, updateOf(told, now));
-    const update = this.#updates.get(told?.state);
+    if (!this.#updates.has(sent?.state)) this.#updates.set(sent?.state, updateOf(sent, now));
+    const update = this.#updates.get(sent?.state);
     if (update === undefined || seen === undefined) return update?.bytes;
     const namespaces = update.message.namespaces ?? [];
     const removedNamespaces = update.message.removedNamespaces ?? [];
@@ -45,8 +45,8 @@ export class TopologyUpdates {
   }
 }
 
-function updateOf(told: Topology | undefined, now: Topology): Update | undefined {
-  const message = told === undefined ? fullUpdate(now) : deltaUpdate(told, now);
+function updateOf(sent: Topology | undefined, now: Topology): Update | undefined {
+  const message = sent === undefined ? fullUpdate(now) : deltaUpdate(sent, now);
   return message && { message, bytes: encoded(message) };
 }
 

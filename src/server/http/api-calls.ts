@@ -38,9 +38,9 @@ export class ApiCalls {
 
   /** Answers a call whose message is `body`. */
   answer(request: IncomingMessage, response: ServerResponse, path: string, body: Buffer): void {
-    const found = this.#methods.get(path);
-    if (found === undefined) throw new CacheError("UNIMPLEMENTED", `there is no method ${path}`);
-    const { method, handler } = found;
+    const entry = this.#methods.get(path);
+    if (entry === undefined) throw new CacheError("UNIMPLEMENTED", `there is no method ${path}`);
+    const { method, handler } = entry;
     const call = callOf(request, response, path, method.requestDeserialize(body));
     handler(call, (error, message) => {
       if (response.destroyed) return;

@@ -97,8 +97,8 @@ function configsOf(
   });
   return planned.map((node, at) => {
     const region = wish.regions?.[at];
-    const place = region === undefined ? {} : { region };
-    const before = { ...decidedIn(made ?? {}), ...present[at], ...place };
+    const location = region === undefined ? {} : { region };
+    const before = { ...decidedIn(made ?? {}), ...present[at], ...location };
     const config = configOf(wish, node, voters, before);
     return [node.config, made === undefined ? { ...config, ...decidedIn(wish) } : config];
   });

@@ -76,10 +76,10 @@ export async function ensureToken(data: string, addresses: readonly string[]): P
     for (let turn = 0; Date.now() < endsAt; turn++) {
       const client = clients[turn % clients.length];
       if (client === undefined) break;
-      const known = await askNode(client, admin.listUsers, {}, askMsMax);
-      if (!(known instanceof Unanswered)) {
+      const listed = await askNode(client, admin.listUsers, {}, askMsMax);
+      if (!(listed instanceof Unanswered)) {
         const present = existsSync(path) ? tokenIdOf(readFileSync(path, "utf8").trim()) : undefined;
-        const tokens = known.users.find(({ name }) => name === adminName)?.tokens ?? [];
+        const tokens = listed.users.find(({ name }) => name === adminName)?.tokens ?? [];
         if (tokens.some((one) => one.id === present)) return;
         // A new cluster accepts users as soon as all its nodes have agreed on the newest version.
         const added = await askNode(
@@ -93,7 +93,7 @@ export async function ensureToken(data: string, addresses: readonly string[]): P
           return;
         }
         why = added.why;
-      } else why = known.why;
+      } else why = listed.why;
       await delay(pauseMs);
     }
   } finally {

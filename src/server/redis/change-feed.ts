@@ -98,8 +98,8 @@ export class ChangeFeed {
     const now = clock.now();
     const asked = new Map<NodeId, ReadPosition[]>();
     for (const { id: shard, primary } of map().shards) {
-      const known = this.#cursors.get(shard);
-      if (known !== undefined && now - known.heardAt > limits.nearStalenessMs) this.#lose(shard);
+      const cursor = this.#cursors.get(shard);
+      if (cursor !== undefined && now - cursor.heardAt > limits.nearStalenessMs) this.#lose(shard);
       if (primary === undefined || this.#asking.has(primary.node)) continue;
       const { epoch = 0 as Epoch, sequence = 0 as Sequence } = this.#cursors.get(shard) ?? {};
       const positions = asked.get(primary.node);

@@ -124,9 +124,9 @@ export class ClusterView {
       const copies = shard.inSync.map(({ node }) => node).filter((node) => !leading.has(node));
       const nodes = [primary, ...copies].flatMap((node) => this.#endpointOf(node) ?? []);
       const name = nodes.map(({ id }) => id).join();
-      const known = parts.get(name);
-      if (known === undefined) parts.set(name, { slots: joined([shard]), nodes });
-      else parts.set(name, { nodes, slots: merged([...known.slots, shard.slots]) });
+      const existing = parts.get(name);
+      if (existing === undefined) parts.set(name, { slots: joined([shard]), nodes });
+      else parts.set(name, { nodes, slots: merged([...existing.slots, shard.slots]) });
     }
     return [...parts.values()];
   }

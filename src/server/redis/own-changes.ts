@@ -43,13 +43,13 @@ export class OwnChanges {
   #release(): void {
     const [oldest = Number.POSITIVE_INFINITY] = this.#writes;
     const isFull = this.#waiting.length > recordsMax;
-    let told = 0;
+    let handled = 0;
     for (const { name, write, tell } of this.#waiting) {
       if (oldest <= write && !isFull) break;
       if (!this.#records.has(name)) tell();
-      told++;
+      handled++;
     }
-    if (told > 0) this.#waiting.splice(0, told);
+    if (handled > 0) this.#waiting.splice(0, handled);
   }
 }
 

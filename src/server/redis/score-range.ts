@@ -80,10 +80,10 @@ export function partOf({ by, isReverse, from, to, limit }: RangeWish): (scores: 
   const borders = isReverse ? bordersOf(by, to, from) : bordersOf(by, from, to);
   return (scores) => {
     const [first, last] = borders(scores);
-    const found = Math.max(0, last - first);
-    if (limit === undefined) return { place: first, count: found };
+    const length = Math.max(0, last - first);
+    if (limit === undefined) return { place: first, count: length };
     const { offset, count: most } = limit;
-    const rest = offset < 0 ? 0 : Math.max(0, found - offset);
+    const rest = offset < 0 ? 0 : Math.max(0, length - offset);
     const count = most < 0 ? rest : Math.min(rest, most);
     return { place: isReverse ? last - offset - count : first + offset, count };
   };
@@ -91,6 +91,6 @@ export function partOf({ by, isReverse, from, to, limit }: RangeWish): (scores: 
 
 /** The members in a range, in the direction that the client wants. */
 export function membersOf(scores: Scores, { place, count }: Range, isReverse: boolean): Scored[] {
-  const found = [...scores.from(place, count)];
-  return isReverse ? found.reverse() : found;
+  const members = [...scores.from(place, count)];
+  return isReverse ? members.reverse() : members;
 }

@@ -25,10 +25,10 @@ export class FailedLogins {
    * @param guess what tells a wrong token from others; undefined = there was none
    */
   add(address: string, guess: string | undefined, now: Instant): boolean {
-    const known = this.#windowOf(address, now);
-    const window = known ?? { beganAt: now, guesses: new Set<string>() };
+    const current = this.#windowOf(address, now);
+    const window = current ?? { beganAt: now, guesses: new Set<string>() };
     if (guess !== undefined) window.guesses.add(guess);
-    if (known !== undefined) return false;
+    if (current !== undefined) return false;
     this.#windows.delete(address);
     this.#windows.set(address, window);
     for (const oldest of this.#windows.keys()) {

@@ -147,8 +147,8 @@ export class AdminService {
         end();
       },
     });
-    this.#reader.read(deadline, (_state, found) => {
-      asOf = found;
+    this.#reader.read(deadline, (_state, currency) => {
+      asOf = currency;
       end();
     });
   }
@@ -279,8 +279,8 @@ export class AdminService {
     // version.
     const expectVersion = present.version;
     if (request.expectVersion !== 0 && request.expectVersion !== expectVersion) {
-      const found = `namespace ${name} is at version ${expectVersion} here`;
-      const error = new CacheError("CONFLICT", `${found}, not ${request.expectVersion}`);
+      const actual = `namespace ${name} is at version ${expectVersion} here`;
+      const error = new CacheError("CONFLICT", `${actual}, not ${request.expectVersion}`);
       return { kind: "refused", error };
     }
     const { config } = parsed;

@@ -36,9 +36,9 @@ export function healthFacts(sources: HealthSources): HealthFacts {
   const { nodes, shards, settings } = state;
   const members = [...nodes.values()].filter((node) => node.state !== "GONE");
   const answers = (id: NodeId): boolean => {
-    const found = nodes.get(id);
+    const record = nodes.get(id);
     // A node that is shut out may answer all the same, but nothing there counts.
-    if (found === undefined || found.state === "GONE" || found.state === "FENCED") return false;
+    if (record === undefined || record.state === "GONE" || record.state === "FENCED") return false;
     return asked === undefined || asked.reports.has(id);
   };
   const isThere = ({ node, incarnation }: Member): boolean =>

@@ -165,9 +165,9 @@ function countsOf(stats: NamespaceStats, leads: boolean): NamespaceCounts {
 }
 
 function add(sums: Map<string, StatsRow>, row: StatsRow, times = 1): void {
-  const place = `${row.shard ?? ""}/${row.namespace}`;
-  const sum = sums.get(place)?.counts ?? noCounts;
-  sums.set(place, { ...row, counts: sumOfCounts(sum, row.counts, times) });
+  const rowKey = `${row.shard ?? ""}/${row.namespace}`;
+  const sum = sums.get(rowKey)?.counts ?? noCounts;
+  sums.set(rowKey, { ...row, counts: sumOfCounts(sum, row.counts, times) });
 }
 
 function byNamespaceAndShard(a: StatsRow, b: StatsRow): number {

@@ -85,14 +85,14 @@ export class RegionStatistics {
 
 function sumOf(a: RegionRow | undefined, b: RegionRow): RegionRow {
   if (a === undefined) return b;
-  const known = [a, b].filter(({ copies }) => copies > 0).map(({ stalenessMs }) => stalenessMs);
-  const ages = known.filter((ms) => ms !== undefined);
+  const measured = [a, b].filter(({ copies }) => copies > 0).map(({ stalenessMs }) => stalenessMs);
+  const ages = measured.filter((ms) => ms !== undefined);
   return {
     region: a.region,
     nodes: a.nodes + b.nodes,
     copyReads: a.copyReads + b.copyReads,
     copies: a.copies + b.copies,
     sentBytes: a.sentBytes + b.sentBytes,
-    stalenessMs: ages.length === 0 || ages.length < known.length ? undefined : Math.max(...ages),
+    stalenessMs: ages.length === 0 || ages.length < measured.length ? undefined : Math.max(...ages),
   };
 }

@@ -120,8 +120,8 @@ export class Relief {
   #relieve(from: NodeId, work: ReadonlyMap<NodeId, NodeWork>, now: Instant): void {
     this.#options.resharding.reports(after(now, everyMs), (state, reports) => {
       const requests = new Map([...reports].map(([shard, one]) => [shard, one.requests]));
-      const found = reliefOf(from, state, work, requests);
-      if (found !== undefined) this.#handOver(found, false, now);
+      const relief = reliefOf(from, state, work, requests);
+      if (relief !== undefined) this.#handOver(relief, false, now);
     });
   }
 

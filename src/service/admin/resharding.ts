@@ -175,9 +175,9 @@ export class Resharding {
   /** Reads the state, makes a command from it, and proposes that. */
   #make(options: ChangeTerms, respond: Respond, make: (state: ControlState) => Command): void {
     this.#admin.read(options.deadline, (state, asOf) => {
-      const known = rememberedOf(state, options.requestId);
-      if (known !== undefined) {
-        respond(known);
+      const remembered = rememberedOf(state, options.requestId);
+      if (remembered !== undefined) {
+        respond(remembered);
         return;
       }
       let command: Command;
@@ -210,8 +210,8 @@ export function stepOf(operation: OperationRecord, state: ControlState): string 
 function shardOf(state: ControlState, number: number): Shard {
   const shard = state.shards[number];
   if (shard !== undefined) return shard;
-  const known = `the cluster has shards 0 to ${state.shards.length - 1}`;
-  throw new CacheError("NOT_FOUND", `no shard ${number}; ${known}`);
+  const range = `the cluster has shards 0 to ${state.shards.length - 1}`;
+  throw new CacheError("NOT_FOUND", `no shard ${number}; ${range}`);
 }
 
 function planOf(state: ControlState, onto: string): readonly PlannedMove[] {
@@ -225,6 +225,6 @@ function planOf(state: ControlState, onto: string): readonly PlannedMove[] {
 function nodeOf(state: ControlState, name: string): NodeRecord {
   const record = isNodeId(name) ? state.nodes.get(name) : undefined;
   if (record !== undefined) return record;
-  const known = [...state.nodes.keys()].join(", ") || "none";
-  throw new CacheError("NOT_FOUND", `no node "${name}"; there are ${known}`);
+  const ids = [...state.nodes.keys()].join(", ") || "none";
+  throw new CacheError("NOT_FOUND", `no node "${name}"; there are ${ids}`);
 }

@@ -176,10 +176,10 @@ export class InvalidationService {
     const until = after(waits ? deadline : began, waits ? -answerMs : traceMs);
     const what = { namespace, began, parts: reached, region };
     const followed = { ...what, isAwaited: waits, deadline: until };
-    const id = this.receipts.follow(followed, (known, missing, trace) => {
+    const id = this.receipts.follow(followed, (receiptId, missing, trace) => {
       if (!waits) return;
-      const told = parts.map((part) => unlessMissing(part, missing.get(part.shard)));
-      respond({ ok: true, receipt: receiptOf(known, told, appliedMsOf(trace)) });
+      const confirmed = parts.map((part) => unlessMissing(part, missing.get(part.shard)));
+      respond({ ok: true, receipt: receiptOf(receiptId, confirmed, appliedMsOf(trace)) });
     });
     if (!waits) respond({ ok: true, receipt: receiptOf(id, parts, new Map()) });
   }

@@ -138,10 +138,10 @@ class Observation {
    * cut off goes on answering reads that accept old values, so who waits for all must hear of it.
    */
   #isAway({ node, incarnation }: Member): boolean {
-    const found = this.#node.map().nodes.get(node);
-    if (found?.incarnation !== incarnation || found.state === "GONE") return true;
+    const address = this.#node.map().nodes.get(node);
+    if (address?.incarnation !== incarnation || address.state === "GONE") return true;
     // ⚑ cut-off-copies-are-named
-    return found.state === "FENCED" && !this.#isEverywhere;
+    return address.state === "FENCED" && !this.#isEverywhere;
   }
 
   #elapsed(): number {

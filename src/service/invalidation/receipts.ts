@@ -232,10 +232,10 @@ class Receipt {
 
   /** Waits for a shard's copies to have the part. False if a later part is already waited for. */
   #follow(shard: ShardId, { epoch: at, sequence: last }: Followed["parts"][number]): boolean {
-    const known = this.#parts.get(shard);
+    const existing = this.#parts.get(shard);
     // With several keys of one shard, a copy that has the last one has them all.
     // ⚑ receipt-waits-for-last-key
-    if (known !== undefined && known.sequence >= last) return false;
+    if (existing !== undefined && existing.sequence >= last) return false;
     this.#parts.set(shard, { epoch: at, sequence: last, copies: [], missing: undefined });
     return true;
   }
@@ -279,12 +279,12 @@ class Receipt {
   }
 
   #noteNear(name: string, from: NodeId, ms: number | undefined): void {
-    let known = this.#nearCaches.get(name);
-    if (known === undefined) {
-      known = new Map();
-      this.#nearCaches.set(name, known);
+    let existing = this.#nearCaches.get(name);
+    if (existing === undefined) {
+      existing = new Map();
+      this.#nearCaches.set(name, existing);
     }
-    if (known.get(from) === undefined) known.set(from, ms);
+    if (existing.get(from) === undefined) existing.set(from, ms);
   }
 
   /** Tells the caller once what is missing. */
@@ -293,8 +293,8 @@ class Receipt {
     for (const [shard, part] of this.#parts) {
       if (part.missing?.length === 0) continue;
       const origin = this.#origins.get(shard) ?? shard;
-      const known = missing.get(origin) ?? [];
-      missing.set(origin, [...new Set([...known, ...(part.missing ?? ["its primary"])])]);
+      const existing = missing.get(origin) ?? [];
+      missing.set(origin, [...new Set([...existing, ...(part.missing ?? ["its primary"])])]);
     }
     this.#done?.(this.#id, missing, this.trace(now));
     this.#done = undefined;
@@ -316,8 +316,8 @@ class Receipt {
 
 /** When the last one confirmed; undefined when one has not. */
 function latest(times: readonly (number | undefined)[]): number | undefined {
-  const known = times.filter((ms) => ms !== undefined);
-  return known.length === times.length ? Math.max(0, ...known) : undefined;
+  const measured = times.filter((ms) => ms !== undefined);
+  return measured.length === times.length ? Math.max(0, ...measured) : undefined;
 }
 
 /** For each node that has applied the whole invalidation, how many milliseconds it took. */

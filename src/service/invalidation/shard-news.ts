@@ -155,20 +155,20 @@ export class ShardReader {
       const isVoid = unnamed || !config.nearAllowed;
       return isVoid ? { kind: "namespace", namespace: name, sequence } : undefined;
     }
-    const known = this.#namespaces.get(record.namespace);
-    if (known === undefined) return undefined;
-    const named = { namespace: known.name, sequence };
+    const facts = this.#namespaces.get(record.namespace);
+    if (facts === undefined) return undefined;
+    const named = { namespace: facts.name, sequence };
     switch (record.kind) {
       case "set":
       case "delete":
       case "soften-key":
       case "touch":
-        return known.nearAllowed ? { kind: "key", ...named, key: record.key } : undefined;
+        return facts.nearAllowed ? { kind: "key", ...named, key: record.key } : undefined;
       case "invalidate-tag":
-        return known.nearAllowed ? { kind: "tag", ...named, tag: record.tag } : undefined;
+        return facts.nearAllowed ? { kind: "tag", ...named, tag: record.tag } : undefined;
       case "soften": {
         const target = record.tag === "" ? { kind: "namespace" } : { kind: "tag", tag: record.tag };
-        return known.nearAllowed ? ({ ...target, ...named } as Forget) : undefined;
+        return facts.nearAllowed ? ({ ...target, ...named } as Forget) : undefined;
       }
       case "invalidate-namespace":
       case "drop":

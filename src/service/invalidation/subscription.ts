@@ -43,7 +43,7 @@ type Follower = Listable & {
   /** The subscriber's position, and the last sequence that it was told. */
   epoch: Epoch;
   sequence: Sequence;
-  told: Sequence;
+  sent: Sequence;
   /** The copy to read from; undefined while the shard is not served here. */
   driver: ShardDriver | undefined;
   /** The index of the next record in the copy's window. */
@@ -106,8 +106,8 @@ export class Subscription {
   follow(reader: ShardReader, { shard, epoch, sequence }: ReadPosition): void {
     const before = this.#followers.get(shard);
     if (before !== undefined) this.#due.delete(before);
-    const place = { epoch, sequence, told: sequence, driver: undefined, next: 0 };
-    const follower: Follower = { isListed: false, shard, reader, ...place };
+    const cursor = { epoch, sequence, sent: sequence, driver: undefined, next: 0 };
+    const follower: Follower = { isListed: false, shard, reader, ...cursor };
     this.#followers.set(shard, follower);
     this.#due.add(follower);
   }
@@ -165,7 +165,7 @@ export class Subscription {
     if (this.#isMarkDue(now)) this.flush();
     if (this.#isFull || now - this.#toldAt < silenceMs) return;
     this.#lookAtAll();
-    this.#tell({ shards: [...this.#gather(), ...this.#places()], answers: 0, mark: 0 });
+    this.#tell({ shards: [...this.#gather(), ...this.#cursorNews()], answers: 0, mark: 0 });
   }
 
   /** Sends all news, as long as there is room. */
@@ -183,7 +183,7 @@ export class Subscription {
       const mark = isAll && isMarkDue ? this.#mark : 0;
       if (shards.length === 0 && answers === 0 && mark === 0) return;
       if (answers !== 0) {
-        shards.push(...this.#places());
+        shards.push(...this.#cursorNews());
         this.#probe = 0;
         this.#answeredAt = now;
       }
@@ -240,7 +240,7 @@ export class Subscription {
       follower.next = part.next;
       follower.sequence = part.sequence;
       if (part.news === undefined) continue;
-      follower.told = part.sequence;
+      follower.sent = part.sequence;
       return part.news;
     }
     return undefined;
@@ -257,7 +257,7 @@ export class Subscription {
     follower.epoch = replica.epoch();
     follower.next = next ?? replica.records.end;
     follower.sequence = next === undefined || shared === undefined ? replica.last() : shared;
-    follower.told = follower.sequence;
+    follower.sent = follower.sequence;
     return newsOf(follower, { gap: next === undefined && !isNew, slots: driver.record?.slots });
   }
 
@@ -269,11 +269,11 @@ export class Subscription {
   }
 
   /** Positions that advanced without an invalidation. */
-  #places(): ShardNews[] {
+  #cursorNews(): ShardNews[] {
     const news: ShardNews[] = [];
     for (const follower of this.#followers.values()) {
-      if (follower.driver === undefined || follower.told === follower.sequence) continue;
-      follower.told = follower.sequence;
+      if (follower.driver === undefined || follower.sent === follower.sequence) continue;
+      follower.sent = follower.sequence;
       news.push(newsOf(follower, {}));
     }
     return news;

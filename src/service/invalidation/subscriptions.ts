@@ -94,10 +94,10 @@ export class Subscriptions {
   /** One shared set for equal filters, so that parts read for one subscriber serve others. */
   #sharedFilter(wanted: NamespaceFilter): NamespaceFilter {
     if (!(wanted instanceof Set)) return wanted;
-    const isSame = ({ namespaces: known }: Subscription): boolean =>
-      known instanceof Set &&
-      known.size === wanted.size &&
-      [...wanted].every((name) => known.has(name));
+    const isSame = ({ namespaces: subscribed }: Subscription): boolean =>
+      subscribed instanceof Set &&
+      subscribed.size === wanted.size &&
+      [...wanted].every((name) => subscribed.has(name));
     return [...this.#open].find(isSame)?.namespaces ?? wanted;
   }
 
@@ -113,12 +113,13 @@ export class Subscriptions {
   /** Runs once in every turn with changes, and thoroughly once a tick. */
   #progress(isThorough: boolean): void {
     if (this.#open.size === 0) return;
-    let told: Set<Subscription> | undefined;
+    let notified: Set<Subscription> | undefined;
     for (const [shard, reader] of this.#readers) {
       if (!reader.moved(this.#node.shard(shard), isThorough)) continue;
-      told ??= new Set();
-      for (const subscription of this.#open) if (subscription.note(shard)) told.add(subscription);
+      notified ??= new Set();
+      for (const subscription of this.#open)
+        if (subscription.note(shard)) notified.add(subscription);
     }
-    if (told !== undefined) for (const subscription of told) subscription.flush();
+    if (notified !== undefined) for (const subscription of notified) subscription.flush();
   }
 }

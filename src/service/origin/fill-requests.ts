@@ -38,10 +38,10 @@ export type LoadEnd = OriginItem | undefined | "failed" | "unused";
 export function fillRequest(
   { namespace, key }: ItemName,
   lease: number,
-  found: LoadEnd,
+  end: LoadEnd,
   kept: Kept = {},
 ): FillRequest {
-  const item = typeof found === "string" ? undefined : found;
+  const item = typeof end === "string" ? undefined : end;
   const tags = [...new Set([...(kept.tags ?? []), ...(item?.tags ?? [])])];
   return {
     kind: "fill",
@@ -49,8 +49,8 @@ export function fillRequest(
     key,
     lease,
     loaded:
-      typeof found === "string"
-        ? { kind: "failed", isUnused: found === "unused" || undefined }
+      typeof end === "string"
+        ? { kind: "failed", isUnused: end === "unused" || undefined }
         : item === undefined
           ? { kind: "not-found" }
           : { kind: "value", value: item.value },

@@ -114,8 +114,8 @@ export class Flushes {
     lane.isBusy = true;
     lane.nextAt = after(now, everyMs);
     const { workers, clock } = this.#parts;
-    const place = { namespace, deadline: after(now, flushMs) };
-    workers.ask({ kind: "flush", parts }, place, (end) => {
+    const scope = { namespace, deadline: after(now, flushMs) };
+    workers.ask({ kind: "flush", parts }, scope, (end) => {
       lane.isBusy = false;
       const trouble = troubleIn(end);
       this.counts[trouble === undefined ? "done" : "failed"]++;

@@ -63,8 +63,8 @@ export class ReadThrough {
   ): void {
     const { workers } = this.#parts;
     const { namespace, key } = request;
-    const place = { namespace, deadline: options.deadline };
-    workers.ask({ kind: "load", key }, place, (end) => {
+    const scope = { namespace, deadline: options.deadline };
+    workers.ask({ kind: "load", key }, scope, (end) => {
       if (end.kind === "failed") {
         this.#fill(request, lease, end.isUnused ? "unused" : "failed", () => undefined);
         respond({ ok: false, error: end.error });
@@ -77,7 +77,7 @@ export class ReadThrough {
         // A change came in between, so the item may be outdated already.
         if (isKept && status === "SUPERSEDED") {
           this.read(request, { ...options, epoch: 0 }, respond);
-        } else respond({ ok: true, reply: found(reply, item, filled) });
+        } else respond({ ok: true, reply: loadedReply(reply, item, filled) });
       });
     });
   }
@@ -114,7 +114,7 @@ function late(): CacheError {
 }
 
 /** The reply to a reader whose item was loaded, also when it could not be stored. */
-function found(
+function loadedReply(
   missed: GetReply,
   item: OriginItem | undefined,
   filled: Executed | undefined,

@@ -36,27 +36,27 @@ export function settleRefused(
     done(needsVersion("a list of refused changes", { needed: versionNeeded, present }));
     return;
   }
-  const found: RefusedItems[number][] = [];
+  const items: RefusedItems[number][] = [];
   const ask = (
-    place: Pick<RefusedRequest, "key" | "slot">,
+    target: Pick<RefusedRequest, "key" | "slot">,
     next: (reply: RefusedReply) => void,
   ): void => {
-    const request = { kind: "refused", namespace, action, ...place } as const;
+    const request = { kind: "refused", namespace, action, ...target } as const;
     cache.execute(request, { deadline, mayForward: true, epoch: 0 }, (executed) => {
       if (!executed.ok) done(executed.error);
       else if (executed.reply.kind === "refused") {
-        found.push(...executed.reply.items);
+        items.push(...executed.reply.items);
         next(executed.reply);
       } else done(new CacheError("INTERNAL", "a shard answered something else than it was asked"));
     });
   };
   const askKey = (at: number): void => {
     const key = keys[at];
-    if (key === undefined) done(found);
+    if (key === undefined) done(items);
     else ask({ key, slot: slotOf(key) }, () => askKey(at + 1));
   };
   const askShard = (from: number): void => {
-    if (from >= slotCount) done(found);
+    if (from >= slotCount) done(items);
     else ask({ key: undefined, slot: slot(from) }, ({ slots }) => askShard(slots.hi + 1));
   };
   if (keys.length > 0) askKey(0);

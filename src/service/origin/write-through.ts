@@ -88,8 +88,8 @@ export class WriteThrough {
     const { request, options, respond } = write;
     const { namespace, key } = request;
     const value = request.kind === "set" ? request.value : undefined;
-    const place = { namespace, deadline: options.deadline };
-    this.#parts.workers.ask({ kind: "write", key, value }, place, (end) => {
+    const scope = { namespace, deadline: options.deadline };
+    this.#parts.workers.ask({ kind: "write", key, value }, scope, (end) => {
       if (end.kind === "failed") {
         // If it happened all the same, the worker that follows the origin's log invalidates it.
         if (lease !== undefined) this.#execute(fillRequest(request, lease, "unused"));

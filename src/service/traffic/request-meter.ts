@@ -94,8 +94,8 @@ export class DoorMeter {
 
   /** The row to count a request in. */
   of(operation: string, namespace: string): MeteredRequests {
-    const known = this.#rows.get(operation)?.get(namespace);
-    return known ?? this.#add(operation, this.#mayAdd(namespace) ? namespace : "");
+    const existing = this.#rows.get(operation)?.get(namespace);
+    return existing ?? this.#add(operation, this.#mayAdd(namespace) ? namespace : "");
   }
 
   *rows(): Iterable<MeteredRequests> {

@@ -127,11 +127,11 @@ export class TrafficHistory {
     const totals = new Map<string, Totals>();
     for (const { leads, stats, times } of countedByRole(this.#node)) {
       const counts = leads ? stats : { ...stats, items: 0, bytes: 0 };
-      const known = totals.get(stats.name);
+      const existing = totals.get(stats.name);
       totals.set(stats.name, {
-        latencies: known?.latencies ?? new Float64Array(latencyBuckets),
+        latencies: existing?.latencies ?? new Float64Array(latencyBuckets),
         failures: 0,
-        counts: sumOfCounts(known?.counts ?? noCounts, counts, times),
+        counts: sumOfCounts(existing?.counts ?? noCounts, counts, times),
       });
     }
     for (const { namespace, latencies, failures } of this.#meter.rows()) {

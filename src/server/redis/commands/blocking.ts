@@ -57,8 +57,8 @@ function take(name: string, kind: Kind): ItemCommand["run"] {
     const keys = words.slice(1, -1);
     for (const key of keys) {
       if (usable(items, [key], kind).length === 0) continue;
-      const found = run(items, name, key);
-      return Array.isArray(found) ? [key, ...found] : [key, found];
+      const reply = run(items, name, key);
+      return Array.isArray(reply) ? [key, ...reply] : [key, reply];
     }
     return nothingIn(items, keys, kind);
   };
@@ -71,8 +71,8 @@ function takeSome(name: string, kind: Kind): ItemCommand["run"] {
     const { keys, rest } = keysBehind(words, 2);
     const asked = items.hasWaited ? usable(items, keys, kind) : keys;
     const count = bytesOf(String(asked.length));
-    const found = asked.length === 0 ? null : run(items, name, count, ...asked, ...rest);
-    return Array.isArray(found) ? found : nothingIn(items, keys, kind);
+    const reply = asked.length === 0 ? null : run(items, name, count, ...asked, ...rest);
+    return Array.isArray(reply) ? reply : nothingIn(items, keys, kind);
   };
 }
 

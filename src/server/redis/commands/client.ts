@@ -114,9 +114,9 @@ function kill(self: Client, words: Words): Reply {
   const clients = [...self.services.clients.values()];
   if (words.length === 3) {
     const address = textOf(words[2] ?? none);
-    const found = clients.find((one) => one.address === address);
-    found?.end();
-    return found === undefined ? errorReply("ERR No such client") : ok;
+    const match = clients.find((one) => one.address === address);
+    match?.end();
+    return match === undefined ? errorReply("ERR No such client") : ok;
   }
   const filters: Filter[] = [];
   let skipsSelf = true;
@@ -126,11 +126,11 @@ function kill(self: Client, words: Words): Reply {
     if (option === "SKIPME") skipsSelf = false;
     filters.push(filterFor(self, option, textOf(value)));
   }
-  const found = clients.filter(
+  const matches = clients.filter(
     (one) => !(skipsSelf && one === self) && filters.every((fits) => fits(one)),
   );
-  for (const one of found) one.end();
-  return found.length;
+  for (const one of matches) one.end();
+  return matches.length;
 }
 
 /** Lists the clients of all nodes; over the cluster port, and by their ids, those of this node. */
@@ -149,10 +149,10 @@ async function list(self: Client, words: Words): Promise<Reply> {
     const rows = await pubsub.clients();
     return { kind: "text", text: rows.map(({ name }) => `${textOf(name)}\n`).join("") };
   }
-  const found = [...clients.values()].filter(
+  const matches = [...clients.values()].filter(
     (one) => filters.length === 0 || filters.some((fits) => fits(one)),
   );
-  return { kind: "text", text: found.map((one) => `${lineOf(one)}\n`).join("") };
+  return { kind: "text", text: matches.map((one) => `${lineOf(one)}\n`).join("") };
 }
 
 const wishes = { ON: "yes", OFF: "no", SKIP: "not the next" } as const;

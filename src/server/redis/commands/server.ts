@@ -44,8 +44,8 @@ async function scan(client: Client, words: Words): Promise<Reply> {
     return errorReply("ERR invalid cursor");
   }
   const { filter, count } = scanFilter(words);
-  const found = await client.services.keyspace.scan(client, cursor, count, filter);
-  return found instanceof CacheError ? errorOf(found) : [String(found.cursor), found.keys];
+  const page = await client.services.keyspace.scan(client, cursor, count, filter);
+  return page instanceof CacheError ? errorOf(page) : [String(page.cursor), page.keys];
 }
 
 async function flush(client: Client, words: Words, all: readonly string[]): Promise<Reply> {
@@ -127,20 +127,20 @@ function command(client: Client, words: Words): Reply {
     case "INFO": {
       if (names.length === 0) return commands.map(described);
       return names.map((name): Reply => {
-        const found = named(name);
-        return found === undefined ? null : described(found);
+        const command = named(name);
+        return command === undefined ? null : described(command);
       });
     }
     case "DOCS": {
-      const found = names.length === 0 ? commands : names.flatMap((name) => named(name) ?? []);
-      return { kind: "map", entries: found.map(documented) };
+      const chosen = names.length === 0 ? commands : names.flatMap((name) => named(name) ?? []);
+      return { kind: "map", entries: chosen.map(documented) };
     }
     // GETKEYS
     default: {
-      const found = named(names[0] ?? "");
-      if (found === undefined) return errorReply("ERR Invalid command specified");
+      const command = named(names[0] ?? "");
+      if (command === undefined) return errorReply("ERR Invalid command specified");
       const rest = words.slice(2);
-      const keys = keyPlacesOf(found, rest).map((at) => rest[at] ?? none);
+      const keys = keyPlacesOf(command, rest).map((at) => rest[at] ?? none);
       return keys.length > 0 ? keys : errorReply("ERR The command has no key arguments");
     }
   }
@@ -182,9 +182,9 @@ export const serverCommands = clientCommands("server", {
         const { keyspace } = client.services;
         const from = Math.floor(Math.random() * 2 ** 46);
         for (const cursor of [from, 0]) {
-          const found = await keyspace.scan(client, cursor, 1, everyKeyOf);
-          if (found instanceof CacheError) return errorOf(found);
-          if (found.keys[0] !== undefined) return found.keys[0];
+          const page = await keyspace.scan(client, cursor, 1, everyKeyOf);
+          if (page instanceof CacheError) return errorOf(page);
+          if (page.keys[0] !== undefined) return page.keys[0];
         }
         return null;
       },

@@ -81,7 +81,7 @@ function unbalanced(name: string, isGroups: boolean): CommandError {
 
 function read(items: Items, words: Words): Reply {
   const { keys, from, count } = wantedBy(words);
-  const found: [Reply, Reply][] = [];
+  const replies: [Reply, Reply][] = [];
   const starts = from.map((word) => {
     const given = textOf(word);
     if (given === ">") {
@@ -97,9 +97,9 @@ function read(items: Items, words: Words): Reply {
     const entries = entryReplies(
       stream.range(start + 1n, highestId, count || Number.POSITIVE_INFINITY),
     );
-    if (entries.length > 0) found.push([key, entries]);
+    if (entries.length > 0) replies.push([key, entries]);
   }
-  if (found.length > 0) return { kind: "rows", entries: found };
+  if (replies.length > 0) return { kind: "rows", entries: replies };
   // Readers take nothing from each other.
   items.wait(keys, "");
   return { kind: "no-list" };
@@ -144,19 +144,19 @@ function readOwn({ groups, group, wanted, wall, stream }: Reader, from: StreamId
   for (const one of groups.pendingFrom(group.name, from + 1n)) {
     if (one.consumer === name && own.push(one) === count) break;
   }
-  const found: Reply[] = [];
+  const replies: Reply[] = [];
   for (const pending of own) {
     const entry: StreamEntry | undefined = stream.entry(pending.id);
-    if (entry === undefined) found.push([idText(pending.id), { kind: "no-list" }]);
+    if (entry === undefined) replies.push([idText(pending.id), { kind: "no-list" }]);
     else {
-      found.push(entryReply(entry));
+      replies.push(entryReply(entry));
       groups.putPending(group.name, { ...pending, givenAt: wall, times: pending.times + 1 });
     }
   }
-  const known = groups.consumer(group.name, name);
-  const { activeAt = -1, pending = 0 } = known ?? {};
+  const existing = groups.consumer(group.name, name);
+  const { activeAt = -1, pending = 0 } = existing ?? {};
   groups.putConsumer(group.name, { name, seenAt: wall, activeAt, pending });
-  return found;
+  return replies;
 }
 
 function readAsGroup(items: Items, words: Words): Reply {
@@ -183,15 +183,15 @@ function readAsGroup(items: Items, words: Words): Reply {
     }
     return { stream, groups, group, wanted, wall: items.wall };
   });
-  const found: [Reply, Reply][] = [];
+  const replies: [Reply, Reply][] = [];
   for (const [at, reader] of readers.entries()) {
     const [key = none, start] = [wanted.keys[at], starts[at]];
     const entries = start === undefined ? readNew(reader) : readOwn(reader, start);
     if (start === undefined && entries.length === 0) continue;
-    found.push([key, entries]);
+    replies.push([key, entries]);
     storeStream(items, key, reader.stream);
   }
-  if (found.length > 0) return { kind: "rows", entries: found };
+  if (replies.length > 0) return { kind: "rows", entries: replies };
   items.wait(wanted.keys, `group ${name}`);
   return { kind: "no-list" };
 }

@@ -270,7 +270,7 @@ export class PageTree implements EntryTree<PathSpot> {
 
   /** Pages with these rows. */
   #above(rows: readonly Row[]): Row[] {
-    const found: Row[] = [];
+    const gathered: Row[] = [];
     let [parts, bytes, entries, key]: [Uint8Array[], number, number, Uint8Array] = [
       [],
       0,
@@ -280,7 +280,7 @@ export class PageTree implements EntryTree<PathSpot> {
     const flush = (): void => {
       const page = this.#newPage();
       this.#pages.write(page, concatBytes(parts));
-      found.push({ page, entries, key });
+      gathered.push({ page, entries, key });
       [parts, bytes, entries] = [[], 0, 0];
     };
     for (const row of rows) {
@@ -292,7 +292,7 @@ export class PageTree implements EntryTree<PathSpot> {
       entries += row.entries;
     }
     flush();
-    return found;
+    return gathered;
   }
 
   #bytes(page: number): Uint8Array {

@@ -94,7 +94,7 @@ export class PatternSearch {
   }
 
   /** The same; without groups, all that the pattern found. */
-  found(start: number, end: number): readonly Capture[] {
+  capturesOrWhole(start: number, end: number): readonly Capture[] {
     const groups = this.groups();
     return groups.length === 0 ? [{ start, end }] : groups;
   }
@@ -200,16 +200,16 @@ export class PatternSearch {
     let count = 0;
     for (; this.#fits(place + count, at, end); count++) this.#step();
     for (; count >= least; count--) {
-      const found = this.#match(place + count, end + 1);
-      if (found !== undefined) return found;
+      const matchEnd = this.#match(place + count, end + 1);
+      if (matchEnd !== undefined) return matchEnd;
     }
     return undefined;
   }
 
   #fewest(start: number, at: number, end: number): number | undefined {
     for (let place = start; ; place++) {
-      const found = this.#match(place, end + 1);
-      if (found !== undefined) return found;
+      const matchEnd = this.#match(place, end + 1);
+      if (matchEnd !== undefined) return matchEnd;
       if (!this.#fits(place, at, end)) return undefined;
     }
   }
@@ -218,18 +218,18 @@ export class PatternSearch {
     const isPlace = this.#pattern[at] === closeGroup;
     if (this.#captures.length >= capturesMax) throw new PatternError("too many captures");
     this.#captures.push({ start: place, end: undefined, isOpen: !isPlace });
-    const found = this.#match(place, isPlace ? at + 1 : at);
-    if (found === undefined) this.#captures.pop();
-    return found;
+    const matchEnd = this.#match(place, isPlace ? at + 1 : at);
+    if (matchEnd === undefined) this.#captures.pop();
+    return matchEnd;
   }
 
   #close(place: number, at: number): number | undefined {
     const group = this.#captures.findLast(({ isOpen }) => isOpen);
     if (group === undefined) throw new PatternError("invalid pattern capture");
     [group.end, group.isOpen] = [place, false];
-    const found = this.#match(place, at);
-    if (found === undefined) [group.end, group.isOpen] = [undefined, true];
-    return found;
+    const matchEnd = this.#match(place, at);
+    if (matchEnd === undefined) [group.end, group.isOpen] = [undefined, true];
+    return matchEnd;
   }
 
   /** Balanced brackets (%b), borders (%f) and repeated captures (%1). */

@@ -101,15 +101,15 @@ const find: Run = (state) => {
     return start < 0 ? 1 : 2;
   }
   return searching(state, () => {
-    const found = search(text, pattern, from);
-    if (found === undefined) {
+    const match = search(text, pattern, from);
+    if (match === undefined) {
       lua.lua_pushnil(state);
       return 1;
     }
-    const { start, end } = found;
+    const { start, end } = match;
     lua.lua_pushnumber(state, start + 1);
     lua.lua_pushnumber(state, end);
-    return 2 + pushCaptures(state, text, found.search.groups());
+    return 2 + pushCaptures(state, text, match.search.groups());
   });
 };
 
@@ -117,12 +117,12 @@ const match: Run = (state) => {
   const text = textArgument(state, 1, "match");
   const pattern = textArgument(state, 2, "match");
   return searching(state, () => {
-    const found = search(text, pattern, startOf(state, text));
-    if (found === undefined) {
+    const match = search(text, pattern, startOf(state, text));
+    if (match === undefined) {
       lua.lua_pushnil(state);
       return 1;
     }
-    return pushCaptures(state, text, found.search.found(found.start, found.end));
+    return pushCaptures(state, text, match.search.capturesOrWhole(match.start, match.end));
   });
 };
 
@@ -137,7 +137,7 @@ const gmatch: Run = (state) => {
         const end = one.at(start);
         if (end === undefined) continue;
         from = end === start ? end + 1 : end;
-        return pushCaptures(at, text, one.found(start, end));
+        return pushCaptures(at, text, one.capturesOrWhole(start, end));
       }
       from = text.length + 1;
       return 0;
@@ -220,10 +220,10 @@ const gsub: Run = (state) => {
       if (end !== undefined) {
         count++;
         const whole = { start: place, end };
-        const found = [whole, one.found(place, end)] as const;
+        const captured = [whole, one.capturesOrWhole(place, end)] as const;
         pieces.push(text.subarray(kept, place));
         pieces.push(
-          ...(isText ? filled(state, text, replacement, found) : looked(state, text, found)),
+          ...(isText ? filled(state, text, replacement, captured) : looked(state, text, captured)),
         );
         kept = end;
       }

@@ -32,8 +32,8 @@ class WholeTree implements EntryTree {
       if (Buffer.compare(other, key) < 0) low = middle + 1;
       else high = middle;
     }
-    const found = this.#entries[low]?.key;
-    return { place: low, isFound: found !== undefined && Buffer.compare(found, key) === 0 };
+    const keyThere = this.#entries[low]?.key;
+    return { place: low, isFound: keyThere !== undefined && Buffer.compare(keyThere, key) === 0 };
   }
 
   seekPlace(place: number): Spot {
