@@ -1,5 +1,5 @@
-// Which cached results of queries a change of a row makes outdated. They have tags: for any change of
-// a table, for a change of one row, and for what concerns all rows.
+// Which cached results of queries a change of a row makes outdated. They have tags: for any change
+// of a table, for a change of one row, and for what concerns all rows.
 
 import { utf8Length } from "../base/bytes.js";
 import { limits } from "../model/limits.js";

@@ -1,5 +1,5 @@
-// Steps of one shard that found nothing to do, at its primary (PROTOCOL §16). Whoever waits holds no
-// state: when a key changes, the step runs again like a new one, and those who came first do so
+// Steps of one shard that found nothing to do, at its primary (PROTOCOL §16). Whoever waits holds
+// no state: when a key changes, the step runs again like a new one, and those who came first do so
 // first. The nodes of callers ask again when the shard changes hands, and say how long they have
 // waited, so that they keep their places.
 

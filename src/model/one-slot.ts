@@ -6,7 +6,10 @@ import { utf8 } from "../base/bytes.js";
 import type { NamespaceId, Slot } from "./ids.js";
 import { slotOf } from "./slot.js";
 
-/** What stands before all keys of such a namespace. Each has a tag, and so mostly a slot, of its own. */
+/**
+ * What stands before all keys of such a namespace. Each has a tag, and so mostly a slot, of its
+ * own.
+ */
 export function homeTagOf(namespace: NamespaceId): Uint8Array {
   return utf8(`{${namespace.toString(36)}}`);
 }

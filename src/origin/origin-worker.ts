@@ -190,9 +190,9 @@ export class OriginWorker implements AsyncDisposable {
   }
 
   /**
-   * Stops, and confirms to the database what is done. With `keepsPlace`, a worker that begins within
-   * two minutes goes on from there, also where slots may not outlast their workers. The database
-   * cannot be dropped meanwhile.
+   * Stops, and confirms to the database what is done. With `keepsPlace`, a worker that begins
+   * within two minutes goes on from there, also where slots may not outlast their workers. The
+   * database cannot be dropped meanwhile.
    */
   async close({ keepsPlace = false }: { readonly keepsPlace?: boolean } = {}): Promise<void> {
     this.#keepsPlace = keepsPlace;

@@ -1,5 +1,5 @@
-// What keeps results of queries from being cached, if those of all tables are to be: tables that are not
-// published, or that PostgreSQL would refuse to change once they are.
+// What keeps results of queries from being cached, if those of all tables are to be: tables that
+// are not published, or that PostgreSQL would refuse to change once they are.
 
 import type { Database } from "./database.js";
 import { better, needed, type OriginFinding, quoted, tableInSql } from "./finding.js";

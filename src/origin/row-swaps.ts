@@ -32,8 +32,8 @@ export function indexIn(error: unknown): IndexName | undefined {
 }
 
 /**
- * Writes the rows that exchange their values. Returns them by key, with the reason if the table does
- * not let them.
+ * Writes the rows that exchange their values. Returns them by key, with the reason if the table
+ * does not let them.
  */
 export async function exchange(
   client: PoolClient,

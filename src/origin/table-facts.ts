@@ -25,7 +25,9 @@ export type Top = {
   readonly has_generated: boolean;
   /** Computed columns that no log of this server can have. */
   readonly unlogged: readonly string[];
-  /** Other publications that leave out columns, so that they do not go with REPLICA IDENTITY FULL. */
+  /**
+   * Other publications that leave out columns, so that they do not go with REPLICA IDENTITY FULL.
+   */
   readonly narrow: readonly string[];
 };
 
@@ -58,8 +60,8 @@ const absent: Top = {
 };
 
 /**
- * The view pg_publication_tables would wait for whoever locks any table that is published. Fields of
- * the catalogue that older servers lack are read from the row as JSON.
+ * The view pg_publication_tables would wait for whoever locks any table that is published. Fields
+ * of the catalogue that older servers lack are read from the row as JSON.
  */
 const facts = `
   WITH top AS (

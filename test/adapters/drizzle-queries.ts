@@ -1,5 +1,5 @@
-// Queries of Drizzle with all that its results may contain, over tables like those of its own suite for
-// relations.
+// Queries of Drizzle with all that its results may contain, over tables like those of its own suite
+// for relations.
 import { count, eq, inArray, relations, sql } from "drizzle-orm";
 import { drizzle } from "drizzle-orm/node-postgres";
 import {

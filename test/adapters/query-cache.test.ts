@@ -1,5 +1,5 @@
-// Cached queries when something is away, has begun again, or is too large: reports of other caches for
-// ORMs, tried here.
+// Cached queries when something is away, has begun again, or is too large: reports of other caches
+// for ORMs, tried here.
 import { Kysely, PostgresDialect } from "kysely";
 import pg from "pg";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";

@@ -1,5 +1,5 @@
-// What tests of cached queries need: a PostgreSQL, a node, a worker that follows all tables, and a way
-// to see what became of each query.
+// What tests of cached queries need: a PostgreSQL, a node, a worker that follows all tables, and a
+// way to see what became of each query.
 import { expect } from "vitest";
 import type { Explained, QueryCacheOptions } from "../../src/adapters/query/query-types.js";
 import { OriginWorker } from "../../src/origin/index.js";

@@ -1,7 +1,7 @@
 // `npm run bench:resp`: one node's Redis door beside Redis itself. redis-benchmark asks both in
 // turns, on the same cores. `cpuRatios` compare the server's processor time for a request, which
-// other work on the machine spoils least, `ratios` requests a second; 1 = as Redis. With `--idle N`,
-// it measures what N idle connections cost.
+// other work on the machine spoils least, `ratios` requests a second; 1 = as Redis. With `--idle
+// N`, it measures what N idle connections cost.
 
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";

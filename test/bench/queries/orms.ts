@@ -1,5 +1,5 @@
-// Runs the test queries of each ORM against a database of its own, and compares what the cache gives
-// with what the database does, deeply.
+// Runs the test queries of each ORM against a database of its own, and compares what the cache
+// gives with what the database does, deeply.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";

@@ -1,5 +1,5 @@
-// A hundred readers of the shop. While psql, a cascade and other processes change its tables, no reader
-// may get a result that is older than what was invalidated before it asked.
+// A hundred readers of the shop. While psql, a cascade and other processes change its tables, no
+// reader may get a result that is older than what was invalidated before it asked.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { say } from "../command-line.js";

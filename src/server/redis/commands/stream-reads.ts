@@ -1,5 +1,5 @@
-// XREAD and XREADGROUP: entries of several streams behind an id, or those that nobody of a group has
-// read. With BLOCK they wait until there is one.
+// XREAD and XREADGROUP: entries of several streams behind an id, or those that nobody of a group
+// has read. With BLOCK they wait until there is one.
 
 import { emptyBytes } from "../../../base/bytes.js";
 import type { Reply } from "../../../resp/reply.js";

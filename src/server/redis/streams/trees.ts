@@ -1,6 +1,6 @@
-// What a stream consists of: trees of keys with values, in the order of the keys. They are in pages,
-// so that a change writes one or two of them (../paged/entry-tree.ts). New streams begin as a whole,
-// and stay so while nodes of an older release take part.
+// What a stream consists of: trees of keys with values, in the order of the keys. They are in
+// pages, so that a change writes one or two of them (../paged/entry-tree.ts). New streams begin as
+// a whole, and stay so while nodes of an older release take part.
 
 import type { Reader, Writer } from "../../../base/binary.js";
 import type { Entry, EntryTree, Spot } from "../paged/entry-tree.js";
