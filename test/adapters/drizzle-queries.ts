@@ -75,7 +75,8 @@ const schema = { ...tables, usersRelations, groupsRelations, membersRelations, p
 /** Makes the tables and their rows. */
 export const drizzleTables = `
   CREATE TYPE role AS ENUM ('admin', 'member');
-  CREATE TABLE users (id int PRIMARY KEY, name text NOT NULL, role role NOT NULL, verified bool NOT NULL,
+  CREATE TABLE users (id int PRIMARY KEY, name text NOT NULL, role role NOT NULL,
+    verified bool NOT NULL,
     invited_by int REFERENCES users, seen timestamptz, coins int8, height numeric, photo bytea,
     notes jsonb);
   CREATE TABLE groups (id int PRIMARY KEY, name text NOT NULL);

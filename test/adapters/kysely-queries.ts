@@ -34,7 +34,8 @@ export const kyselyTables = `
   ALTER TABLE secret ENABLE ROW LEVEL SECURITY;
   CREATE VIEW names AS SELECT first_name FROM person;
   INSERT INTO person VALUES
-    (1, 'Jennifer', NULL, '1970-01-02 03:04:05.678+00', 1.70, 9007199254740993, '\\x00ff', '{"a": [1]}',
+    (1, 'Jennifer', NULL, '1970-01-02 03:04:05.678+00', 1.70, 9007199254740993, '\\x00ff',
+      '{"a": [1]}',
       '16 hours 30 minutes'),
     (2, 'Arnold', 1, NULL, NULL, NULL, NULL, NULL, NULL),
     (3, 'Sylvester', 1, '2001-01-01', 1.80, 0, '\\x', '"text"', '1 day');

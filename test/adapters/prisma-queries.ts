@@ -18,8 +18,10 @@ export const prismaTables = `
   CREATE TYPE "Role" AS ENUM ('ADMIN', 'USER');
   ${tables};
   INSERT INTO users VALUES
-    (1, 'ada@x', 'ADMIN', 9007199254740993, 1.70, '\\x00ff', '{"a": [1, null]}', '2024-01-02 03:04:05.678', NULL),
-    (2, 'bob@x', 'USER', NULL, NULL, NULL, NULL, NULL, 1), (3, 'eve@x', 'USER', 0, 0.1, '\\x', '"t"', NULL, 1);
+    (1, 'ada@x', 'ADMIN', 9007199254740993, 1.70, '\\x00ff', '{"a": [1, null]}',
+      '2024-01-02 03:04:05.678', NULL),
+    (2, 'bob@x', 'USER', NULL, NULL, NULL, NULL, NULL, 1),
+    (3, 'eve@x', 'USER', 0, 0.1, '\\x', '"t"', NULL, 1);
   INSERT INTO "Post" VALUES (1, 'one', 1), (2, 'two', 1), (3, 'three', 3);
   INSERT INTO "Tag" VALUES ('a'), ('b');
   INSERT INTO "_PostToTag" VALUES (1, 'a'), (1, 'b'), (3, 'a');

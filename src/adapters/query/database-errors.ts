@@ -1,8 +1,9 @@
 // Whether an error says that the database does not answer at all.
 
-/** Codes of sockets, of PostgreSQL (class 08 and 57P), and of Prisma. */
-const away =
-  /^(?:ECONN|ENOTFOUND|EPIPE|ETIMEDOUT|EHOSTUNREACH|ENETUNREACH|EAI_AGAIN|08|57P0|P1001|P1002|P1008|P1017|P2024|CONNECT_|CONNECTION_)/;
+const socketCodes = "ECONN|ENOTFOUND|EPIPE|ETIMEDOUT|EHOSTUNREACH|ENETUNREACH|EAI_AGAIN";
+const postgresCodes = "08|57P0";
+const clientCodes = "P1001|P1002|P1008|P1017|P2024|CONNECT_|CONNECTION_";
+const away = new RegExp(`^(?:${socketCodes}|${postgresCodes}|${clientCodes})`);
 const texts = /connection (?:terminated|timeout|closed|refused)|can't reach database/i;
 const depthMax = 5;
 

@@ -28,7 +28,7 @@ export type RunParts = {
   readonly outage: Pick<Outage, "isOn" | "failed">;
   readonly isolation?: Pick<Isolation, "entry" | "refused" | "end"> &
     Partial<Pick<Isolation, "undecided">>;
-  readonly detours?: Pick<Detours, "to" | "found" | "failed">;
+  readonly detours?: Pick<Detours, "to" | "noteDetour" | "failed">;
   readonly events: Pick<Events, "emit">;
   /** undefined = nobody traces the client's calls. */
   readonly telemetry?: Pick<Telemetry, "current"> | undefined;

@@ -167,8 +167,8 @@ function readAsGroup(items: Items, words: Words): Reply {
     if (text === "$") {
       throw new CommandError(
         "ERR The $ ID is meaningless in the context of XREADGROUP: you want to read the history " +
-          "of this consumer by specifying a proper ID, or use the > ID to get new messages. The $ " +
-          "ID would just return an empty result set.",
+          "of this consumer by specifying a proper ID, or use the > ID to get new messages. The " +
+          "$ ID would just return an empty result set.",
       );
     }
     return text === ">" ? undefined : parsedId(word);
