@@ -2,9 +2,35 @@
 // core keep all cores busy. Test files share their worker's process, so what a file changes there
 // it puts back. The limits are far above what a test needs: on a busy machine it may take twenty
 // times as long.
+//
+// `npm test` leaves out the long files, `npm run test:long` runs only those, and without a mode
+// (`npx vitest run FILE`) every file can be named.
 import { availableParallelism } from "node:os";
-import { defineConfig } from "vitest/config";
+import { configDefaults, defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
+
+const allFiles = ["test/**/*.test.ts", "jepsen-like/**/*.test.ts"];
+
+/** Files that take more than some ten seconds of a quiet machine, by what takes the time. */
+const longFiles = [
+  // Clusters of real processes under faults, and programs of others beside them.
+  "test/integration/**/*.test.ts",
+  "test/queues/**/*.test.ts",
+  "test/simulation/live-smoke.test.ts",
+  "test/compat/stores.test.ts",
+  "test/console/page.test.ts",
+  "test/docs/examples.test.ts",
+  "test/origin/{behind,check,purge,restart,situations,tables}.test.ts",
+  // Many seeds of a simulation. A few of each family of faults are in the short run.
+  "test/simulation/{swarm,negative,command}.test.ts",
+  "test/raft/random-network.test.ts",
+  "test/replication/random-world.test.ts",
+  "test/control/replanning.test.ts",
+  // Millions of items or requests.
+  "test/cache/{fuzz,hit-ratio,order-hit-ratio,order-large}.test.ts",
+  // Compilers and bundlers.
+  "test/house/{bundlers,prepare}.test.ts",
+];
 
 /** Files that start processes of their own and wait for them. */
 const waits = /\/test\/(?:integration\/|server\/local-cluster|simulation\/(?:live-smoke|swarm))/;
@@ -18,9 +44,10 @@ class WaitingFirst extends BaseSequencer {
   }
 }
 
-export default defineConfig({
+export default defineConfig(({ mode }) => ({
   test: {
-    include: ["test/**/*.test.ts", "jepsen-like/**/*.test.ts"],
+    include: mode === "long" ? longFiles : allFiles,
+    exclude: [...configDefaults.exclude, ...(mode === "short" ? longFiles : [])],
     pool: "forks",
     isolate: false,
     maxWorkers: 2 * availableParallelism(),
@@ -31,4 +58,4 @@ export default defineConfig({
     hookTimeout: 600_000,
     teardownTimeout: 60_000,
   },
-});
+}));

@@ -1,9 +1,8 @@
-// Judges vitest's JSON results. With `--failed` it prints the test files that failed, one a line:
-// few of them are worth a second run, since a busy machine can hold up a test that waits for real
-// processes. Otherwise it prints "N passed, N failed" for the first results, corrected by those of
-// a second run, and fails if anything failed. Its first argument is the number of other steps that
-// failed.
-import { existsSync, readFileSync } from "node:fs";
+// Judges vitest's JSON results. With `--failed FILE` it prints the test files that failed, one a
+// line: few of them are worth a second run, since a busy machine can hold up a test that waits for
+// real processes. With `STEPS NAME…` it prints "N passed, N failed" for the named runs and so many
+// failed steps, and fails if anything failed.
+import { readFileSync } from "node:fs";
 import { relative } from "node:path";
 
 /** With more than this, something is broken, and a second run only takes time. */
@@ -30,24 +29,31 @@ const passesOf = (file) => file.assertionResults.filter(({ status }) => status =
 
 const sumOf = (files, count) => files.reduce((sum, file) => sum + count(file), 0);
 
+/** The files of NAME.json, corrected by those of NAME-again.json; undefined without results. */
+function filesOfRun(name) {
+  const again = readFiles(`${name}-again.json`) ?? [];
+  for (const file of again.filter((file) => failuresOf(file) === 0)) {
+    console.log(`needed a second run: ${relative(process.cwd(), file.name)}`);
+  }
+  const secondOf = new Map(again.map((file) => [file.name, file]));
+  return readFiles(`${name}.json`)?.map((file) => secondOf.get(file.name) ?? file);
+}
+
 if (process.argv[2] === "--failed") {
   const failed = (readFiles(process.argv[3]) ?? []).filter((file) => failuresOf(file) > 0);
   if (failed.length <= maxFilesAgain) {
     for (const { name } of failed) console.log(relative(process.cwd(), name));
   }
 } else {
-  const [failedSteps, firstPath, againPath] = process.argv.slice(2);
-  const first = readFiles(firstPath);
-  const again = existsSync(againPath) ? (readFiles(againPath) ?? []) : [];
-  const secondOf = new Map(again.map((file) => [file.name, file]));
-  for (const { name } of again.filter((file) => failuresOf(file) === 0)) {
-    console.log(`needed a second run: ${relative(process.cwd(), name)}`);
-  }
-  const files = (first ?? []).map((file) => secondOf.get(file.name) ?? file);
+  const [failedSteps, ...names] = process.argv.slice(2);
+  const runs = names.map(filesOfRun);
+  const files = runs.flatMap((run) => run ?? []);
   const passed = sumOf(files, passesOf);
-  // When a test failed, the test command is one of the failed steps; do not count it twice.
-  const known = sumOf(files, failuresOf);
-  const failed = known + Math.max(0, Number(failedSteps) - (known > 0 ? 1 : 0)) + (first ? 0 : 1);
+  // A run in which a test failed is one of the failed steps; do not count it twice.
+  const failedRuns = runs.filter((run) => run !== undefined && sumOf(run, failuresOf) > 0).length;
+  const otherSteps = Math.max(0, Number(failedSteps) - failedRuns);
+  const missingRuns = runs.filter((run) => run === undefined).length;
+  const failed = sumOf(files, failuresOf) + otherSteps + missingRuns;
   console.log(`${passed} passed, ${failed} failed`);
   process.exitCode = failed === 0 && passed > 0 ? 0 : 1;
 }

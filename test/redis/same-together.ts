@@ -53,7 +53,7 @@ export const sameTogether: Readonly<Record<string, string>> = {
     EXISTS d
     UNWATCH`,
   scripts: `
-    EVAL "redis.call('SET',KEYS[1],'1') redis.call('SET',KEYS[2],'2') return redis.call('MGET',KEYS[1],KEYS[2])" 2 a b
+    EVAL "local c,K=redis.call,KEYS c('MSET',K[1],'1',K[2],'2') return c('MGET',K[1],K[2])" 2 a b
     EVAL "redis.call('SET','free','1') return redis.call('GET',KEYS[1])" 1 a
     EVAL "return redis.call('RENAME','free','other')" 0
     EVAL "return {redis.call('EXISTS','free','other'), redis.call('GET','other')}" 0

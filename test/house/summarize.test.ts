@@ -1,0 +1,47 @@
+// The last line of continuous integration: no failure may get lost on the way to it.
+import { expect, it } from "vitest";
+import { makeScratch } from "./scratch.js";
+
+type Files = Readonly<Record<string, readonly string[]>>;
+
+/** vitest's JSON for files with tests of these outcomes. One without tests could not be loaded. */
+function resultsOf(files: Files): string {
+  const testResults = Object.entries(files).map(([name, outcomes]) => ({
+    name,
+    status: outcomes.length === 0 || outcomes.includes("failed") ? "failed" : "passed",
+    assertionResults: outcomes.map((status) => ({ status })),
+  }));
+  return JSON.stringify({ testResults });
+}
+
+function summary(failedSteps: number, runs: Readonly<Record<string, Files>>): string {
+  using tree = makeScratch();
+  for (const [name, files] of Object.entries(runs)) {
+    tree.write({ [`${name}.json`]: resultsOf(files) });
+  }
+  const { stdout, status } = tree.node("scripts/summarize.mjs", `${failedSteps}`, "short", "long");
+  return `${stdout.trimEnd()}, exit ${status}`;
+}
+
+const short = { a: ["passed", "passed", "skipped"] };
+const long = { b: ["passed", "failed"] };
+
+it("counts the tests of both runs", () => {
+  expect(summary(0, { short, long: { b: ["passed"] } })).toBe("3 passed, 0 failed, exit 0");
+});
+
+it("forgives a file that passes at its second run, and names it", () => {
+  expect(summary(0, { short, long, "long-again": { b: ["passed", "passed"] } })).toBe(
+    "needed a second run: b\n4 passed, 0 failed, exit 0",
+  );
+});
+
+it("counts a test that fails twice once, and other failed steps beside it", () => {
+  expect(summary(1, { short, long, "long-again": long })).toBe("3 passed, 1 failed, exit 1");
+  expect(summary(2, { short, long, "long-again": long })).toBe("3 passed, 2 failed, exit 1");
+});
+
+it("fails for a file that cannot be loaded, and for a run without results", () => {
+  expect(summary(0, { short, long: { b: [] } })).toBe("2 passed, 1 failed, exit 1");
+  expect(summary(0, { short })).toBe("2 passed, 1 failed, exit 1");
+});
