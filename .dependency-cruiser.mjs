@@ -27,7 +27,10 @@ const wire = ["wire", "gen"];
 const worldly = {
   // Nodes and clients read certificates in the same way.
   "src/tls": ["src/model", "src/base"],
+  // They also open streams of frames in the same way.
+  "src/stream": ["src/wire", "src/base"],
   "src/platform": [
+    "src/stream",
     "src/tls",
     "src/compat",
     "src/ports",
@@ -39,6 +42,7 @@ const worldly = {
   "src/server": [
     "src/origin",
     "src/service",
+    "src/stream",
     "src/platform",
     "src/compat",
     "src/driver",
@@ -55,7 +59,15 @@ const worldly = {
   ],
   // The page runs in browsers. Of the server it knows the types of what is sent.
   "src/console": ["src/server/console/view"],
-  "src/sdk": ["src/tls", "src/compat", "src/model", "src/base", "src/wire", "src/gen"],
+  "src/sdk": [
+    "src/stream",
+    "src/tls",
+    "src/compat",
+    "src/model",
+    "src/base",
+    "src/wire",
+    "src/gen",
+  ],
   "src/adapters": ["src/sdk"],
   "src/origin": ["src/sdk", "src/changes", "src/ports", "src/model", "src/base", "src/gen"],
   cli: ["src/sdk", "src/compat", "src/model", "src/base", "src/gen"],

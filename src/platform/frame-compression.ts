@@ -4,6 +4,7 @@
 import { deflateRaw, inflateRawSync } from "node:zlib";
 import { cache } from "../gen/messages.js";
 import { limits } from "../model/limits.js";
+import { encodePeerFrame } from "./peer-frames.js";
 
 /** Smaller frames are not worth the work. */
 const bytesMin = 1024;
@@ -13,8 +14,6 @@ const savedMin = 0.1;
 const restFrames = 32;
 /** Fast compression: a link across an ocean is slow, but the sender has other work. */
 const level = 1;
-
-type Frame = cache.v1.PeerFrame.$Properties;
 
 export class FrameCompression {
   #rest = 0;
@@ -28,14 +27,13 @@ export class FrameCompression {
   }
 
   /** Calls back with the compressed frame, or with the same one if that saves too little. */
-  compress(frame: Frame, done: (frame: Frame, bytes: number) => void): void {
-    const plain = cache.v1.PeerFrame.encode(frame).finish();
+  compress(plain: Buffer, done: (frame: Buffer) => void): void {
     deflateRaw(plain, { level }, (error, compressed) => {
       const isSmaller = error === null && compressed.length < plain.length * (1 - savedMin);
-      if (isSmaller) done({ compressed }, compressed.length);
+      if (isSmaller) done(encodePeerFrame({ compressed }));
       else {
         this.#rest = restFrames;
-        done(frame, plain.length);
+        done(plain);
       }
     });
   }

@@ -1,10 +1,24 @@
-// Translates kinds and lanes between PeerService's frames and the port.
+// The bytes of PeerService's frames, and their kinds and lanes in the words of the port.
 
 import { cache } from "../gen/messages.js";
 import type { PeerLane, PeerMessageKind } from "../ports/peer-transport.js";
 
 const { Kind } = cache.v1.PeerMessage;
 const { Lane } = cache.v1.PeerHello;
+
+export function encodePeerFrame(frame: cache.v1.PeerFrame.$Properties): Buffer {
+  const { buffer, byteOffset, length } = cache.v1.PeerFrame.encode(frame).finish();
+  return Buffer.from(buffer, byteOffset, length);
+}
+
+/** undefined = the bytes are malformed. */
+export function decodePeerFrame(bytes: Uint8Array): cache.v1.PeerFrame | undefined {
+  try {
+    return cache.v1.PeerFrame.decode(bytes);
+  } catch {
+    return undefined;
+  }
+}
 
 export const kindNumbers: Readonly<Record<PeerMessageKind, cache.v1.PeerMessage.Kind>> = {
   raft: Kind.RAFT,

@@ -1,32 +1,24 @@
 // One lane to one peer: a separate connection with one stream of frames. It reconnects for ever,
 // with jittered backoff. The messages of one event-loop turn share a frame. The queue is bounded.
 
-import {
-  type ChannelCredentials,
-  Client,
-  type ClientDuplexStream,
-  type ServiceError,
-  status,
-} from "@grpc/grpc-js";
+import { status } from "@grpc/grpc-js";
 import { RingBuffer } from "../base/ring-buffer.js";
 import type { cache } from "../gen/messages.js";
-import { peerServiceDefinition } from "../gen/services.js";
 import type { NodeId } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import type { Logger } from "../ports/logger.js";
 import type { Metrics } from "../ports/metrics.js";
 import type { PeerLane, PeerMessage, Reception } from "../ports/peer-transport.js";
-import { directly, targetOf } from "../wire/dialing.js";
+import type { DialSecurity } from "../stream/dialed-stream.js";
+import type { Ending, FrameStream } from "../stream/frame-stream.js";
 import { FrameCompression } from "./frame-compression.js";
-import { tlsChannelOptions } from "./peer-credentials.js";
-import { kindNumbers } from "./peer-frames.js";
+import { dialPeer } from "./peer-dialing.js";
+import { decodePeerFrame, encodePeerFrame, kindNumbers } from "./peer-frames.js";
 import { factsOf, type Greeter, type HelloFacts } from "./peer-hello.js";
-
-type Stream = ClientDuplexStream<cache.v1.PeerFrame.$Properties, cache.v1.PeerFrame>;
 
 /** The most bytes of messages in one frame. A larger message gets its own frame. */
 const frameBytesMax = 256 * 1024;
-/** Frames that gRPC has accepted but not written yet. */
+/** Frames that the stream has accepted but not written yet. */
 const framesInFlightMax = 2;
 /** The approximate bytes of a message besides its payload. */
 const messageOverheadBytes = 16;
@@ -44,11 +36,6 @@ const oneWayMs = 3000;
 /** Milliseconds until a peer that finds out about this process is asked again. */
 const askAgainMs = 100;
 /**
- * After a failure, grpc-js connects once more although its channel is closed. If the peer is there
- * by then, that connection stays for ever. At once, it fails like the first. Milliseconds.
- */
-const strayAttemptMs = 1;
-/**
  * Milliseconds without any message from a peer that is sent some all the time, after which the
  * connection counts as lost. Nodes answer each other, so this needs no pings while nothing happens.
  */
@@ -57,11 +44,6 @@ const silentMsMax = 1500;
 const sendingGapMsMax = 1000;
 /** Milliseconds after which a link looks whether its peer still takes what waits. */
 const stuckMs = 500;
-/**
- * Pings find the rest: a connection that only one side has lost, or on which nothing is said. After
- * a one-way cut, the system's own repetitions could take as long as the cut. Milliseconds.
- */
-const keepalive = { timeMs: 3000, timeoutMs: 1000 };
 
 export type PeerLinkOptions = {
   readonly isFar: boolean;
@@ -70,8 +52,8 @@ export type PeerLinkOptions = {
   readonly lane: PeerLane;
   /** Possible addresses of the peer, the likeliest first. */
   readonly addresses: readonly string[];
-  /** Makes them for a connection, after so many failures in a row. */
-  readonly credentials: (failures: number) => ChannelCredentials;
+  /** The TLS of a connection after so many failures in a row; undefined = none. */
+  readonly security: (failures: number) => DialSecurity | undefined;
   /** The most bytes that may wait. */
   readonly queueBytesMax: number;
   /** Whether the peer is connected to this node. */
@@ -92,10 +74,11 @@ export class PeerLink {
   readonly #labels: { readonly peer: string; readonly lane: string };
   #queuedBytes = 0;
   #state: LinkState = "waiting";
-  #client: Client | undefined;
   /** The last reported reason why this node and the peer must not talk. */
   #obstacle: string | undefined;
-  #stream: Stream | undefined;
+  #stream: FrameStream | undefined;
+  /** What carries the stream, for the log. */
+  #carrier: "socket" | "grpc" = "socket";
   #timer: NodeJS.Timeout | undefined;
   #failures = 0;
   /** Since when the peer cannot be reached. */
@@ -213,40 +196,25 @@ export class PeerLink {
   }
 
   #connect(): void {
-    const { hello, peer, lane, credentials } = this.#options;
+    const { hello, peer, lane, security } = this.#options;
     this.#state = "connecting";
-    const client = new Client(targetOf(this.#address), credentials(this.#failures), {
-      ...directly,
-      ...tlsChannelOptions,
-      "grpc.initial_reconnect_backoff_ms": strayAttemptMs,
-      "grpc.keepalive_time_ms": keepalive.timeMs,
-      "grpc.keepalive_timeout_ms": keepalive.timeoutMs,
-      "grpc.keepalive_permit_without_calls": 1,
-      "grpc.max_send_message_length": -1,
-      "grpc.use_local_subchannel_pool": 1,
-      "grpc.enable_retries": 0,
+    this.#carrier = "socket";
+    const stream = dialPeer(this.#address, security(this.#failures), () => {
+      this.#carrier = "grpc";
+      this.#timer?.refresh();
     });
-    const { exchange } = peerServiceDefinition;
-    const stream: Stream = client.makeBidiStreamRequest(
-      exchange.path,
-      exchange.requestSerialize,
-      exchange.responseDeserialize,
-    );
-    this.#client = client;
     this.#stream = stream;
-    const lost = (why: string): void => {
-      if (this.#stream === stream) this.#reconnectLater(why);
-    };
-    stream.on("data", (frame: cache.v1.PeerFrame) => {
-      if (this.#stream === stream && frame.hello) this.#opened(factsOf(frame.hello));
+    stream.listen({
+      frame: (bytes) => {
+        const answer = decodePeerFrame(bytes)?.hello;
+        if (this.#stream === stream && answer) this.#opened(factsOf(answer));
+      },
+      closed: (ending) => {
+        if (this.#stream === stream) this.#ended(ending);
+      },
     });
-    stream.on("error", (error: ServiceError) => {
-      const why = error.details || error.message;
-      if (this.#stream === stream) this.#ended(error.code, why);
-    });
-    stream.on("end", () => lost("the peer ended the stream"));
-    this.#timer = setTimeout(() => lost("no answer"), helloMsMax);
-    stream.write({ hello: hello.to(peer, lane) });
+    this.#timer = setTimeout(() => this.#reconnectLater("no answer"), helloMsMax);
+    stream.write(encodePeerFrame({ hello: hello.to(peer, lane) }), () => undefined);
   }
 
   #opened(facts: HelloFacts): void {
@@ -263,12 +231,13 @@ export class PeerLink {
     this.#state = "open";
     this.#failures = 0;
     this.#isOneWayTold = false;
-    this.#options.logger.debug("peer connected", this.#labels);
+    this.#options.logger.debug("peer connected", { ...this.#labels, carrier: this.#carrier });
     this.#options.onReception("welcome");
     this.#scheduleFlush();
   }
 
-  #ended(code: status, why: string): void {
+  #ended({ code, details }: Ending): void {
+    const why = code === status.OK ? "the peer ended the stream" : details;
     if (code === status.FAILED_PRECONDITION) {
       this.#refuse(why);
       return;
@@ -322,9 +291,7 @@ export class PeerLink {
     this.#stream = undefined;
     this.#unheardSince = undefined;
     this.#facts = undefined;
-    stream?.cancel();
-    this.#client?.close();
-    this.#client = undefined;
+    stream?.end();
     this.#framesInFlight = 0;
     this.#isCompressing = false;
     if (this.#queue.length > 0) this.#drop("disconnected", this.#queue.length);
@@ -363,14 +330,14 @@ export class PeerLink {
     while (this.#queue.length > 0 && this.#framesInFlight < framesInFlightMax) {
       if (this.#isCompressing) return;
       this.#framesInFlight++;
-      const { frame, bytes } = this.#nextFrame();
-      if (!this.isFar || !this.#compression.isWorth(bytes)) this.#write(stream, frame, bytes);
+      const frame = this.#nextFrame();
+      if (!this.isFar || !this.#compression.isWorth(frame.length)) this.#write(stream, frame);
       else {
         this.#isCompressing = true;
-        this.#compression.compress(frame, (smaller, left) => {
+        this.#compression.compress(frame, (smaller) => {
           if (this.#stream !== stream) return;
           this.#isCompressing = false;
-          this.#write(stream, smaller, left);
+          this.#write(stream, smaller);
           this.#flush();
         });
       }
@@ -392,7 +359,8 @@ export class PeerLink {
     return now - this.#unheardSince > silentMsMax;
   }
 
-  #write(stream: Stream, frame: cache.v1.PeerFrame.$Properties, bytes: number): void {
+  #write(stream: FrameStream, frame: Buffer): void {
+    const bytes = frame.length;
     this.sentBytes += bytes;
     this.#options.metrics.count("holdfast_peer_sent_bytes_total", bytes, this.#labels);
     this.#options.metrics.count("holdfast_peer_sent_frames_total", 1, this.#labels);
@@ -403,7 +371,7 @@ export class PeerLink {
     });
   }
 
-  #nextFrame(): { readonly frame: cache.v1.PeerFrame.$Properties; readonly bytes: number } {
+  #nextFrame(): Buffer {
     const messages: cache.v1.PeerMessage.$Properties[] = [];
     let bytes = 0;
     for (;;) {
@@ -416,7 +384,7 @@ export class PeerLink {
       bytes += size;
       messages.push({ kind: kindNumbers[next.kind], payload: next.payload });
     }
-    return { frame: { messages }, bytes };
+    return encodePeerFrame({ messages });
   }
 
   #drop(reason: string, count = 1): void {

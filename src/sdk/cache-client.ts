@@ -129,6 +129,13 @@ export class CacheClient implements AsyncDisposable {
       now,
       isMember: (address) => this.#present.size === 0 || this.#present.has(address),
       make: (address, signal) => channelTo(address, { proxy: settings.proxy, secure, signal }),
+      // Only gRPC knows the way through the environment's proxy.
+      socket: settings.proxy
+        ? undefined
+        : (address) => ({
+            tls: secure?.securityFor(address),
+            authorization: secure?.authorization(),
+          }),
     });
     this.#pool = pool;
     const router = new Router(settings.endpoints, this.#health, settings);
@@ -266,7 +273,11 @@ export class CacheClient implements AsyncDisposable {
     for (const address of present) {
       if (this.#prepared.has(address)) continue;
       this.#prepared.add(address);
-      setTimeout(() => this.#pool.prepare(address), Math.random() * preparedWithinMs).unref();
+      const prepare = (): void => {
+        this.#pool.prepare(address);
+        if (this.#present.has(address)) this.#streams.prepare(address);
+      };
+      setTimeout(prepare, Math.random() * preparedWithinMs).unref();
     }
   }
 

@@ -16,13 +16,13 @@ import { settingsForLease } from "../model/settings.js";
 import { busyShare } from "../platform/busy-share.js";
 import { openCheckpoints } from "../platform/checkpoint-file.js";
 import { watchDescriptors } from "../platform/descriptor-watch.js";
-import { GrpcPeerTransport } from "../platform/grpc-peer-transport.js";
 import { type OpenLogStore, openLogStore } from "../platform/level-log-store.js";
 import { nodeTimers } from "../platform/node-timers.js";
 import { openPinoLogger, type PinoLogger } from "../platform/pino-logger.js";
 import { PrometheusMetrics } from "../platform/prometheus-metrics.js";
 import { randomIdentity } from "../platform/random-identity.js";
 import { systemClock } from "../platform/system-clock.js";
+import { TcpPeerTransport } from "../platform/tcp-peer-transport.js";
 import { timedLogStore } from "../platform/timed-log-store.js";
 import { defaultRaftConfig, timingForLease } from "../raft/config.js";
 import { AdminService } from "../service/admin/admin-service.js";
@@ -119,7 +119,7 @@ export async function startNode(
   }
 }
 
-/** Checked first, since grpc-js would print a line of its own beside the error. */
+/** Checked first, so that one error names all addresses that are taken. */
 async function demandFree(addresses: readonly string[]): Promise<void> {
   const busy = await busyAddresses(addresses);
   if (busy.length === 0) return;
@@ -148,7 +148,7 @@ async function compose(
   const process = randomIdentity.unique();
   const facts = { versions: spokenVersions, holdsVersion: !config.autoUpgrade, process };
   const tls = await openTls(config, { logger, metrics });
-  const transport = new GrpcPeerTransport({ self, address, facts, logger, metrics, tls });
+  const transport = new TcpPeerTransport({ self, address, facts, logger, metrics, tls });
   const syncs = new Latencies();
   const disk = await diskOf(config, opened, syncs);
   const ports = { ...machinePorts, ...disk, transport, logger, metrics };

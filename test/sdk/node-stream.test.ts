@@ -5,10 +5,10 @@ import { expect, it } from "vitest";
 import { cache } from "../../src/gen/messages.js";
 import { slot } from "../../src/model/ids.js";
 import { Attempt } from "../../src/sdk/call/attempt.js";
-import type { ChannelPool } from "../../src/sdk/call/channel-pool.js";
 import { NodeHealth } from "../../src/sdk/call/node-health.js";
 import { NodeStream } from "../../src/sdk/call/node-stream.js";
 import { Turn } from "../../src/sdk/call/turn.js";
+import { openCall } from "../../src/stream/grpc-stream.js";
 import { eventually } from "../eventually.js";
 
 /** A clock that the test sets: how slow the machine is makes no difference. */
@@ -23,7 +23,7 @@ class SetTurn extends Turn {
 function streamOver(connection: Duplex, turn = new SetTurn()): NodeStream {
   const channel = { makeBidiStreamRequest: () => connection };
   return new NodeStream("a:1", {
-    pool: { channel: () => channel } as unknown as ChannelPool,
+    pool: { session: () => openCall(channel as never, "") },
     health: new NodeHealth(),
     turn,
     tryTimeoutMs: 600,

@@ -13,9 +13,11 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { utf8 } from "../../src/base/bytes.js";
 import { cache } from "../../src/gen/messages.js";
 import * as ours from "../../src/gen/services.js";
+import { SecureChannels } from "../../src/sdk/call/secure-channel.js";
 import { connect } from "../../src/sdk/index.js";
 import { accessRuleOf } from "../../src/server/grpc/access-rules.js";
 import { pages } from "../../src/server/http/server.js";
+import { DialedStream } from "../../src/stream/dialed-stream.js";
 import { Strangers } from "../fuzz/doors/strangers.js";
 import {
   Authority,
@@ -198,6 +200,30 @@ function passes(client: Client, method: Method): Promise<boolean> {
   });
 }
 
+/** The same for a stream of plain frames on a socket. */
+function passesAsFrames({ token, cert }: Shown, method: Method): Promise<boolean> {
+  const { address } = secure.node;
+  const channels = new SecureChannels({ tls: { ca: secure.authority.ca, ...cert }, token });
+  return new Promise((resolve, reject) => {
+    const stream = new DialedStream({
+      address,
+      path: method.path,
+      tls: channels.securityFor(address),
+      authorization: channels.authorization(),
+      frameBytesMax: 1 << 20,
+      fallBack: () => void reject(new Error("the node does not speak frames")),
+    });
+    stream.listen({
+      frame: (answer) => {
+        resolve(!refusals.some((code) => answer.includes(code)));
+        stream.end();
+      },
+      closed: ({ code }) => resolve(![...refusals, "UNIMPLEMENTED"].includes(status[code])),
+    });
+    stream.write(requestOf(method), () => undefined);
+  });
+}
+
 it("commands over HTTP are allowed as everywhere else", async () => {
   const { node, authority } = secure;
   const ask = async (name: string, command: string) => {
@@ -239,6 +265,22 @@ describe("every gRPC method", () => {
     }
     expect(found).toEqual([]);
   });
+});
+
+it("plain frames let the same callers through as gRPC, and only to the two streams", async () => {
+  const rows = documented();
+  for (const name of ["CacheService/Session", "PeerService/Exchange", "CacheService/Get"]) {
+    const method = methods.get(pathOf(name)) as Method;
+    const row = rows.find(({ door }) => doors[door]?.includes(name));
+    for (const [caller, { column, shown }] of callers) {
+      const isAllowed = method.requestStream && row?.allowed[column];
+      expect([name, caller, await passesAsFrames(shown, method)]).toEqual([
+        name,
+        caller,
+        isAllowed,
+      ]);
+    }
+  }
 });
 
 it("a session lets readers write nothing, whichever way a write takes", async () => {

@@ -1,17 +1,16 @@
 // Turns a failed call into an error. The node's own error comes in a trailer or in a batch result.
 // Without one, the transport's status says whether the request was ever sent.
 
-import { type Metadata, type ServiceError, status } from "@grpc/grpc-js";
+import { type ServiceError, status } from "@grpc/grpc-js";
 import { cache } from "../../gen/messages.js";
 import { CacheError, isErrorCode, type Outcome } from "../../model/cache-error.js";
+import type { Ending } from "../../stream/frame-stream.js";
+import { endingOf } from "../../stream/grpc-stream.js";
 import { dialFailure } from "../../wire/dialing.js";
 import { FrameError } from "../../wire/frame-reader.js";
 import type { ShardView } from "../map/shard-view.js";
 import { shardViewOf } from "../map/wire-records.js";
 import { invalidatedShardOf, type ShardReceipt } from "../receipt.js";
-
-/** The trailer that carries an encoded cache.v1.Error. */
-const errorTrailer = "holdfast-error-bin";
 
 /** How a call failed, as far as a retry depends on it. */
 export type FailureKind =
@@ -63,12 +62,19 @@ export function errorOfMessage(message: cache.v1.Error.$Properties): CacheError 
 
 /** The error for a failed call of grpc-js. */
 export function errorOfCall(error: ServiceError, address: string): CacheError {
-  const described = describedError(error.metadata);
+  return errorOfEnding(endingOf(error), address);
+}
+
+/** The error for what a stream or a call left unanswered. */
+export function errorOfEnding(ending: Ending, address: string): CacheError {
+  const described = describedError(ending.error);
   if (described !== undefined) return described;
-  const text = error.details || error.message;
-  switch (error.code) {
+  const text = ending.details;
+  switch (ending.code) {
+    case status.OK:
+      return lostError(address, "the node ended it");
     case status.UNAVAILABLE:
-      return neverSent(text)
+      return ending.isUnsent === true || neverSent(text)
         ? plain("NO_PRIMARY", "unreachable", `${address} cannot be reached: ${dialFailure(text)}`)
         : plain("INDETERMINATE", "dropped", `connection to ${address} was lost: ${text}`);
     case status.DEADLINE_EXCEEDED:
@@ -137,10 +143,9 @@ export function unreadableError(error: unknown): CacheError {
       });
 }
 
-/** The cache.v1.Error in a call's trailers, or undefined when none decodes. */
-function describedError(metadata: Metadata | undefined): CacheError | undefined {
-  const bytes = metadata?.get(errorTrailer)[0];
-  if (bytes === undefined || typeof bytes === "string") return undefined;
+/** The error in an encoded cache.v1.Error, or undefined when none decodes. */
+function describedError(bytes: Uint8Array | undefined): CacheError | undefined {
+  if (bytes === undefined) return undefined;
   try {
     return errorOfMessage(cache.v1.Error.decode(bytes));
   } catch {

@@ -1,11 +1,16 @@
-// One gRPC channel for each node. The client itself decides when to reconnect. grpc-js would retry
-// twice a second for ever, and all clients would return to a restarted node at the same time.
+// One gRPC channel for each node, and the sockets of its sessions. The client itself decides when
+// to reconnect. grpc-js would retry twice a second for ever, and all clients would return to a
+// restarted node at the same time.
 
 import { setMaxListeners } from "node:events";
 import { isIP } from "node:net";
 import { Client, connectivityState, credentials, Metadata } from "@grpc/grpc-js";
+import { cacheServiceDefinition } from "../../gen/services.js";
 import { CacheError } from "../../model/cache-error.js";
 import { type TraceContext, traceparentOf } from "../../model/trace-context.js";
+import { DialedStream, type DialOptions } from "../../stream/dialed-stream.js";
+import type { FrameStream } from "../../stream/frame-stream.js";
+import { openCall } from "../../stream/grpc-stream.js";
 import { directly, targetOf } from "../../wire/dialing.js";
 import { endingScheme, endingWith } from "./ending-resolver.js";
 import { NodeHealth } from "./node-health.js";
@@ -67,6 +72,9 @@ const urgentBackoff: BackoffOptions = { initialMs: 200, maxMs: 2000, random: Mat
  */
 const connectMsMax = 10_000;
 
+/** Milliseconds for the first answer on a socket, unless the address has given one before. */
+const firstAnswerMsMax = 1000;
+
 const never = Number.POSITIVE_INFINITY;
 
 export type ChannelPoolParts = {
@@ -78,6 +86,11 @@ export type ChannelPoolParts = {
   readonly isMember: (address: string) => boolean;
   /** Creates a channel that never reconnects by itself. Its connections end with the signal. */
   readonly make: (address: string, signal: AbortSignal) => Client;
+  /**
+   * What a session's socket shows to the node; undefined = sessions are gRPC calls.
+   * @throws {Error} when the application's token cannot be had
+   */
+  readonly socket?: ((address: string) => Pick<DialOptions, "tls" | "authorization">) | undefined;
   /** The trace of the call that runs now, for unary calls; undefined = none. */
   readonly trace?: (() => TraceContext | undefined) | undefined;
 };
@@ -108,6 +121,8 @@ export class ChannelPool {
   /** Running calls, which closing a channel does not end. */
   readonly #calls = new Set<Cancellable>();
   readonly #ending = new AbortController();
+  /** Addresses that have accepted a session on a socket. */
+  readonly #direct = new Set<string>();
   #closed = false;
 
   constructor(parts: Partial<ChannelPoolParts> = {}) {
@@ -129,6 +144,34 @@ export class ChannelPool {
     return this.#open(address, known).client;
   }
 
+  /**
+   * Opens a Session stream, on a socket if the node takes it. Whatever keeps a socket from being
+   * made, the channel meets too: it names the cause, and paces further attempts.
+   * @throws {CacheError} SHUTTING_DOWN when the pool is closed
+   */
+  session(address: string): FrameStream {
+    const { path } = cacheServiceDefinition.session;
+    const { socket, health, now } = this.#parts;
+    const call = (): FrameStream => openCall(this.channel(address), path);
+    const state = this.channel(address).getChannel().getConnectivityState(false);
+    if (socket === undefined || state === connectivityState.TRANSIENT_FAILURE) return call();
+    try {
+      return new DialedStream({
+        ...socket(address),
+        address,
+        path,
+        // A batch of large values has no fixed limit.
+        frameBytesMax: never,
+        answerMsMax: this.#direct.has(address) ? undefined : firstAnswerMsMax,
+        fallBack: () => (this.#closed ? undefined : call()),
+        onAccepted: () => this.#direct.add(address),
+        onLost: () => health.unreachable(address, now()),
+      });
+    } catch {
+      return call();
+    }
+  }
+
   /** Connects to a node that may be needed soon. */
   prepare(address: string): void {
     if (this.#closed || this.#links.has(address) || !this.#parts.isMember(address)) return;
@@ -140,6 +183,7 @@ export class ChannelPool {
     const link = this.#links.get(address);
     // Removed first, so that closing it does not trigger a reconnect.
     this.#links.delete(address);
+    this.#direct.delete(address);
     link?.client.close();
   }
 

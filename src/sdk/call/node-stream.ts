@@ -2,18 +2,17 @@
 // and hands every answer to its attempt. A broken stream fails its attempts; the next attempt opens
 // a new one. Hot path: bench:sdk.
 
-import type { ClientDuplexStream, ServiceError } from "@grpc/grpc-js";
 import { RingBuffer } from "../../base/ring-buffer.js";
 import { cache } from "../../gen/messages.js";
-import { cacheServiceDefinition } from "../../gen/services.js";
 import { CacheError } from "../../model/cache-error.js";
+import type { FrameStream } from "../../stream/frame-stream.js";
 import { FrameReader } from "../../wire/frame-reader.js";
 import { FrameWriter } from "../../wire/frame-writer.js";
 import { ResultFrame, resultField } from "../../wire/session-replies.js";
 import type { Attempt } from "./attempt.js";
 import {
   belatedError,
-  errorOfCall,
+  errorOfEnding,
   errorOfMessage,
   failureOf,
   lostError,
@@ -27,7 +26,7 @@ import type { Turn } from "./turn.js";
 import { WaitingCallers } from "./waiting-callers.js";
 
 export type NodeStreamParts = {
-  readonly pool: ChannelPool;
+  readonly pool: Pick<ChannelPool, "session">;
   readonly health: NodeHealth;
   readonly turn: Turn;
   /** Milliseconds in which the node must show that it is alive. */
@@ -38,8 +37,6 @@ export type NodeStreamParts = {
   /** Called with the map version in replies. */
   readonly onMapVersion: (version: number) => void;
 };
-
-type Stream = ClientDuplexStream<Buffer, Buffer>;
 
 /** The limit on unanswered operations until the node has announced its own. */
 const firstWindow = 4096;
@@ -89,14 +86,13 @@ const progressMs = 400;
 const probesLeast = 8;
 const probesMost = 64;
 const never = Number.POSITIVE_INFINITY;
-const asIs = (bytes: Buffer): Buffer => bytes;
 
 export class NodeStream {
   readonly #address: string;
   readonly #parts: NodeStreamParts;
   readonly #reader = new FrameReader();
   readonly #result = new ResultFrame();
-  #stream: Stream | undefined;
+  #stream: FrameStream | undefined;
   /** Bytes that the current stream has not taken yet. */
   #unsent = { bytes: 0 };
   /** The frame being written, and the number of operations in it. */
@@ -148,6 +144,15 @@ export class NodeStream {
   /** Operations that the node has not answered, or not been sent yet. */
   get open(): number {
     return this.#open + this.#backlog.length;
+  }
+
+  /** Opens the stream before an operation needs it. */
+  prepare(): void {
+    try {
+      if (this.#stream === undefined) this.#connect();
+    } catch {
+      // The first operation meets the same error.
+    }
   }
 
   /** Sends an encoded NearReads with the next operations. Dropped if there is no connection. */
@@ -222,7 +227,7 @@ export class NodeStream {
     const text = "this client is closed";
     const lost = new CacheError("SHUTTING_DOWN", text, { outcome: "indeterminate" });
     this.#end(lost, new CacheError("SHUTTING_DOWN", text));
-    stream?.cancel();
+    stream?.end();
   }
 
   #judge(attempt: Attempt, now: number): void {
@@ -323,7 +328,7 @@ export class NodeStream {
 
   #send(): void {
     if (this.#frame.length === 0) return;
-    let stream: Stream;
+    let stream: FrameStream;
     try {
       stream = this.#stream ?? this.#connect();
     } catch (error) {
@@ -348,28 +353,26 @@ export class NodeStream {
   }
 
   /** @throws {CacheError} SHUTTING_DOWN when the client is closed */
-  #connect(): Stream {
-    const { path } = cacheServiceDefinition.session;
-    const stream = this.#parts.pool.channel(this.#address).makeBidiStreamRequest(path, asIs, asIs);
+  #connect(): FrameStream {
+    const stream = this.#parts.pool.session(this.#address);
     this.#stream = stream;
-    // The frame is the first of the stream.
+    // The next frame is the first of the stream.
     if (this.#parts.takesHints) this.#frame.uint(0x10, 1);
     this.#unsent = { bytes: 0 };
     // Another node may have taken over the address.
     this.#node = "";
-    stream.on("data", (frame: Buffer) => {
-      if (this.#stream === stream) this.#take(frame, stream);
-    });
-    stream.on("error", (error: ServiceError) => {
-      if (this.#stream === stream) this.#end(errorOfCall(error, this.#address));
-    });
-    stream.on("end", () => {
-      if (this.#stream === stream) this.#end(lostError(this.#address, "the node ended it"));
+    stream.listen({
+      frame: (frame) => {
+        if (this.#stream === stream) this.#take(frame, stream);
+      },
+      closed: (ending) => {
+        if (this.#stream === stream) this.#end(errorOfEnding(ending, this.#address));
+      },
     });
     return stream;
   }
 
-  #take(frame: Buffer, stream: Stream): void {
+  #take(frame: Buffer, stream: FrameStream): void {
     const reader = this.#reader;
     reader.open(frame);
     const limit = frame.length;
@@ -389,7 +392,7 @@ export class NodeStream {
       }
     } catch (error) {
       this.#end(lostError(this.#address, `its answer does not decode: ${String(error)}`));
-      stream.cancel();
+      stream.end();
       return;
     }
     this.#answeredAt = this.#parts.turn.now();

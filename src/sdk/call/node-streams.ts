@@ -23,14 +23,13 @@ export class NodeStreams {
   }
 
   submit(attempt: Attempt): void {
-    const name = nameOf(attempt);
-    let stream = this.#streams.get(name);
-    if (stream === undefined) {
-      stream = new NodeStream(attempt.address, this.#parts);
-      this.#streams.set(name, stream);
-    }
-    stream.submit(attempt);
+    this.#streamOf(nameOf(attempt), attempt.address).submit(attempt);
     if (!this.#sweeping) this.#sweepSoon();
+  }
+
+  /** Opens the stream to a node that may be needed soon. */
+  prepare(address: string): void {
+    if (!this.#closed) this.#streamOf(address, address).prepare();
   }
 
   /** Unanswered operations of this client at a node. */
@@ -52,6 +51,15 @@ export class NodeStreams {
   close(): void {
     this.#closed = true;
     for (const stream of this.#streams.values()) stream.close();
+  }
+
+  #streamOf(name: string, address: string): NodeStream {
+    let stream = this.#streams.get(name);
+    if (stream === undefined) {
+      stream = new NodeStream(address, this.#parts);
+      this.#streams.set(name, stream);
+    }
+    return stream;
   }
 
   #sweepSoon(): void {

@@ -8,11 +8,13 @@ import {
   rootCertificates,
   type SecureContext,
 } from "node:tls";
-import { CallCredentials, type ChannelCredentials, credentials, Metadata } from "@grpc/grpc-js";
+import { CallCredentials, type ChannelCredentials, Metadata } from "@grpc/grpc-js";
 import { savedText } from "../../base/saved-text.js";
 import { CacheError } from "../../model/cache-error.js";
 import { certifiedNameOf } from "../../model/certified-name.js";
 import { tokenIn } from "../../model/user.js";
+import type { DialSecurity } from "../../stream/dialed-stream.js";
+import { channelCredentials } from "../../stream/grpc-stream.js";
 import { certificatesIn, keyPairIn, PemError, type PemText } from "../../tls/pem.js";
 
 /** Options for TLS. Each is a text in PEM form, or the path of a file with it. */
@@ -43,18 +45,30 @@ export class SecureChannels {
     this.#read = contextOf(settings.tls);
   }
 
-  /** Credentials for one connection to "host:port". */
+  /** Credentials for one gRPC channel to "host:port". */
   credentialsFor(address: string): ChannelCredentials {
+    const secure = channelCredentials(this.securityFor(address));
+    const { token } = this.#settings;
+    return token === undefined ? secure : secure.compose(withToken(token));
+  }
+
+  /** The TLS of one connection to "host:port". */
+  securityFor(address: string): DialSecurity {
     const host = address.slice(0, address.lastIndexOf(":")).replace(/^\[|\]$/g, "");
-    const secure = credentials.createFromSecureContext(this.#context(), {
+    return {
+      secureContext: this.#context(),
       // A node's certificate proves that it is one, whatever address it has by now.
       checkServerIdentity: (_name, certificate) => {
         const named = certifiedNameOf(certificate.subjectaltname ?? "", 0);
         return named?.kind === "node" ? undefined : checkServerIdentity(host, certificate);
       },
-    });
+    };
+  }
+
+  /** The header with the present token, if there is one. @throws {Error} when its source fails */
+  authorization(): string | undefined {
     const { token } = this.#settings;
-    return token === undefined ? secure : secure.compose(withToken(token));
+    return token === undefined ? undefined : authorizationOf(token);
   }
 
   /** The present one. While files are being replaced, the one before serves on. */
@@ -68,14 +82,18 @@ export class SecureChannels {
   }
 }
 
+function authorizationOf(source: TokenSource): string {
+  // Checked here, since the text of the header's own error would hold the token.
+  const token = tokenIn(typeof source === "string" ? source : source());
+  if (token === undefined) throw invalid("what the function gives is no token");
+  return `Bearer ${token}`;
+}
+
 function withToken(source: TokenSource): CallCredentials {
   return CallCredentials.createFromMetadataGenerator((_options, done) => {
     try {
       const metadata = new Metadata();
-      // Checked here, since the text of the header's own error would hold the token.
-      const token = tokenIn(typeof source === "string" ? source : source());
-      if (token === undefined) throw invalid("what the function gives is no token");
-      metadata.set("authorization", `Bearer ${token}`);
+      metadata.set("authorization", authorizationOf(source));
       done(null, metadata);
     } catch (error) {
       done(error instanceof Error ? error : new Error(String(error)));

@@ -1,13 +1,12 @@
 // Translates errors to gRPC: a status from the error table, and cache.v1.Error in the trailer.
 
-import { Metadata, type StatusObject } from "@grpc/grpc-js";
+import type { StatusObject } from "@grpc/grpc-js";
 import { cache } from "../../gen/messages.js";
 import { CacheError, errorTable, type Outcome } from "../../model/cache-error.js";
 import type { ShardRecordView } from "../../service/shard-record.js";
+import type { Ending } from "../../stream/frame-stream.js";
+import { statusOf } from "../../stream/grpc-stream.js";
 import type { RetryAfter } from "../client-bounds.js";
-
-/** The trailer with the encoded cache.v1.Error. */
-const errorTrailer = "holdfast-error-bin";
 
 const outcomes: Readonly<Record<Outcome, cache.v1.Error.Outcome>> = {
   refused: cache.v1.Error.Outcome.REFUSED,
@@ -25,12 +24,17 @@ export function errorMessage(error: CacheError): cache.v1.Error.$Properties {
   return { code, outcome: outcomes[outcome], retryable, message, ...shard, ...unreached, ...retry };
 }
 
+/** How a stream ends that fails with the error. */
+export function errorEnding(error: CacheError): Ending {
+  return {
+    code: errorTable[error.code].grpcStatus,
+    details: `${error.code}: ${error.message}`,
+    error: cache.v1.Error.encode(errorMessage(error)).finish(),
+  };
+}
+
 export function errorStatus(error: CacheError): StatusObject {
-  const metadata = new Metadata();
-  const bytes = cache.v1.Error.encode(errorMessage(error)).finish();
-  metadata.set(errorTrailer, Buffer.from(bytes));
-  const details = `${error.code}: ${error.message}`;
-  return { code: errorTable[error.code].grpcStatus, details, metadata };
+  return statusOf(errorEnding(error));
 }
 
 /** A CacheError stays as it is. All other errors become INTERNAL. */

@@ -37,10 +37,19 @@ export function callerOf(call: object): Caller {
   return caller;
 }
 
-/** The node that a call's certificate names; undefined = nobody had to show one. */
-export function provenNode(call: object): NodeId | undefined {
-  const { shown } = callerOf(call);
+/** The node that a caller's certificate names; undefined = nobody had to show one. */
+export function provenNode({ shown }: Caller): NodeId | undefined {
   return shown?.kind === "certificate" && shown.of.kind === "node" ? shown.of.name : undefined;
+}
+
+/**
+ * Lets the caller of a stream through that no gRPC call carries, by its method's rule.
+ * @throws {CacheError} UNAUTHENTICATED or PERMISSION_DENIED when it may not open the stream
+ */
+export function admit(guard: DoorGuard, path: string, credentials: () => Credentials): Caller {
+  const rule = accessRuleOf(path);
+  assert(rule !== undefined, () => `no rule says who may call ${path}`);
+  return admitBy(guard, rule, credentials, undefined);
 }
 
 /** The handlers of a service behind the guard. Every method must have a rule. */
@@ -72,11 +81,10 @@ function behind(
   const guardedHandler: Handler = (call, send) => {
     let answer = send;
     try {
-      const isFree = rule === "open" || guard.isOpen;
-      const caller = isFree ? anybody : guard.authenticate(credentialsOf(call as AnyCall));
+      const { request } = call as AnyCall;
+      const caller = admitBy(guard, rule, () => credentialsOf(call as AnyCall), request);
       callers.set(call as object, caller);
       if (typeof rule === "object") {
-        demand(guard, rule, caller, (call as AnyCall).request);
         const { hides, showsItems } = rule;
         const seen = hides && guard.view(caller, showsItems ? "read" : "see");
         if (hides !== undefined && seen !== undefined && send !== undefined) {
@@ -94,17 +102,19 @@ function behind(
   return guardedHandler as UntypedServiceImplementation[string];
 }
 
-function demand(
+function admitBy(
   guard: DoorGuard,
-  { needs }: Extract<AccessRule, object>,
-  caller: Caller,
+  rule: AccessRule,
+  credentials: () => Credentials,
   request: unknown,
-): void {
+): Caller {
+  const caller = rule === "open" || guard.isOpen ? anybody : guard.authenticate(credentials());
   // The handler refuses what does not decode.
-  if (request instanceof MalformedRequest) return;
-  const { action, namespace } = needs((request ?? {}) as never);
+  if (typeof rule !== "object" || request instanceof MalformedRequest) return caller;
+  const { action, namespace } = rule.needs((request ?? {}) as never);
   const refusal = guard.mayDo(caller, action, namespace);
   if (refusal !== undefined) throw refusal;
+  return caller;
 }
 
 function hiding(

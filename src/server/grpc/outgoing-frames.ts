@@ -1,15 +1,15 @@
 // The outgoing answers of one Session stream. While one frame is being sent, the next one fills. So
 // a busy stream sends few large frames, and an idle one sends at once.
 
-import type { ServerDuplexStream } from "@grpc/grpc-js";
 import { limits } from "../../model/limits.js";
+import type { FrameStream } from "../../stream/frame-stream.js";
 import { FrameWriter } from "../../wire/frame-writer.js";
 
 /** The fields of a frame besides its answers. */
 export type FrameParts = { readonly node: string; readonly mapVersion: () => number };
 
 export class OutgoingFrames {
-  readonly #call: ServerDuplexStream<Buffer, Buffer>;
+  readonly #stream: FrameStream;
   readonly #envelope: FrameParts;
   readonly #onSent: () => void;
   /** The frame that answers are written to. */
@@ -20,8 +20,8 @@ export class OutgoingFrames {
   #greeted = false;
 
   /** @param onSent called after a frame was sent, when there is room again */
-  constructor(call: ServerDuplexStream<Buffer, Buffer>, envelope: FrameParts, onSent: () => void) {
-    this.#call = call;
+  constructor(stream: FrameStream, envelope: FrameParts, onSent: () => void) {
+    this.#stream = stream;
     this.#envelope = envelope;
     this.#onSent = onSent;
   }
@@ -48,7 +48,7 @@ export class OutgoingFrames {
     this.results = this.#sending;
     this.#sending = frame;
     this.#busy = true;
-    this.#call.write(frame.written, this.#sent);
+    this.#stream.write(frame.written, this.#sent);
   }
 
   /** Sends at the end of this turn, so that answers ready together share a frame. */

@@ -1,7 +1,7 @@
-// The gRPC server of one node, with all services on one port.
+// The gRPC server of one node, with all services on one port. The two hot streams, Session and
+// Exchange, are also served there as plain frames.
 
-import { type AddressInfo, createServer, type Server as NetServer } from "node:net";
-import { Server, ServerCredentials } from "@grpc/grpc-js";
+import { Server, ServerCredentials, type ServerDuplexStream } from "@grpc/grpc-js";
 import {
   adminServiceDefinition,
   cacheServiceDefinition,
@@ -9,20 +9,24 @@ import {
   peerServiceDefinition,
 } from "../../gen/services.js";
 import { limits } from "../../model/limits.js";
-import type { GrpcPeerTransport, PeerCall } from "../../platform/grpc-peer-transport.js";
+import { openWindow } from "../../platform/peer-window.js";
+import type { TcpPeerTransport } from "../../platform/tcp-peer-transport.js";
 import type { TlsDoors } from "../../platform/tls-doors.js";
 import { MeteredCache, meteredInvalidations } from "../../service/traffic/metered-cache.js";
 import type { RequestMeter } from "../../service/traffic/request-meter.js";
+import { acceptCall, withFrames } from "../../stream/grpc-stream.js";
 import type { ApiService } from "../http/api-calls.js";
 import type { DoorGuard } from "../security/guard.js";
 import { adminHandlers, type NodeBackend } from "./admin-handlers.js";
 import { type CacheBackend, cacheHandlers } from "./cache-handlers.js";
-import { guarded, provenNode } from "./guarded.js";
+import { FrameDoor, type StreamHandler } from "./frame-door.js";
+import { callerOf, guarded, provenNode } from "./guarded.js";
 import { addReflection, HealthService } from "./introspection.js";
 import { traceHandler } from "./invalidate-translation.js";
 import { type OriginBackend, OriginStreams } from "./origin-streams.js";
 import type { SessionBackend } from "./session-stream.js";
-import { cacheServiceWithFrames, Sessions } from "./sessions.js";
+import { Sessions } from "./sessions.js";
+import { SharedPort } from "./shared-port.js";
 import { invalidationServiceWithFrames, SubscribeStreams } from "./subscribe-streams.js";
 import { type TopologyBackend, topologyHandlers } from "./topology-handlers.js";
 import { topologyServiceWithFrames } from "./topology-updates.js";
@@ -36,7 +40,7 @@ export type GrpcServerOptions = {
   readonly origins: OriginBackend;
   /** Counts the clients' requests. */
   readonly meter: RequestMeter;
-  readonly transport: Pick<GrpcPeerTransport, "accept">;
+  readonly transport: Pick<TcpPeerTransport, "accept">;
 };
 
 /** A server whose services are all behind the guard. */
@@ -56,6 +60,11 @@ function apiService(
   return { definition: served, handlers: guarded(guard, served, handlers) };
 }
 
+type StreamCall = ServerDuplexStream<Buffer, Buffer>;
+
+/** Above our own limit, so that oversized requests get our error instead of the carrier's. */
+const receivedBytesMax = 4 * limits.messageBytesMax;
+
 /** Milliseconds that open calls have to finish when the server stops. */
 const drainMs = 1000;
 
@@ -66,8 +75,8 @@ export class GrpcServer {
   readonly #server: Server;
   readonly #sessions: Sessions;
   readonly #subscribers: SubscribeStreams;
-  /** Accepts connections where they must become secure first. */
-  #door: NetServer | undefined;
+  readonly #frames: FrameDoor;
+  readonly #port: SharedPort;
   readonly #origins: OriginStreams;
 
   constructor(options: GrpcServerOptions) {
@@ -80,8 +89,7 @@ export class GrpcServer {
     this.#subscribers = new SubscribeStreams(context, options.cache.invalidations.subscriptions);
     this.#origins = new OriginStreams(context, options.origins);
     this.#server = new Server({
-      // Above our own limit, so that oversized requests get our error instead of gRPC's.
-      "grpc.max_receive_message_length": 4 * limits.messageBytesMax,
+      "grpc.max_receive_message_length": receivedBytesMax,
       "grpc.max_send_message_length": -1,
       "grpc.max_concurrent_streams": 65_536,
       "grpc.keepalive_time_ms": 5000,
@@ -94,9 +102,14 @@ export class GrpcServer {
       context.clock,
     );
     const single = { ...options.cache, cache: through("grpc"), invalidations };
-    server.addService(tolerant(cacheServiceWithFrames), {
+    const serveSession: StreamHandler = (stream, caller) => this.#sessions.accept(stream, caller);
+    const servePeer: StreamHandler = (stream, caller) =>
+      transport.accept(stream, provenNode(caller));
+    const sessionMethod = withFrames(cacheServiceDefinition.session);
+    const exchange = withFrames(peerServiceDefinition.exchange);
+    server.addService(tolerant({ ...cacheServiceDefinition, session: sessionMethod }), {
       ...cacheHandlers(context, single),
-      session: this.#sessions.accept,
+      session: (call: StreamCall) => serveSession(acceptCall(call), callerOf(call)),
     });
     server.addService(
       tolerant(topologyServiceWithFrames),
@@ -115,11 +128,32 @@ export class GrpcServer {
       trace: traceHandler(context, options.cache.invalidations.receipts),
     });
     server.addService(tolerant(originServiceDefinition), this.#origins.handlers);
-    server.addService(peerServiceDefinition, {
-      exchange: (call: PeerCall) => transport.accept(call, provenNode(call)),
-    });
+    server.addService(
+      { exchange },
+      {
+        exchange: (call: StreamCall) => {
+          openWindow(call);
+          servePeer(acceptCall(call), callerOf(call));
+        },
+      },
+    );
     this.health = new HealthService(server);
     addReflection(server);
+    const handlers = new Map([
+      [sessionMethod.path, serveSession],
+      [exchange.path, servePeer],
+    ]);
+    this.#frames = new FrameDoor({
+      guard: context.guard,
+      handlers,
+      frameBytesMax: receivedBytesMax,
+    });
+    // Connections are secure before gRPC sees them, so it needs no credentials of its own.
+    const injector = this.#server.createConnectionInjector(ServerCredentials.createInsecure());
+    this.#port = new SharedPort({
+      http2: (socket) => injector.injectConnection(socket),
+      frames: (socket) => this.#frames.accept(socket),
+    });
   }
 
   /**
@@ -128,44 +162,23 @@ export class GrpcServer {
    * @throws {Error} when the address cannot be bound
    */
   listen(address: string, doors?: Pick<TlsDoors, "secured">): Promise<number> {
-    if (doors !== undefined) return this.#listenSecurely(address, doors);
-    return new Promise((resolve, reject) => {
-      this.#server.bindAsync(address, ServerCredentials.createInsecure(), (error, port) => {
-        if (error === null) resolve(port);
-        else reject(error);
-      });
-    });
-  }
-
-  /** Connections are secure before gRPC sees them, so it needs no credentials of its own. */
-  #listenSecurely(address: string, doors: Pick<TlsDoors, "secured">): Promise<number> {
-    const inner = this.#server.createConnectionInjector(ServerCredentials.createInsecure());
-    const accept = doors.secured((socket) => inner.injectConnection(socket), ["h2"]);
-    const door = createServer({ noDelay: true }, accept);
-    this.#door = door;
-    const colon = address.lastIndexOf(":");
-    const host = address.slice(0, colon).replace(/^\[|\]$/g, "");
-    return new Promise((resolve, reject) => {
-      door.once("error", reject);
-      door.listen(Number(address.slice(colon + 1)), host, () => {
-        door.off("error", reject);
-        resolve((door.address() as AddressInfo).port);
-      });
-    });
+    return this.#port.listen(address, doors);
   }
 
   /** Stops the server. Open calls may finish for a moment, then they are cancelled. */
   close(): Promise<void> {
-    this.#door?.close();
+    this.#port.close();
     this.#sessions.finish();
     this.#subscribers.finish();
     this.#origins.finish();
     return new Promise((resolve) => {
       const cut = setTimeout(() => {
         this.#server.forceShutdown();
+        this.#frames.destroy();
         resolve();
       }, drainMs);
-      this.#server.tryShutdown(() => {
+      const calls = new Promise((done) => this.#server.tryShutdown(done));
+      void Promise.all([calls, this.#frames.drain()]).then(() => {
         clearTimeout(cut);
         resolve();
       });

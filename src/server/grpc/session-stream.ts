@@ -2,7 +2,6 @@
 // Local reads are answered while their frame is being read. All other operations take the same path
 // as unary calls. Hot path: bench:sdk.
 
-import type { ServerDuplexStream } from "@grpc/grpc-js";
 import type { Executed } from "../../driver/shard-call.js";
 import type { ReadSink } from "../../driver/shard-driver.js";
 import { cache } from "../../gen/messages.js";
@@ -21,6 +20,7 @@ import type { ReadResult } from "../../model/shard-store.js";
 import { type TraceContext, traceContextBytes } from "../../model/trace-context.js";
 import type { ClientCache } from "../../service/client-cache.js";
 import type { ClientConnection } from "../../service/client-connection.js";
+import type { FrameStream } from "../../stream/frame-stream.js";
 import { FrameError, FrameReader } from "../../wire/frame-reader.js";
 import { readModes } from "../../wire/read-modes.js";
 import { resultStatus, writeHit, writeMiss, writeStored } from "../../wire/session-replies.js";
@@ -29,8 +29,7 @@ import type { ClientBound } from "../client-bounds.js";
 import { accessFor, dataRefusal } from "../security/data-access.js";
 import type { Caller } from "../security/guard.js";
 import type { TurnShare } from "../turn-share.js";
-import { errorMessage, errorStatus } from "./error-status.js";
-import { callerOf } from "./guarded.js";
+import { errorEnding, errorMessage } from "./error-status.js";
 import { HeldLeases } from "./held-leases.js";
 import { OutgoingFrames } from "./outgoing-frames.js";
 import { batchResult } from "./reply-translation.js";
@@ -54,6 +53,13 @@ export type SessionBackend = {
   readonly map: () => ShardMap;
 };
 
+type SessionParts = {
+  readonly context: CallContext;
+  readonly backend: SessionBackend;
+  readonly share: TurnShare;
+  readonly onClosed: () => void;
+};
+
 /** An operation that was not answered while its frame was read. */
 type Open = {
   readonly tag: number;
@@ -69,7 +75,7 @@ const path = "/cache.v1.CacheService/Session";
 
 /** Serves one stream until the client ends it, or {@link finish} is called. */
 export class SessionStream implements ReadSink {
-  readonly #call: ServerDuplexStream<Buffer, Buffer>;
+  readonly #stream: FrameStream;
   readonly #context: CallContext;
   readonly #caller: Caller;
   readonly #backend: SessionBackend;
@@ -98,32 +104,32 @@ export class SessionStream implements ReadSink {
   #ending = false;
   #ended = false;
 
-  constructor(
-    call: ServerDuplexStream<Buffer, Buffer>,
-    context: CallContext,
-    backend: SessionBackend,
-    share: TurnShare,
-  ) {
+  constructor(stream: FrameStream, caller: Caller, parts: SessionParts) {
+    const { context, backend, share, onClosed } = parts;
     this.#share = share;
-    this.#call = call;
+    this.#stream = stream;
     this.#context = context;
-    this.#caller = callerOf(call);
+    this.#caller = caller;
     this.#bound = context.bounds?.open(this.#caller.name);
     this.#backend = backend;
     this.#connection = backend.connect();
     this.#leases = new HeldLeases(this.#connection);
     const envelope = { node: backend.self, mapVersion: () => backend.map().mapVersion };
-    this.#out = new OutgoingFrames(call, envelope, () => this.#goOn());
-    call.on("data", (frame: Buffer) => this.#take(frame));
-    call.on("end", () => this.finish());
-    call.on("cancelled", () => this.#abandon());
-    call.on("close", () => this.#abandon());
+    this.#out = new OutgoingFrames(stream, envelope, () => this.#goOn());
+    stream.listen({
+      frame: (frame) => this.#take(frame),
+      finished: () => this.finish(),
+      closed: () => {
+        this.#abandon();
+        onClosed();
+      },
+    });
   }
 
   /** Accepts no more operations, answers the running ones and ends the stream. */
   finish(): void {
     this.#ending = true;
-    this.#call.pause();
+    this.#stream.pause();
     this.#endIfDone();
   }
 
@@ -140,7 +146,7 @@ export class SessionStream implements ReadSink {
     if (this.#ended) return;
     this.#reader.open(frame);
     if (this.#share.isSpent) {
-      this.#call.pause();
+      this.#stream.pause();
       this.#rest();
     } else this.#read();
   }
@@ -174,7 +180,7 @@ export class SessionStream implements ReadSink {
       this.#break(error);
     }
     this.#reading = false;
-    if (reader.at < limit || isSpent) this.#call.pause();
+    if (reader.at < limit || isSpent) this.#stream.pause();
     this.#out.send();
     if (isSpent) this.#rest();
   }
@@ -193,7 +199,7 @@ export class SessionStream implements ReadSink {
     if (this.#ended || this.#resting) return;
     if (this.#reader.at < this.#reader.buffer.length) this.#read();
     const isRead = this.#reader.at >= this.#reader.buffer.length;
-    if (isRead && !this.#resting && !this.#ending) this.#call.resume();
+    if (isRead && !this.#resting && !this.#ending) this.#stream.resume();
     this.#endIfDone();
   }
 
@@ -398,7 +404,7 @@ export class SessionStream implements ReadSink {
     if (!this.#ending || this.#ended || !isRead) return;
     if (this.#open.length > 0 || !this.#out.idle) return;
     this.#ended = true;
-    this.#call.end();
+    this.#stream.end();
   }
 
   /** The frame is malformed, so no tag can be answered. Ends the stream. */
@@ -408,7 +414,7 @@ export class SessionStream implements ReadSink {
         ? new CacheError("INVALID_ARGUMENT", `the request does not decode: ${error.message}`)
         : reported(this.#context, path, error);
     this.#abandon();
-    this.#call.emit("error", errorStatus(failure));
+    this.#stream.end(errorEnding(failure));
   }
 
   #abandon(): void {

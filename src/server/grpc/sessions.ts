@@ -1,25 +1,10 @@
-// All Session streams of one node. Their frames are read and written by hand, so gRPC passes them
-// as bytes.
+// All Session streams of one node, whatever carries them.
 
-import type { ServerDuplexStream, UntypedServiceImplementation } from "@grpc/grpc-js";
-import { cacheServiceDefinition } from "../../gen/services.js";
+import type { FrameStream } from "../../stream/frame-stream.js";
+import type { Caller } from "../security/guard.js";
 import { TurnShare } from "../turn-share.js";
 import { type SessionBackend, SessionStream } from "./session-stream.js";
 import type { CallContext } from "./unary.js";
-
-const asIs = (bytes: Buffer): Buffer => bytes;
-
-/** CacheService with a Session whose messages are bytes. */
-export const cacheServiceWithFrames = {
-  ...cacheServiceDefinition,
-  session: {
-    ...cacheServiceDefinition.session,
-    requestSerialize: asIs,
-    requestDeserialize: asIs,
-    responseSerialize: asIs,
-    responseDeserialize: asIs,
-  },
-};
 
 export class Sessions {
   readonly #context: CallContext;
@@ -32,13 +17,15 @@ export class Sessions {
     this.#backend = backend;
   }
 
-  readonly accept: UntypedServiceImplementation[string] = (
-    call: ServerDuplexStream<Buffer, Buffer>,
-  ): void => {
-    const stream = new SessionStream(call, this.#context, this.#backend, this.#share);
-    this.#streams.add(stream);
-    call.on("close", () => this.#streams.delete(stream));
-  };
+  accept(stream: FrameStream, caller: Caller): void {
+    const session: SessionStream = new SessionStream(stream, caller, {
+      context: this.#context,
+      backend: this.#backend,
+      share: this.#share,
+      onClosed: () => this.#streams.delete(session),
+    });
+    this.#streams.add(session);
+  }
 
   /** Lets every stream answer its running operations, then ends it. */
   finish(): void {

@@ -2,6 +2,7 @@
 import type { Random } from "../../../src/base/random.js";
 import { cache } from "../../../src/gen/messages.js";
 import * as ours from "../../../src/gen/services.js";
+import { encodeEnding, encodeOpening, packetType, preface } from "../../../src/stream/packets.js";
 
 /** The paths of all methods. */
 const paths: readonly string[] = Object.values(ours).flatMap((definition) =>
@@ -66,6 +67,31 @@ const messages: readonly Uint8Array[] = [
 ];
 
 export const grpcCall = (random: Random): Buffer => call(random.pick(paths), random.pick(messages));
+
+function packet(type: number, payload: Uint8Array): Buffer {
+  const head = Buffer.of(type, 0, 0, 0, 0);
+  head.writeUInt32BE(payload.length, 1);
+  return Buffer.concat([head, payload]);
+}
+
+const streamPaths = [
+  ours.cacheServiceDefinition.session.path,
+  ours.peerServiceDefinition.exchange.path,
+];
+
+/** A stream of plain frames on a connection of its own. */
+export function frameStream(random: Random): Buffer {
+  const path = random.pick(random.chance(0.9) ? streamPaths : paths);
+  const authorization = random.chance(0.3) ? "Bearer hf_000000000000_wrong" : undefined;
+  return Buffer.concat([
+    preface,
+    packet(packetType.frame, encodeOpening({ path, authorization })),
+    packet(packetType.frame, random.pick(messages)),
+    packet(random.between(0, 4), Buffer.alloc(0)),
+    packet(packetType.frame, random.pick(messages)),
+    ...(random.chance(0.3) ? [packet(packetType.end, encodeEnding({ code: 1, details: "" }))] : []),
+  ]);
+}
 
 export const httpRequest = (random: Random): Buffer =>
   Buffer.from(

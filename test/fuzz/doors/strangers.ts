@@ -5,7 +5,7 @@ import { connect as connectPlainly } from "node:net";
 import { type ConnectionOptions, connect } from "node:tls";
 import { Random } from "../../../src/base/random.js";
 import { redisPipeline } from "./redis-samples.js";
-import { grpcCall, httpRequest, mistaken } from "./samples.js";
+import { frameStream, grpcCall, httpRequest, mistaken } from "./samples.js";
 
 /** Milliseconds that a node has for an answer; most mistakes get none. */
 const patienceMs = 15;
@@ -61,7 +61,8 @@ export class Strangers {
     if (this.#redis !== undefined && random.chance(0.5)) return this.#nextOfRedis(this.#redis);
     const isHttp = random.chance(0.2);
     const port = isHttp ? this.#ports.http : this.#ports.grpc;
-    const bytes = mistaken(random, isHttp ? httpRequest(random) : grpcCall(random));
+    const sample = isHttp ? httpRequest : random.pick([grpcCall, frameStream]);
+    const bytes = mistaken(random, sample(random));
     if (random.chance(0.1)) return { port, tls: undefined, bytes };
     // A node's certificate opens the links between nodes, whose first message is read next.
     const shown = random.chance(0.4) ? this.#node : {};

@@ -1,13 +1,8 @@
-// Implements the port `PeerTransport` with PeerService. Each peer gets two outgoing streams, so
+// Implements the port `PeerTransport` with streams of PeerFrames. Each peer gets two outgoing streams, so
 // that small messages do not wait behind large transfers. Peers open their own streams to this
 // node.
 
-import {
-  type ChannelCredentials,
-  credentials,
-  type ServerDuplexStream,
-  status,
-} from "@grpc/grpc-js";
+import { status } from "@grpc/grpc-js";
 import type { cache } from "../gen/messages.js";
 import { type ClusterVersion, spokenVersions } from "../model/cluster-version.js";
 import { type ClusterId, isNodeId, type NodeId } from "../model/ids.js";
@@ -22,18 +17,16 @@ import type {
   PeerTransport,
   Reception,
 } from "../ports/peer-transport.js";
+import type { DialSecurity } from "../stream/dialed-stream.js";
+import type { FrameStream } from "../stream/frame-stream.js";
 import { messagesOf } from "./frame-compression.js";
-import { credentialsFor } from "./peer-credentials.js";
-import { kindOf, laneOf } from "./peer-frames.js";
+import { securityFor } from "./peer-credentials.js";
+import { decodePeerFrame, encodePeerFrame, kindOf, laneOf } from "./peer-frames.js";
 import { factsOf, Greeter, type HelloFacts } from "./peer-hello.js";
 import { PeerLink } from "./peer-link.js";
-import { openWindow } from "./peer-window.js";
 import type { TlsMaterial } from "./tls-material.js";
 
-/** The server's side of one Exchange call. */
-export type PeerCall = ServerDuplexStream<cache.v1.PeerFrame, cache.v1.PeerFrame.$Properties>;
-
-export type GrpcPeerTransportOptions = {
+export type TcpPeerTransportOptions = {
   readonly self: NodeId;
   readonly logger: Logger;
   readonly metrics: Metrics;
@@ -57,15 +50,15 @@ export type PeerTls = {
 };
 
 type Peer = Readonly<Record<PeerLane, PeerLink>>;
-type Incoming = { readonly call: PeerCall; readonly guest: Guest; readonly facts: HelloFacts };
+type Incoming = { readonly stream: FrameStream; readonly guest: Guest; readonly facts: HelloFacts };
 type Handler = (from: NodeId, message: PeerMessage, process: string) => void;
 
 /** The control lane's share of a peer's queue. Bulk gets the rest. */
 const controlShare = 1 / 8;
 
 /** The network of one node. It connects to a peer once the peer's address is set. */
-export class GrpcPeerTransport implements PeerTransport {
-  readonly #options: GrpcPeerTransportOptions;
+export class TcpPeerTransport implements PeerTransport {
+  readonly #options: TcpPeerTransportOptions;
   readonly #peers = new Map<NodeId, Peer>();
   /** Streams opened by peers, by process and lane. A newer stream replaces the older one. */
   readonly #incoming = new Map<string, Incoming>();
@@ -78,7 +71,7 @@ export class GrpcPeerTransport implements PeerTransport {
   #hearReception: ((by: NodeId, reception: Reception) => void) | undefined;
   #closed = false;
 
-  constructor(options: GrpcPeerTransportOptions) {
+  constructor(options: TcpPeerTransportOptions) {
     this.#options = options;
     const { self, address = "" } = options;
     this.#facts = options.facts ?? { versions: spokenVersions, holdsVersion: false };
@@ -152,11 +145,11 @@ export class GrpcPeerTransport implements PeerTransport {
       control.judge();
       bulk.judge();
     }
-    for (const [name, { call, guest, facts }] of this.#incoming) {
+    for (const [name, { stream, guest, facts }] of this.#incoming) {
       const obstacle = this.#hello.obstacle(guest.node, facts);
       if (obstacle === undefined) continue;
       this.#incoming.delete(name);
-      refuse(call, obstacle);
+      refuse(stream, obstacle);
     }
   }
 
@@ -167,28 +160,41 @@ export class GrpcPeerTransport implements PeerTransport {
   }
 
   /** @param proven the node that the caller's certificate names; undefined = none was asked for */
-  accept(call: PeerCall, proven?: NodeId): void {
+  accept(stream: FrameStream, proven?: NodeId): void {
     let incoming: Incoming | undefined;
     let name = "";
-    openWindow(call);
-    call.on("data", (frame: cache.v1.PeerFrame) => {
-      if (incoming === undefined) {
-        incoming = this.#greet(call, frame.hello, proven);
+    let isFirst = true;
+    const forget = (): void => {
+      if (this.#incoming.get(name) === incoming) this.#incoming.delete(name);
+    };
+    const take = (frame: cache.v1.PeerFrame): void => {
+      if (isFirst) {
+        isFirst = false;
+        incoming = this.#greet(stream, frame.hello, proven);
         if (incoming === undefined) return;
         const { node, process } = incoming.guest;
         name = `${node} ${process} ${frame.hello?.lane}`;
         this.#replaceIncoming(name, incoming);
         this.#hurryTo(node);
-      } else if (this.#incoming.get(name) === incoming) this.#receive(incoming.guest, frame);
-    });
-    const ended = (): void => {
-      if (this.#incoming.get(name) === incoming) this.#incoming.delete(name);
+      } else if (incoming !== undefined && this.#incoming.get(name) === incoming) {
+        this.#receive(incoming.guest, frame);
+      }
     };
-    call.on("cancelled", ended);
-    call.on("error", ended);
-    call.on("end", () => {
-      ended();
-      call.end();
+    stream.listen({
+      frame: (bytes) => {
+        const frame = decodePeerFrame(bytes);
+        if (frame !== undefined) take(frame);
+        else {
+          isFirst = false;
+          forget();
+          refuse(stream, "a frame does not decode", status.INVALID_ARGUMENT);
+        }
+      },
+      finished: () => {
+        forget();
+        stream.end();
+      },
+      closed: forget,
     });
   }
 
@@ -200,7 +206,7 @@ export class GrpcPeerTransport implements PeerTransport {
       bulk.close();
     }
     this.#peers.clear();
-    for (const { call } of this.#incoming.values()) call.end();
+    for (const { stream } of this.#incoming.values()) stream.end();
     this.#incoming.clear();
   }
 
@@ -213,7 +219,7 @@ export class GrpcPeerTransport implements PeerTransport {
       peer,
       lane,
       addresses,
-      credentials: (failures) => this.#credentialsFor(peer, failures / addresses.length),
+      security: (failures) => this.#securityFor(peer, failures / addresses.length),
       queueBytesMax: Math.floor(bytes * (lane === "control" ? controlShare : 1 - controlShare)),
       isHeard: () => [...this.#incoming.values()].some(({ guest }) => guest.node === peer),
       onReception: (reception) => this.#hearReception?.(peer, reception),
@@ -223,15 +229,15 @@ export class GrpcPeerTransport implements PeerTransport {
   }
 
   /** With TLS; without it in every second round if the peer may not have it yet. */
-  #credentialsFor(peer: NodeId, rounds: number): ChannelCredentials {
+  #securityFor(peer: NodeId, rounds: number): DialSecurity | undefined {
     const { tls } = this.#options;
     const isPlain = tls === undefined || (tls.plainToo && Math.floor(rounds) % 2 === 1);
-    return isPlain ? credentials.createInsecure() : credentialsFor(tls.material, peer);
+    return isPlain ? undefined : securityFor(tls.material, peer);
   }
 
-  /** Answers a peer's hello, or refuses the call. */
+  /** Answers a peer's hello, or refuses the stream. */
   #greet(
-    call: PeerCall,
+    stream: FrameStream,
     hello: cache.v1.PeerHello | null | undefined,
     proven: NodeId | undefined,
   ): Incoming | undefined {
@@ -240,22 +246,22 @@ export class GrpcPeerTransport implements PeerTransport {
     if (trouble !== undefined || !hello || !isNodeId(hello.from) || lane === undefined) {
       // A closing node will return. Any other problem stays until somebody fixes it.
       const code = this.#closed ? status.UNAVAILABLE : status.FAILED_PRECONDITION;
-      refuse(call, trouble ?? "no valid hello", code);
+      refuse(stream, trouble ?? "no valid hello", code);
       return undefined;
     }
     const guest = { node: hello.from, process: hello.process, address: hello.address };
     const reception = this.#receiveGuest(guest, this.#othersLike(guest));
     if (typeof reception === "object") {
-      refuse(call, reception.refusal, status.ALREADY_EXISTS);
+      refuse(stream, reception.refusal, status.ALREADY_EXISTS);
       return undefined;
     }
     if (reception === "later") {
-      refuse(call, `another process may be ${guest.node}`, status.ABORTED);
+      refuse(stream, `another process may be ${guest.node}`, status.ABORTED);
       return undefined;
     }
     if (reception === "welcome") this.#dismissOthers(guest);
-    call.write({ hello: this.#hello.to(guest.node, lane) });
-    return { call, guest, facts: factsOf(hello) };
+    stream.write(encodePeerFrame({ hello: this.#hello.to(guest.node, lane) }), () => undefined);
+    return { stream, guest, facts: factsOf(hello) };
   }
 
   /** Connected processes that call themselves by the guest's name, each of them once. */
@@ -268,10 +274,10 @@ export class GrpcPeerTransport implements PeerTransport {
   }
 
   #dismissOthers({ node, process }: Guest): void {
-    for (const [name, { call, guest }] of this.#incoming) {
+    for (const [name, { stream, guest }] of this.#incoming) {
       if (guest.node !== node || guest.process === process) continue;
       this.#incoming.delete(name);
-      call.end();
+      stream.end();
     }
   }
 
@@ -286,7 +292,7 @@ export class GrpcPeerTransport implements PeerTransport {
   #replaceIncoming(name: string, incoming: Incoming): void {
     const older = this.#incoming.get(name);
     this.#incoming.set(name, incoming);
-    older?.call.end();
+    older?.stream.end();
   }
 
   #troubleOf(
@@ -335,6 +341,6 @@ export class GrpcPeerTransport implements PeerTransport {
   }
 }
 
-function refuse(call: PeerCall, details: string, code = status.FAILED_PRECONDITION): void {
-  call.emit("error", { code, details });
+function refuse(stream: FrameStream, details: string, code = status.FAILED_PRECONDITION): void {
+  stream.end({ code, details });
 }

@@ -9,17 +9,23 @@ import {
   type Server as TcpServer,
 } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
-import { Server, ServerCredentials } from "@grpc/grpc-js";
+import { Server, ServerCredentials, type ServerDuplexStream } from "@grpc/grpc-js";
 import { afterEach, expect, it, vi } from "vitest";
 import { peerServiceDefinition } from "../../src/gen/services.js";
 import { type ClusterId, type NodeId, nodeId } from "../../src/model/ids.js";
+import { openWindow } from "../../src/platform/peer-window.js";
 import {
-  GrpcPeerTransport,
-  type GrpcPeerTransportOptions,
-} from "../../src/platform/grpc-peer-transport.js";
+  TcpPeerTransport,
+  type TcpPeerTransportOptions,
+} from "../../src/platform/tcp-peer-transport.js";
 import type { Logger } from "../../src/ports/logger.js";
 import type { Metrics } from "../../src/ports/metrics.js";
 import type { PeerMessage } from "../../src/ports/peer-transport.js";
+import { FrameDoor } from "../../src/server/grpc/frame-door.js";
+import { SharedPort } from "../../src/server/grpc/shared-port.js";
+import { openGuard } from "../../src/server/security/guard.js";
+import type { FrameStream } from "../../src/stream/frame-stream.js";
+import { acceptCall, withFrames } from "../../src/stream/grpc-stream.js";
 import { eventually } from "../eventually.js";
 
 const silent: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
@@ -39,7 +45,7 @@ class DropMetrics implements Metrics {
 }
 
 type Node = {
-  readonly transport: GrpcPeerTransport;
+  readonly transport: TcpPeerTransport;
   readonly metrics: DropMetrics;
   readonly received: { from: NodeId; message: PeerMessage }[];
   readonly port: number;
@@ -51,13 +57,55 @@ afterEach(() => {
   for (const node of running.splice(0)) node.stop();
 });
 
+/** What a node's port takes. Earlier releases take only gRPC. */
+type Carrier = "socket" | "grpc";
+const carriers: readonly Carrier[] = ["socket", "grpc"];
+
+const exchange = withFrames(peerServiceDefinition.exchange);
+const frameBytesMax = 32 * 1024 * 1024;
+
+type Door = { readonly port: number; close(): void };
+
+async function socketDoor(accept: (stream: FrameStream) => void, port: number): Promise<Door> {
+  const handlers = new Map([[exchange.path, accept]]);
+  const door = new FrameDoor({ guard: openGuard, handlers, frameBytesMax });
+  const shared = new SharedPort({
+    http2: (socket) => socket.destroy(),
+    frames: (socket) => door.accept(socket),
+  });
+  const close = (): void => {
+    shared.close();
+    door.destroy();
+  };
+  return { port: await shared.listen(`127.0.0.1:${port}`), close };
+}
+
+async function grpcDoor(accept: (stream: FrameStream) => void, port: number): Promise<Door> {
+  const server = new Server({ "grpc.max_receive_message_length": frameBytesMax });
+  const serve = (call: ServerDuplexStream<Buffer, Buffer>): void => {
+    openWindow(call);
+    accept(acceptCall(call));
+  };
+  server.addService({ exchange }, { exchange: serve });
+  const bound = await new Promise<number>((resolve, reject) => {
+    server.bindAsync(`127.0.0.1:${port}`, ServerCredentials.createInsecure(), (error, actual) =>
+      error === null ? resolve(actual) : reject(error),
+    );
+  });
+  return { port: bound, close: () => server.forceShutdown() };
+}
+
+type NodeOptions = Partial<Pick<TcpPeerTransportOptions, "queueBytesMax" | "facts" | "logger">> & {
+  readonly carrier?: Carrier;
+};
+
 async function startNode(
   self: NodeId,
   port = 0,
-  more: Partial<Pick<GrpcPeerTransportOptions, "queueBytesMax" | "facts" | "logger">> = {},
+  { carrier = "socket", ...more }: NodeOptions = {},
 ): Promise<Node> {
   const metrics = new DropMetrics();
-  const transport = new GrpcPeerTransport({
+  const transport = new TcpPeerTransport({
     self,
     address: `${self}.example:7401`,
     logger: silent,
@@ -66,18 +114,13 @@ async function startNode(
   });
   const received: Node["received"] = [];
   transport.onMessage((from, message) => received.push({ from, message }));
-  const server = new Server({ "grpc.max_receive_message_length": 32 * 1024 * 1024 });
-  server.addService(peerServiceDefinition, { exchange: transport.accept.bind(transport) });
-  const bound = await new Promise<number>((resolve, reject) => {
-    server.bindAsync(`127.0.0.1:${port}`, ServerCredentials.createInsecure(), (error, actual) =>
-      error === null ? resolve(actual) : reject(error),
-    );
-  });
+  const open = carrier === "socket" ? socketDoor : grpcDoor;
+  const door = await open((stream) => transport.accept(stream), port);
   const stop = (): void => {
     transport.close();
-    server.forceShutdown();
+    door.close();
   };
-  const node = { transport, metrics, received, port: bound, stop };
+  const node = { transport, metrics, received, port: door.port, stop };
   running.push(node);
   return node;
 }
@@ -97,20 +140,23 @@ function connect(a: Node, b: Node): void {
   b.transport.setAddress(n1, `127.0.0.1:${a.port}`);
 }
 
-it("delivers both ways, in order within a lane, with kind and sender", async () => {
-  const a = await startNode(n1);
-  const b = await startNode(n2);
-  connect(a, b);
-  for (let i = 0; i < 1000; i++) a.transport.send(n2, "bulk", raft(`a${i}`));
-  b.transport.send(n1, "control", { kind: "lease", payload: Buffer.from("b") });
-  await eventually(() => expect(b.received.length).toBe(1000));
-  await eventually(() => expect(a.received.length).toBe(1));
-  expect(b.received.map((one) => text(one.message))).toEqual(
-    Array.from({ length: 1000 }, (_, i) => `a${i}`),
-  );
-  expect(b.received[0]).toMatchObject({ from: n1, message: { kind: "raft" } });
-  expect(a.received[0]).toMatchObject({ from: n2, message: { kind: "lease" } });
-});
+it.each(carriers)(
+  "delivers both ways, in order within a lane, with kind and sender (%s)",
+  async (carrier) => {
+    const a = await startNode(n1);
+    const b = await startNode(n2, 0, { carrier });
+    connect(a, b);
+    for (let i = 0; i < 1000; i++) a.transport.send(n2, "bulk", raft(`a${i}`));
+    b.transport.send(n1, "control", { kind: "lease", payload: Buffer.from("b") });
+    await eventually(() => expect(b.received.length).toBe(1000));
+    await eventually(() => expect(a.received.length).toBe(1));
+    expect(b.received.map((one) => text(one.message))).toEqual(
+      Array.from({ length: 1000 }, (_, i) => `a${i}`),
+    );
+    expect(b.received[0]).toMatchObject({ from: n1, message: { kind: "raft" } });
+    expect(a.received[0]).toMatchObject({ from: n2, message: { kind: "lease" } });
+  },
+);
 
 it("compresses for another region what gets smaller, and keeps the order", async () => {
   const a = await startNode(n1);
@@ -133,23 +179,26 @@ it("compresses for another region what gets smaller, and keeps the order", async
   expect(a.transport.sentBytesTo(n2)).toBeLessThan(all - 0.8 * pages.length);
 });
 
-it("reaches its peer past the proxy that the environment names", async () => {
-  // Nobody listens there: what went that way would never arrive.
-  for (const name of ["grpc_proxy", "http_proxy"]) vi.stubEnv(name, "http://127.0.0.1:1");
-  for (const name of ["no_grpc_proxy", "no_proxy"]) vi.stubEnv(name, "");
-  try {
-    const a = await startNode(n1);
-    const b = await startNode(n2);
-    connect(a, b);
-    a.transport.send(n2, "control", raft("a"));
-    await eventually(() => expect(b.received.length).toBe(1));
-  } finally {
-    vi.unstubAllEnvs();
-  }
-});
+it.each(carriers)(
+  "reaches its peer past the proxy that the environment names (%s)",
+  async (carrier) => {
+    // Nobody listens there: what went that way would never arrive.
+    for (const name of ["grpc_proxy", "http_proxy"]) vi.stubEnv(name, "http://127.0.0.1:1");
+    for (const name of ["no_grpc_proxy", "no_proxy"]) vi.stubEnv(name, "");
+    try {
+      const a = await startNode(n1);
+      const b = await startNode(n2, 0, { carrier });
+      connect(a, b);
+      a.transport.send(n2, "control", raft("a"));
+      await eventually(() => expect(b.received.length).toBe(1));
+    } finally {
+      vi.unstubAllEnvs();
+    }
+  },
+);
 
-it("lets a far peer send megabytes before it has confirmed any", async () => {
-  const { port } = await startNode(n1);
+it("lets a far peer of an earlier release send megabytes before it has confirmed any", async () => {
+  const { port } = await startNode(n1, 0, { carrier: "grpc" });
   const session = connectHttp2(`http://127.0.0.1:${port}`);
   running.push({ stop: () => session.destroy() });
   session.request({
@@ -165,17 +214,20 @@ it("lets a far peer send megabytes before it has confirmed any", async () => {
   });
 });
 
-it("delivers a message of the largest value, and refuses a larger one", async () => {
-  const a = await startNode(n1);
-  const b = await startNode(n2);
-  connect(a, b);
-  const payload = new Uint8Array(9 * 1024 * 1024).fill(7);
-  expect(a.transport.send(n2, "bulk", { kind: "replication", payload })).toBe(true);
-  await eventually(() => expect(b.received.length).toBe(1));
-  expect(b.received[0]?.message.payload.length).toBe(payload.length);
-  const huge = new Uint8Array(17 * 1024 * 1024);
-  expect(a.transport.send(n2, "bulk", { kind: "replication", payload: huge })).toBe(false);
-});
+it.each(carriers)(
+  "delivers a message of the largest value, and refuses a larger one (%s)",
+  async (carrier) => {
+    const a = await startNode(n1);
+    const b = await startNode(n2, 0, { carrier });
+    connect(a, b);
+    const payload = new Uint8Array(9 * 1024 * 1024).fill(7);
+    expect(a.transport.send(n2, "bulk", { kind: "replication", payload })).toBe(true);
+    await eventually(() => expect(b.received.length).toBe(1));
+    expect(b.received[0]?.message.payload.length).toBe(payload.length);
+    const huge = new Uint8Array(17 * 1024 * 1024);
+    expect(a.transport.send(n2, "bulk", { kind: "replication", payload: huge })).toBe(false);
+  },
+);
 
 it("drops what is sent to an unknown or unreachable node, and says so", async () => {
   const a = await startNode(n1);
@@ -187,17 +239,22 @@ it("drops what is sent to an unknown or unreachable node, and says so", async ()
   });
 });
 
-it("finds a peer again that restarts on the same address", async () => {
-  const a = await startNode(n1);
-  const b = await startNode(n2);
-  connect(a, b);
-  await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
-  b.stop();
-  await eventually(() => expect(a.transport.isConnected(n2)).toBe(false));
-  const again = await startNode(n2, b.port);
-  await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
-  a.transport.send(n2, "control", raft("hello again"));
-  await eventually(() => expect(again.received.length).toBe(1));
+it("finds a peer again that restarts on the same address, whichever release it runs then", async () => {
+  const used: unknown[] = [];
+  const debug: Logger["debug"] = (_text, fields) => void used.push(fields?.["carrier"]);
+  const a = await startNode(n1, 0, { logger: { ...silent, debug } });
+  let port = 0;
+  for (const carrier of ["socket", "grpc", "socket"] as const) {
+    const b = await startNode(n2, port, { carrier });
+    port = b.port;
+    connect(a, b);
+    await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
+    expect(used.slice(-2)).toEqual([carrier, carrier]);
+    a.transport.send(n2, "control", raft("hello again"));
+    await eventually(() => expect(b.received.length).toBe(1));
+    b.stop();
+    await eventually(() => expect(a.transport.isConnected(n2)).toBe(false));
+  }
 });
 
 it("connects at once to a peer that came back and connects here", async () => {
@@ -233,13 +290,14 @@ it("connects at once to a peer that came back and connects here", async () => {
 
 it("leaves nothing behind of its attempts to reach a peer that was not there yet", async () => {
   const a = await startNode(n1);
-  const b = await startNode(n2);
+  const b = await startNode(n2, 0, { carrier: "grpc" });
   const open = new Set<Socket>();
   const later = createServer((inner) => {
     const outer = connectTcp(b.port, "127.0.0.1");
     inner.pipe(outer).pipe(inner);
     for (const socket of [inner, outer]) socket.on("error", () => {});
     open.add(inner);
+    outer.on("close", () => inner.destroy());
     inner.on("close", () => open.delete(inner));
   });
   const port = await listening(later);
@@ -304,24 +362,27 @@ it("warns when a peer reaches it and the way back is closed", async () => {
   });
 });
 
-it("has nothing to do with a node of another cluster, also one that stands where a peer was", async () => {
-  const a = await startNode(n1);
-  const stranger = await startNode(n2);
-  const peer = await startNode(n2);
-  for (const { transport } of [a, peer]) transport.setCluster("ours" as ClusterId);
-  a.transport.setAddress(n2, `127.0.0.1:${stranger.port}`, `127.0.0.1:${peer.port}`);
-  await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
-  // A node that does not know its cluster yet may be one of ours.
-  a.transport.send(n2, "control", raft("one"));
-  await eventually(() => expect(stranger.received).toHaveLength(1));
-  stranger.transport.setCluster("theirs" as ClusterId);
-  await eventually(() => {
-    a.transport.send(n2, "control", raft("two"));
-    expect(peer.received.length).toBeGreaterThan(0);
-  });
-  expect(stranger.received).toHaveLength(1);
-  expect(stranger.transport.successor()).toBeUndefined();
-});
+it.each(carriers)(
+  "has nothing to do with a node of another cluster, also one that stands where a peer was (%s)",
+  async (carrier) => {
+    const a = await startNode(n1);
+    const stranger = await startNode(n2, 0, { carrier });
+    const peer = await startNode(n2, 0, { carrier });
+    for (const { transport } of [a, peer]) transport.setCluster("ours" as ClusterId);
+    a.transport.setAddress(n2, `127.0.0.1:${stranger.port}`, `127.0.0.1:${peer.port}`);
+    await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
+    // A node that does not know its cluster yet may be one of ours.
+    a.transport.send(n2, "control", raft("one"));
+    await eventually(() => expect(stranger.received).toHaveLength(1));
+    stranger.transport.setCluster("theirs" as ClusterId);
+    await eventually(() => {
+      a.transport.send(n2, "control", raft("two"));
+      expect(peer.received.length).toBeGreaterThan(0);
+    });
+    expect(stranger.received).toHaveLength(1);
+    expect(stranger.transport.successor()).toBeUndefined();
+  },
+);
 
 it("hears from a node of a new cluster that it took the place of its own", async () => {
   const next = await startNode(n1);
@@ -345,24 +406,27 @@ it("does not talk to another node that answers on the address", async () => {
   expect(other.received.length).toBe(0);
 });
 
-it("knows what a connected peer speaks, and leaves it when the cluster's version is beyond", async () => {
-  const a = await startNode(n1);
-  const facts = { versions: { oldest: 1, newest: 1 }, holdsVersion: true };
-  const b = await startNode(n2, 0, { facts });
-  connect(a, b);
-  await eventually(() => expect(a.transport.factsOf(n2)).toMatchObject(facts));
-  await eventually(() => expect(b.transport.isConnected(n1)).toBe(true));
-  a.transport.setVersion(2);
-  expect(a.transport.factsOf(n2)).toBeUndefined();
-  expect(a.transport.send(n2, "control", raft("x"))).toBe(false);
-  await eventually(() => expect(b.transport.isConnected(n1)).toBe(false));
-  const refused = () => expect(b.metrics.dropped.get("disconnected") ?? 0).toBeGreaterThan(2);
-  await eventually(() => {
-    b.transport.send(n1, "control", raft("y"));
-    refused();
-  });
-  expect(a.received).toEqual([]);
-});
+it.each(carriers)(
+  "knows what a connected peer speaks, and leaves it when the cluster's version is beyond (%s)",
+  async (carrier) => {
+    const a = await startNode(n1);
+    const facts = { versions: { oldest: 1, newest: 1 }, holdsVersion: true };
+    const b = await startNode(n2, 0, { facts, carrier });
+    connect(a, b);
+    await eventually(() => expect(a.transport.factsOf(n2)).toMatchObject(facts));
+    await eventually(() => expect(b.transport.isConnected(n1)).toBe(true));
+    a.transport.setVersion(2);
+    expect(a.transport.factsOf(n2)).toBeUndefined();
+    expect(a.transport.send(n2, "control", raft("x"))).toBe(false);
+    await eventually(() => expect(b.transport.isConnected(n1)).toBe(false));
+    const refused = () => expect(b.metrics.dropped.get("disconnected") ?? 0).toBeGreaterThan(2);
+    await eventually(() => {
+      b.transport.send(n1, "control", raft("y"));
+      refused();
+    });
+    expect(a.received).toEqual([]);
+  },
+);
 
 /** A proxy that can stop passing bytes on, as a paused process or a dead link does. */
 async function stuckableProxy(target: number): Promise<{ port: number; stuck: boolean }> {
@@ -395,27 +459,30 @@ async function stuckableProxy(target: number): Promise<{ port: number; stuck: bo
   return state;
 }
 
-it("bounds what waits for a stuck peer, notices it and reconnects elsewhere", async () => {
-  const queueBytesMax = 1024 * 1024;
-  const a = await startNode(n1, 0, { queueBytesMax });
-  const b = await startNode(n2);
-  const proxy = await stuckableProxy(b.port);
-  a.transport.setAddress(n2, `127.0.0.1:${proxy.port}`);
-  await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
-  proxy.stuck = true;
-  const payload = new Uint8Array(64 * 1024);
-  let accepted = 0;
-  await eventually(() => {
-    for (let i = 0; i < 100; i++) {
-      if (a.transport.send(n2, "bulk", { kind: "replication", payload })) accepted++;
-    }
-    expect(a.metrics.dropped.get("full")).toBeGreaterThan(100);
-  });
-  expect(accepted * payload.length).toBeLessThan(queueBytesMax + 16 * 1024 * 1024);
-  await eventually(() => expect(a.transport.isConnected(n2)).toBe(false));
-  proxy.stuck = false;
-  await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
-});
+it.each(carriers)(
+  "bounds what waits for a stuck peer, notices it and reconnects elsewhere (%s)",
+  async (carrier) => {
+    const queueBytesMax = 1024 * 1024;
+    const a = await startNode(n1, 0, { queueBytesMax });
+    const b = await startNode(n2, 0, { carrier });
+    const proxy = await stuckableProxy(b.port);
+    a.transport.setAddress(n2, `127.0.0.1:${proxy.port}`);
+    await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
+    proxy.stuck = true;
+    const payload = new Uint8Array(64 * 1024);
+    let accepted = 0;
+    await eventually(() => {
+      for (let i = 0; i < 100; i++) {
+        if (a.transport.send(n2, "bulk", { kind: "replication", payload })) accepted++;
+      }
+      expect(a.metrics.dropped.get("full")).toBeGreaterThan(100);
+    });
+    expect(accepted * payload.length).toBeLessThan(queueBytesMax + 16 * 1024 * 1024);
+    await eventually(() => expect(a.transport.isConnected(n2)).toBe(false));
+    proxy.stuck = false;
+    await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
+  },
+);
 
 it("leaves a connection on which the peer has long not answered, but not one that was idle", async () => {
   const a = await startNode(n1);

@@ -1,0 +1,87 @@
+// The port on which a node serves both HTTP/2 and plain frames. A connection's first byte says
+// which it speaks, after TLS if there is any.
+
+import { lookup } from "node:dns/promises";
+import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
+import type { OnSocket, TlsDoors } from "../../platform/tls-doors.js";
+import { preface } from "../../stream/packets.js";
+
+/** Milliseconds in which a caller must send its first byte. */
+const firstByteMsMax = 10_000;
+
+export type PortProtocols = { readonly http2: OnSocket; readonly frames: OnSocket };
+
+export class SharedPort {
+  readonly #protocols: PortProtocols;
+  readonly #listeners: Server[] = [];
+  /** Connections that have sent nothing yet. */
+  readonly #silent = new Set<Socket>();
+  #isClosed = false;
+
+  constructor(protocols: PortProtocols) {
+    this.#protocols = protocols;
+  }
+
+  /**
+   * Listens on "host:port", at every address of the host that this machine has. Returns the port,
+   * which the system chooses for port 0.
+   * @param doors makes connections secure. Default: they stay as they are
+   * @throws {Error} when no address can be bound
+   */
+  async listen(address: string, doors?: Pick<TlsDoors, "secured">): Promise<number> {
+    const sort: OnSocket = (socket) => this.#sort(socket);
+    const accept = doors?.secured(sort, ["h2"]) ?? sort;
+    const colon = address.lastIndexOf(":");
+    const hosts = await lookup(address.slice(0, colon).replace(/^\[|\]$/g, ""), { all: true });
+    let port = Number(address.slice(colon + 1));
+    let failure: unknown;
+    for (const { address: host } of hosts) {
+      const listener = createServer({ noDelay: true }, accept);
+      try {
+        port = await bind(listener, host, port);
+        this.#listeners.push(listener);
+      } catch (error) {
+        failure ??= error;
+      }
+    }
+    if (this.#listeners.length === 0) throw failure;
+    return port;
+  }
+
+  /** Accepts no more connections. Those that were handed on stay open. */
+  close(): void {
+    this.#isClosed = true;
+    for (const listener of this.#listeners) listener.close();
+    for (const socket of this.#silent) socket.destroy();
+  }
+
+  #sort(socket: Socket): void {
+    // Whoever reads the socket hears that it has closed.
+    socket.on("error", () => undefined);
+    if (this.#isClosed) {
+      socket.destroy();
+      return;
+    }
+    const late = setTimeout(() => socket.destroy(), firstByteMsMax);
+    const leave = (): void => {
+      clearTimeout(late);
+      this.#silent.delete(socket);
+    };
+    this.#silent.add(socket);
+    socket.once("close", leave);
+    socket.once("data", (first: Buffer) => {
+      leave();
+      socket.pause();
+      socket.unshift(first);
+      this.#protocols[first[0] === preface[0] ? "frames" : "http2"](socket);
+    });
+  }
+}
+
+function bind(listener: Server, host: string, port: number): Promise<number> {
+  return new Promise((resolve, reject) => {
+    // Later errors are failures to accept one connection, after which the listener goes on.
+    listener.on("error", reject);
+    listener.listen(port, host, () => resolve((listener.address() as AddressInfo).port));
+  });
+}

@@ -1,0 +1,149 @@
+// Opens a stream of frames to a node: on a socket, or as a gRPC call where an earlier release or a
+// proxy answers. Frames wait until the carrier is chosen, so none is ever sent twice.
+
+import { connect, isIP, type Socket } from "node:net";
+import { connect as connectSecurely, type PeerCertificate, type SecureContext } from "node:tls";
+import { status } from "@grpc/grpc-js";
+import type { Ending, FrameListener, FrameStream } from "./frame-stream.js";
+import { encodeOpening, type Opening } from "./packets.js";
+import { type Loss, type Patience, SocketStream } from "./socket-stream.js";
+
+/** What a connection with TLS shows, and whom it accepts. */
+export type DialSecurity = {
+  readonly secureContext: SecureContext;
+  readonly checkServerIdentity: (host: string, certificate: PeerCertificate) => Error | undefined;
+};
+
+export type DialOptions = Opening & {
+  /** "host:port". */
+  readonly address: string;
+  /** undefined = without TLS. */
+  readonly tls: DialSecurity | undefined;
+  /** The longest frame that the node may send. */
+  readonly frameBytesMax: number;
+  /**
+   * Milliseconds after which whatever accepted the connection, but says nothing, is taken for a
+   * proxy. Default: it is taken for a busy node.
+   */
+  readonly answerMsMax?: number | undefined;
+  /**
+   * Opens the same stream as a gRPC call; undefined = the stream ends unsent.
+   * @param wasConnected false = no connection could be made at all
+   */
+  readonly fallBack: (wasConnected: boolean) => FrameStream | undefined;
+  /** Called when a node has accepted the stream on the socket. */
+  readonly onAccepted?: () => void;
+  /** Called when an accepted socket is lost without an ending. */
+  readonly onLost?: () => void;
+};
+
+/** The side that dials pings first, and has other nodes to turn to. */
+const patience: Patience = { pingTicks: 2, silentTicksMax: 4 };
+
+type Write = { readonly frame: Buffer; readonly taken: () => void };
+
+export class DialedStream implements FrameStream {
+  readonly #options: DialOptions;
+  readonly #socket: SocketStream;
+  /** The socket once it is accepted, or the call. */
+  #carrier: FrameStream | undefined;
+  #listener: FrameListener | undefined;
+  #waiting: Write[] = [];
+  #timer: NodeJS.Timeout | undefined;
+  #wasConnected = false;
+  #isPaused = false;
+  #isEnded = false;
+
+  /** @throws {Error} when the address has no valid port */
+  constructor(options: DialOptions) {
+    this.#options = options;
+    const socket = dial(options, () => this.#connected());
+    this.#socket = new SocketStream(socket, patience, options.frameBytesMax);
+    this.#socket.listen({
+      frame: (bytes) => (this.#carrier ? this.#listener?.frame(bytes) : this.#accepted()),
+      closed: (ending) => this.#socketClosed(ending),
+    });
+    this.#socket.write(encodeOpening(options), () => undefined);
+  }
+
+  listen(listener: FrameListener): void {
+    this.#listener = listener;
+  }
+
+  write(frame: Buffer, taken: () => void): void {
+    if (this.#carrier === undefined) this.#waiting.push({ frame, taken });
+    else this.#carrier.write(frame, taken);
+  }
+
+  pause(): void {
+    this.#isPaused = true;
+    this.#carrier?.pause();
+  }
+
+  resume(): void {
+    this.#isPaused = false;
+    this.#carrier?.resume();
+  }
+
+  end(): void {
+    this.#isEnded = true;
+    this.#socket.destroy();
+    this.#carrier?.end();
+  }
+
+  #connected(): void {
+    this.#wasConnected = true;
+    const { answerMsMax } = this.#options;
+    if (answerMsMax === undefined) return;
+    const giveUp = (): void => {
+      if (this.#carrier === undefined) this.#socket.destroy();
+    };
+    // If this process was late itself, an answer that has arrived is read first.
+    this.#timer = setTimeout(() => setImmediate(giveUp), answerMsMax).unref();
+  }
+
+  #accepted(): void {
+    this.#options.onAccepted?.();
+    this.#choose(this.#socket);
+  }
+
+  #choose(carrier: FrameStream): void {
+    clearTimeout(this.#timer);
+    this.#carrier = carrier;
+    if (this.#isPaused) carrier.pause();
+    for (const { frame, taken } of this.#waiting) carrier.write(frame, taken);
+    this.#waiting = [];
+  }
+
+  #socketClosed(ending: Ending | Loss): void {
+    clearTimeout(this.#timer);
+    const loss = "loss" in ending ? ending.loss : undefined;
+    if (this.#carrier !== undefined || this.#isEnded) {
+      if (loss !== undefined && !this.#isEnded) this.#options.onLost?.();
+      this.#listener?.closed(ending);
+      return;
+    }
+    // A node that refuses in words would refuse the call, too, and silence says nothing of gRPC.
+    const isForeign = loss === "broken" || ending.code === status.CANCELLED;
+    const call = isForeign ? this.#options.fallBack(this.#wasConnected) : undefined;
+    if (call === undefined) {
+      this.#listener?.closed({ ...ending, isUnsent: true });
+      return;
+    }
+    if (this.#listener !== undefined) call.listen(this.#listener);
+    this.#choose(call);
+  }
+}
+
+function dial({ address, tls }: DialOptions, connected: () => void): Socket {
+  const colon = address.lastIndexOf(":");
+  const host = address.slice(0, colon).replace(/^\[|\]$/g, "");
+  const target = { host, port: Number(address.slice(colon + 1)) };
+  // TLS must not be told an IP address as a host's name.
+  const servername = isIP(host) === 0 ? host : "holdfast";
+  const socket =
+    tls === undefined
+      ? connect(target, connected)
+      : connectSecurely({ ...target, ...tls, servername }, connected);
+  return socket.setNoDelay(true);
+}

@@ -1,0 +1,43 @@
+// A stream of frames in both directions, between two nodes or between the SDK and a node. A socket
+// carries it if both ends can, and a gRPC call otherwise. Its users cannot tell which.
+
+import type { status } from "@grpc/grpc-js";
+
+/** Why a stream is over. Both carriers use gRPC's status codes. */
+export type Ending = {
+  readonly code: status;
+  readonly details: string;
+  /** An encoded cache.v1.Error, if the node sent one. */
+  readonly error?: Uint8Array | undefined;
+  /** Whether the stream never opened, so that nothing written has left this process. */
+  readonly isUnsent?: boolean;
+};
+
+export type FrameListener = {
+  /** Takes the next frame. Its bytes stay as they are, but may be part of a larger buffer. */
+  frame(bytes: Buffer): void;
+  /** The caller sends nothing more, but still listens. Only clients of gRPC do that. */
+  finished?(): void;
+  /** Called once, whichever side ended the stream, and never from within one of its methods. */
+  closed(ending: Ending): void;
+};
+
+export type FrameStream = {
+  /** Sets the listener. Call it in the turn in which the stream was made. */
+  listen(listener: FrameListener): void;
+  /**
+   * Sends a frame after those before it. The caller bounds what it has written and is not taken.
+   * @param taken called in a later callback, once the frame's bytes may be reused; perhaps never if
+   * the stream ends
+   */
+  write(frame: Buffer, taken: () => void): void;
+  /** Holds frames back until `resume`. The other side soon has to wait. */
+  pause(): void;
+  resume(): void;
+  /**
+   * Ends the stream. The side that accepted it first sends what it has written, and the ending. The
+   * side that opened it drops everything.
+   * @param ending default: OK
+   */
+  end(ending?: Ending): void;
+};

@@ -1,0 +1,101 @@
+// Carries a stream of frames over a gRPC call: for clients in other languages, for earlier
+// releases, and through proxies that speak only HTTP/2.
+
+import {
+  type ChannelCredentials,
+  type Client,
+  credentials,
+  Metadata,
+  type MethodDefinition,
+  type ServerDuplexStream,
+  type ServiceError,
+  type StatusObject,
+  status,
+} from "@grpc/grpc-js";
+import type { DialSecurity } from "./dialed-stream.js";
+import type { Ending, FrameStream } from "./frame-stream.js";
+
+/** The trailer with the encoded cache.v1.Error. */
+const errorTrailer = "holdfast-error-bin";
+
+const asIs = (bytes: Buffer): Buffer => bytes;
+
+/** The same method with messages that gRPC passes as bytes. */
+export function withFrames<Request, Reply>(
+  method: MethodDefinition<Request, Reply>,
+): MethodDefinition<Buffer, Buffer> {
+  return {
+    ...method,
+    requestSerialize: asIs,
+    requestDeserialize: asIs,
+    responseSerialize: asIs,
+    responseDeserialize: asIs,
+  };
+}
+
+/** Credentials of a channel that shows and accepts the same as a socket. undefined = without TLS. */
+export function channelCredentials(tls: DialSecurity | undefined): ChannelCredentials {
+  if (tls === undefined) return credentials.createInsecure();
+  const { secureContext, checkServerIdentity } = tls;
+  return credentials.createFromSecureContext(secureContext, { checkServerIdentity });
+}
+
+/** Opens a stream as a call of the method at `path`. */
+export function openCall(client: Pick<Client, "makeBidiStreamRequest">, path: string): FrameStream {
+  const call = client.makeBidiStreamRequest(path, asIs, asIs);
+  return {
+    listen: (listener) => {
+      const close = once((ending) => listener.closed(ending));
+      call.on("data", (frame: Buffer) => listener.frame(frame));
+      call.on("error", (error: ServiceError) => close(endingOf(error)));
+      call.on("end", () => close({ code: status.OK, details: "" }));
+    },
+    write: (frame, taken) => void call.write(frame, taken),
+    pause: () => void call.pause(),
+    resume: () => void call.resume(),
+    end: () => call.cancel(),
+  };
+}
+
+/** The stream of a call that a server has accepted. Its method must be {@link withFrames}. */
+export function acceptCall(call: ServerDuplexStream<Buffer, Buffer>): FrameStream {
+  return {
+    listen: (listener) => {
+      const close = once((ending) => listener.closed(ending));
+      const cancelled = (): void => close({ code: status.CANCELLED, details: "the call is over" });
+      call.on("data", (frame: Buffer) => listener.frame(frame));
+      call.on("end", () => listener.finished?.());
+      call.on("cancelled", cancelled);
+      call.on("close", cancelled);
+    },
+    write: (frame, taken) => void call.write(frame, taken),
+    pause: () => void call.pause(),
+    resume: () => void call.resume(),
+    end: (ending) => {
+      if (ending === undefined) call.end();
+      else call.emit("error", statusOf(ending));
+    },
+  };
+}
+
+export function statusOf({ code, details, error }: Ending): StatusObject {
+  const metadata = new Metadata();
+  if (error !== undefined) metadata.set(errorTrailer, Buffer.from(error));
+  return { code, details, metadata };
+}
+
+export function endingOf({ code, details, message, metadata }: ServiceError): Ending {
+  // Errors that grpc-js makes itself may lack what their type promises.
+  const trailer = (metadata as Metadata | undefined)?.get(errorTrailer)[0];
+  const error = typeof trailer === "string" ? undefined : trailer;
+  return { code, details: details || message, error };
+}
+
+function once(close: (ending: Ending) => void): (ending: Ending) => void {
+  let isClosed = false;
+  return (ending) => {
+    if (isClosed) return;
+    isClosed = true;
+    close(ending);
+  };
+}

@@ -1,0 +1,241 @@
+// Carries a stream of frames on a socket of its own, with or without TLS. It finds a dead
+// connection by pings, and holds a bounded amount for a listener that pauses. Hot path: bench:sdk.
+
+import type { Socket } from "node:net";
+import { status } from "@grpc/grpc-js";
+import { RingBuffer } from "../base/ring-buffer.js";
+import type { Ending, FrameListener, FrameStream } from "./frame-stream.js";
+import {
+  decodeEnding,
+  encodeEnding,
+  headerBytes,
+  PacketReader,
+  packetType,
+  preface,
+  writeHeader,
+} from "./packets.js";
+
+/**
+ * Silence is counted in ticks, not measured: a process that stood still itself gets one tick for
+ * all that time, and reads what has arrived before the next.
+ */
+const tickMs = 1000;
+
+/** After how many silent ticks a side pings, and after how many it gives up. */
+export type Patience = { readonly pingTicks: number; readonly silentTicksMax: number };
+
+/** Ticks for a connection, its handshake and its first bytes. */
+const firstTicksMax = 10;
+/** Ticks in which the other side must take something while this one does not read. */
+const blockedTicksMax = 60;
+/** Ticks after which a side that only receives shows that it is there. */
+const mutedTicksMax = 2;
+/** Ticks in which the other side must take the last bytes and close, too. */
+const lingerTicksMax = 5;
+/** Bytes that are read ahead during a pause, so that pings between frames are still answered. */
+const heldBytesMax = 64 * 1024;
+/** Frames up to this size are copied behind their header, which costs less than a second write. */
+const copiedBytesMax = 16 * 1024;
+
+const nothing = Buffer.alloc(0);
+
+/** The ending of a socket that nobody ended in words: it broke, or it fell silent. */
+export type Loss = Ending & { readonly loss: "broken" | "silent" };
+
+export class SocketStream implements FrameStream {
+  readonly #socket: Socket;
+  readonly #patience: Patience;
+  readonly #reader: PacketReader;
+  #listener: FrameListener | undefined;
+  /** Set once the stream is over. The socket may take a moment longer. */
+  #ending: Ending | undefined;
+  readonly #held = new RingBuffer<Buffer>();
+  /** Bytes read since the first held frame, which may all be kept in memory by such frames. */
+  #heldBytes = 0;
+  #isPongOwed = false;
+  #isPaused = false;
+  #isDelivering = false;
+  #timer: NodeJS.Timeout | undefined;
+  #hasHeard = false;
+  /** Ticks since bytes last arrived, and since some were last written. */
+  #silentTicks = 0;
+  #mutedTicks = 0;
+  /** Bytes that the system had taken at the last tick. */
+  #takenBytes = 0;
+
+  /** @param socket connected, or still connecting */
+  constructor(socket: Socket, patience: Patience, frameBytesMax: number) {
+    this.#socket = socket;
+    this.#patience = patience;
+    this.#reader = new PacketReader(frameBytesMax, (type, payload) => this.#take(type, payload));
+    socket.on("data", (chunk: Buffer) => this.#read(chunk));
+    socket.on("error", (error) => this.#lose("broken", error.message || errorCodeOf(error)));
+    socket.on("end", () => this.#lose("broken", "the connection was closed"));
+    socket.on("close", () => {
+      clearTimeout(this.#timer);
+      this.#listener?.closed(this.#lose("broken", "the connection was closed"));
+    });
+    socket.resume();
+    socket.write(preface);
+    this.#planTick();
+  }
+
+  /** The longest frame that is accepted from now on. */
+  set frameBytesMax(bytes: number) {
+    this.#reader.payloadBytesMax = bytes;
+  }
+
+  listen(listener: FrameListener): void {
+    this.#listener = listener;
+  }
+
+  write(frame: Buffer, taken: () => void): void {
+    if (this.#ending === undefined) this.#send(packetType.frame, frame, taken);
+  }
+
+  pause(): void {
+    this.#isPaused = true;
+  }
+
+  resume(): void {
+    this.#isPaused = false;
+    if (this.#held.length === 0 || this.#isDelivering) return;
+    // The listener does not expect frames from within its own call.
+    this.#isDelivering = true;
+    process.nextTick(() => this.#deliverHeld());
+  }
+
+  end(ending: Ending = { code: status.OK, details: "" }): void {
+    if (this.#ending !== undefined) return;
+    this.#send(packetType.end, encodeEnding(ending));
+    this.#ending = ending;
+    this.#silentTicks = 0;
+    // Closing with unread bytes would reset the connection, and the ending might be lost.
+    this.#socket.resume();
+    this.#socket.end();
+  }
+
+  /** Closes the socket at once. What it has not sent yet is lost. */
+  destroy(): void {
+    this.#ending ??= { code: status.CANCELLED, details: "cancelled" };
+    this.#socket.destroy();
+  }
+
+  #send(type: number, payload: Buffer, taken?: () => void): void {
+    const socket = this.#socket;
+    const isCopied = payload.length <= copiedBytesMax;
+    const packet = Buffer.allocUnsafe(headerBytes + (isCopied ? payload.length : 0));
+    writeHeader(packet, type, payload.length);
+    this.#mutedTicks = 0;
+    if (isCopied) {
+      packet.set(payload, headerBytes);
+      socket.write(packet, taken);
+      return;
+    }
+    socket.cork();
+    socket.write(packet);
+    socket.write(payload, taken);
+    socket.uncork();
+  }
+
+  #read(chunk: Buffer): void {
+    if (this.#ending !== undefined) return;
+    this.#hasHeard = true;
+    this.#silentTicks = 0;
+    const fault = this.#reader.read(chunk);
+    if (fault === "foreign") this.#lose("broken", "the other side does not speak frames");
+    else if (fault === "too-large") {
+      const details = `received a frame larger than max (${this.#reader.payloadBytesMax} bytes)`;
+      this.end({ code: status.RESOURCE_EXHAUSTED, details });
+    } else if (this.#ending === undefined) this.#afterRead(chunk.length);
+  }
+
+  #afterRead(bytes: number): void {
+    // One pong for all pings, so that a flood of them costs little.
+    if (this.#isPongOwed) this.#signal(packetType.pong);
+    this.#isPongOwed = false;
+    if (this.#held.length === 0) return;
+    this.#heldBytes += bytes;
+    if (this.#heldBytes > heldBytesMax) this.#socket.pause();
+  }
+
+  #take(type: number, payload: Buffer): void {
+    if (this.#ending !== undefined) return;
+    if (type === packetType.frame) {
+      if (this.#isPaused || this.#held.length > 0) this.#held.push(payload);
+      else this.#listener?.frame(payload);
+    } else if (type === packetType.ping) this.#isPongOwed = true;
+    else if (type === packetType.end) {
+      this.#ending = decodeEnding(payload);
+      this.#lose("broken", "its ending does not decode");
+    }
+  }
+
+  #deliverHeld(): void {
+    while (!this.#isPaused && this.#ending === undefined) {
+      const frame = this.#held.shift();
+      if (frame === undefined) break;
+      this.#listener?.frame(frame);
+    }
+    this.#isDelivering = false;
+    if (this.#held.length > 0) return;
+    this.#heldBytes = 0;
+    if (!this.#socket.isPaused()) return;
+    this.#silentTicks = 0;
+    this.#socket.resume();
+  }
+
+  /** Sends a ping or a pong, unless bytes wait already: they say the same when they arrive. */
+  #signal(type: number): void {
+    if (this.#socket.writableLength === 0) this.#send(type, nothing);
+  }
+
+  /** All streams of a process tick at the same moments, so that it wakes once for them. */
+  #planTick(): void {
+    const waitMs = tickMs - (performance.now() % tickMs);
+    const tick = (): void => {
+      this.#planTick();
+      this.#tick();
+    };
+    // A timer may fire a little early, which must not make two ticks of one.
+    this.#timer = setTimeout(tick, Math.ceil(waitMs < tickMs / 2 ? waitMs + tickMs : waitMs));
+    this.#timer.unref();
+  }
+
+  #tick(): void {
+    const socket = this.#socket;
+    this.#silentTicks++;
+    this.#mutedTicks++;
+    if (this.#ending !== undefined) {
+      if (this.#silentTicks >= lingerTicksMax) socket.destroy();
+      return;
+    }
+    // A side that does not read cannot hear anything. It looks whether its own bytes are taken.
+    const isBlocked = socket.isPaused();
+    if (isBlocked) {
+      const takenBytes = socket.bytesWritten - socket.writableLength;
+      if (takenBytes !== this.#takenBytes) this.#silentTicks = 0;
+      this.#takenBytes = takenBytes;
+    }
+    const { pingTicks, silentTicksMax } = this.#patience;
+    const ticksMax = isBlocked ? blockedTicksMax : this.#hasHeard ? silentTicksMax : firstTicksMax;
+    // The other side's ping may wait behind a large frame, or in a socket that is not read.
+    const owesSign = isBlocked || this.#silentTicks < this.#mutedTicks;
+    if (this.#silentTicks >= ticksMax) this.#lose("silent", "the other side is silent");
+    else if (this.#silentTicks >= pingTicks) this.#signal(packetType.ping);
+    else if (owesSign && this.#mutedTicks >= mutedTicksMax) this.#signal(packetType.pong);
+  }
+
+  /** Closes the socket. Returns the stream's ending: this loss, unless it had one before. */
+  #lose(loss: Loss["loss"], details: string): Ending {
+    const lost: Loss = { code: status.UNAVAILABLE, details, loss };
+    this.#ending ??= lost;
+    this.#socket.destroy();
+    return this.#ending;
+  }
+}
+
+/** A failure to reach any of a host's several addresses has a code, but no message. */
+function errorCodeOf(error: NodeJS.ErrnoException): string {
+  return error.code ?? error.name;
+}

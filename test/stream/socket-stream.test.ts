@@ -1,0 +1,156 @@
+// Two ends of a stream on a connection in memory, with a clock that the test moves: when they ping,
+// when they give up, and how much a paused one holds.
+import type { Socket } from "node:net";
+import { Duplex } from "node:stream";
+import { status } from "@grpc/grpc-js";
+import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import type { Ending } from "../../src/stream/frame-stream.js";
+import { type Patience, SocketStream } from "../../src/stream/socket-stream.js";
+
+/** One end of a connection. Like TCP, it takes nothing more while the other end does not read. */
+class End extends Duplex {
+  other!: End;
+  /** Whether what is written here vanishes. */
+  isCut = false;
+  writes = 0;
+  #takenBytes = 0;
+  #blocked: (() => void) | undefined;
+
+  get bytesWritten(): number {
+    return this.#takenBytes + this.writableLength;
+  }
+
+  override _write(chunk: Buffer, _encoding: string, done: () => void): void {
+    this.writes++;
+    const taken = (): void => {
+      this.#takenBytes += chunk.length;
+      done();
+    };
+    process.nextTick(() => {
+      if (this.isCut || this.other.push(chunk)) taken();
+      else this.#blocked = taken;
+    });
+  }
+
+  override _read(): void {
+    const taken = this.other.#blocked;
+    this.other.#blocked = undefined;
+    taken?.();
+  }
+}
+
+class Side {
+  readonly stream: SocketStream;
+  readonly end: End;
+  readonly frames: Buffer[] = [];
+  ending: Ending | undefined;
+
+  constructor(end: End, patience: Patience) {
+    this.end = end;
+    this.stream = new SocketStream(end as unknown as Socket, patience, 1 << 20);
+    this.stream.listen({
+      frame: (bytes) => void this.frames.push(bytes),
+      closed: (ending) => {
+        this.ending = ending;
+      },
+    });
+  }
+}
+
+async function pair(): Promise<{ client: Side; server: Side }> {
+  const [a, b] = [new End(), new End()];
+  [a.other, b.other] = [b, a];
+  const client = new Side(a, { pingTicks: 2, silentTicksMax: 4 });
+  const server = new Side(b, { pingTicks: 5, silentTicksMax: 8 });
+  await settled();
+  return { client, server };
+}
+
+const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+const ignored = (): void => undefined;
+
+async function pass(seconds: number, each: () => void = ignored): Promise<void> {
+  for (let second = 0; second < seconds; second++) {
+    each();
+    await settled();
+    vi.advanceTimersByTime(1000);
+    await settled();
+  }
+}
+
+beforeEach(() => {
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
+});
+afterEach(() => {
+  vi.useRealTimers();
+});
+
+it("keeps an idle connection with one ping in two seconds", async () => {
+  const { client, server } = await pair();
+  await pass(60);
+  expect([client.ending, server.ending]).toEqual([undefined, undefined]);
+  expect([client.end.writes, server.end.writes]).toEqual([31, 31]);
+});
+
+it.each(["client", "server"] as const)("keeps one on which only the %s talks", async (name) => {
+  const sides = await pair();
+  await pass(30, () => sides[name].stream.write(Buffer.of(1), ignored));
+  expect([sides.client.ending, sides.server.ending]).toEqual([undefined, undefined]);
+});
+
+it("gives up a silent connection: the client after 4 seconds, the node after 8", async () => {
+  const { client, server } = await pair();
+  client.end.isCut = true;
+  await pass(3);
+  expect(client.ending).toBeUndefined();
+  await pass(1);
+  expect(client.ending).toMatchObject({ code: status.UNAVAILABLE, loss: "silent" });
+  expect(server.ending).toBeUndefined();
+  await pass(4);
+  expect(server.ending).toMatchObject({ loss: "silent" });
+});
+
+it("makes the writer wait during a pause, stays alive, and then delivers all in order", async () => {
+  const { client, server } = await pair();
+  server.stream.pause();
+  let taken = 0;
+  for (let at = 0; at < 100; at++) client.stream.write(Buffer.alloc(10_000, at), () => taken++);
+  await pass(20);
+  expect(taken).toBeLessThan(20);
+  expect([server.frames, client.ending, server.ending]).toEqual([[], undefined, undefined]);
+  server.stream.resume();
+  expect(server.frames).toEqual([]);
+  await pass(1);
+  expect(server.frames.map((frame) => frame[0])).toEqual([...Array(100).keys()]);
+});
+
+it("gives up a client that only sends, and takes no answer for a minute", async () => {
+  const { client, server } = await pair();
+  client.end.removeAllListeners("data").pause();
+  server.stream.write(Buffer.alloc(500_000), ignored);
+  server.stream.pause();
+  for (let at = 0; at < 100; at++) client.stream.write(Buffer.alloc(10_000), ignored);
+  await pass(55);
+  expect(server.ending).toBeUndefined();
+  await pass(10);
+  expect(server.ending).toMatchObject({ loss: "silent" });
+});
+
+it("delivers the ending after the last frame, and closes even if the other side does not", async () => {
+  const { client, server } = await pair();
+  server.stream.write(Buffer.alloc(100_000), ignored);
+  server.stream.end({ code: status.ABORTED, details: "later" });
+  await pass(5);
+  expect(client.frames).toHaveLength(1);
+  expect(client.ending).toEqual({ code: status.ABORTED, details: "later" });
+  expect(server.end.destroyed).toBe(true);
+});
+
+it("ends a stream at a frame that is too large, and says so", async () => {
+  const { client, server } = await pair();
+  server.stream.frameBytesMax = 10;
+  client.stream.write(Buffer.alloc(11), ignored);
+  await settled();
+  expect(server.frames).toEqual([]);
+  expect(client.ending?.code).toBe(status.RESOURCE_EXHAUSTED);
+});
