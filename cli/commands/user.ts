@@ -1,7 +1,7 @@
 // `cachectl user …`: who may use the cluster, their roles and tokens.
 
 import type { Command } from "commander";
-import { grantProblem, isRole, roles, userNameProblem } from "../../src/model/user.js";
+import { adminName, grantProblem, isRole, roles, userNameProblem } from "../../src/model/user.js";
 import type { GrantView, UserView } from "../../src/sdk/index.js";
 import type { GivenDuration } from "../context.js";
 import { UsageError } from "../exit-code.js";
@@ -144,12 +144,14 @@ function usersTable(users: readonly UserView[]): string {
     if (expiresAt === undefined) return id;
     return `${id} ${expiresAt <= Date.now() ? "expired" : `until ${timeText(expiresAt)}`}`;
   };
-  return table(
-    [{ head: "USER" }, { head: "ROLES" }, { head: "TOKENS" }],
-    users.map(({ name, grants, tokens }) => [
-      name,
-      textOf(grants) || "–",
-      tokens.map(tokenText).join(", ") || "–",
-    ]),
-  );
+  const rows = users.map(({ name, grants, tokens }) => [
+    name,
+    textOf(grants) || "–",
+    tokens.map(tokenText).join(", ") || "–",
+  ]);
+  // It always exists, but the cluster has a record of it only once it got a token.
+  if (!users.some(({ name }) => name === adminName)) {
+    rows.unshift([adminName, textOf([{ role: "admin", namespaces: "*" }]), "–"]);
+  }
+  return table([{ head: "USER" }, { head: "ROLES" }, { head: "TOKENS" }], rows);
 }

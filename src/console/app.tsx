@@ -87,7 +87,7 @@ function App() {
         </nav>
         <span class="who">
           {welcome && <span title={`release ${welcome.release}`}>{welcome.node}</span>}
-          {link.hasToken && (
+          {link.hasToken && state.kind !== "sign-in" && (
             <button type="button" onClick={() => link.signOut()}>
               {state.kind === "live" && welcome?.user ? `Sign ${welcome.user} out` : "Sign out"}
             </button>

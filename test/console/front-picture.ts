@@ -1,19 +1,21 @@
 // Makes the picture of the README: the console of a real cluster under load, a second after one of
-// its nodes was killed. `npm run picture`, and look at it before you commit it.
+// its nodes was killed. `npm run picture` on a quiet machine, and look at it before you commit it.
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { parseArgs } from "node:util";
 import { text } from "../../src/sdk/index.js";
 import { BenchCluster } from "../bench/cluster.js";
 import { home } from "../bench/machine.js";
 import { openBrowser } from "./browser.js";
 
 const file = join(home, "docs/console.png");
-const basePort = 9601;
+const { values } = parseArgs({ options: { "base-port": { type: "string", default: "9601" } } });
+const basePort = Number(values["base-port"]);
 /** Where a local cluster has its nodes' HTTP ports, after the base port. */
 const httpOffset = 100;
 const callers = 8;
 /** Seconds of load before the kill, so that the charts have something to show. */
-const warmUpSeconds = 20;
+const warmUpSeconds = 100;
 
 await using cluster = await BenchCluster.start({ nodes: 3, basePort });
 const items = cluster.client.namespace("default", { codec: text });
@@ -21,21 +23,24 @@ await using browser = await openBrowser();
 let isOver = false;
 const load = Array.from({ length: callers }, async (_, caller) => {
   for (let at = caller; !isOver; at += callers) {
-    const key = `user:${at % 5000}`;
+    const key = `user:${at % 2000}`;
     await items.getOrLoad(key, () => `name of ${key}`, { ttl: "10m" }).catch(() => undefined);
     await delay(5);
   }
 });
 const page = await browser.newPage({
-  viewport: { width: 1200, height: 760 },
+  viewport: { width: 1200, height: 900 },
   colorScheme: "light",
 });
 await page.goto(`http://127.0.0.1:${basePort + httpOffset}/#cluster`);
-await page.getByRole("status").first().waitFor();
 await delay(warmUpSeconds * 1000);
-cluster.program("n2").kill();
-await delay(1000);
+// Neither the node of the page nor the leader: the usual case is the loss of one node among many.
+const { leader } = await cluster.client.admin.status();
+cluster.program(leader === "n2" ? "n3" : "n2").kill();
+const killedAt = performance.now();
+await page.getByText("failed over from").first().waitFor();
+const seconds = (performance.now() - killedAt) / 1000;
 await page.screenshot({ path: file });
 isOver = true;
 await Promise.all(load);
-process.stdout.write(`${file}\n`);
+process.stdout.write(`${file}, ${seconds.toFixed(1)} s after the kill\n`);

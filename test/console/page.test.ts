@@ -130,6 +130,25 @@ describe.skipIf(noBrowser !== undefined)("the console's page", () => {
     await page.close();
   });
 
+  it("offers to sign out only to those who are signed in", async () => {
+    const guard: DoorGuard = { ...openGuard, isOpen: false };
+    let refusal: CacheError | undefined = new CacheError("UNAUTHENTICATED", "no such token");
+    const { url } = await serve(new SimulatedSource(3, 16), { ...guard, mayDo: () => refusal });
+    const { page } = await open(url);
+    const signOut = page.getByRole("button", { name: /^Sign .*out$/ });
+    const signIn = async (token: string) => {
+      await page.getByLabel("Token").fill(token);
+      await page.getByRole("button", { name: "Sign in" }).click();
+    };
+    await signIn("wrong");
+    await page.getByRole("alert").getByText("no such token").waitFor();
+    expect(await signOut.count()).toBe(0);
+    refusal = undefined;
+    await signIn("right");
+    await signOut.waitFor();
+    await page.close();
+  });
+
   it("says that its node is gone, and goes on with another one", async () => {
     const [first, second] = [new SimulatedSource(3, 16), new SimulatedSource(3, 16)];
     const [from, to] = [await serve(first), await serve(second)];

@@ -84,6 +84,7 @@ describe("cachectl", () => {
 
   it("gives a user a role and a token, which work until they are revoked", async () => {
     expect((await run("--profile admin user create ana writer default")).code).toBe(0);
+    expect((await run("--profile admin user list")).out).toMatch(/\nadmin +admin .*\nana +writer/);
     const token = (await run("--profile admin user token ana --expires 1d")).out;
     const where = `--endpoints ${secure.node.address} --ca ${secure.authority.ca}`;
     await run(`profile add ana ${where} --token-file -`, token);
