@@ -56,7 +56,7 @@ export class PeerDirectory {
 
   /**
    * A process reports its address. The registry may learn it only after the node was answered ⚑:
-   * without the node's vote there may be no leader, and a leader's followers must answer it to
+   * without the node's vote there may be no leader, and the other voters must answer it to
    * learn more. But the report may also come from a replaced process. So its address is used only
    * while nobody answers at the registered one.
    */

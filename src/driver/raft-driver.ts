@@ -57,7 +57,7 @@ export type CompactionPolicy = {
   readonly everyEntries: number;
   /** Make a snapshot after this many applied bytes. */
   readonly everyBytes: number;
-  /** Entries kept before a snapshot, for followers that are slightly behind. */
+  /** Entries kept before a snapshot, for peers that are slightly behind. */
   readonly keepEntries: number;
 };
 
@@ -180,7 +180,7 @@ export class RaftDriver {
     const messages = this.#options.raft.takeMessages();
     // A leader with a hanging disk can neither commit nor confirm, so its heartbeats must not
     // prevent the election of another. Raft repeats the messages dropped here.
-    // A follower's answers go on: with another node away, they may be all that a leader gets.
+    // Answers to the leader go on: with another node away, they may be all that a leader gets.
     const isHanging = this.#writing && now - this.#writingSince >= diskPatienceMs;
     if (!isHanging || this.#options.raft.status().role !== "leader") this.#send(messages);
     while (!this.#writing) {

@@ -29,7 +29,7 @@ const load = Array.from({ length: callers }, async (_, caller) => {
   }
 });
 const page = await browser.newPage({
-  viewport: { width: 1200, height: 900 },
+  viewport: { width: 1200, height: 872 },
   colorScheme: "light",
 });
 await page.goto(`http://127.0.0.1:${basePort + httpOffset}/#cluster`);
@@ -39,6 +39,7 @@ const { leader } = await cluster.client.admin.status();
 cluster.program(leader === "n2" ? "n3" : "n2").kill();
 const killedAt = performance.now();
 await page.getByText("failed over from").first().waitFor();
+await page.getByText("do not serve").first().waitFor({ state: "hidden" });
 const seconds = (performance.now() - killedAt) / 1000;
 await page.screenshot({ path: file });
 isOver = true;

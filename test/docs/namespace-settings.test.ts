@@ -11,6 +11,7 @@ const marks = ["<!-- settings -->\n", "<!-- end of settings -->"] as const;
 const kinds = { bytes: "a size", ms: "a duration", percent: "0 to 100", count: "a number" };
 
 function takes(setting: NamespaceSetting): string {
+  if (setting.name === "max_bytes") return "a size or `auto`";
   if (setting.kind === "toggle") return "`true`, `false`";
   if (setting.kind === "choice") return setting.allowed.map((word) => `\`${word}\``).join(", ");
   return `${kinds[setting.kind]}${setting.noneAllowed ? " or `none`" : ""}`;
@@ -19,6 +20,8 @@ function takes(setting: NamespaceSetting): string {
 function standard(setting: NamespaceSetting): string {
   const { kind, default: value } = setting;
   if (value === 0 && "noneAllowed" in setting && setting.noneAllowed) return "`none`";
+  if (setting.name === "max_bytes")
+    return `\`${sizeText(Number(value))}\`; \`auto\` in \`default\``;
   if (kind === "bytes") return `\`${sizeText(value)}\``;
   return `\`${kind === "ms" ? durationText(value) : value}\``;
 }
