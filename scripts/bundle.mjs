@@ -46,6 +46,25 @@ const withoutUnused = {
   },
 };
 
+/**
+ * The adapter for Kysely watches the copy of Kysely that the application has, and `import` and
+ * `require` give different ones. So client.cjs has none, and each of the two small files names its own.
+ */
+const withoutKysely = {
+  name: "without-kysely",
+  setup({ onResolve, onLoad }) {
+    onResolve({ filter: /^kysely$/ }, ({ path }) => ({ path, namespace: "absent" }));
+    const contents = "export const DefaultConnectionProvider = undefined;";
+    onLoad({ filter: /./, namespace: "absent" }, () => ({ contents }));
+  },
+};
+const watching = {
+  cjs: `require("./client.cjs").watchPools(require("kysely").DefaultConnectionProvider);\n`,
+  esm: `import { DefaultConnectionProvider } from "kysely";
+import client from "../client.cjs";
+client.watchPools(DefaultConnectionProvider);\n`,
+};
+
 const common = {
   absWorkingDir: root,
   bundle: true,
@@ -66,9 +85,11 @@ async function bundleCode(entries) {
   const lines = entries.map(
     ({ name, code }) => `export * as ${name} from ${JSON.stringify(code)};`,
   );
+  lines.push(`export { watchPools } from "./dist/src/adapters/query/kysely-pools.js";`);
   const stdin = { contents: lines.join("\n"), resolveDir: root };
   const outfile = join(target, "client.cjs");
-  const { metafile } = await build({ ...common, stdin, outfile, format: "cjs" });
+  const plugins = [...common.plugins, withoutKysely];
+  const { metafile } = await build({ ...common, plugins, stdin, outfile, format: "cjs" });
   return Object.keys(metafile.inputs);
 }
 
@@ -113,9 +134,10 @@ async function writeModule({ name, code }) {
   const names = Object.keys(await import(pathToFileURL(code).href)).sort();
   const lines = names.map((each) => `exports.${each} = ${name}.${each};`);
   const required = `"use strict";\nconst { ${name} } = require("./client.cjs");\n`;
-  writeFileSync(join(target, `${name}.cjs`), `${required}${lines.join("\n")}\n`);
+  const { cjs = "", esm = "" } = name === "kysely" ? watching : {};
+  writeFileSync(join(target, `${name}.cjs`), `${required}${lines.join("\n")}\n${cjs}`);
   const exported = `export { ${names.join(", ")} } from "../${name}.cjs";\n`;
-  writeFileSync(join(target, "node", `${name}.js`), exported);
+  writeFileSync(join(target, "node", `${name}.js`), exported + esm);
 }
 
 /** The types of all modules, without anything that is not public, for both module systems. */

@@ -1,15 +1,18 @@
-// `holdfast/drizzle`: gives a database object of Drizzle a cache. Drizzle's own place for one gets a
-// hash instead of the query, lacks the tables of subqueries, and hears nothing of queries that fail.
+// `holdfast/drizzle`: gives a database object of Drizzle a cache. What Drizzle calls of its option
+// `cache` gets a hash instead of the query, lacks the tables of subqueries, and hears nothing of queries
+// that fail. So the option only finds the database object, whose session is then wrapped.
 
 import { CacheError } from "../sdk/index.js";
 import type { CacheSource } from "./item-source.js";
-import { type DrizzleDialect, DrizzleQueries } from "./query/drizzle-nodes.js";
+import { type DrizzleDialect, DrizzleQueries, placeOf } from "./query/drizzle-nodes.js";
+import { type DrizzleOption, drizzleOption, type Invalidation } from "./query/drizzle-option.js";
 import { QueryCache, withOptions } from "./query/query-cache.js";
 import type { QueryCacheOptions, TableUse } from "./query/query-types.js";
-import { changesSettings, isMoment, mayWrite } from "./query/sql-words.js";
+import { isQuestion, mayWrite } from "./query/sql-words.js";
 
 export type { CacheSource } from "./item-source.js";
 export { cached, type Runnable } from "./query/cached.js";
+export type { DrizzleOption } from "./query/drizzle-option.js";
 export type { Explained, QueryCacheOptions, QueryOptions } from "./query/query-types.js";
 
 type Run = () => Promise<unknown>;
@@ -24,28 +27,55 @@ type Session = {
   prepareQuery(query: Text, ...more: unknown[]): Prepared;
   transaction(work: (tx: Database) => Promise<unknown>, ...more: unknown[]): Promise<unknown>;
 };
-type Database = { session: Session; dialect: DrizzleDialect; readonly $client?: unknown };
+type Database = {
+  session: Session;
+  dialect: DrizzleDialect;
+  readonly $client?: unknown;
+  $cache?: unknown;
+};
 /** What `$withCache` was called with. */
-type OwnConfig = { readonly enable?: boolean; readonly config?: { ex?: number; px?: number } };
+type OwnConfig = {
+  readonly enable?: boolean;
+  readonly tag?: string;
+  readonly config?: { ex?: number; px?: number };
+};
 
 /**
- * Makes a database object answer its queries from the cache where that is right:
- * `const db = holdfastCache(cache, drizzle(pool))`. Returns the same object.
- * @throws {CacheError} INVALID_ARGUMENT when it is none of Drizzle for PostgreSQL, or has a single
- * connection, since nobody sees its settings and transactions
+ * Makes Drizzle answer its queries from the cache where that is right:
+ * `drizzle(pool, { cache: holdfastCache(cache) })`.
+ * @throws {CacheError} INVALID_ARGUMENT, from `drizzle`, when that is not the one for PostgreSQL, or
+ * has a single connection, since nobody sees its settings and transactions
  */
-export function holdfastCache<Db extends object>(
+export function holdfastCache(cache: CacheSource, options?: QueryCacheOptions): DrizzleOption;
+/** The same for a database object that was made elsewhere. Returns that object. */
+export function holdfastCache<Db extends { readonly _: unknown }>(
   cache: CacheSource,
   db: Db,
+  options?: QueryCacheOptions,
+): Db;
+export function holdfastCache(
+  cache: CacheSource,
+  second: object = {},
   options: QueryCacheOptions = {},
-): Db {
-  const { session, dialect, $client } = db as unknown as Database;
+): object {
+  if (!("session" in second)) return drizzleOption((db) => wrap(cache, db as Database, second));
+  const db = second as Database;
+  db.$cache = { invalidate: wrap(cache, db, options) };
+  return db;
+}
+
+/** Returns what `db.$cache.invalidate` does. */
+function wrap(
+  cache: CacheSource,
+  { session, dialect, $client }: Database,
+  options: QueryCacheOptions,
+): (targets: Invalidation) => Promise<void> {
   if (typeof session?.prepareQuery !== "function" || !("buildSelectQuery" in (dialect ?? {}))) {
     throw invalid("the database is what `drizzle(pool)` gives, for PostgreSQL");
   }
   if (isSingle($client)) throw invalid("Drizzle needs a Pool here, not a single connection");
-  new CachedSession(cache, session, new DrizzleQueries(dialect), options);
-  return db;
+  const wrapped = new CachedSession(cache, session, new DrizzleQueries(dialect), options);
+  return (targets) => wrapped.invalidate(targets);
 }
 
 /** Whether the client is one connection of `pg` or `postgres`. */
@@ -74,9 +104,17 @@ class CachedSession {
     session.transaction = (work, ...more) => this.#transaction(transact, work, more);
   }
 
+  invalidate({ tables = [], tags = [] }: Invalidation): Promise<void> {
+    const uses = [tables].flat().map((table) => {
+      return typeof table === "string" ? { table } : placeOf(table as Record<symbol, unknown>);
+    });
+    return this.#cache.invalidate(uses, [tags].flat());
+  }
+
   #prepared(query: Text, more: unknown[]): Prepared {
     const prepared = this.#prepare(query, ...more);
-    const { reads, writes } = this.#queries.describe(query);
+    const { reads, gap, writes } = this.#queries.describe(query);
+    const isChange = reads === undefined || !isQuestion(query.sql);
     const [fields, , , mapper, , own] = more as [
       unknown,
       unknown,
@@ -90,22 +128,13 @@ class CachedSession {
     const ask = prepared.queryWithCache.bind(prepared);
     prepared.queryWithCache = async (text, params, run) => {
       const load = () => ask(text, params, run);
-      if (reads === undefined || isChange(text)) return this.#change(text, writes, load);
+      if (isChange || gap !== undefined) this.#cache.notice(text, false);
+      if (isChange) return load().finally(() => this.#cache.wrote(writes));
       const isWhole = fields === undefined && mapper === undefined;
-      const tables = params.some(isMoment) ? "it compares with the present time" : reads;
-      const read = { name: text, parts: [text, params, isWhole], reads: tables };
+      const read = { name: text, parts: [text, params, isWhole], reads, gap, values: params };
       return withOwn(own, () => this.#cache.read(read, async () => plain(await load())));
     };
     return prepared;
-  }
-
-  async #change(text: string, writes: readonly TableUse[] | undefined, run: Run): Promise<unknown> {
-    if (changesSettings(text, false)) this.#cache.spoil(text);
-    try {
-      return await run();
-    } finally {
-      this.#cache.wrote(writes);
-    }
   }
 
   /** Everything in a transaction goes to the database. Its writes count once it has ended. */
@@ -119,9 +148,11 @@ class CachedSession {
       const { session } = tx;
       const prepare = session.prepareQuery.bind(session);
       session.prepareQuery = (query, ...rest) => {
-        const { reads, writes } = this.#queries.describe(query);
-        if (reads === undefined || isChange(query.sql)) written.push(writes);
-        if (changesSettings(query.sql, true)) this.#cache.spoil(query.sql);
+        const { sql: name } = query;
+        const { reads, gap, writes } = this.#queries.describe(query);
+        const isChange = reads === undefined || mayWrite(name);
+        if (isChange || this.#cache.callsWriter({ name, gap })) written.push(writes);
+        this.#cache.notice(name, true);
         return prepare(query, ...rest);
       };
       return work(tx);
@@ -140,16 +171,6 @@ class CachedSession {
   }
 }
 
-/** Whether raw SQL is anything but a question. */
-function isChange(text: string): boolean {
-  return !/^\s*\(*\s*(?:select|with|values|table)\b/i.test(text) || mayWrite(withoutNames(text));
-}
-
-/** Columns may be called `update`. */
-function withoutNames(text: string): string {
-  return text.replace(/"(?:[^"]|"")*"|'(?:[^']|'')*'/g, "");
-}
-
 /** Drivers add functions and connections to their results. */
 function plain(result: unknown): unknown {
   if (Array.isArray(result)) return Array.from(result);
@@ -163,7 +184,8 @@ function withOwn<Result>(own: OwnConfig | undefined, run: () => Result): Result 
   if (own === undefined) return run();
   const { ex, px = ex === undefined ? undefined : ex * 1000 } = own.config ?? {};
   const ttl = px === undefined ? {} : { ttl: px };
-  return withOptions(own.enable === false ? { fresh: true } : ttl, run);
+  const tags = own.tag === undefined ? {} : { tags: [own.tag] };
+  return withOptions(own.enable === false ? { fresh: true } : { ...ttl, ...tags }, run);
 }
 
 function invalid(text: string): CacheError {

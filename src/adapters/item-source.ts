@@ -15,6 +15,8 @@ export type ItemNamespace<Value> = {
   readonly codec: Codec<Value>;
   /** The settings that a namespace for such items should have, as `cachectl` takes them. */
   readonly settings?: string;
+  /** Whether a program creates the namespace, so that nobody has to be told to. */
+  readonly isCreatedElsewhere?: boolean;
 };
 
 type Connection<Value> = { readonly cache: Cache; readonly items: NamespaceClient<Value> };
@@ -81,9 +83,9 @@ export class ItemSource<Value> {
   }
 
   #begin(cache: Cache): Connection<Value> {
-    const { namespace, codec } = this.#place;
+    const { namespace, codec, isCreatedElsewhere } = this.#place;
     const items = cache.namespace(namespace, { codec });
-    if (namespace !== "default") void this.#lookForNamespace(cache);
+    if (namespace !== "default" && !isCreatedElsewhere) void this.#lookForNamespace(cache);
     return { cache, items };
   }
 

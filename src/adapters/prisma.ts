@@ -7,7 +7,7 @@ import { isRead, type PrismaModels, PrismaTables } from "./query/prisma-models.j
 import { QueryCache } from "./query/query-cache.js";
 import type { QueryCacheOptions } from "./query/query-types.js";
 import type { ValueClass } from "./query/result-codec.js";
-import { changesSettings, mayWrite } from "./query/sql-words.js";
+import { isQuestion, mayWrite } from "./query/sql-words.js";
 
 export type { CacheSource } from "./item-source.js";
 export { cached, type Runnable } from "./query/cached.js";
@@ -19,15 +19,31 @@ type Client = {
   $queryRawUnsafe(sql: string): Promise<unknown>;
   readonly _runtimeDataModel?: PrismaModels;
   readonly _globalOmit?: unknown;
-  readonly _engineConfig?: { readonly adapter?: { readonly options?: { schema?: string } } };
+  readonly _engineConfig?: {
+    readonly adapter?: { readonly options?: { schema?: string } };
+    readonly inlineSchema?: string;
+  };
+  readonly _originalClient?: Executor;
+};
+type Executor = { _executeRequest(request: Request): Promise<unknown> };
+/** An operation on its way through the extensions. */
+type Request = {
+  readonly model?: string;
+  readonly action: string;
+  readonly clientMethod: string;
+  readonly args: unknown;
+  readonly transaction?: unknown;
+  readonly dataPath?: unknown;
+  [cachedBy]?: CachedClient;
 };
 type Operation = {
-  readonly model?: string;
-  readonly operation: string;
   readonly args: unknown;
   readonly query: (args: unknown) => Promise<unknown>;
-  readonly __internalParams?: { readonly transaction?: unknown; readonly dataPath?: unknown };
+  readonly __internalParams: Request;
 };
+
+const cachedBy = Symbol("holdfast");
+const wrapped = new WeakSet<Executor>();
 
 /** The type of an extension that changes no types. */
 export type PrismaExtension = (client: object) => {
@@ -46,10 +62,27 @@ export function holdfastCache(
 ): PrismaExtension {
   const extend = (client: Client): unknown => {
     const cached = new CachedClient(cache, client, options);
-    const $allOperations = (operation: Operation) => cached.run(operation);
+    const $allOperations = ({ args, query, __internalParams: request }: Operation) => {
+      request[cachedBy] = cached;
+      return query(args);
+    };
     return client.$extends({ name: "holdfast", query: { $allOperations } });
   };
   return extend as unknown as PrismaExtension;
+}
+
+/**
+ * Extensions that were added later run later, and may still change the arguments, as those do that
+ * add a tenant's condition. So the extension only marks a request, and the cache answers at the end.
+ */
+function wrap(executor: Executor): void {
+  if (wrapped.has(executor)) return;
+  wrapped.add(executor);
+  const execute = executor._executeRequest;
+  executor._executeRequest = function (request) {
+    const run = () => execute.call(this, request);
+    return request[cachedBy]?.run(request, run) ?? run();
+  };
 }
 
 /** Prisma's decimals, once one was seen: each client may have a class of its own. */
@@ -81,14 +114,15 @@ class CachedClient {
   readonly #decimals = new Decimals();
 
   constructor(cache: CacheSource, client: Client, options: QueryCacheOptions) {
-    const { _runtimeDataModel: models, _engineConfig: engine } = client;
-    if (models === undefined) {
+    const { _runtimeDataModel: models, _engineConfig: engine, _originalClient: executor } = client;
+    if (models === undefined || typeof executor?._executeRequest !== "function") {
       throw new CacheError("INVALID_ARGUMENT", "this version of Prisma's client is not known");
     }
+    wrap(executor);
     this.#client = client;
     // With a driver adapter, Prisma names the schema in its SQL.
     const schema = engine?.adapter && (engine.adapter.options?.schema ?? "public");
-    this.#tables = new PrismaTables(models, schema);
+    this.#tables = new PrismaTables(models, schema, engine?.inlineSchema ?? "");
     this.#cache = new QueryCache(cache, options, {
       kind: "prisma",
       ask: (sql) => this.#ask(sql),
@@ -96,42 +130,33 @@ class CachedClient {
     });
   }
 
-  run({ model, operation, args, query, __internalParams: params }: Operation): Promise<unknown> {
-    const isInside = params?.transaction !== undefined;
-    const run = () => query(args);
-    if (model === undefined) return this.#raw(operation, args, isInside, run);
-    const tables = this.#tables.of(model, operation, args);
-    if (!isRead(operation)) return this.#changing(run, isInside, tables);
+  run(request: Request, run: () => Promise<unknown>): Promise<unknown> {
+    const { model, action, args, dataPath } = request;
+    const isInside = request.transaction !== undefined;
+    if (model === undefined) return this.#raw(request, isInside, run);
+    const tables = this.#tables.of(model, action, args);
+    if (!isRead(action)) return run().finally(() => this.#cache.wrote(tables, isInside));
     if (isInside) return run();
-    const parts = [model, operation, args, params?.dataPath, this.#client._globalOmit];
-    const name = `${model}.${operation}(${inShort(args)})`;
+    const parts = [model, action, args, dataPath, this.#client._globalOmit];
+    const name = `${model}.${action}(${inShort(args)})`;
     return this.#cache.read({ name, parts, reads: tables }, run);
   }
 
   #raw(
-    operation: string,
-    args: unknown,
+    { clientMethod, args }: Request,
     isInside: boolean,
     run: () => Promise<unknown>,
   ): Promise<unknown> {
-    const text = textOf(args);
-    if (changesSettings(text, isInside)) this.#cache.spoil(text);
-    if (!/^\$queryRaw/.test(operation) || mayWrite(text)) return this.#changing(run, isInside);
-    if (isInside) return run();
-    return this.#cache.read({ name: text, parts: [operation, args], reads: "it is raw SQL" }, run);
-  }
-
-  async #changing(
-    run: () => Promise<unknown>,
-    isInside: boolean,
-    tables?: ReturnType<PrismaTables["of"]>,
-  ): Promise<unknown> {
-    try {
-      return await run();
-    } finally {
-      if (isInside) this.#cache.wroteInside(tables);
-      else this.#cache.wrote(tables);
+    const name = textOf(args);
+    this.#cache.notice(name, isInside);
+    const query = { name, reads: [], gap: "it is raw SQL" };
+    if (!isInside && clientMethod.startsWith("$queryRaw") && isQuestion(name)) {
+      // A template is an object of a class, which has no bytes.
+      const values = Array.isArray(args) ? args.slice(1) : (args as { values?: unknown[] }).values;
+      return this.#cache.read({ ...query, parts: [name, values], values }, run);
     }
+    if (!mayWrite(name) && !this.#cache.callsWriter(query)) return run();
+    return run().finally(() => this.#cache.wrote(undefined, isInside));
   }
 
   async #ask(sql: string): Promise<Record<string, unknown>[]> {

@@ -22,11 +22,12 @@ import {
   rowTag,
   tableName,
   tableTag,
+  type ViewParts,
   wholeTag,
 } from "../sdk/query-board.js";
 import { type Database, databaseTrouble } from "./database.js";
 import { isAt, type OriginSettings } from "./origin-options.js";
-import { relationsOf } from "./relations.js";
+import { relationsOf, writersOf } from "./relations.js";
 
 export type QueryBoardParts = {
   readonly settings: Pick<OriginSettings, "queries" | "replicas">;
@@ -132,11 +133,13 @@ export class QueryBoard {
 
   async #describe(catalogue: Catalogue): Promise<Board> {
     const tables: Record<string, FollowedTable | string> = {};
+    const views: Record<string, ViewParts> = {};
     const pictures = new Map(
       catalogue.tables.map((one) => [tableName(one.schema, one.table), one]),
     );
     const settled = await this.#settledOf([...pictures.keys()]);
-    for (const { name, trouble, ...facts } of await relationsOf(this.#parts.database)) {
+    for (const { name, trouble, view, ...facts } of await relationsOf(this.#parts.database)) {
+      if (view !== undefined) views[name] = view;
       const picture = pictures.get(name);
       if (picture === undefined || !this.#isWanted(picture)) {
         tables[name] = trouble ?? "is not among the tables that the worker follows for queries";
@@ -149,7 +152,8 @@ export class QueryBoard {
           ...facts,
         };
     }
-    return { hasReplicas: this.#parts.settings.replicas.length > 0, tables };
+    const writers = await writersOf(this.#parts.database);
+    return { hasReplicas: this.#parts.settings.replicas.length > 0, tables, views, writers };
   }
 
   /**

@@ -17,9 +17,14 @@ export type FollowedTable = {
    * there are functions in it.
    */
   readonly guards?: readonly string[] | "any";
+  /** The functions that its row-level security calls. */
+  readonly calls?: readonly string[];
   /** Other tables that a write changes as well, by cascades; null = any, by triggers or rules. */
   readonly changes: readonly string[] | null;
 };
+
+/** What a view is made of: tables and other views, and the names of functions. */
+export type ViewParts = { readonly reads: readonly string[]; readonly calls: readonly string[] };
 
 /** The tables of a database. It expires when no worker renews it. */
 export type QueryBoard = {
@@ -27,6 +32,9 @@ export type QueryBoard = {
   readonly hasReplicas: boolean;
   /** By their names, as {@link tableName} gives them. A text says why one cannot be followed. */
   readonly tables: Readonly<Record<string, FollowedTable | string>>;
+  readonly views: Readonly<Record<string, ViewParts>>;
+  /** The names of the database's own functions that may write: the VOLATILE ones. */
+  readonly writers: readonly string[];
 };
 
 /** Names a database among all those that share the cache. The worker and the application ask it. */

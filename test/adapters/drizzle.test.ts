@@ -117,6 +117,7 @@ describe.skipIf(isMissing)("cached queries of Drizzle", () => {
   it("refuses a single connection, and what is no database of Drizzle", () => {
     const client = new pg.Client();
     expect(() => holdfastCache(scene.cache, drizzle(client))).toThrow("needs a Pool");
-    expect(() => holdfastCache(scene.cache, {})).toThrow("what `drizzle(pool)` gives");
+    const other = { _: 0, session: {} };
+    expect(() => holdfastCache(scene.cache, other)).toThrow("what `drizzle(pool)` gives");
   });
 });

@@ -4,8 +4,11 @@ import { type Cache, CacheError } from "../../sdk/index.js";
 import { withOptions } from "./query-cache.js";
 import type { QueryOptions } from "./query-types.js";
 
-/** A query that an ORM's builder has made, and that runs when it is awaited or executed. */
-export type Runnable<Result> = { execute(): Promise<Result> } | PromiseLike<Result>;
+/** A query that an ORM's builder has made, or a function that runs one. */
+export type Runnable<Result> =
+  | { execute(): Promise<Result> }
+  | PromiseLike<Result>
+  | (() => PromiseLike<Result>);
 
 /**
  * Runs a query with options of its own. Its database object must have been given a cache, as
@@ -17,6 +20,7 @@ export async function cached<Result>(
   query: Runnable<Result>,
   options: QueryOptions = {},
 ): Promise<Awaited<Result>> {
+  if (typeof query === "function") return await withOptions(options, async () => await query());
   const run = (query as { execute?: () => Promise<Result> } | undefined)?.execute;
   if (typeof run === "function") return await withOptions(options, () => run.call(query));
   if (typeof (query as PromiseLike<Result> | undefined)?.then !== "function") {

@@ -2,7 +2,7 @@
 // are remembered, since tables are mere names in that.
 
 import type { TableUse } from "./query-types.js";
-import { troubleIn } from "./sql-words.js";
+import { hasAlternative, namesTable, troubleIn } from "./sql-words.js";
 
 /** Classes of Drizzle are told by this name: an application may have several copies. */
 const entityKind = Symbol.for("drizzle:entityKind");
@@ -60,7 +60,7 @@ export class DrizzleQueries {
    */
   describe(query: object): DrizzleQuery {
     const source = this.#sources.get(query);
-    if (source === undefined) return { reads: "it is raw SQL", writes: undefined };
+    if (source === undefined) return { reads: [], gap: "it is raw SQL", writes: undefined };
     const made = this.#made.get(source);
     if (made?.kind === "change") {
       const { table, withList = [] } = made.config;
@@ -70,13 +70,15 @@ export class DrizzleQueries {
     const found = new TablesIn((sql) => this.#made.get(sql));
     found.see(source);
     if (found.isWriting) return { reads: undefined, writes: undefined };
-    return { reads: found.trouble ?? found.uses, writes: undefined };
+    return { reads: found.uses, gap: found.trouble, writes: undefined };
   }
 }
 
 export type DrizzleQuery = {
-  /** undefined = it changes something. A text says why its tables are not known. */
-  readonly reads: readonly TableUse[] | string | undefined;
+  /** undefined = it changes something. */
+  readonly reads: readonly TableUse[] | undefined;
+  /** Why it may read more. */
+  readonly gap?: string | undefined;
   /** undefined = if it changes anything, it may be any table. */
   readonly writes: readonly TableUse[] | undefined;
 };
@@ -128,10 +130,13 @@ class TablesIn {
   }: Config) {
     if (lockingClause !== undefined) this.trouble ??= "it locks rows";
     const equalities: Equalities = new Map();
-    collect(where, equalities);
+    if (!hasAlternative(textOf(where))) collect(where, equalities);
     const joined = joins as readonly Fields[];
     for (const source of [table, ...joined.map((join) => join["table"])]) {
       if (!isTable(source)) {
+        if (isKind(source, "SQL") && !this.#beginsWithSource(source)) {
+          this.trouble ??= "it names a table in SQL";
+        }
         this.see(source);
         continue;
       }
@@ -162,6 +167,15 @@ class TablesIn {
       const isBeforeTable = this.#isSource(chunks[at + 1]);
       this.trouble ??= troubleIn(text, { isAfterTable, isBeforeTable });
     }
+  }
+
+  /** Whether SQL after `from` begins with a call, or with a part that is looked at. */
+  #beginsWithSource(sql: unknown): boolean {
+    if (this.#isSource(sql)) return true;
+    const first = chunksOf(sql)?.find((chunk) => wordOf(chunk) !== "");
+    if (first === undefined) return false;
+    const text = wordOf(first);
+    return text === undefined ? this.#beginsWithSource(first) : !namesTable(text);
   }
 
   /** Whether a part may stand after `from`, and is looked at in any case. */
@@ -196,7 +210,7 @@ function isLeaf(sql: unknown, part: object): boolean {
   return queryChunks?.length === 1 && queryChunks[0] === part;
 }
 
-function placeOf(table: Fields): TableUse {
+export function placeOf(table: Fields): TableUse {
   const schema = table[schemaOf] as string | undefined;
   return { schema, table: `${table[originalNameOf] ?? table[nameOf]}` };
 }
@@ -206,21 +220,30 @@ function viewOf(view: Fields): TableUse {
   return { schema: schema as string | undefined, table: `${originalName ?? name}` };
 }
 
+function chunksOf(sql: unknown): readonly unknown[] | undefined {
+  const chunks = (sql as { readonly queryChunks?: unknown } | undefined)?.queryChunks;
+  return Array.isArray(chunks) ? chunks : undefined;
+}
+
+/** The text of a chunk; undefined = it is something else. */
+function wordOf(chunk: unknown): string | undefined {
+  return isKind(chunk, "StringChunk")
+    ? (chunk as { value: unknown[] }).value.join("").trim()
+    : undefined;
+}
+
+/** All that is written as text in a condition. */
+function textOf(sql: unknown): string {
+  const parts = Array.isArray(sql) ? sql : chunksOf(sql);
+  return wordOf(sql) ?? parts?.map(textOf).join(" ") ?? "";
+}
+
 /** Finds what must hold for all rows: `and(eq(a, 1), inArray(b, [2, 3]))`. */
 function collect(condition: unknown, found: Equalities): void {
-  const chunks = (condition as { queryChunks?: readonly unknown[] } | undefined)?.queryChunks;
-  if (!Array.isArray(chunks)) return;
-  const texts = chunks.map((chunk) => {
-    return isKind(chunk, "StringChunk")
-      ? `${(chunk as { value: unknown[] }).value.join("")}`
-      : undefined;
-  });
-  const parts = chunks.filter((_chunk, at) => texts[at]?.trim() !== "");
-  const words = texts
-    .filter((text) => text !== undefined && text.trim() !== "")
-    .map((text) => text?.trim());
+  const parts = chunksOf(condition)?.filter((chunk) => wordOf(chunk) !== "") ?? [];
+  const form = parts.map((chunk) => wordOf(chunk) ?? "?").join(" ");
   const [column, , value] = parts;
-  const isEqual = parts.length === 3 && (words[0] === "=" || words[0] === "in");
+  const isEqual = form === "? = ?" || form === "? in ?";
   if (isEqual && isKind(column, "Column")) {
     const { name, table } = column as { readonly name: string; readonly table: Fields };
     const values = (Array.isArray(value) ? value : [value]).map(paramOf);
@@ -229,8 +252,7 @@ function collect(condition: unknown, found: Equalities): void {
     found.set(`${table[nameOf]}`, columns.set(name, values));
     return;
   }
-  const isAnd = words.every((word) => word === "and" || word === "(" || word === ")");
-  if (isAnd) for (const chunk of chunks) collect(chunk, found);
+  if (/^(?:\( \? \)|\?(?: and \?)*)$/.test(form)) for (const part of parts) collect(part, found);
 }
 
 const unknownValue = Symbol("unknown");

@@ -6,6 +6,9 @@ import { boardKey, positionKey, type QueryBoard, queriesName } from "../../sdk/q
 import type { CacheSource } from "../item-source.js";
 import { ItemSource } from "../item-source.js";
 
+/** The worker creates the namespace. */
+export const queriesPlace = { namespace: queriesName, isCreatedElsewhere: true };
+
 /** Milliseconds between two looks at the board. */
 const lookMs = 1000;
 
@@ -23,7 +26,7 @@ export class FollowedTables {
   #looking: Promise<void> | undefined;
 
   constructor(cache: CacheSource) {
-    this.#source = new ItemSource(cache, { namespace: queriesName, codec: json<unknown>() });
+    this.#source = new ItemSource(cache, { ...queriesPlace, codec: json<unknown>() });
   }
 
   /** A promise only if nothing valid is known. undefined = no worker has said anything. */

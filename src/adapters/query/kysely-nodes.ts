@@ -1,7 +1,15 @@
 // What a query of Kysely reads or writes, by the nodes that it consists of.
 
 import type { ReadQuery, TableUse } from "./query-types.js";
-import { isMoment, mayWrite, troubleIn, troubleWithCall } from "./sql-words.js";
+import {
+  hasAlternative,
+  isMoment,
+  isQuestion,
+  mayWrite,
+  namesTable,
+  troubleIn,
+  troubleWithCall,
+} from "./sql-words.js";
 
 export type Described = {
   /** undefined = it is no query that only reads. */
@@ -22,13 +30,13 @@ export function describe({ sql, parameters, query }: Compiled): Described {
     case "SelectQueryNode": {
       const tables = new TablesIn(node);
       if (tables.isWriting) return { read: undefined, writes: "any" };
-      return { read: { name: sql, parts, reads: tables.trouble ?? tables.uses }, writes: "none" };
+      const { uses: reads, trouble: gap } = tables;
+      return { read: { name: sql, parts, reads, gap, values: parameters }, writes: "none" };
     }
     case "RawNode": {
-      if (mayWrite(sql) || !/^\s*(?:select|with|values|table)\b/i.test(sql)) {
-        return { read: undefined, writes: "any" };
-      }
-      return { read: { name: sql, parts, reads: "it is raw SQL" }, writes: "none" };
+      if (!isQuestion(sql)) return { read: undefined, writes: mayWrite(sql) ? "any" : "none" };
+      const read = { name: sql, parts, reads: [], gap: "it is raw SQL", values: parameters };
+      return { read, writes: "none" };
     }
     case "InsertQueryNode":
     case "UpdateQueryNode":
@@ -118,10 +126,11 @@ class TablesIn {
     const sources = [...froms, ...joined.map((join) => join["table"] as Node)];
     const where = (rest["where"] as { where?: Node } | undefined)?.where;
     const equalities: Equalities = new Map();
-    if (where !== undefined) collect(where, equalities);
+    if (where !== undefined && !mayLoosen(where)) collect(where, equalities);
     for (const source of sources) {
       const table = source.kind === "AliasNode" ? (source["node"] as Node) : source;
       if (table.kind !== "TableNode") {
+        if (!beginsWithSource(table)) this.trouble ??= "it names a table in SQL";
         this.#see(source);
         continue;
       }
@@ -151,6 +160,23 @@ class TablesIn {
 /** Whether the node may stand after `from`, and is looked at in any case. */
 function isTable(node: Node | undefined): boolean {
   return ["TableNode", "SelectQueryNode", "ParensNode", "AliasNode"].includes(node?.kind ?? "");
+}
+
+/** Whether what stands after `from` begins with a call, or with a node that is looked at. */
+function beginsWithSource(node: Node | undefined): boolean {
+  if (node?.kind !== "RawNode") return isTable(node) || node?.kind === "FunctionNode";
+  const [text = ""] = node["sqlFragments"] as readonly string[];
+  if (text.trim() !== "") return !namesTable(text);
+  return beginsWithSource((node["parameters"] as readonly Node[])[0]);
+}
+
+/** Kysely puts no brackets around SQL text in a condition. */
+function mayLoosen(value: unknown): boolean {
+  if (typeof value !== "object" || value === null) return false;
+  const { kind, sqlFragments } = value as Node;
+  if (kind === "ValueNode" || kind === "PrimitiveValueListNode") return false;
+  if (kind === "RawNode" && hasAlternative((sqlFragments as string[]).join(" "))) return true;
+  return Object.values(value).some(mayLoosen);
 }
 
 function placeOf(table: Node): TableUse {

@@ -1,5 +1,5 @@
 // Tables that this process has written, until the worker has invalidated what was cached of them. So
-// long, their readers in this process ask the database.
+// long, their readers in this process ask the database, through whichever pool and ORM.
 
 import { setTimeout as delay } from "node:timers/promises";
 
@@ -17,8 +17,12 @@ export type OwnWritesParts = {
   readonly position: () => Promise<string | undefined>;
 };
 
+/** By the name of their database. */
+const databases = new Map<string, OwnWrites>();
+
 export class OwnWrites {
-  readonly #parts: OwnWritesParts;
+  /** Those of the latest user: an earlier one's pool may be closed by now. */
+  #parts: OwnWritesParts;
   /** By table, the number of the last write. */
   readonly #tables = new Map<string, number>();
   /** The last write that may have changed any table. */
@@ -30,12 +34,24 @@ export class OwnWrites {
   /** Whether a write belongs to a transaction that may go on. */
   isOpen = false;
 
-  constructor(parts: OwnWritesParts) {
+  private constructor(parts: OwnWritesParts) {
     this.#parts = parts;
+  }
+
+  /** The writes of this process in a database. A replica cannot say where the log ends. */
+  static in(
+    { database, isReplica }: { readonly database: string; readonly isReplica: boolean },
+    parts: OwnWritesParts,
+  ): OwnWrites {
+    const writes = databases.get(database) ?? new OwnWrites(parts);
+    databases.set(database, writes);
+    if (!isReplica) writes.#parts = parts;
+    return writes;
   }
 
   /** Call it once the write is committed. @param tables undefined = it may have changed any */
   wrote(tables: readonly string[] | undefined): void {
+    if (tables?.length === 0) return;
     this.#count++;
     for (const table of tables ?? []) this.#tables.set(table, this.#count);
     if (tables === undefined) this.#any = this.#count;
@@ -53,8 +69,13 @@ export class OwnWrites {
   /** Waits for the end of all transactions that write now. */
   async #ended(): Promise<void> {
     this.isOpen = false;
-    const { next } = await this.#parts.running();
-    await until(async () => (await this.#parts.running()).oldest >= next);
+    try {
+      const { next } = await this.#parts.running();
+      await until(async () => (await this.#parts.running()).oldest >= next);
+    } catch (error) {
+      this.isOpen = true;
+      throw error;
+    }
   }
 
   async #follow(): Promise<void> {

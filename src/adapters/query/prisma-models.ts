@@ -32,8 +32,16 @@ export class PrismaTables {
   readonly #models: PrismaModels["models"];
   /** The schema of models that name none. */
   readonly #schema: string | undefined;
+  /** By model, what `@@schema` says: newer clients leave it out of their models. */
+  readonly #schemas = new Map<string, string>();
 
-  constructor({ models }: PrismaModels, schema: string | undefined) {
+  /** @param source the text of the client's schema */
+  constructor({ models }: PrismaModels, schema: string | undefined, source: string) {
+    const blocks = /^\s*(?:model|view)\s+(\w+)\s*\{([\s\S]*?)^\s*\}/gm;
+    for (const [, model = "", body = ""] of source.matchAll(blocks)) {
+      const [, name] = /^\s*@@schema\(\s*"([^"]+)"/m.exec(body) ?? [];
+      if (name !== undefined) this.#schemas.set(model, name);
+    }
     this.#models = models;
     this.#schema = schema;
   }
@@ -80,13 +88,14 @@ export class PrismaTables {
 
   #place(model: string): TableUse {
     const { dbName, schema } = this.#models[model] ?? {};
-    return { schema: schema ?? this.#schema, table: dbName ?? model };
+    return { schema: schema ?? this.#schemas.get(model) ?? this.#schema, table: dbName ?? model };
   }
 
   /** The values that the rows must have, by column. */
   #rowsOf(model: string, args: unknown): ReadonlyMap<string, readonly unknown[]> | undefined {
-    const { where } = (args ?? {}) as { readonly where?: Fields };
-    if (where === undefined) return undefined;
+    const { where, cursor } = (args ?? {}) as { readonly where?: Fields; readonly cursor?: Fields };
+    // The row of a cursor decides where the result begins.
+    if (where === undefined || cursor !== undefined) return undefined;
     const { fields = [] } = this.#models[model] ?? {};
     const only = new Map<string, readonly unknown[]>();
     const add = (conditions: Fields): void => {

@@ -3,15 +3,15 @@
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import { CacheError, type NamespaceClient } from "../../sdk/index.js";
-import { queriesName } from "../../sdk/query-board.js";
 import { type CacheSource, ItemSource } from "../item-source.js";
 import { isDatabaseAway } from "./database-errors.js";
 import { type Ask, DatabaseSession, type SessionFacts } from "./database-session.js";
-import { FollowedTables, type KnownBoard } from "./followed-tables.js";
-import { OwnWrites } from "./own-writes.js";
-import { type Plan, planOf, tablesOf } from "./query-plan.js";
+import { FollowedTables, type KnownBoard, queriesPlace } from "./followed-tables.js";
+import { OwnWrites, type OwnWritesParts } from "./own-writes.js";
+import { allTagsOf, type Plan, planOf, tablesOf } from "./query-plan.js";
 import type { QueryCacheOptions, QueryOptions, ReadQuery, TableUse } from "./query-types.js";
 import { ResultCodec, Unkeepable, type ValueClass } from "./result-codec.js";
+import { callsIn, changesSettings } from "./sql-words.js";
 
 /** A load may take as long as the cache lets others wait for it. */
 const loadMsMax = 60_000;
@@ -28,6 +28,9 @@ export type QueryCacheParts = {
 const running = `SELECT pg_snapshot_xmin(now)::text AS oldest, pg_snapshot_xmax(now)::text AS next
   FROM pg_current_snapshot() AS now`;
 
+/** Writes of this process whose database is just being asked for its name. */
+let unplacedWrites = 0;
+
 const chosen = new AsyncLocalStorage<QueryOptions>();
 
 /** Runs queries with options of their own, besides those that were chosen around them. */
@@ -41,23 +44,25 @@ export class QueryCache {
   readonly #source: ItemSource<Uint8Array>;
   readonly #session: DatabaseSession;
   readonly #followed: FollowedTables;
-  readonly #own: OwnWrites;
+  readonly #log: OwnWritesParts;
   readonly #codec: ResultCodec;
   readonly #told = new Set<string>();
   readonly #unkeepable = new Map<string, string>();
   #items: NamespaceClient<Uint8Array> | undefined;
   #board: KnownBoard | undefined;
   #facts: SessionFacts | undefined;
+  /** Whether something was written before the database had said its name. */
+  #hasEarlyWrites = false;
 
   /** @throws {CacheError} INVALID_ARGUMENT when `cache` is neither a client nor a function */
   constructor(cache: CacheSource, options: QueryCacheOptions, parts: QueryCacheParts) {
     this.#options = options;
     this.#kind = parts.kind;
-    this.#source = new ItemSource(cache, { namespace: queriesName, codec: asIs });
+    this.#source = new ItemSource(cache, { ...queriesPlace, codec: asIs });
     this.#followed = new FollowedTables(cache);
     this.#session = new DatabaseSession(parts.ask);
     this.#codec = new ResultCodec(parts.classes ?? []);
-    this.#own = new OwnWrites({
+    this.#log = {
       end: async () => {
         const [row] = await parts.ask("SELECT pg_current_wal_insert_lsn()::text AS at");
         return `${row?.["at"]}`;
@@ -67,7 +72,7 @@ export class QueryCache {
         return { oldest: BigInt(`${row?.["oldest"]}`), next: BigInt(`${row?.["next"]}`) };
       },
       position: async () => this.#facts && this.#followed.position(this.#facts.database),
-    });
+    };
   }
 
   /** The result of a query: from the cache, or of `load`, which asks the database. */
@@ -75,27 +80,67 @@ export class QueryCache {
     const begunAt = performance.now();
     const options = { ...this.#options, ...chosen.getStore() };
     const plan = await this.#planOf(query, options);
-    if (typeof plan === "string") return this.#bypass(query, plan, begunAt, load);
+    if (typeof plan === "string") {
+      const result = this.#bypass(query, plan, begunAt, load);
+      return this.callsWriter(query) ? result.finally(() => this.wrote(undefined)) : result;
+    }
     if (plan.isOver) return this.#withoutWorker(query, plan, begunAt, load);
     return this.#cached(query, plan, options, begunAt, load);
   }
 
-  /** Call it once a write is committed. @param tables undefined = it may have changed any */
-  wrote(tables: readonly TableUse[] | undefined): void {
-    const names = tables && this.#facts && tablesOf(tables, this.#facts, this.#board);
-    this.#own.wrote(names);
+  /**
+   * Call it once a write is committed.
+   * @param tables undefined = it may have changed any
+   * @param isOpen whether it belongs to a transaction that may go on instead
+   */
+  wrote(tables: readonly TableUse[] | undefined, isOpen = false): void {
+    const facts = this.#facts;
+    this.#hasEarlyWrites = facts === undefined;
+    if (facts === undefined) void this.#place(isOpen);
+    else if (!facts.isReplica) {
+      const writes = OwnWrites.in(facts, this.#log);
+      writes.isOpen ||= isOpen;
+      writes.wrote(tables && tablesOf(tables, facts, this.#board));
+    }
+    // A pool that only writes has to know the tables, too.
+    if (facts !== undefined) void this.#look(facts);
   }
 
-  /** Call it after a write in a transaction that goes on. */
-  wroteInside(tables: readonly TableUse[] | undefined): void {
-    this.#own.isOpen = true;
-    this.wrote(tables);
+  /** Whether a query calls a function that may write, unless the application says what it reads. */
+  callsWriter({ name, gap }: Pick<ReadQuery, "name" | "gap">): boolean {
+    if (gap === undefined || chosen.getStore()?.tables !== undefined) return false;
+    return callsIn(name).some((call) => this.#board?.writers.includes(call));
   }
 
-  /** Somebody has changed the settings of one connection. */
-  spoil(statement: string): void {
+  /** Call it for each statement: one that changes the settings of a connection ends all caching. */
+  notice(statement: string, isInTransaction: boolean): void {
+    if (!changesSettings(statement, isInTransaction)) return;
     const text = statement.trim().slice(0, 60);
     this.#session.spoil(`connections may differ since "${text}"; use SET LOCAL in a transaction`);
+  }
+
+  /** Invalidates the results that read these tables, or have these tags. */
+  async invalidate(tables: readonly TableUse[], tags: readonly string[]): Promise<void> {
+    const facts = await this.#session.get();
+    const board = typeof facts === "string" ? undefined : await this.#look(facts);
+    if (typeof facts === "string" || board === undefined) return;
+    const items = await this.#source.items();
+    await items.invalidateTags([...tags, ...allTagsOf(tables, facts, board)], { wait: "all" });
+  }
+
+  /** Finds out in which database something was written. */
+  async #place(isOpen: boolean): Promise<void> {
+    unplacedWrites++;
+    const facts = await this.#session.get();
+    unplacedWrites--;
+    if (typeof facts === "string") return;
+    this.#facts = facts;
+    this.wrote(undefined, isOpen);
+  }
+
+  async #look({ database }: SessionFacts): Promise<KnownBoard | undefined> {
+    this.#board = await this.#followed.get(database);
+    return this.#board;
   }
 
   async #planOf(
@@ -108,11 +153,12 @@ export class QueryCache {
     // Most of the time both are known, and nobody waits.
     const session = this.#session.get();
     const facts = session instanceof Promise ? await session : session;
-    if (typeof facts === "string") return facts;
+    if (typeof facts === "string") return this.#warn(facts);
+    this.#facts = facts;
+    if (this.#hasEarlyWrites) this.wrote(undefined);
     const known = this.#followed.get(facts.database);
     const board = known instanceof Promise ? await known : known;
-    if (board === undefined) return "no worker follows the database for queries";
-    this.#facts = facts;
+    if (board === undefined) return this.#warn("no worker follows the database for queries");
     this.#board = board;
     this.#items ??= await this.#source.items().catch(() => undefined);
     if (this.#items === undefined) return "the cache cannot be reached";
@@ -120,9 +166,9 @@ export class QueryCache {
     const given = { ...options, scope: typeof scope === "function" ? scope() : scope };
     const encode = (parts: unknown) => this.#codec.encode(parts);
     const plan = planOf(this.#kind, query, { facts, board, options: given, encode });
-    if (typeof plan === "string") this.#warn(plan);
-    else if (this.#own.isAhead(plan.tables)) return "this process has just written there";
-    return plan;
+    if (typeof plan === "string") return this.#warn(plan);
+    const isAhead = unplacedWrites > 0 || OwnWrites.in(facts, this.#log).isAhead(plan.tables);
+    return isAhead ? "this process has just written there" : plan;
   }
 
   async #cached<Result>(
@@ -161,7 +207,7 @@ export class QueryCache {
     begunAt: number,
     load: () => Promise<Result>,
   ): Promise<Result> {
-    const reason = "no worker follows the database any more";
+    const reason = this.#warn("no worker follows the database any more");
     try {
       return await this.#bypass(query, reason, begunAt, load);
     } catch (error) {
@@ -180,7 +226,7 @@ export class QueryCache {
     load: () => Promise<Result>,
   ): Promise<Result> {
     const result = load();
-    if (this.#options.explain === undefined) return result;
+    if (this.#listener() === undefined) return result;
     const done = () => this.#explain(query, "database", begunAt, undefined, reason);
     result.then(done, done);
     return result;
@@ -194,10 +240,15 @@ export class QueryCache {
   }
 
   /** Tells once of each reason: such queries always go to the database. */
-  #warn(reason: string): void {
-    if (this.#told.has(reason) || this.#told.size >= toldMax) return;
+  #warn(reason: string): string {
+    if (this.#told.has(reason) || this.#told.size >= toldMax) return reason;
     this.#told.add(reason);
     process.emitWarning(`a query is not cached: ${reason}`, "HoldfastWarning");
+    return reason;
+  }
+
+  #listener(): QueryOptions["explain"] {
+    return chosen.getStore()?.explain ?? this.#options.explain;
   }
 
   #explain(
@@ -207,7 +258,7 @@ export class QueryCache {
     plan: Plan | undefined,
     reason: string | undefined,
   ): void {
-    const { explain } = this.#options;
+    const explain = this.#listener();
     if (explain === undefined) return;
     const durationMs = performance.now() - begunAt;
     const tags = plan?.tags ?? [];

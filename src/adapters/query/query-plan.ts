@@ -12,6 +12,7 @@ import {
 import type { SessionFacts } from "./database-session.js";
 import type { KnownBoard } from "./followed-tables.js";
 import type { QueryOptions, ReadQuery, TableUse } from "./query-types.js";
+import { callsIn, changingIn, changingOf, isMoment } from "./sql-words.js";
 
 export type Plan = {
   readonly key: string;
@@ -25,7 +26,7 @@ export type Plan = {
 export type Circumstances = {
   readonly facts: SessionFacts;
   readonly board: KnownBoard;
-  readonly options: QueryOptions & { readonly scope: string | undefined };
+  readonly options: Omit<QueryOptions, "scope"> & { readonly scope: string | undefined };
   /** @throws {Unkeepable} when something inside has no bytes */
   readonly encode: (parts: unknown) => Uint8Array;
 };
@@ -38,45 +39,24 @@ const rowsMax = 6;
 
 type UsedTable = { readonly use: TableUse; readonly name: string; readonly table: FollowedTable };
 
-export function planOf(
-  kind: string,
-  query: ReadQuery,
-  { facts, board, options, encode }: Circumstances,
-): Plan | string {
-  const uses = options.tables?.map(useOf) ?? query.reads;
-  if (typeof uses === "string") return `${uses}: name its tables, as in { tables: ["users"] }`;
+export function planOf(kind: string, query: ReadQuery, given: Circumstances): Plan | string {
+  const { facts, board, options, encode } = given;
+  const obstacle = obstacleOf(query, options);
+  if (obstacle !== undefined) return obstacle;
   if (facts.isReplica && !board.hasReplicas) {
     return "a replica answers, and the worker's configuration names none";
   }
-  const found: UsedTable[] = [];
-  // Policies look at further tables, which are added on the way.
-  const all = [...uses];
-  for (const use of all) {
-    const name = nameOf(use, facts, board);
-    const table = name === undefined ? undefined : board.tables[name];
-    if (table === undefined && use.isMaybe) continue;
-    if (name === undefined || table === undefined) return `no worker knows a table ${use.table}`;
-    if (typeof table === "string") return `${name} ${table}`;
-    const { guards } = table;
-    if (guards !== undefined && options.scope === undefined) {
-      return `${name} has row-level security, and no scope says for whom the result is`;
-    }
-    if (guards === "any" && options.tables === undefined) {
-      return `the row-level security of ${name} calls functions: name all tables behind them`;
-    }
-    if (Array.isArray(guards)) {
-      all.push(...guards.map(useOf).filter((one) => !all.some((other) => isSame(one, other))));
-    }
-    found.push({ use, name, table });
-  }
+  const found = tablesBehind([...query.reads, ...(options.tables ?? []).map(useOf)], given);
+  if (typeof found === "string") return found;
   const own = found.flatMap((one) => tagsOf(facts.database, one));
   const tags = [...new Set([...own, ...(options.tags ?? [])])];
   if (tags.length > tagsMax) return `its result has ${tags.length} tags, of at most ${tagsMax}`;
   const versions = found.map(({ name, table }) => `${name} ${table.version}`);
-  const { scope = null } = options;
+  // A caller must not get a result that another one has stored for longer, or without its tags.
+  const { scope = null, ttl, grace, tags: named } = options;
   let bytes: Uint8Array;
   try {
-    bytes = encode([kind, facts.text, scope, versions, query.parts]);
+    bytes = encode([kind, facts.text, scope, versions, query.parts, ttl, grace, named]);
   } catch (error) {
     return `its values cannot be compared: ${(error as Error).message}`;
   }
@@ -86,6 +66,72 @@ export function planOf(
     tables: [...new Set(found.map(({ name }) => name))],
     isOver: board.isOver,
   };
+}
+
+/** Why a query's own text keeps it from being cached; undefined = it does not. */
+function obstacleOf(
+  { name, gap, values }: ReadQuery,
+  { tables, scope }: Circumstances["options"],
+): string | undefined {
+  if (values?.some(isMoment)) return `it compares with "${values.find(isMoment)}"`;
+  if (gap === undefined) return undefined;
+  const obstacle = changingIn(name) ?? troubleWith(callsIn(name), scope, "it");
+  if (obstacle !== undefined || tables !== undefined) return obstacle;
+  return `${gap}: name its tables, as in { tables: ["users"] }`;
+}
+
+/** Why a result may not be kept that depends on these functions. @param who calls them */
+function troubleWith(
+  calls: readonly string[],
+  scope: string | undefined,
+  who: string,
+): string | undefined {
+  const changing = changingOf(calls);
+  if (changing !== undefined) return `${who} calls ${changing}`;
+  if (scope !== undefined || !calls.includes("current_setting")) return undefined;
+  return `${who} reads a setting, and no scope says for whom the result is`;
+}
+
+/** These tables, those behind views and those that policies look at; or why one is not followed. */
+function tablesBehind(
+  uses: readonly TableUse[],
+  { facts, board, options }: Circumstances,
+): UsedTable[] | string {
+  const found: UsedTable[] = [];
+  const all = [...uses];
+  for (const use of all) {
+    const name = nameOf(use, facts, board);
+    const table = name === undefined ? undefined : board.tables[name];
+    if (table === undefined && use.isMaybe) continue;
+    if (name === undefined || table === undefined) return `no worker knows a table ${use.table}`;
+    const view = options.tables && board.views[name];
+    const further = typeof table === "string" ? view?.reads : table.guards;
+    if (typeof table === "string") {
+      const trouble = view ? troubleWith(view.calls, options.scope, name) : `${name} ${table}`;
+      if (trouble !== undefined) return trouble;
+    } else {
+      const trouble = troubleWithPolicies(name, table, options);
+      if (trouble !== undefined) return trouble;
+      found.push({ use, name, table });
+    }
+    if (typeof further !== "object") continue;
+    all.push(...further.map(useOf).filter((one) => !all.some((other) => isSame(one, other))));
+  }
+  return found;
+}
+
+function troubleWithPolicies(
+  name: string,
+  { guards, calls = [] }: FollowedTable,
+  { scope, tables }: Circumstances["options"],
+): string | undefined {
+  if (guards === undefined) return undefined;
+  if (scope === undefined) {
+    return `${name} has row-level security, and no scope says for whom the result is`;
+  }
+  const policies = `the row-level security of ${name}`;
+  if (guards !== "any" || tables !== undefined) return troubleWith(calls, scope, policies);
+  return `${policies} calls functions: name all tables behind them`;
 }
 
 /** All tables that change with a write of these; undefined = maybe any. */
@@ -103,6 +149,16 @@ export function tablesOf(
     for (const one of [name, ...table.changes]) names.add(one);
   }
   return [...names];
+}
+
+/** The tags that all results of these tables have, one or the other. */
+export function allTagsOf(
+  uses: readonly TableUse[],
+  facts: SessionFacts,
+  board: KnownBoard,
+): readonly string[] {
+  const names = uses.flatMap((use) => nameOf(use, facts, board) ?? []);
+  return names.flatMap((name) => [tableTag(facts.database, name), wholeTag(facts.database, name)]);
 }
 
 function isSame(one: TableUse, other: TableUse): boolean {

@@ -19,8 +19,12 @@ export type ReadQuery = {
   readonly name: string;
   /** With the session, all that its result depends on besides rows: text and values. */
   readonly parts: readonly unknown[];
-  /** A text says why that is not known. */
-  readonly reads: readonly TableUse[] | string;
+  /** The tables that the ORM knows of. */
+  readonly reads: readonly TableUse[];
+  /** Why the result may depend on more than these; then `name` is the query's SQL. */
+  readonly gap?: string | undefined;
+  /** The values that the SQL is sent with. */
+  readonly values?: readonly unknown[] | undefined;
 };
 
 /** Options of a single query: `cached(cache, query, { ttl: "1h" })`. */
@@ -31,6 +35,10 @@ export type QueryOptions = {
   readonly grace?: number | string | undefined;
   /** Further tags, for `cache.invalidateTags`. */
   readonly tags?: readonly string[] | undefined;
+  /** For whom the result is: see {@link QueryCacheOptions}. */
+  readonly scope?: QueryCacheOptions["scope"];
+  /** Hears what became of the query. */
+  readonly explain?: QueryCacheOptions["explain"];
   /** Whether to ask the database, whatever is cached. Default: false. */
   readonly fresh?: boolean | undefined;
   /**

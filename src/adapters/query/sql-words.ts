@@ -31,6 +31,13 @@ const unsafeWords = new Set(
   system_user user current_role current_catalog current_schema`.split(/\s+/),
 );
 
+/** Functions whose results change although no row does, or that are called for their effect. */
+const changingCalls =
+  /^(?:now|age|timeofday|\w+_timestamp|random\w*|gen_random_\w+|gen_salt|uuid_generate_v[14]\w*|uuidv[47]|array_sample|array_shuffle|nextval|currval|lastval|setval|set_config|txid_\w+|inet_\w+_(?:addr|port)|pg_\w+)$/;
+/** The same as words of SQL. */
+const changingWords =
+  /\b(?:current_(?:date|time|timestamp)|localtime(?:stamp)?|tablesample|for\s+(?:(?:no\s+)?key\s+)?(?:update|share))\b/i;
+
 /** Literals, comments, and names with the bracket that makes them calls. */
 const pieces =
   /'(?:[^']|'')*'|--|\/\*|\$\$|\$[a-z_]|("(?:[^"]|"")*"|[a-z_\u0080-\uffff][\w$\u0080-\uffff]*)(\s*\()?/giu;
@@ -74,19 +81,69 @@ export function isMoment(value: unknown): boolean {
   return typeof value === "string" && value.length < 30 && moments.test(value);
 }
 
-/** Whether a statement may change rows, tables or settings. */
+/** The names of all functions that a statement calls, in lower case. */
+export function callsIn(text: string): string[] {
+  const calls = [...text.matchAll(pieces)].filter(([, name, bracket]) => name && bracket);
+  return calls.map(([, name = ""]) => name.replaceAll('"', "").toLowerCase());
+}
+
+/** The first of these functions that may give something else for the same rows. */
+export function changingOf(calls: readonly string[]): string | undefined {
+  return calls.find((name) => changingCalls.test(name) && !safeCalls.has(name));
+}
+
+/** Why a statement may give something else for the same rows; undefined = it does not. */
+export function changingIn(text: string): string | undefined {
+  const call = changingOf(callsIn(text));
+  if (call !== undefined) return `it calls ${call}`;
+  const [words] = changingWords.exec(wordsOf(text)) ?? [];
+  if (words !== undefined) return /^for/i.test(words) ? "it locks rows" : `it contains ${words}`;
+  const moment = text.match(/'(?:[^']|'')*'/g)?.find((literal) => isMoment(literal.slice(1, -1)));
+  return moment && `it contains ${moment}`;
+}
+
+/** A statement without its literals, quoted names and comments: a column may be called `update`. */
+function wordsOf(text: string): string {
+  return text.replace(/"(?:[^"]|"")*"|'(?:[^']|'')*'|--[^\n]*|\/\*[\s\S]*?\*\//g, " ");
+}
+
+/** Whether a statement may change rows or tables, by what it says itself. */
 export function mayWrite(text: string): boolean {
-  const words = "insert|update|delete|merge|truncate|call|do|copy|create|alter|drop|refresh";
   // Rows that are locked stay what they are.
-  const others = text.replace(/\bfor\s+(?:no\s+key\s+)?update\b/gi, "");
-  return new RegExp(`\\b(?:${words})\\b`, "i").test(others);
+  const words = wordsOf(text).replace(/\bfor\s+(?:no\s+key\s+)?update\b/gi, "");
+  if (!/^[\s(]*(?:select|with|values|table|show)\b/i.test(words)) {
+    return !/^\s*(?:begin|start|commit|end|rollback|savepoint|release|set)\b[^;]*;?\s*$/i.test(
+      words,
+    );
+  }
+  return /\b(?:insert|update|delete|merge|into)\b|;\s*\S/i.test(words);
+}
+
+/** Whether a statement only asks. */
+export function isQuestion(text: string): boolean {
+  return /^[\s(]*(?:select|with|values|table)\b/i.test(wordsOf(text)) && !mayWrite(text);
 }
 
 /** Whether a statement leaves its connection with other settings than before. */
 export function changesSettings(text: string, isInTransaction: boolean): boolean {
-  const isSet = /^\s*(?:set\s+(?!local\b|transaction\b|constraints\b)|reset\b|discard\b)/i;
-  if (isSet.test(text)) return true;
-  if (!/\bset_config\s*\(/i.test(text)) return false;
+  if (!/set|discard|temp/i.test(text)) return false;
+  const statements =
+    /(?:^|;)\s*(?:set\s+(?!\s|local\b|transaction\b|constraints\b)|reset\b|discard\b|create\s+temp(?![\s\S]*\bon\s+commit\s+drop\b))/i;
+  if (statements.test(wordsOf(text))) return true;
   // The third argument says whether the setting ends with the transaction.
-  return !isInTransaction || !/,\s*(?:true|'t(?:rue)?')\s*\)/i.test(text);
+  const isLocal = (rest: string) => isInTransaction && /,\s*(?:true|'t(?:rue)?')\s*\)/i.test(rest);
+  return !text
+    .split(/\bset_config"?\s*\(/i)
+    .slice(1)
+    .every(isLocal);
+}
+
+/** Whether a part of a condition may loosen what stands beside it: `id = 1 and a or b`. */
+export function hasAlternative(text: string): boolean {
+  return /\b(?:or|case)\b/i.test(wordsOf(text));
+}
+
+/** Whether text that stands after FROM or JOIN begins with a table's name, not with a call. */
+export function namesTable(text: string): boolean {
+  return !/^\s*(?:lateral\s+)?[\w.]*\s*\(/i.test(text);
 }

@@ -1,0 +1,110 @@
+// Lets `cached` work with a Kysely that knows nothing of a cache. A query does not say whether it
+// belongs to a transaction, and Kysely has no hook for writes that have ended. So the one method is
+// wrapped by which every Kysely takes connections from its pool; transactions do not come that way.
+
+import { AsyncLocalStorage } from "node:async_hooks";
+import type { CacheSource } from "../item-source.js";
+import {
+  CachedConnection,
+  type Connection,
+  kyselyCache,
+  type Lend,
+  type Listener,
+  Statements,
+} from "./kysely-connection.js";
+import { describe } from "./kysely-nodes.js";
+import type { QueryCache } from "./query-cache.js";
+import type { ReadQuery, TableUse } from "./query-types.js";
+import { changesSettings } from "./sql-words.js";
+
+type Provider = { provideConnection: Lend };
+
+const wanted = new AsyncLocalStorage<CacheSource>();
+const pools = new WeakMap<Provider, Pool>();
+const watched = new WeakSet<object>();
+
+/** Runs queries that are to be answered from this cache. */
+export function withCache<Result>(cache: CacheSource, run: () => Result): Result {
+  return wanted.run(cache, run);
+}
+
+/** @param made Kysely's class DefaultConnectionProvider; a bundle without Kysely has none */
+export function watchPools(made: { readonly prototype: object } | undefined): void {
+  if (made === undefined || watched.has(made)) return;
+  watched.add(made);
+  const prototype = made.prototype as Provider;
+  const provide = prototype.provideConnection;
+  prototype.provideConnection = function (this: Provider, work) {
+    const pool = pools.get(this) ?? new Pool(provide.bind(this) as Lend);
+    pools.set(this, pool);
+    return pool.provide(work, wanted.getStore());
+  };
+}
+
+/** The pool of one Kysely. */
+class Pool implements Listener {
+  readonly #provide: Lend;
+  /** undefined = no connection was seen yet. */
+  #hasOwnDialect: boolean | undefined;
+  /** Made with the first cached query. */
+  #queries: QueryCache | undefined;
+  /** What happened before that. */
+  #hasWritten = false;
+  #setting: string | undefined;
+
+  constructor(provide: Lend) {
+    this.#provide = provide;
+  }
+
+  async provide<Result>(
+    work: (connection: Connection) => Promise<Result>,
+    cache: CacheSource | undefined,
+  ): Promise<Result> {
+    if (cache !== undefined && this.#hasOwnDialect === undefined) await this.#lend(async () => {});
+    if (cache === undefined || this.#hasOwnDialect) return this.#lend(work);
+    const connection = new CachedConnection(this.#queries ?? this.#begin(cache), this.#lend);
+    try {
+      return await work(connection);
+    } finally {
+      await connection.release();
+    }
+  }
+
+  wrote(tables: readonly TableUse[] | undefined): void {
+    this.#hasWritten = true;
+    this.#queries?.wrote(tables);
+  }
+
+  notice(statement: string, isInTransaction: boolean): void {
+    if (this.#queries !== undefined) this.#queries.notice(statement, isInTransaction);
+    else if (changesSettings(statement, isInTransaction)) this.#setting = statement;
+  }
+
+  callsWriter(query: Pick<ReadQuery, "name" | "gap">): boolean {
+    return this.#queries?.callsWriter(query) ?? false;
+  }
+
+  #begin(cache: CacheSource): QueryCache {
+    this.#queries = kyselyCache(cache, {}, this.#lend);
+    if (this.#setting !== undefined) this.#queries.notice(this.#setting, false);
+    if (this.#hasWritten) this.#queries.wrote(undefined);
+    return this.#queries;
+  }
+
+  readonly #lend: Lend = (work) =>
+    this.#provide((connection) => {
+      this.#hasOwnDialect = connection instanceof CachedConnection;
+      if (!this.#hasOwnDialect) this.#watch(connection);
+      return work(connection);
+    });
+
+  /** Drivers know their connections by identity, so each stays the object that it is. */
+  #watch(connection: Connection): void {
+    if (watched.has(connection)) return;
+    watched.add(connection);
+    const statements = new Statements(this);
+    const execute = connection.executeQuery.bind(connection);
+    connection.executeQuery = (query, ...more) =>
+      statements.run(query, describe(query), () => execute(query, ...more));
+  }
+}
