@@ -58,6 +58,20 @@ export const coordinationMutants: readonly Mutant[] = [
     test,
   },
   {
+    name: "lock-expires-early",
+    rule: "§17 a namespace whose items may expire before their time takes no locks and limits",
+    at: "no-early-expiry",
+    change: replaced("share === 0 || (config.ttlMaxMs > 0 && ttl > config.ttlMaxMs + 1)", "false"),
+    test,
+  },
+  {
+    name: "purge-counts-as-done",
+    rule: "I23 a receipt for all copies waits until the caches in front have confirmed",
+    at: "pages-never-lapse",
+    change: replaced("neverLapses ?", "false ?"),
+    test: "test/origin/purge.test.ts",
+  },
+  {
     name: "joined-marks-end-early",
     rule: "§17 never more than `max` events pass within a period",
     at: "joined-marks-count-longer",

@@ -1,6 +1,6 @@
 // Mutants of origins (PROTOCOL §14).
 
-import { alwaysFalse, alwaysTrue, valued } from "./change.js";
+import { alwaysFalse, alwaysTrue, replaced, valued } from "./change.js";
 import type { Mutant } from "./mutant.js";
 
 export const originMutants: readonly Mutant[] = [
@@ -159,5 +159,12 @@ export const originMutants: readonly Mutant[] = [
     at: "unknown-column-is-any",
     change: alwaysFalse,
     test: "test/changes/table-mapping.test.ts",
+  },
+  {
+    name: "rows-named-without-a-key",
+    rule: "PROTOCOL §14 results with a row's tag hear of every change whose rows are not named",
+    at: "rows-or-all",
+    change: replaced("keys.every(isKnown)", "true"),
+    test: "test/changes/queried-rows.test.ts",
   },
 ];

@@ -1,6 +1,7 @@
 // A rate limit in front of an application's routes, as a hook of Fastify and a middleware of
 // Express. It knows both by their shape and needs neither.
 
+import { isIPv6 } from "node:net";
 import type { Key, LimitOptions, LimitResult } from "../sdk/index.js";
 
 /** The part of a namespace client that it uses. */
@@ -13,6 +14,7 @@ export type LimitedRequest = { readonly ip?: string | undefined };
 type Answer = {
   setHeader(name: string, value: string): unknown;
   statusCode: number;
+  readonly headersSent: boolean;
   end(body: string): unknown;
 };
 type Reply = {
@@ -25,7 +27,9 @@ export type RateLimitOptions<Request extends LimitedRequest> = Pick<
   LimitOptions,
   "max" | "per" | "timeoutMs"
 > & {
-  /** What is limited; undefined = this request is not. Default: the client's address. */
+  /** Limits of one name count together. Default: those with the same `max` and `per` do. */
+  readonly name?: string | undefined;
+  /** What is limited; undefined = this request is not. Default: the client's network. */
   readonly key?: ((request: Request) => Key | undefined) | undefined;
   /** Lets requests fail when the cache cannot be asked. Default: false, they pass. */
   readonly strict?: boolean | undefined;
@@ -33,6 +37,11 @@ export type RateLimitOptions<Request extends LimitedRequest> = Pick<
 
 /** Milliseconds that a request waits for the cache by default. */
 const usualTimeoutMs = 1000;
+/** Errors that do not end by themselves. */
+const mistakes: readonly unknown[] = [
+  ...["INVALID_ARGUMENT", "KEY_TOO_LARGE", "UNKNOWN_NAMESPACE"],
+  ...["UNAUTHENTICATED", "PERMISSION_DENIED"],
+];
 
 /** Limits requests: `app.use(…)` in Express, `fastify.addHook("onRequest", …)` in Fastify. */
 export function rateLimit<Request extends LimitedRequest = LimitedRequest>(
@@ -40,7 +49,8 @@ export function rateLimit<Request extends LimitedRequest = LimitedRequest>(
   options: RateLimitOptions<Request>,
 ): (request: Request, answer: object, next: (error?: Error) => void) => void {
   const { max, per, timeoutMs = usualTimeoutMs, strict = false } = options;
-  const keyOf = options.key ?? (({ ip }: Request) => ip || "unknown");
+  const keyOf = options.key ?? (({ ip }: Request) => networkOf(ip || "unknown"));
+  const prefix = `${options.name ?? `${max}/${per}`}:`;
   return (request, answer, next) => {
     let key: Key | undefined;
     try {
@@ -53,8 +63,11 @@ export function rateLimit<Request extends LimitedRequest = LimitedRequest>(
       next();
       return;
     }
-    limits.limit(key, { max, per, timeoutMs }).then(
+    const named = typeof key === "string" ? prefix + key : withPrefix(prefix, key);
+    limits.limit(named, { max, per, timeoutMs }).then(
       (result) => {
+        // Something else, such as a timeout, has answered meanwhile.
+        if (((isReply(answer) ? answer.raw : answer) as Answer).headersSent) return;
         const headers = headersOf(result, max);
         if (result.allowed) {
           for (const [name, value] of headers) addHeader(answer, name, value);
@@ -63,10 +76,24 @@ export function rateLimit<Request extends LimitedRequest = LimitedRequest>(
       },
       (error: Error & { readonly code?: string }) => {
         // A limit that cannot be counted is a mistake of the application, not of the cache.
-        next(strict || error.code === "INVALID_ARGUMENT" ? error : undefined);
+        next(strict || mistakes.includes(error.code) ? error : undefined);
       },
     );
   };
+}
+
+/** One visitor may have all addresses of a network of IPv6, so its first 64 bits stand for them. */
+function networkOf(address: string): string {
+  if (!isIPv6(address)) return address;
+  if (address.includes(".")) return address.slice(address.lastIndexOf(":") + 1);
+  const [head = [], tail = []] = address.split("::").map((part) => part.split(":").filter(Boolean));
+  const groups = [...head, ...Array<string>(8 - head.length - tail.length).fill("0"), ...tail];
+  const first = groups.slice(0, 4).map((group) => Number.parseInt(group, 16).toString(16));
+  return `${first.join(":")}::/64`;
+}
+
+function withPrefix(prefix: string, key: Key): Key {
+  return key instanceof Uint8Array ? Buffer.concat([Buffer.from(prefix), key]) : prefix + key;
 }
 
 type Header = readonly [name: string, value: string];

@@ -11899,6 +11899,18 @@ export namespace cache {
             following: number;
 
             /**
+             * In the first request only: namespaces of which the subscriber keeps nothing. Their receipts do
+             * not wait for it.
+             */
+            unawaited: string[];
+
+            /**
+             * In the first request only: what the subscriber keeps is used without probes, as the pages of a
+             * cache in front are. While its stream is open, only `reached` ends a receipt's wait for it.
+             */
+            neverLapses: boolean;
+
+            /**
              * Creates a new SubscribeRequest instance using the specified properties.
              * @param [properties] Properties to set
              * @returns SubscribeRequest instance
@@ -11957,6 +11969,18 @@ export namespace cache {
                  * returned do not count for these shards.
                  */
                 following?: (number|null)|undefined;
+
+                /**
+                 * In the first request only: namespaces of which the subscriber keeps nothing. Their receipts do
+                 * not wait for it.
+                 */
+                unawaited?: (string[]|null)|undefined;
+
+                /**
+                 * In the first request only: what the subscriber keeps is used without probes, as the pages of a
+                 * cache in front are. While its stream is open, only `reached` ends a receipt's wait for it.
+                 */
+                neverLapses?: (boolean|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -17227,6 +17227,7 @@ export const cache = $root.cache = (() => {
             const SubscribeRequest = function (properties) {
                 this.namespaces = [];
                 this.positions = [];
+                this.unawaited = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -17239,6 +17240,8 @@ export const cache = $root.cache = (() => {
             SubscribeRequest.prototype.probe = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             SubscribeRequest.prototype.reached = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             SubscribeRequest.prototype.following = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            SubscribeRequest.prototype.unawaited = $util.emptyArray;
+            SubscribeRequest.prototype.neverLapses = false;
 
             SubscribeRequest.create = function(properties) {
                 return new SubscribeRequest(properties);
@@ -17265,6 +17268,11 @@ export const cache = $root.cache = (() => {
                     writer.uint32(40).uint64(message.reached);
                 if (message.following != null && $Object.hasOwnProperty.call(message, "following") && (typeof message.following === "object" ? message.following.low || message.following.high : message.following !== 0))
                     writer.uint32(48).uint64(message.following);
+                if (message.unawaited != null && message.unawaited.length)
+                    for (let i = 0; i < message.unawaited.length; ++i)
+                        writer.uint32(58).string(message.unawaited[i]);
+                if (message.neverLapses != null && $Object.hasOwnProperty.call(message, "neverLapses") && message.neverLapses !== false)
+                    writer.uint32(64).bool(message.neverLapses);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -17348,6 +17356,23 @@ export const cache = $root.cache = (() => {
                                 message.following = value;
                             else
                                 delete message.following;
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.unawaited && message.unawaited.length))
+                                message.unawaited = [];
+                            message.unawaited.push(reader.stringVerify());
+                            continue;
+                        }
+                    case 8: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.neverLapses = value;
+                            else
+                                delete message.neverLapses;
                             continue;
                         }
                     }

@@ -62,7 +62,10 @@ export type StepPages = {
 export type PlainItems = {
   readonly namespace: {
     readonly name: string;
-    readonly config: Pick<NamespaceConfig, "eviction" | "writeConcern" | "minInSync">;
+    readonly config: Pick<
+      NamespaceConfig,
+      "eviction" | "writeConcern" | "minInSync" | "ttlMaxMs" | "ttlJitterPct"
+    >;
   };
   /** The key that the request names. */
   readonly key: Uint8Array;

@@ -238,7 +238,13 @@ export class FakeStore {
   /** Limits and locks behave as in a cluster, in every namespace. */
   #coordinate(name: Named, question: CoordinationQuestion): object {
     const { key, namespace } = name;
-    const config = { eviction: "none", writeConcern: "insync", minInSync: 2 } as const;
+    const unbounded = { ttlMaxMs: 0, ttlJitterPct: 0 };
+    const config = {
+      eviction: "none",
+      writeConcern: "insync",
+      minInSync: 2,
+      ...unbounded,
+    } as const;
     const scopes = scopesOf(namespace, []);
     const kept = { scopes, graceMs: 0, isNegative: false, sourceVersion: 0 };
     const result = coordinate(encodeQuestion(question), {

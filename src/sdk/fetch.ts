@@ -21,6 +21,7 @@ export type { Key, Ttl } from "./item-fields.js";
 export type { LoadContext, Loader, LoadOptions } from "./load/load-options.js";
 export type { Receipt, ShardReceipt } from "./receipt.js";
 export type { SetOptions } from "./set-fields.js";
+export { tagHeaders } from "./tag-headers.js";
 
 /** A client of one cluster. It holds no connection, so there is nothing to close. */
 export class FetchCache {

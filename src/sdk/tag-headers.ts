@@ -1,7 +1,8 @@
 // The headers by which caches in front of an application know the tags of a page, so that they can
 // forget it when one of them is invalidated.
 
-import { CacheError } from "../model/cache-error.js";
+// The client for `fetch` has this function, too.
+import { CacheError } from "./fetch/fetch-error.js";
 
 /** Fastly and Cloudflare refuse longer ones. */
 const headerLengthMax = 16 * 1024;

@@ -80,3 +80,35 @@ describe.each([
     expect([(await fetch(url)).status, (await fetch(url)).status]).toEqual([200, 200]);
   });
 });
+
+describe("rateLimit", () => {
+  /** Whether a request from an address passes. */
+  const passes = (limiter: ReturnType<typeof rateLimit>, ip: string) =>
+    new Promise((resolve) => {
+      const answer = { setHeader: () => undefined, end: () => resolve(false) };
+      limiter({ ip }, answer, (error) => resolve(error ?? true));
+    });
+
+  it("counts a strict limit apart from a general one", async () => {
+    const limits = new FakeCache().namespace("limits");
+    const general = rateLimit(limits, { max: 9, per: "1m" });
+    for (let at = 0; at < 3; at++) await passes(general, "10.0.0.1");
+    expect(await passes(rateLimit(limits, { max: 2, per: "1m" }), "10.0.0.1")).toBe(true);
+  });
+
+  it("takes a network of IPv6 for one visitor", async () => {
+    const limiter = rateLimit(new FakeCache().namespace("limits"), { max: 1, per: "1m" });
+    const addresses = ["2001:db8::1", "2001:DB8:0:0:9::2", "2001:db8:0:1::1"];
+    addresses.push("::ffff:10.0.0.1", "10.0.0.1", "::ffff:10.0.0.2");
+    const passed: unknown[] = [];
+    for (const address of addresses) passed.push(await passes(limiter, address));
+    expect(passed).toEqual([true, false, true, true, false, true]);
+  });
+
+  it("does not let everybody pass because its namespace is missing", async () => {
+    const cache = new FakeCache();
+    cache.refuse("UNKNOWN_NAMESPACE");
+    const limiter = rateLimit(cache.namespace("limits"), { max: 1, per: "1m" });
+    expect(await passes(limiter, "10.0.0.1")).toMatchObject({ code: "UNKNOWN_NAMESPACE" });
+  });
+});

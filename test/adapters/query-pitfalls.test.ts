@@ -126,7 +126,12 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
     await follows(() => db.select().from(items).where(loose), 3);
     const first = kysely.selectFrom("items").selectAll().where("id", "=", 1);
     await follows(() => through(first.where(raw<boolean>`true or id = 3`)), 3);
-    await untilHit(() => db.select().from(items).where(and(eq(items.id, 1), sql`name > ''`)));
+    await untilHit(() =>
+      db
+        .select()
+        .from(items)
+        .where(and(eq(items.id, 1), sql`name > ''`)),
+    );
     expect(scene.told[0]?.tags[0]).toMatch(/ =1$/);
   });
 
@@ -234,8 +239,9 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
     const pool = newPool();
     pool.on("error", () => undefined);
     const query = newKysely(pool).selectFrom("items").select("id").where("id", "=", 8);
-    const run = () => through(query, { ttl: 1, grace: "1h" });
-    await untilHit(run);
+    const run = () => through(query, { ttl: "1ms", grace: "1h" });
+    await eventually(async () => expect(await outcomeOf(run)).toMatch(/^(?:miss|hit)$/));
+    await eventually(async () => expect(await outcomeOf(run)).toBe("miss"));
     await eventually(() => expect(pool.idleCount).toBe(pool.totalCount));
     for (const one of pools) one.on("error", () => undefined);
     await scene.postgres.crash();

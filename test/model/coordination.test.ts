@@ -97,7 +97,14 @@ describe("a lock", () => {
   });
 
   it("is refused where it could be lost, with what to set", () => {
-    const right = { eviction: "none", writeConcern: "insync", minInSync: 2 } as const;
+    const right = {
+      eviction: "none",
+      writeConcern: "insync",
+      minInSync: 2,
+      ttlMaxMs: 0,
+      ttlJitterPct: 0,
+    } as const;
+    let kept: unknown;
     const told = (config: Partial<NamespaceConfig>): string => {
       const items = {
         namespace: { name: "jobs", config: { ...right, ...config } },
@@ -105,7 +112,9 @@ describe("a lock", () => {
         now: 5,
         last: 77,
         get: () => undefined,
-        set: () => undefined,
+        set: (_key: unknown, _value: unknown, how: unknown) => {
+          kept = how;
+        },
       } as unknown as StepItems;
       const question: CoordinationQuestion = { kind: "lock", owner: "a", ...wish };
       try {
@@ -119,5 +128,8 @@ describe("a lock", () => {
     expect(told({ eviction: "lru" })).toContain(`may evict a lock; run: ${cure}`);
     expect(told({ writeConcern: "async" })).toContain("only one node has");
     expect(told({ minInSync: 1 })).toContain(cure);
+    expect(told({ ttlMaxMs: 500 })).toContain("expire too early; run: cachectl namespace set");
+    expect(told({ ttlJitterPct: 50 })).toContain('"fenceToken":78');
+    expect(kept).toMatchObject({ ttl: 2 * wish.ttlMs });
   });
 });

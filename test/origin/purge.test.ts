@@ -198,6 +198,7 @@ async function mock(refusals: { status: number; headers?: Record<string, string>
 }
 
 describe("content delivery networks", () => {
+  const patiently = { wait: "all", timeoutMs: 60_000 } as const;
   const many = Array.from({ length: 300 }, (_, at) => `tag:${at}`);
 
   it("asks Fastly in batches of 256 keys, and again when it refuses", async () => {
@@ -211,7 +212,7 @@ describe("content delivery networks", () => {
       path: "/service/SERVICE/purge_all",
       headers: { "fastly-key": "secret" },
     });
-    await cache.namespace("default").invalidateTags(many, { wait: "all" });
+    await cache.namespace("default").invalidateTags(many, patiently);
     const batches = asked.slice(1).map(({ body }) => body as { surrogate_keys: string[] });
     for (const { surrogate_keys: keys } of batches) expect(keys.length).toBeLessThanOrEqual(256);
     expect(new Set(batches.flatMap((one) => one.surrogate_keys))).toEqual(new Set(many));
@@ -230,6 +231,26 @@ describe("content delivery networks", () => {
     expect(next.told).not.toContain("purged all");
   });
 
+  it("names a refusing cache in the receipt, and keeps cached queries apart from it", async () => {
+    const { index } = await cache.admin.createNamespace("queries", {});
+    await cache.admin.waitEffective("queries", index, { timeoutMs: 60_000 });
+    const refusals: { status: number }[] = [];
+    using cloudflare = await mock(refusals);
+    const { told } = await follow({ cloudflare: "ZONE", token: "secret", api: cloudflare.api });
+    await eventually(() => expect(told).toContain("purged all"));
+    refusals.push(...Array.from({ length: 1000 }, () => ({ status: 503 })));
+    await cache.namespace("default").invalidateTags(["page"]);
+    await eventually(() => expect(told.join()).toContain("HTTP 503"));
+    const unconfirmed = cache.namespace("default").invalidateTags(["page"], { wait: "all" });
+    await expect(unconfirmed).rejects.toThrow("near cache purge");
+    // The workers of earlier tests are awaited for a moment after they have left.
+    await eventually(() => cache.namespace("queries").invalidateTags(["row"], { wait: "all" }));
+    refusals.length = 0;
+    await cache.namespace("default").invalidateTags(["last"]);
+    await eventually(() => expect(told.join(" ")).toContain("last"));
+    expect(told.join(" ")).not.toContain("row");
+  });
+
   it("asks Cloudflare in batches of 100 tags", async () => {
     using cloudflare = await mock();
     const { api, asked } = cloudflare;
@@ -241,7 +262,7 @@ describe("content delivery networks", () => {
       headers: { authorization: "Bearer secret" },
       body: { purge_everything: true },
     });
-    await cache.namespace("default").invalidateTags(many, { wait: "all" });
+    await cache.namespace("default").invalidateTags(many, patiently);
     const batches = asked.slice(1).map(({ body }) => (body as { tags: string[] }).tags);
     for (const tags of batches) expect(tags.length).toBeLessThanOrEqual(100);
     expect(new Set(batches.flat())).toEqual(new Set(many));

@@ -44,6 +44,20 @@ it("@upstash/redis works", async () => {
   expect(result).toEqual([1, { from: "here" }, null, 3]);
 });
 
+it("@upstash/ratelimit works", async () => {
+  const result = await atTheEdge(`
+    import { Ratelimit } from "@upstash/ratelimit";
+    import { Redis } from "@upstash/redis/cloudflare";
+    async function main() {
+      const redis = new Redis({ url, token: "any", enableTelemetry: false });
+      const ratelimit = new Ratelimit({ redis, limiter: Ratelimit.slidingWindow(2, "10000 d") });
+      const passed = [];
+      for (let at = 0; at < 3; at++) passed.push((await ratelimit.limit("10.0.0.1")).success);
+      return passed;
+    }`);
+  expect(result).toEqual([true, true, false]);
+});
+
 it("holdfast-client/fetch works", async () => {
   const result = await atTheEdge(`
     import { connect, json, CacheError } from "./src/sdk/fetch.ts";

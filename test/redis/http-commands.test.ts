@@ -154,7 +154,7 @@ describe("plain requests", () => {
     ["/", ["SUBSCRIBE", "a"], "needs a connection"],
     ["/", ["CLIENT", "REPLY", "OFF"], "needs a connection"],
     ["/", ["HELLO", "3"], "needs a connection"],
-    ["/", ["XADD", "a", "*", "b", "c"], "is not served by Holdfast"],
+    ["/", ["BGSAVE"], "is not served by Holdfast"],
     ["/get", "", "wrong number of arguments"],
     ["/get/%zz", "", "malformed"],
   ])("says what is wrong with %s %j", async (path, body, reason) => {
@@ -230,13 +230,22 @@ describe("pages of other sites", () => {
 });
 
 describe("@upstash/ratelimit", () => {
-  // Its keys are in one slot if the name has a tag.
-  const name = "{10.0.0.1}";
+  const name = "10.0.0.1";
+
+  it("counts the window before, whose key is in another slot", async () => {
+    const limiter = Ratelimit.slidingWindow(3, "10000 d");
+    const ratelimit = new Ratelimit({ redis, limiter, prefix: "past", ephemeralCache: false });
+    const window = Math.floor(Date.now() / (10_000 * 86_400_000));
+    await redis.set(`past:${name}:${window - 1}`, 1_000_000);
+    expect(await ratelimit.limit(name)).toMatchObject({ success: false });
+    const writing = "#!lua flags=allow-key-locking\nreturn redis.call('INCR', KEYS[2])";
+    await expect(redis.eval(writing, ["a", "b"], [])).rejects.toThrow("CROSSSLOT");
+  });
 
   it.each([
-    ["fixedWindow", Ratelimit.fixedWindow(3, "1 m")],
-    ["slidingWindow", Ratelimit.slidingWindow(3, "1 m")],
-    ["tokenBucket", Ratelimit.tokenBucket(1, "1 m", 3)],
+    ["fixedWindow", Ratelimit.fixedWindow(3, "10000 d")],
+    ["slidingWindow", Ratelimit.slidingWindow(3, "10000 d")],
+    ["tokenBucket", Ratelimit.tokenBucket(1, "1 d", 3)],
   ])("counts with %s", async (prefix, limiter) => {
     const ratelimit = new Ratelimit({ redis, limiter, prefix, ephemeralCache: false });
     const passed: boolean[] = [];

@@ -89,6 +89,41 @@ it("asks the next node when one is gone, and the origin when all are", async () 
   await expect(lost.getOrLoad("b", () => "x", { strict: true })).rejects.toThrow(gone);
 });
 
+it("gives nobody the value of a load that began before an invalidation", async () => {
+  const items = here().namespace("default", { codec: text });
+  let finish: ((value: string) => void) | undefined;
+  const slow = () =>
+    new Promise<string>((resolve) => {
+      finish = resolve;
+    });
+  const early = items.getOrLoad("raced", slow, { tags: ["raced"], hardTimeout: "1m" });
+  await eventually(() => expect(finish).toBeDefined());
+  await items.invalidateTags(["raced"]);
+  const late = items.getOrLoad("raced", () => "new", { tags: ["raced"], hardTimeout: "1m" });
+  finish?.("old");
+  expect([await early, await late]).toEqual(["old", "new"]);
+});
+
+it("asks the origin for a value that its codec cannot read", async () => {
+  await here().namespace("default", { codec: text }).set("broken", "{");
+  const items = here().namespace("default", { codec: json<number>() });
+  expect(await items.getOrLoad("broken", () => 1)).toBe(1);
+});
+
+it("leaves a proxy whose node is gone, and takes no other page for an answer", async () => {
+  const behind = (status: number): typeof fetch => {
+    return async (url, request) =>
+      `${url}`.startsWith(door.url) ? fetch(url, request) : new Response("<html>", { status });
+  };
+  const endpoints = ["http://127.0.0.1/proxy", door.url];
+  const get = (status: number) =>
+    connect({ endpoints, fetch: behind(status) })
+      .namespace("default")
+      .get("absent");
+  expect(await get(502)).toBeUndefined();
+  await expect(get(200)).rejects.toThrow("no answer of Holdfast (HTTP 200)");
+});
+
 it("says what is wrong with an argument", async () => {
   const items = here().namespace("default", { codec: text });
   await expect(items.get("")).rejects.toMatchObject({ code: "INVALID_ARGUMENT" });

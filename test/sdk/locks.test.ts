@@ -91,6 +91,42 @@ it("lets one of many lead, and the next one when it stops", async () => {
   await second.stop();
 });
 
+it("waits through a failover, and holds a lock of many weeks", async () => {
+  const cache = new FakeCache();
+  cache.refuse("NO_PRIMARY");
+  const call = cache.namespace("locks").lock("a", { ttl: "30d" }, async ({ signal }) => {
+    await delay(20);
+    return signal.aborted;
+  });
+  await delay(20);
+  cache.refuse(undefined);
+  expect(await call).toBe(false);
+});
+
+it("no longer calls a process the leader whose work goes on without the lock", async () => {
+  const cache = new FakeCache();
+  const ended = new AbortController();
+  const work = () => untilAborted({ fence: 0, signal: ended.signal });
+  const leader = cache.namespace("locks").leader("cron", work, { ttl: "1s", onError: () => {} });
+  await eventually(() => expect(leader.isLeader).toBe(true));
+  cache.refuse("NO_PRIMARY");
+  await eventually(() => expect(leader.isLeader).toBe(false));
+  ended.abort();
+  await leader.stop();
+});
+
+it("counts each period of a key by itself", async () => {
+  const cache = new FakeCache();
+  const limits = cache.namespace("limits");
+  const daily: boolean[] = [];
+  for (let turn = 0; turn < 3; turn++) {
+    daily.push((await limits.limit("mail", { max: 2, per: "1d" })).allowed);
+    expect(await limits.limit("mail", { max: 1, per: "1m" })).toMatchObject({ allowed: true });
+    cache.advance("2m");
+  }
+  expect(daily).toEqual([true, true, false]);
+});
+
 it("counts events within a sliding period", async () => {
   const cache = new FakeCache();
   const limits = cache.namespace("limits");

@@ -195,9 +195,20 @@ export class QueryCache {
       // The database's own error, or a result that the cache does not take or not wait for.
       return own === undefined ? load() : own.result;
     }
-    this.#explain(query, own === undefined ? "hit" : "miss", begunAt, plan, undefined);
-    if (own !== undefined) return own.result;
-    return stored === undefined ? load() : (this.#codec.decode(stored) as Result);
+    if (own === undefined && stored !== undefined) {
+      this.#explain(query, "hit", begunAt, plan, undefined);
+      return this.#codec.decode(stored) as Result;
+    }
+    try {
+      const result = await (own?.result ?? load());
+      this.#explain(query, "miss", begunAt, plan, undefined);
+      return result;
+    } catch (error) {
+      // What was stored has expired, and is within its grace.
+      if (stored === undefined || !isDatabaseAway(error)) throw error;
+      this.#explain(query, "hit", begunAt, plan, "the database is away");
+      return this.#codec.decode(stored) as Result;
+    }
   }
 
   /** Nobody invalidates any more: what is cached counts only while the database is away. */

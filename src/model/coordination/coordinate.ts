@@ -5,6 +5,7 @@ import { DecodeError } from "../../base/binary.js";
 import {
   counter,
   flag,
+  list,
   message,
   struct,
   text,
@@ -18,7 +19,7 @@ import type { StepRequest } from "../data-request.js";
 import { limits } from "../limits.js";
 import type { PlainItems } from "../step.js";
 import { decide, free, lockState } from "./lock-queue.js";
-import { passedMarks, take } from "./sliding-window.js";
+import { type Limit, passedMarks, take } from "./sliding-window.js";
 
 /** The first byte of each message here: the steps of the Redis door begin with lower ones. */
 const format = 0xc0;
@@ -46,7 +47,14 @@ const answer = union({
 export type CoordinationAnswer = ValueOf<typeof answer>;
 
 /** What the item has. */
-const stored = union({ limit: struct({ marks: passedMarks }), lock: struct({ state: lockState }) });
+const stored = union({
+  limit: struct({ windows: list(struct({ periodMs: counter(), marks: passedMarks })) }),
+  lock: struct({ state: lockState }),
+});
+type Windows = Extract<ValueOf<typeof stored>, { kind: "limit" }>["windows"];
+
+/** Periods that are counted under one key. */
+const windowsMax = 8;
 
 const questions = message(question, { what: "a question about a limit or lock", format });
 const answers = message(answer, { what: "an answer about a limit or lock", format });
@@ -121,12 +129,7 @@ export function coordinate(call: Uint8Array, items: PlainItems): Uint8Array {
   const value = present === undefined ? undefined : contentOf(present.value);
   if (value !== undefined && value.kind !== asked.kind) throw taken(asked.kind);
   if (asked.kind === "limit") {
-    const { marks: before } = value?.kind === "limit" ? value : { marks: [] };
-    const { marks, ...verdict } = take(before, asked, now);
-    if (marks !== undefined) {
-      items.set(key, values.encode({ kind: "limit", marks }), { ttl: asked.periodMs, tags: [] });
-    }
-    return answers.encode({ kind: "limit", ...verdict });
+    return limit(value?.kind === "limit" ? value.windows : [], asked, items);
   }
   const obstacle = asked.want === "take" ? lockObstacle(items.namespace) : undefined;
   if (obstacle !== undefined) throw obstacle;
@@ -137,10 +140,46 @@ export function coordinate(call: Uint8Array, items: PlainItems): Uint8Array {
   if (state !== undefined) {
     const { holder, waiting, gone } = state;
     const ends = [...waiting, ...gone, ...(holder ? [holder] : [])].map(({ until }) => until);
-    const ttl = Math.max(1, Math.ceil(Math.max(...ends) - now));
-    items.set(key, values.encode({ kind: "lock", state }), { ttl, tags: [] });
+    keep(items, { kind: "lock", state }, Math.max(...ends));
   }
   return answers.encode({ kind: "lock", fenceToken: fence, ahead, heldMs });
+}
+
+/** Each period has its own count: 15 in a minute and 100 in a day may share a key. */
+function limit(before: Windows, asked: Limit, items: PlainItems): Uint8Array {
+  const { now } = items;
+  const { periodMs } = asked;
+  const own = before.find((one) => one.periodMs === periodMs);
+  const { marks, ...result } = take(own?.marks ?? [], asked, now);
+  if (marks !== undefined) {
+    const endOf = (one: Windows[number]) => (one.marks.at(-1)?.at ?? 0) + one.periodMs;
+    const others = before.filter((one) => one !== own && endOf(one) > now);
+    if (others.length >= windowsMax) {
+      throw new CacheError("INVALID_ARGUMENT", `a key has limits of ${windowsMax} periods at most`);
+    }
+    const windows = [...others, { periodMs, marks }];
+    keep(items, { kind: "limit", windows }, Math.max(...windows.map(endOf)));
+  }
+  return answers.encode({ kind: "limit", ...result });
+}
+
+/**
+ * Writes the item so that it lasts until then, whatever the namespace's jitter takes away.
+ * @throws {CacheError} INVALID_ARGUMENT when the namespace lets nothing live so long
+ */
+function keep(items: PlainItems, value: ValueOf<typeof stored>, until: number): void {
+  const { name, config } = items.namespace;
+  const share = 1 - config.ttlJitterPct / 100;
+  const ttl = Math.max(1, Math.ceil((until - items.now) / share));
+  // Marks are rounded up to whole milliseconds.
+  // ⚑ no-early-expiry
+  const endsEarly = share === 0 || (config.ttlMaxMs > 0 && ttl > config.ttlMaxMs + 1);
+  if (endsEarly) {
+    const cure = `cachectl namespace set ${name} ttl_max=none ttl_jitter_pct=0`;
+    const text = `namespace ${name} would let the ${value.kind} expire too early; run: ${cure}`;
+    throw new CacheError("INVALID_ARGUMENT", text);
+  }
+  items.set(items.key, values.encode(value), { ttl: Math.min(ttl, limits.ttlMsMax), tags: [] });
 }
 
 function contentOf(bytes: Uint8Array): ValueOf<typeof stored> {

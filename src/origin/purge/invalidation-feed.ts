@@ -5,6 +5,7 @@ import type { Client, ClientDuplexStream } from "@grpc/grpc-js";
 import type { cache } from "../../gen/messages.js";
 import { invalidationServiceDefinition } from "../../gen/services.js";
 import type { CacheClient } from "../../sdk/cache-client.js";
+import { queriesName } from "../../sdk/query-board.js";
 
 /** Where the feed is in one shard. Both 0 = it begins with what comes next. */
 export type FeedPosition = { readonly epoch: number; readonly sequence: number };
@@ -55,7 +56,7 @@ type Link = {
   done: Promise<void>;
 };
 
-/** Milliseconds between two signs of life. A near cache that is silent is not waited for. */
+/** Milliseconds between two signs of life. Older nodes do not wait for one that is silent. */
 const tickMs = 200;
 /** Milliseconds before a node whose stream has ended is asked again. */
 const restMs = 500;
@@ -67,10 +68,16 @@ export class InvalidationFeed {
   readonly #restUntil = new Map<string, number>();
   readonly #timer: NodeJS.Timeout;
   readonly #stopListening: () => void;
+  /**
+   * Each change of a database invalidates results of queries. No page has their tags, and a cache in
+   * front that is slow must not hold them up.
+   */
+  readonly #unawaited: string[];
   #isClosed = false;
 
   constructor(parts: FeedParts) {
     this.#parts = parts;
+    this.#unawaited = parts.namespaces.includes(queriesName) ? [] : [queriesName];
     this.#stopListening = parts.cache.on("topology", () => this.#settle());
     this.#timer = setInterval(() => this.#tick(), tickMs);
     this.#settle();
@@ -176,7 +183,12 @@ export class InvalidationFeed {
     stream.on("error", over);
     stream.on("end", () => over());
     stream.on("data", (message: cache.v1.SubscribeResponse) => this.#receive(link, message));
-    stream.write({ clientId: name, namespaces: [...namespaces] });
+    stream.write({
+      clientId: name,
+      namespaces: [...namespaces],
+      unawaited: this.#unawaited,
+      neverLapses: true,
+    });
     return link;
   }
 
@@ -199,6 +211,7 @@ export class InvalidationFeed {
         all = `invalidations of shard ${news.shard} were missed`;
       }
       for (const event of news.events) {
+        if (this.#unawaited.includes(event.namespace ?? "")) continue;
         if (event.tag) tags.add(event.tag);
         else if (event.wholeNamespace) all = `namespace ${event.namespace} was invalidated`;
         // What was true before an outage counts no more. Other lost writes soon show in no page.

@@ -62,6 +62,10 @@ const allowed = new Set([
   "state",
   "again",
 ] as const satisfies readonly (keyof PurgeOptions)[]);
+const frontNames: readonly (keyof FrontOptions)[] = [
+  ...(["varnish", "by", "nginx", "fastly", "soft"] as const),
+  ...(["cloudflare", "per_second", "token", "api"] as const),
+];
 const usualAgain = "5s";
 
 /** @throws {CacheError} INVALID_ARGUMENT naming the option that is wrong */
@@ -94,6 +98,10 @@ export function purgeSettings(options: PurgeOptions): PurgeSettings {
 
 function frontOf(options: FrontOptions): FrontCache {
   if (typeof options !== "object" || options === null) throw invalid("purge lists caches");
+  for (const name of Object.keys(options)) {
+    if (frontNames.includes(name as keyof FrontOptions)) continue;
+    throw invalid(`${name} is no option of a cache; known are ${frontNames.join(", ")}`);
+  }
   const { varnish: url, nginx, fastly: service, cloudflare: zone, by = "bans" } = options;
   const named = [url, nginx, service, zone].filter((one) => one !== undefined);
   if (named.length !== 1) throw invalid("a cache is one of varnish, nginx, fastly and cloudflare");

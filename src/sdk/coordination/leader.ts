@@ -2,6 +2,7 @@
 // when it ends, stops or is cut off.
 
 import { setTimeout as delay } from "node:timers/promises";
+import { CacheError } from "../../model/cache-error.js";
 import { tell } from "../events.js";
 import type { Key } from "../item-fields.js";
 import type { Ask } from "./ask.js";
@@ -33,16 +34,26 @@ export class Leadership implements AsyncDisposable {
     work: (held: Held) => Promise<unknown> | unknown,
     options: LeaderOptions,
   ) {
+    if (typeof work !== "function") {
+      throw new CacheError(
+        "INVALID_ARGUMENT",
+        "the work is a function: leader(key, work, options)",
+      );
+    }
     const { ttl, signal, onChange, onError = warn } = options;
     const settings = lockSettings({ ttl, signal, wait: waitMs });
     const stop = this.#stopped.signal;
     const until = signal === undefined ? stop : AbortSignal.any([stop, signal]);
     const change = (isLeader: boolean): void => {
+      if (this.#isLeader === isLeader) return;
       this.#isLeader = isLeader;
       if (onChange !== undefined) tell("onChange", () => onChange(isLeader));
     };
     const lead = async (held: Held): Promise<void> => {
+      if (held.signal.aborted) return;
       change(true);
+      // Another process may lead by the time that the work has ended.
+      onAbort(held.signal, () => change(false));
       try {
         await work(held);
         // The place is kept: other processes would only repeat the work.

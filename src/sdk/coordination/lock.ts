@@ -7,7 +7,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 import { RareOperation } from "../call/operation.js";
-import { checkCallOptions } from "../call-options.js";
+import { type CallOptions, checkCallOptions } from "../call-options.js";
 import { durationOf, type Key, keyBytes, slotOfKey } from "../item-fields.js";
 import { type Names, warnOfOptions } from "../unheeded-options.js";
 import type { Ask } from "./ask.js";
@@ -40,13 +40,15 @@ const names: Names<LockOptions> = { ttl: true, wait: true, signal: true };
 const usualTtlMs = 10_000;
 const ttlMsMin = 1000;
 const usualWaitMs = 60_000;
-/** A caller that waits asks in such intervals, in milliseconds, first in short ones. */
-const pauseMsMin = 20;
+/** A caller that waits pauses for so many milliseconds for each one that comes first. */
+const pauseMsMin = 2;
 const pauseMsMax = 250;
 /** How long its place is kept if it stops asking. */
 const placeMs = 5000;
 /** Clocks may run at different rates: a holder counts the lock as lost a little earlier. */
 const ownShare = 0.97;
+/** Timers of Node.js fire at once above 24 days; a lock is renewed long before. */
+const timerMsMax = 86_400_000;
 /** Wants of LockRequest. */
 const [take, renew, leave] = [0, 1, 2];
 
@@ -90,6 +92,9 @@ export class LockCall {
    * @throws {CacheError} CONFLICT when the lock was lost while the work ran; errors of the work
    */
   async run<Result>(work: (held: Held) => Promise<Result> | Result): Promise<Result> {
+    if (typeof work !== "function") {
+      throw new CacheError("INVALID_ARGUMENT", "the work is a function: lock(key, options, work)");
+    }
     const fence = await this.#taken();
     const lost = new AbortController();
     const { signal } = this.#settings;
@@ -102,8 +107,9 @@ export class LockCall {
       return result;
     } finally {
       ended.abort();
-      await renewing;
-      await this.#leave();
+      const leaving = renewing.then(() => this.#leave());
+      // A lost lock is no reason to wait for a cluster that does not answer.
+      if (!lost.signal.aborted) await leaving;
     }
   }
 
@@ -113,17 +119,18 @@ export class LockCall {
     signal?.throwIfAborted();
     const last = performance.now() + waitMs;
     try {
-      for (let pauseMs = pauseMsMin; ; pauseMs = Math.min(pauseMsMax, pauseMs * 1.5)) {
+      for (const pace = new Pace(); ; ) {
         const asked = performance.now();
-        const answer = await this.#question(take, waitMs > 0 ? placeMs : 0);
-        if (answer.fence > 0) {
-          this.#until = asked + ttlMs * ownShare;
-          return answer.fence;
-        }
+        const answer = await this.#attempt(last);
+        this.#until = asked + ttlMs * ownShare;
+        // After a slow answer, little of the holder's time is left: asking again renews it.
+        const isFresh = performance.now() - asked < ttlMs / 3;
+        if (answer.fence > 0 && (isFresh || performance.now() > last)) return answer.fence;
+        if (answer.fence > 0) continue;
         const leftMs = last - performance.now();
         if (leftMs <= 0) throw busyError(this.#key, waitMs, answer);
         // Those that are far behind ask rarely, and nobody misses the end of a holder's time.
-        const restMs = Math.min(pauseMs * answer.ahead, placeMs / 5);
+        const restMs = Math.min(pace.pauseMs(answer.ahead), placeMs / 5);
         const pause = answer.heldMs > 0 ? Math.min(restMs, answer.heldMs + 1) : restMs;
         await delay(Math.min(leftMs, pause), undefined, signal === undefined ? {} : { signal });
       }
@@ -135,6 +142,22 @@ export class LockCall {
     }
   }
 
+  /** Asks for the lock. A failover does not end the wait before `last`. */
+  async #attempt(last: number): Promise<Answer> {
+    const { waitMs, signal } = this.#settings;
+    for (;;) {
+      try {
+        const options = signal === undefined ? {} : { signal };
+        return await this.#question(take, waitMs > 0 ? placeMs : 0, options);
+      } catch (error) {
+        const mayEnd =
+          error instanceof CacheError && (error.retryable || error.outcome !== "refused");
+        if (!mayEnd || signal?.aborted || performance.now() + pauseMsMax > last) throw error;
+        await delay(pauseMsMax, undefined, signal === undefined ? {} : { signal });
+      }
+    }
+  }
+
   /** Renews the lock until the work has ended, or tells that it is lost. */
   async #keep(lost: AbortController, ended: AbortSignal): Promise<void> {
     const { ttlMs } = this.#settings;
@@ -142,20 +165,25 @@ export class LockCall {
     let timer: NodeJS.Timeout | undefined;
     const arm = (): void => {
       clearTimeout(timer);
-      timer = setTimeout(lose, Math.max(0, this.#until - performance.now()));
+      const leftMs = Math.max(0, this.#until - performance.now());
+      timer = leftMs > timerMsMax ? setTimeout(arm, timerMsMax) : setTimeout(lose, leftMs);
     };
     arm();
-    while (!ended.aborted && !lost.signal.aborted) {
-      await delay(ttlMs / 3, undefined, { signal: ended }).catch(() => undefined);
+    const usualMs = Math.min(ttlMs / 3, timerMsMax);
+    for (let restMs = usualMs; !ended.aborted && !lost.signal.aborted; ) {
+      await delay(restMs, undefined, { signal: ended }).catch(() => undefined);
       if (ended.aborted || lost.signal.aborted) break;
       const asked = performance.now();
       try {
-        const { fence } = await this.#question(renew, 0, this.#until - asked);
+        const timeoutMs = Math.ceil(Math.max(1, Math.min(placeMs, this.#until - asked)));
+        const { fence } = await this.#question(renew, 0, { timeoutMs });
+        restMs = usualMs;
         if (fence === 0) lose();
         this.#until = asked + ttlMs * ownShare;
         if (fence > 0 && !lost.signal.aborted) arm();
       } catch {
         // The next attempt, or the timer, decides.
+        restMs = pauseMsMax;
       }
     }
     clearTimeout(timer);
@@ -166,9 +194,8 @@ export class LockCall {
     await this.#question(leave, 0).catch(() => undefined);
   }
 
-  #question(want: number, keepMs: number, timeoutMs?: number): Promise<Answer> {
+  #question(want: number, keepMs: number, options: CallOptions = {}): Promise<Answer> {
     const { ttlMs } = this.#settings;
-    const options = timeoutMs === undefined ? {} : { timeoutMs: Math.max(1, timeoutMs) };
     return this.#ask.run(options, () => {
       const request = {
         namespace: this.#ask.namespace,
@@ -182,6 +209,23 @@ export class LockCall {
         return { fence: reply.fenceToken, ahead: reply.ahead, heldMs: reply.heldMs };
       });
     });
+  }
+}
+
+/** Follows how fast a queue moves, so that a caller asks again before it is its turn. */
+class Pace {
+  #eachMs = pauseMsMin;
+  #before = { ahead: 0, at: 0 };
+
+  /** @param ahead how many come first now */
+  pauseMs(ahead: number): number {
+    const at = performance.now();
+    const moved = this.#before.ahead - ahead;
+    const seenMs = Math.min(this.#eachMs, (at - this.#before.at) / moved);
+    const nextMs = moved > 0 ? seenMs / 2 : this.#eachMs * 1.5;
+    this.#eachMs = Math.max(pauseMsMin, Math.min(pauseMsMax, nextMs));
+    this.#before = { ahead, at };
+    return this.#eachMs * Math.max(1, ahead);
   }
 }
 

@@ -39,6 +39,8 @@ type ErrorBody = {
 
 export class FetchCalls {
   readonly options: FetchOptions;
+  /** Namespaces that were written. Their reads ask primaries: a copy may not have it yet. */
+  readonly written = new Set<string>();
   #next = 0;
 
   constructor(options: FetchOptions) {
@@ -100,7 +102,11 @@ export class FetchCalls {
         body,
         signal: enough.signal,
       });
-      if (response.ok) return new ProtoMessage(new Uint8Array(await response.arrayBuffer()));
+      if (response.ok && response.headers.get("content-type") === "application/proto") {
+        return new ProtoMessage(new Uint8Array(await response.arrayBuffer()));
+      }
+      // A node that is cut off, or the proxy of a dead one, would say the same again.
+      if (response.status >= 500) this.#next++;
       return refusalOf(await response.text(), response.status);
     } catch (cause) {
       this.#next++;

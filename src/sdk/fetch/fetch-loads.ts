@@ -24,8 +24,6 @@ export class FetchLoads<Value> {
   readonly #name: string;
   readonly #codec: Codec<Value>;
   readonly #calls: FetchCalls;
-  /** Loads of this program, by key. */
-  readonly #running = new Map<string, Promise<Value | undefined>>();
 
   constructor(name: string, codec: Codec<Value>, calls: FetchCalls) {
     this.#name = name;
@@ -34,12 +32,9 @@ export class FetchLoads<Value> {
   }
 
   load(key: Key, loader: Loader<Value>, options: LoadOptions<Value>): Promise<Value | undefined> {
-    const name = typeof key === "string" ? `t${key}` : `b${String(key)}`;
-    let running = this.#running.get(name);
-    if (running === undefined) {
-      running = this.#begin(key, loader, options).finally(() => this.#running.delete(name));
-      this.#running.set(name, running);
-    }
+    // Callers share no load here. One that began before an invalidation has an old value, and edge
+    // runtimes end a request's work with the request. The lease lets only one of them load.
+    const running = this.#begin(key, loader, options);
     const { signal } = options;
     if (signal === undefined) return running;
     return new Promise((resolve, reject) => {
@@ -71,7 +66,8 @@ export class FetchLoads<Value> {
         return value === undefined ? loading : this.#behind(loading, value);
       }
       if (value !== undefined || status === negative) return value;
-      if (status === miss) return (await this.#run(loader, undefined, hardMs)).value;
+      if (status === miss || status === hit || status === stale)
+        return (await this.#run(loader, undefined, hardMs)).value;
       if (waitMs > 0) continue;
       const isBusy = reply.number(18) === 1;
       const text = `the value was not loaded within its hardTimeout of ${hardMs} ms`;
@@ -102,7 +98,7 @@ export class FetchLoads<Value> {
     }
   }
 
-  /** A value that the codec cannot read is loaded again. */
+  /** Undefined = the codec cannot read it, and the origin answers. */
   #read(reply: ProtoMessage): Value | undefined {
     try {
       return this.#codec.decode(reply.bytes(2));

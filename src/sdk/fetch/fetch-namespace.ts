@@ -34,8 +34,6 @@ export class FetchNamespace<Value> {
   readonly #calls: FetchCalls;
   readonly #codec: Codec<Value>;
   readonly #loads: FetchLoads<Value>;
-  /** After a write, reads ask primaries: a copy near by may not have it yet. */
-  #hasWritten = false;
 
   /** @internal */
   constructor(name: string, codec: Codec<Value>, calls: FetchCalls) {
@@ -48,7 +46,7 @@ export class FetchNamespace<Value> {
 
   /** The value of a key, or undefined when there is none. */
   async get(key: Key, options: CallOptions = {}): Promise<Value | undefined> {
-    const mode = this.#hasWritten ? linearizable : undefined;
+    const mode = this.#calls.written.has(this.name) ? linearizable : undefined;
     const fields: ProtoField[] = [
       [1, this.name],
       [2, keyOf(key)],
@@ -94,7 +92,7 @@ export class FetchNamespace<Value> {
 
   /** Removes an item and invalidates running loads of its key. Returns whether it existed. */
   async delete(key: Key, options: CallOptions = {}): Promise<boolean> {
-    this.#hasWritten = true;
+    this.#calls.written.add(this.name);
     const fields: ProtoField[] = [
       [1, this.name],
       [2, keyOf(key)],
@@ -109,7 +107,7 @@ export class FetchNamespace<Value> {
     const until = waits.indexOf(wait);
     if (until < 0) throw invalid(`wait is primary, in-sync, region or all, not ${wait}`);
     for (let from = 0; from < tagsOf(tags).length; from += targetsMax) {
-      this.#hasWritten = true;
+      this.#calls.written.add(this.name);
       const fields: ProtoField[] = [
         [1, this.name],
         [3, tags.slice(from, from + targetsMax)],
@@ -127,7 +125,7 @@ export class FetchNamespace<Value> {
     fields: readonly ProtoField[],
     options: CallOptions,
   ): Promise<ProtoMessage> {
-    this.#hasWritten = true;
+    this.#calls.written.add(this.name);
     identity.clientId ||= `fetch.${crypto.randomUUID()}`;
     // Only while nothing else runs is it sure that all outcomes are here.
     const acked = identity.running++ === 0 ? identity.last : undefined;

@@ -84,13 +84,13 @@ export class SubscribeStreams {
         const request = decoded(frame);
         if (subscribed === undefined) {
           view = guard.view(caller, "read");
-          const { name, namespaces } = subscriberOf(request);
+          const { namespaces, ...subscriber } = subscriberOf(request);
           for (const one of namespaces ?? []) {
             const refusal = guard.mayDo(caller, "read", one);
             if (refusal !== undefined) throw refusal;
           }
           const followed = view === undefined ? namespaces : this.#within(view, namespaces);
-          subscribed = this.#subscriptions.open({ name, namespaces: followed, tell });
+          subscribed = this.#subscriptions.open({ ...subscriber, namespaces: followed, tell });
         }
         take(subscribed, request);
       } catch (error) {
@@ -136,14 +136,16 @@ function decoded(frame: Buffer): cache.v1.SubscribeRequest {
 }
 
 /** @throws {CacheError} INVALID_ARGUMENT when a field is out of range */
-function subscriberOf({ clientId, namespaces }: cache.v1.SubscribeRequest) {
+function subscriberOf({ clientId, namespaces, unawaited, neverLapses }: cache.v1.SubscribeRequest) {
   if (clientId.length > limits.clientIdMax) {
     const text = `client_id has ${clientId.length} characters`;
     throw refusal(`${text}; at most ${limits.clientIdMax} are allowed`);
   }
   return {
     name: clientId,
+    neverLapses,
     namespaces: namespaces.length === 0 ? undefined : new Set(namespaces.map(namespaceName)),
+    unawaited: new Set(unawaited.map(namespaceName)),
   };
 }
 

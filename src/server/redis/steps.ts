@@ -58,6 +58,8 @@ const stepCall = struct({
       isRead: flag,
       /** The key that was to name the step's slot; empty = the script names none. */
       home: bytes,
+      /** Strings of other slots as they were just before, which the script may GET. */
+      borrowed: lackable(since(3, list(struct({ key: bytes, value: optional(bytes) })), []), []),
     }),
     /** Tells how keys are now, for clients that watch them. */
     marks: struct({ keys: words }),
@@ -249,6 +251,8 @@ function runWhole(
         const keys = keysOf(command, one);
         const other = keys.find(isElsewhere);
         if (other !== undefined) {
+          const copy = work.borrowed?.find(({ key }) => Buffer.compare(key, other) === 0);
+          if (copy !== undefined && name === "get" && one.length === 2) return copy.value ?? null;
           if (isPlaced) return errorReply(crossSlot);
           throw new ElsewhereError(other);
         }

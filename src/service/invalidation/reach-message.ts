@@ -3,9 +3,11 @@
 import {
   counter,
   flag,
+  lackable,
   list,
   message,
   optional,
+  since,
   struct,
   text,
   type ValueOf,
@@ -23,9 +25,22 @@ const question = struct({
   region: optional(text()),
   /** Whether a caller waits for the answer. Otherwise it is only for later traces. */
   isAwaited: flag,
+  /** What was invalidated; empty = it is not known. */
+  namespace: lackable(since(3, text(), ""), ""),
 });
 export type ReachQuestion = ValueOf<typeof question>;
 export const reachQuestion = message(question);
+/** Earlier ones begin with the number of their positions, which is never 0. */
+const newestQuestion = message(question, { what: "a question for confirmations", format: 0 }, 3);
+
+/** @param clusterVersion says what all nodes can read */
+export function encodeQuestion(asked: ReachQuestion, clusterVersion: number): Uint8Array {
+  return (clusterVersion < 3 ? reachQuestion : newestQuestion).encode(asked);
+}
+
+export function decodeQuestion(bytes: Uint8Array): ReachQuestion {
+  return (bytes[0] === 0 ? newestQuestion : reachQuestion).decode(bytes);
+}
 
 /** A primary's answer, once all have confirmed, or at the deadline. */
 const answer = struct({

@@ -7,7 +7,7 @@ import type { ShardDriver } from "../../driver/shard-driver.js";
 import type { NodeId, Sequence, ShardId } from "../../model/ids.js";
 import { followersOf, hasMember, type Member, sameMember } from "../../model/shard-map.js";
 import type { DataNode } from "../data-node.js";
-import { type Reach, type ReachQuestion, reachAnswer, reachQuestion } from "./reach-message.js";
+import { decodeQuestion, type Reach, type ReachQuestion, reachAnswer } from "./reach-message.js";
 import { lapseMs } from "./subscription.js";
 import type { Listener, Subscriptions } from "./subscriptions.js";
 
@@ -36,7 +36,7 @@ export class ReachObserver {
     this.#subscriptions = subscriptions;
     node.calls.serve("reach", ({ payload, remaining, reply }) => {
       const deadline = after(node.clock.now(), remaining * waitShare);
-      const question = reachQuestion.decode(payload);
+      const question = decodeQuestion(payload);
       this.observe(question, deadline, (reach) => reply(reachAnswer.encode(reach)));
     });
     // Questions without a waiting caller need no exact times.
@@ -63,9 +63,9 @@ export class ReachObserver {
   }
 
   /** This node's near caches, and those that may still trust a former primary. */
-  #listeners({ positions }: ReachQuestion): Listener[] {
+  #listeners({ positions, namespace = "" }: ReachQuestion): Listener[] {
     const now = this.#node.clock.now();
-    const listeners = this.#subscriptions.audience(now);
+    const listeners = this.#subscriptions.audience(now, namespace);
     for (const { shard } of positions) {
       const driver = this.#node.shard(shard);
       const lapsesAt = driver && after(driver.predecessorGoneAt, lapseMs);

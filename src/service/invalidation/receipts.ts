@@ -7,7 +7,7 @@ import { isNodeId, type NodeId, type ShardId, sequence } from "../../model/ids.j
 import type { ShardMap, SlotRange } from "../../model/shard-map.js";
 import type { DataNode } from "../data-node.js";
 import type { ReachObserver } from "./reach.js";
-import { type Reach, type Reached, reachAnswer, reached, reachQuestion } from "./reach-message.js";
+import { encodeQuestion, type Reach, type Reached, reachAnswer, reached } from "./reach-message.js";
 
 /** One shard's part of an invalidation. */
 const tracedPart = struct({
@@ -171,8 +171,8 @@ export class Receipts {
     const { clock, calls, self } = this.#node;
     const askedAt = clock.now();
     const deadline = earlier(receipt.followed.deadline, after(askedAt, askMs));
-    const { region, isAwaited } = receipt.followed;
-    const question = { positions: receipt.positions(shards), region, isAwaited };
+    const { region, isAwaited, namespace } = receipt.followed;
+    const question = { positions: receipt.positions(shards), region, isAwaited, namespace };
     receipt.asking++;
     const heard = (reach: Reach | undefined): void => {
       receipt.asking--;
@@ -183,7 +183,7 @@ export class Receipts {
       this.#observer.observe(question, deadline, heard);
       return;
     }
-    const payload = reachQuestion.encode(question);
+    const payload = encodeQuestion(question, this.#node.state.clusterVersion);
     const call = { to, method: "reach", payload, deadline, decode: reachAnswer.decode } as const;
     calls.call(call, (outcome) => heard(outcome.kind === "answered" ? outcome.answer : undefined));
   }

@@ -1,7 +1,7 @@
 // One subscriber's position in the shards that it follows. Nothing is queued for it: news are read
 // from each shard's window when there is room. If they have left the window, that is a gap.
 
-import { after, type Instant, longAgo } from "../../base/time.js";
+import { after, type Instant, longAgo, never } from "../../base/time.js";
 import { type Listable, WorkList } from "../../base/work-list.js";
 import type { ShardDriver } from "../../driver/shard-driver.js";
 import type { Epoch, Sequence, ShardId } from "../../model/ids.js";
@@ -25,6 +25,10 @@ export type Subscriber = {
   /** The name that operators see. */
   readonly name: string;
   readonly namespaces: NamespaceFilter;
+  /** Namespaces whose receipts do not wait for it. */
+  readonly unawaited?: ReadonlySet<string>;
+  /** Whether what it keeps is used however long it is silent. */
+  readonly neverLapses?: boolean;
   /** Sends news. False = send no more until {@link Subscription.drained}. */
   tell(telling: Telling): boolean;
 };
@@ -95,6 +99,14 @@ export class Subscription {
 
   get name(): string {
     return this.#subscriber.name;
+  }
+
+  /** Until when a receipt for a namespace waits for it, unless it confirms. */
+  awaitedUntil(namespace: string): Instant {
+    const { unawaited, neverLapses } = this.#subscriber;
+    if (unawaited?.has(namespace)) return longAgo;
+    // ⚑ pages-never-lapse
+    return neverLapses ? never : this.lapsesAt;
   }
 
   /** From this time on, it uses none of its values, unless another probe is answered. */

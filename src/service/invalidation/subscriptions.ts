@@ -70,11 +70,12 @@ export class Subscriptions {
     };
   }
 
-  /** All near caches that may still use their values. */
-  audience(now: Instant): Listener[] {
+  /** All near caches that may still use their values. @param namespace what was invalidated */
+  audience(now: Instant, namespace: string): Listener[] {
     const listeners: Listener[] = this.#departed.filter(({ lapsesAt }) => lapsesAt > now);
     for (const subscription of this.#open) {
-      const { name, lapsesAt } = subscription;
+      const { name } = subscription;
+      const lapsesAt = subscription.awaitedUntil(namespace);
       // ⚑ silent-near-cache-awaited
       if (lapsesAt <= now) continue;
       const whenReached: Listener["whenReached"] = (done, isAwaited) =>

@@ -114,7 +114,8 @@ export class Shop implements AsyncDisposable {
 
   /** Waits until the worker has invalidated everything up to a position of the log. */
   async invalidated(end: string): Promise<void> {
-    while (numberOf((await this.position()) ?? "0/0") < numberOf(end)) await delay(1);
+    const position = async () => (await this.position().catch(() => undefined)) ?? "0/0";
+    while (numberOf(await position()) < numberOf(end)) await delay(1);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -1,12 +1,17 @@
 // Lua scripts. A script runs as one step on the slot of its keys.
 
-import { emptyBytes } from "../../../base/bytes.js";
+import { emptyBytes, utf8 } from "../../../base/bytes.js";
 import { limits } from "../../../model/limits.js";
-import { errorReply, ok, type Reply } from "../../../resp/reply.js";
+import { type ErrorReply, errorReply, ok, type Reply } from "../../../resp/reply.js";
 import { type Client, clientCommands } from "../client.js";
+import { isForUpstash } from "../scripts/shebang.js";
 import { CommandError, crossSlot, integerOf, textOf, upper, type Words } from "../words.js";
 
 const none = emptyBytes;
+const get = utf8("GET");
+const [minus, newline] = [0x2d, 0x0a];
+/** Keys of other slots that a script may read. */
+const borrowedMax = 4;
 const noScript = "NOSCRIPT No matching script. Please use EVAL.";
 
 /** A script that a client sends. @throws {CommandError} when it is too long */
@@ -31,11 +36,41 @@ async function run(
   const { data, scripts } = client.services;
   const [key = none] = keys;
   const slotOfKey = data.options.slots.slotsOf(client.namespace);
-  if (keys.some((one) => slotOfKey(one) !== slotOfKey(key))) return errorReply(crossSlot);
+  const others = keys.filter((one) => slotOfKey(one) !== slotOfKey(key));
+  const borrowed = others.length === 0 ? [] : await borrow(client, source, others);
+  if (borrowed === undefined) return errorReply(crossSlot);
+  if (!Array.isArray(borrowed)) return borrowed;
   const sha = scripts.keep(source);
-  const work = { kind: "script", source, sha, keys, args, isRead, home: key } as const;
+  const work = { kind: "script", source, sha, keys, args, isRead, home: key, borrowed } as const;
   const answer = await data.step(client, key, { work, isRead, keeps: data.keepsNext(client) });
   return "kind" in answer ? answer : (answer.replies[0] ?? null);
+}
+
+/**
+ * Reads the keys of other slots for a script of Upstash: its sliding window counts under one key and
+ * looks at that of the window before, which nobody changes any more. undefined = it may not.
+ */
+async function borrow(
+  client: Client,
+  source: Uint8Array,
+  keys: Words,
+): Promise<{ key: Uint8Array; value: Uint8Array | undefined }[] | ErrorReply | undefined> {
+  if (client.kind === "cluster" || keys.length > borrowedMax || !isForUpstash(source)) {
+    return undefined;
+  }
+  const { data } = client.services;
+  const borrowed: { key: Uint8Array; value: Uint8Array | undefined }[] = [];
+  for (const key of keys) {
+    const work = { kind: "commands", commands: [[get, key]] } as const;
+    const answer = await data.step(client, key, { work, isRead: true });
+    if ("kind" in answer) return answer;
+    const { bytes } = answer.replies[0] as { readonly bytes: Uint8Array };
+    if (bytes[0] === minus) return undefined;
+    // "$5\r\nhello\r\n"; a missing value has only the first line.
+    const start = bytes.indexOf(newline) + 1;
+    borrowed.push({ key, value: start < bytes.length ? bytes.subarray(start, -2) : undefined });
+  }
+  return borrowed;
 }
 
 const bySource = (isRead: boolean) => (client: Client, words: Words) =>

@@ -3,14 +3,15 @@
 import { fromUtf8, utf8 } from "../../../base/bytes.js";
 import { CommandError } from "../words.js";
 
+/** Of Upstash: the script uses only the keys that it names. */
+const keyLocking = "allow-key-locking";
 const flags = [
   "no-writes",
   "allow-oom",
   "allow-stale",
   "no-cluster",
   "allow-cross-slot-keys",
-  // Of Upstash: the script uses only the keys that it names. Here every script has to.
-  "allow-key-locking",
+  keyLocking,
 ];
 const newline = 0x0a;
 
@@ -19,6 +20,12 @@ export type ScriptHead = {
   readonly body: Uint8Array;
   readonly isRead: boolean;
 };
+
+/** Whether a script was written for Upstash, where keys have no slots. */
+export function isForUpstash(source: Uint8Array): boolean {
+  const end = source.indexOf(newline);
+  return source[0] === 0x23 && end > 0 && fromUtf8(source.subarray(0, end)).includes(keyLocking);
+}
 
 /** @throws {CommandError} when the line names something unknown */
 export function headOf(source: Uint8Array): ScriptHead {

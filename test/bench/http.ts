@@ -1,0 +1,84 @@
+// `npm run bench:http`: a node's processor time for a command over HTTP, beside that of a server of
+// Node.js that only reads each request and answers it. Both are asked in turns.
+
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { connect } from "node:net";
+import { table } from "../../cli/output/table.js";
+import { BenchCluster } from "./cluster.js";
+import { type BenchResult, type BenchWish, runBench, say } from "./command-line.js";
+import { holdfastVersion, processorUsOfThreads } from "./machine.js";
+import { median, rounded } from "./samples.js";
+
+const connections = 50;
+/** Where a local cluster has the HTTP port of its first node, after the base port. */
+const httpOffset = 100;
+const emptyOffset = 190;
+const value = "v".repeat(100);
+const cases = {
+  set: ["/", ["SET", "key", value]],
+  get: ["/", ["GET", "key"]],
+  limit: ["/", ["HOLDFAST.LIMIT", "limit", 1_000_000, "1s"]],
+  "16 gets": ["/pipeline", Array.from({ length: 16 }, () => ["GET", "key"])],
+} as const;
+type Case = (typeof cases)[keyof typeof cases];
+
+const emptyServer = `require("node:http").createServer((request, response) => {
+  request.resume().on("end", () => response.end('{"result":"OK"}'));
+}).listen(Number(process.argv[1]), "127.0.0.1", () => console.log("ready"))`;
+
+async function bench({ basePort, quick }: BenchWish): Promise<BenchResult> {
+  const [rounds, requests] = quick ? [3, 10_000] : [7, 50_000];
+  say("starting one node, and an empty server");
+  await using cluster = await BenchCluster.start({ nodes: 1, basePort, leaseMs: 10_000 });
+  const empty = spawn(process.execPath, ["-e", emptyServer, `${basePort + emptyOffset}`]);
+  process.once("exit", () => empty.kill());
+  await once(empty.stdout, "data");
+  const cost = async (port: number, pid: number | undefined, one: Case): Promise<number> => {
+    const before = processorUsOfThreads(pid ?? 0);
+    const each = requests / connections;
+    await Promise.all(Array.from({ length: connections }, () => ask(port, one, each)));
+    return (processorUsOfThreads(pid ?? 0) - before) / requests;
+  };
+  const rows = [];
+  for (const [name, one] of Object.entries(cases)) {
+    say(name);
+    const [node, peer]: [number[], number[]] = [[], []];
+    for (let round = 0; round <= rounds; round++) {
+      node.push(await cost(basePort + httpOffset, cluster.program("n1").pid, one));
+      peer.push(await cost(basePort + emptyOffset, empty.pid, one));
+    }
+    // The first round compiles the code.
+    const [cpuUs, emptyCpuUs] = [rounded(median(node.slice(1))), rounded(median(peer.slice(1)))];
+    rows.push({ name, cpuUs, emptyCpuUs, perCoreSecond: Math.round(1e6 / cpuUs) });
+  }
+  empty.kill();
+  const right = ["CPU µs", "EMPTY SERVER", "A SECOND A CORE"].map((head) => {
+    return { head, align: "right" } as const;
+  });
+  const lines = rows.map((row) => Object.values(row).map(String));
+  const text = table([{ head: "REQUEST" }, ...right], lines);
+  return { versions: { holdfast: holdfastVersion() }, text, record: { connections, rows } };
+}
+
+/** Sends a request so many times on one connection, each after the answer to the one before. */
+async function ask(port: number, [path, command]: Case, times: number): Promise<void> {
+  const body = JSON.stringify(command);
+  const head = [`POST ${path} HTTP/1.1`, `host: 127.0.0.1:${port}`, "authorization: Bearer none"];
+  head.push("upstash-encoding: base64", `content-length: ${body.length}`);
+  const request = `${head.join("\r\n")}\r\n\r\n${body}`;
+  const socket = connect(port, "127.0.0.1").setEncoding("latin1");
+  socket.write(request);
+  let [answer, left] = ["", times];
+  for await (const part of socket) {
+    answer += part;
+    if (!/}]?$/.test(answer)) continue;
+    if (!answer.includes('"result"')) throw new Error(`the answer is ${answer}`);
+    if (--left === 0) return;
+    answer = "";
+    socket.write(request);
+  }
+  throw new Error("the connection has ended");
+}
+
+runBench("bench:http", bench);

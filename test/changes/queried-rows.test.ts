@@ -1,0 +1,32 @@
+// Which tags of cached queries a transaction invalidates.
+import { expect, it } from "vitest";
+import { ChangeFeed } from "../../src/changes/change-feed.js";
+import { snapshotOf } from "../../src/changes/log-position.js";
+import { QueriedRows } from "../../src/changes/queried-rows.js";
+import type { RowChange } from "../../src/changes/table-mapping.js";
+
+function tagsAfter(changes: readonly RowChange[]): string[] {
+  const table = { namespace: "queries", any: "any", all: "all", key: ["id"] };
+  const rows = new QueriedRows({ ...table, tagOf: (key) => `row ${key.join()}` });
+  const feed = new ChangeFeed({ from: 10n, replicas: 0 });
+  feed.begin(7, 99n);
+  for (const change of changes) rows.changed(feed, change);
+  feed.commit(100n);
+  feed.seen(snapshotOf("8:8:"));
+  return [...(feed.take()?.targets.entries() ?? [])].flatMap(([, { tags }]) => [...tags]);
+}
+
+it("names the rows before and after a change, and all rows where it cannot", () => {
+  expect(tagsAfter([{ before: { id: "1" }, after: { id: "2" } }])).toEqual([
+    "any",
+    "row 1",
+    "row 2",
+  ]);
+  expect(tagsAfter([{ before: { other: "1" }, after: undefined }])).toEqual(["any", "all"]);
+  const many = Array.from({ length: 500 }, (_, id) => ({
+    before: undefined,
+    after: { id: `${id}` },
+  }));
+  expect(tagsAfter(many)).toContain("all");
+  expect(tagsAfter(many)).not.toContain("row 499");
+});
