@@ -48,7 +48,8 @@ const withoutUnused = {
 
 /**
  * The adapter for Kysely watches the copy of Kysely that the application has, and `import` and
- * `require` give different ones. So client.cjs has none, and each of the two small files names its own.
+ * `require` give different ones. So client.cjs has none, and each of the two small files names its
+ * own.
  */
 const withoutKysely = {
   name: "without-kysely",

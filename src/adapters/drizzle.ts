@@ -1,6 +1,6 @@
 // `holdfast/drizzle`: gives a database object of Drizzle a cache. What Drizzle calls of its option
-// `cache` gets a hash instead of the query, lacks the tables of subqueries, and hears nothing of queries
-// that fail. So the option only finds the database object, whose session is then wrapped.
+// `cache` gets a hash instead of the query, lacks the tables of subqueries, and hears nothing of
+// queries that fail. So the option only finds the database object, whose session is then wrapped.
 
 import { CacheError } from "../sdk/index.js";
 import type { CacheSource } from "./item-source.js";
@@ -43,8 +43,8 @@ type OwnConfig = {
 /**
  * Makes Drizzle answer its queries from the cache where that is right:
  * `drizzle(pool, { cache: holdfastCache(cache) })`.
- * @throws {CacheError} INVALID_ARGUMENT, from `drizzle`, when that is not the one for PostgreSQL, or
- * has a single connection, since nobody sees its settings and transactions
+ * @throws {CacheError} INVALID_ARGUMENT, from `drizzle`, when that is not the one for PostgreSQL,
+ * or has a single connection, since nobody sees its settings and transactions
  */
 export function holdfastCache(cache: CacheSource, options?: QueryCacheOptions): DrizzleOption;
 /** The same for a database object that was made elsewhere. Returns that object. */

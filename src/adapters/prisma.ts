@@ -73,7 +73,8 @@ export function holdfastCache(
 
 /**
  * Extensions that were added later run later, and may still change the arguments, as those do that
- * add a tenant's condition. So the extension only marks a request, and the cache answers at the end.
+ * add a tenant's condition. So the extension only marks a request, and the cache answers at the
+ * end.
  */
 function wrap(executor: Executor): void {
   if (wrapped.has(executor)) return;

@@ -1,5 +1,5 @@
-// What a worker of origins and applications that cache the results of queries agree on: the names of
-// the tags, and a board on which the worker writes which tables it follows, and how far.
+// What a worker of origins and applications that cache the results of queries agree on: the names
+// of the tags, and a board on which the worker writes which tables it follows, and how far.
 
 /** The namespace of the results and of the boards. */
 export const queriesName = "queries";

@@ -1,5 +1,5 @@
-// Queries by which a cache for ORMs returns an old result, or that of another tenant. Most are known
-// from reports on other such caches.
+// Queries by which a cache for ORMs returns an old result, or that of another tenant. Most are
+// known from reports on other such caches.
 import { and, eq, sql } from "drizzle-orm";
 import { drizzle } from "drizzle-orm/node-postgres";
 import { integer, pgTable, text } from "drizzle-orm/pg-core";

@@ -1,5 +1,5 @@
-// What a query of Drizzle reads or writes. Its dialect turns each builder's parts into SQL; here they
-// are remembered, since tables are mere names in that.
+// What a query of Drizzle reads or writes. Its dialect turns each builder's parts into SQL; here
+// they are remembered, since tables are mere names in that.
 
 import type { TableUse } from "./query-types.js";
 import { hasAlternative, namesTable, troubleIn } from "./sql-words.js";

@@ -1,7 +1,7 @@
-// The value of Drizzle's option `cache`. Drizzle never shows it the database object, but each of its
-// drivers ends with `db.$client = client`, and a setter of that name hears of it. An application may
-// have several copies of Drizzle, so the setter waits on Object.prototype, hidden, until the next such
-// line. That is usually within the same call.
+// The value of Drizzle's option `cache`. Drizzle never shows it the database object, but each of
+// its drivers ends with `db.$client = client`, and a setter of that name hears of it. An
+// application may have several copies of Drizzle, so the setter waits on Object.prototype, hidden,
+// until the next such line. That is usually within the same call.
 
 /** What `db.$cache.invalidate` takes. */
 export type Invalidation = {

@@ -1,5 +1,5 @@
-// Tables that this process has written, until the worker has invalidated what was cached of them. So
-// long, their readers in this process ask the database, through whichever pool and ORM.
+// Tables that this process has written, until the worker has invalidated what was cached of them.
+// So long, their readers in this process ask the database, through whichever pool and ORM.
 
 import { setTimeout as delay } from "node:timers/promises";
 

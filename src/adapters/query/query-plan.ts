@@ -46,12 +46,12 @@ export function planOf(kind: string, query: ReadQuery, given: Circumstances): Pl
   if (facts.isReplica && !board.hasReplicas) {
     return "a replica answers, and the worker's configuration names none";
   }
-  const found = tablesBehind([...query.reads, ...(options.tables ?? []).map(useOf)], given);
-  if (typeof found === "string") return found;
-  const own = found.flatMap((one) => tagsOf(facts.database, one));
+  const used = tablesBehind([...query.reads, ...(options.tables ?? []).map(useOf)], given);
+  if (typeof used === "string") return used;
+  const own = used.flatMap((one) => tagsOf(facts.database, one));
   const tags = [...new Set([...own, ...(options.tags ?? [])])];
   if (tags.length > tagsMax) return `its result has ${tags.length} tags, of at most ${tagsMax}`;
-  const versions = found.map(({ name, table }) => `${name} ${table.version}`);
+  const versions = used.map(({ name, table }) => `${name} ${table.version}`);
   // A caller must not get a result that another one has stored for longer, or without its tags.
   const { scope = null, ttl, grace, tags: named } = options;
   let bytes: Uint8Array;
@@ -61,9 +61,9 @@ export function planOf(kind: string, query: ReadQuery, given: Circumstances): Pl
     return `its values cannot be compared: ${(error as Error).message}`;
   }
   return {
-    key: `${found[0]?.name ?? "none"} ${createHash("sha256").update(bytes).digest("base64url")}`,
+    key: `${used[0]?.name ?? "none"} ${createHash("sha256").update(bytes).digest("base64url")}`,
     tags,
-    tables: [...new Set(found.map(({ name }) => name))],
+    tables: [...new Set(used.map(({ name }) => name))],
     isOver: board.isOver,
   };
 }
@@ -97,7 +97,7 @@ function tablesBehind(
   uses: readonly TableUse[],
   { facts, board, options }: Circumstances,
 ): UsedTable[] | string {
-  const found: UsedTable[] = [];
+  const used: UsedTable[] = [];
   const all = [...uses];
   for (const use of all) {
     const name = nameOf(use, facts, board);
@@ -112,12 +112,12 @@ function tablesBehind(
     } else {
       const trouble = troubleWithPolicies(name, table, options);
       if (trouble !== undefined) return trouble;
-      found.push({ use, name, table });
+      used.push({ use, name, table });
     }
     if (typeof further !== "object") continue;
     all.push(...further.map(useOf).filter((one) => !all.some((other) => isSame(one, other))));
   }
-  return found;
+  return used;
 }
 
 function troubleWithPolicies(

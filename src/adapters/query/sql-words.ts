@@ -1,5 +1,6 @@
-// Parts of queries that are written as SQL text. Nobody guesses which tables they read: where they may
-// read any, or call functions that may, the result is not cached unless the application names them.
+// Parts of queries that are written as SQL text. Nobody guesses which tables they read: where they
+// may read any, or call functions that may, the result is not cached unless the application names
+// them.
 
 /** Functions that depend on nothing but their operands, and words that stand before a bracket. */
 const safeCalls = new Set(
@@ -32,11 +33,17 @@ const unsafeWords = new Set(
 );
 
 /** Functions whose results change although no row does, or that are called for their effect. */
-const changingCalls =
-  /^(?:now|age|timeofday|\w+_timestamp|random\w*|gen_random_\w+|gen_salt|uuid_generate_v[14]\w*|uuidv[47]|array_sample|array_shuffle|nextval|currval|lastval|setval|set_config|txid_\w+|inet_\w+_(?:addr|port)|pg_\w+)$/;
+const changingCalls = anyOf(String.raw`now age timeofday (?:clock|statement|transaction)_timestamp
+  random\w* gen_random_\w+ gen_salt uuid_generate_v[14]\w* uuidv[47] array_sample array_shuffle
+  nextval currval lastval setval set_config txid_\w+ inet_\w+_(?:addr|port) pg_\w+`);
 /** The same as words of SQL. */
-const changingWords =
-  /\b(?:current_(?:date|time|timestamp)|localtime(?:stamp)?|tablesample|for\s+(?:(?:no\s+)?key\s+)?(?:update|share))\b/i;
+const changingWords = anyOf(String.raw`current_(?:date|time|timestamp) localtime(?:stamp)?
+  tablesample for\s+(?:(?:no\s+)?key\s+)?(?:update|share)`);
+
+/** Finds whole words by one of several patterns, with spaces between them. */
+function anyOf(patterns: string): RegExp {
+  return new RegExp(String.raw`\b(?:${patterns.split(/\s+/).join("|")})\b`, "i");
+}
 
 /** Literals, comments, and names with the bracket that makes them calls. */
 const pieces =
@@ -89,7 +96,7 @@ export function callsIn(text: string): string[] {
 
 /** The first of these functions that may give something else for the same rows. */
 export function changingOf(calls: readonly string[]): string | undefined {
-  return calls.find((name) => changingCalls.test(name) && !safeCalls.has(name));
+  return calls.find((name) => changingCalls.test(name));
 }
 
 /** Why a statement may give something else for the same rows; undefined = it does not. */
@@ -127,9 +134,11 @@ export function isQuestion(text: string): boolean {
 /** Whether a statement leaves its connection with other settings than before. */
 export function changesSettings(text: string, isInTransaction: boolean): boolean {
   if (!/set|discard|temp/i.test(text)) return false;
-  const statements =
-    /(?:^|;)\s*(?:set\s+(?!\s|local\b|transaction\b|constraints\b)|reset\b|discard\b|create\s+temp(?![\s\S]*\bon\s+commit\s+drop\b))/i;
-  if (statements.test(wordsOf(text))) return true;
+  const words = wordsOf(text);
+  const isSet = /(?:^|;)\s*(?:set\s+(?!\s|local\b|transaction\b|constraints\b)|reset\b|discard\b)/i;
+  if (isSet.test(words)) return true;
+  // A temporary table hides another one of its name.
+  if (/\bcreate\s+temp/i.test(words) && !/\bon\s+commit\s+drop\b/i.test(words)) return true;
   // The third argument says whether the setting ends with the transaction.
   const isLocal = (rest: string) => isInTransaction && /,\s*(?:true|'t(?:rue)?')\s*\)/i.test(rest);
   return !text

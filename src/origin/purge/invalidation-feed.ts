@@ -69,8 +69,8 @@ export class InvalidationFeed {
   readonly #timer: NodeJS.Timeout;
   readonly #stopListening: () => void;
   /**
-   * Each change of a database invalidates results of queries. No page has their tags, and a cache in
-   * front that is slow must not hold them up.
+   * Each change of a database invalidates results of queries. No page has their tags, and a cache
+   * in front that is slow must not hold them up.
    */
   readonly #unawaited: string[];
   #isClosed = false;

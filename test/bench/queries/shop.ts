@@ -1,5 +1,5 @@
-// The scene of `npm run demo:queries`: a PostgreSQL of its own with ten tables, a cluster, a worker, and
-// an application whose queries go through Kysely.
+// The scene of `npm run demo:queries`: a PostgreSQL of its own with ten tables, a cluster, a
+// worker, and an application whose queries go through Kysely.
 
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdtempSync, writeFileSync } from "node:fs";

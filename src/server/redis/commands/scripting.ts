@@ -47,8 +47,8 @@ async function run(
 }
 
 /**
- * Reads the keys of other slots for a script of Upstash: its sliding window counts under one key and
- * looks at that of the window before, which nobody changes any more. undefined = it may not.
+ * Reads the keys of other slots for a script of Upstash: its sliding window counts under one key
+ * and looks at that of the window before, which nobody changes any more. undefined = it may not.
  */
 async function borrow(
   client: Client,
