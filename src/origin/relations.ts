@@ -55,7 +55,8 @@ const relations = String.raw`
     c.relrowsecurity AS "isSecured",
     ARRAY(SELECT DISTINCT concat(s.nspname, '.', t.relname) FROM policy p
       JOIN pg_class t ON p.refclassid = 'pg_class'::regclass AND t.oid = refobjid
-      JOIN pg_namespace s ON s.oid = t.relnamespace WHERE polrelid = c.oid AND t.oid <> c.oid) AS guards,
+      JOIN pg_namespace s ON s.oid = t.relnamespace
+      WHERE polrelid = c.oid AND t.oid <> c.oid) AS guards,
     EXISTS (SELECT FROM policy WHERE polrelid = c.oid AND refclassid = 'pg_proc'::regclass)
       AS "isGuardedByCalls",
     ARRAY(SELECT DISTINCT concat(s.nspname, '.', t.relname) FROM pg_rewrite r

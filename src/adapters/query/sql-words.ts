@@ -9,10 +9,12 @@ const safeCalls = new Set(
   except returning values using for at zone with ordinality materialized
   varchar character varying char bit numeric decimal float time timestamp timestamptz interval
   count sum avg min max coalesce nullif greatest least lower upper initcap trim btrim ltrim rtrim
-  length char_length octet_length substring substr position strpos left right concat concat_ws replace
-  translate split_part lpad rpad repeat reverse md5 format starts_with regexp_replace regexp_match
+  length char_length octet_length substring substr position strpos left right concat concat_ws
+  replace translate split_part lpad rpad repeat reverse md5 format starts_with
+  regexp_replace regexp_match
   abs ceil ceiling floor round trunc sign sqrt power mod exp ln log div width_bucket
-  date_trunc date_part date_bin extract to_char to_date to_number to_timestamp make_date make_interval
+  date_trunc date_part date_bin extract to_char to_date to_number to_timestamp
+  make_date make_interval
   json_agg jsonb_agg json_build_object jsonb_build_object json_build_array jsonb_build_array
   json_object_agg jsonb_object_agg row_to_json to_json to_jsonb jsonb_set jsonb_array_length
   json_array_length jsonb_typeof json_extract_path_text jsonb_extract_path_text jsonb_path_exists
@@ -45,9 +47,9 @@ function anyOf(patterns: string): RegExp {
   return new RegExp(String.raw`\b(?:${patterns.split(/\s+/).join("|")})\b`, "i");
 }
 
+const anyName = String.raw`"(?:[^"]|"")*"|[a-z_\u0080-\uffff][\w$\u0080-\uffff]*`;
 /** Literals, comments, and names with the bracket that makes them calls. */
-const pieces =
-  /'(?:[^']|'')*'|--|\/\*|\$\$|\$[a-z_]|("(?:[^"]|"")*"|[a-z_\u0080-\uffff][\w$\u0080-\uffff]*)(\s*\()?/giu;
+const pieces = new RegExp(String.raw`'(?:[^']|'')*'|--|/\*|\$[$a-z_]|(${anyName})(\s*\()?`, "giu");
 /** Texts that PostgreSQL reads as the present time. */
 const moments = /^\s*(?:now|today|tomorrow|yesterday)\s*$/i;
 

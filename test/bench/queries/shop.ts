@@ -27,8 +27,9 @@ export const allTables = [...plainTables, "orders", "lines"];
 export const pages = 20;
 const rows = 2000;
 
+const columns = "id int PRIMARY KEY, turn int, page int";
 const setup = `
-  ${plainTables.map((table) => `CREATE TABLE ${table} (id int PRIMARY KEY, turn int, page int)`).join(";")};
+  ${plainTables.map((table) => `CREATE TABLE ${table} (${columns})`).join(";")};
   CREATE TABLE orders (id int PRIMARY KEY, turn int, page int);
   CREATE TABLE lines (id int PRIMARY KEY, turn int, page int, order_id int REFERENCES orders
     ON DELETE CASCADE);
