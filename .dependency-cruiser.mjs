@@ -69,8 +69,16 @@ const worldly = {
     "src/gen",
   ],
   "src/adapters": ["src/sdk"],
-  "src/origin": ["src/sdk", "src/changes", "src/ports", "src/model", "src/base", "src/gen"],
-  cli: ["src/sdk", "src/compat", "src/model", "src/base", "src/gen"],
+  "src/origin": [
+    "src/sdk",
+    "src/changes",
+    "src/resp",
+    "src/ports",
+    "src/model",
+    "src/base",
+    "src/gen",
+  ],
+  cli: ["src/origin/import", "src/sdk", "src/compat", "src/model", "src/base", "src/gen"],
 };
 
 const ours = "^(?:src|cli|test|jepsen-like|scripts)/";

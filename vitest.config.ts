@@ -15,6 +15,7 @@ const allFiles = ["test/**/*.test.ts", "jepsen-like/**/*.test.ts"];
 const longFiles = [
   // Clusters of real processes under faults, and programs of others beside them.
   "test/integration/**/*.test.ts",
+  "test/import/**/*.test.ts",
   "test/queues/**/*.test.ts",
   "test/simulation/live-smoke.test.ts",
   "test/compat/stores.test.ts",

@@ -76,11 +76,12 @@ export class Context implements AsyncDisposable {
 
   /** The client. It has not fetched the topology yet. */
   get client(): CacheClient {
-    this.#client ??= new CacheClient(this.#clientOptions());
+    this.#client ??= new CacheClient(this.clientOptions);
     return this.#client;
   }
 
-  #clientOptions(): ConnectOptions {
+  /** How to reach the cluster, and with which credentials. */
+  get clientOptions(): ConnectOptions {
     const { endpoints, timeout, proxy } = this.options;
     const { env } = this.terminal;
     const plain = { endpoints, timeoutMs: timeout, proxy };

@@ -9,6 +9,7 @@ import { addCluster } from "./commands/cluster.js";
 import { addCompletion } from "./commands/completion.js";
 import { addHistory } from "./commands/history.js";
 import { addHotKeys } from "./commands/hot-keys.js";
+import { addImport } from "./commands/import.js";
 import { addInvalidate } from "./commands/invalidate.js";
 import { addItemVerbs } from "./commands/item.js";
 import { addKeys } from "./commands/keys.js";
@@ -119,6 +120,7 @@ export function makeProgram(terminal: Terminal, register: RegisterVerb): Command
   addUser(program, register);
   addProfile(program, register);
   addOrigin(program, register);
+  addImport(program, register);
   addReplay(program, register);
   addBench(program, register);
   addCompletion(program);

@@ -1883,6 +1883,12 @@ export namespace cache {
             oneSlot?: (boolean|null)|undefined;
 
             /**
+             * How far the import of an old Redis has come: none, following, switched, returning or finished.
+             * Absent = an older node answered.
+             */
+            import?: (string|null)|undefined;
+
+            /**
              * Creates a new NamespaceConfig instance using the specified properties.
              * @param [properties] Properties to set
              * @returns NamespaceConfig instance
@@ -2009,6 +2015,12 @@ export namespace cache {
 
                 /** Whether all keys are in one slot, and so in one shard. Absent = an older node answered. */
                 oneSlot?: (boolean|null)|undefined;
+
+                /**
+                 * How far the import of an old Redis has come: none, following, switched, returning or finished.
+                 * Absent = an older node answered.
+                 */
+                "import"?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -12505,6 +12517,9 @@ export namespace cache {
             /** Namespaces whose changes it can write in batches, for `write_policy=write_behind`. */
             flushesFor: string[];
 
+            /** Namespaces whose requests it passes to an old Redis, with its term. The highest term gets them. */
+            relaysFor: { [k: string]: number };
+
             /**
              * Creates a new OriginWorker instance using the specified properties.
              * @param [properties] Properties to set
@@ -12579,12 +12594,104 @@ export namespace cache {
                 /** Namespaces whose changes it can write in batches, for `write_policy=write_behind`. */
                 flushesFor?: (string[]|null)|undefined;
 
+                /** Namespaces whose requests it passes to an old Redis, with its term. The highest term gets them. */
+                relaysFor?: ({ [k: string]: number }|null)|undefined;
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of an OriginWorker. */
             type $Shape = cache.v1.OriginWorker.$Properties;
+        }
+
+        /**
+         * Properties of an ImportChunk.
+         * @deprecated Use cache.v1.ImportChunk.$Properties instead.
+         */
+        interface IImportChunk extends cache.v1.ImportChunk.$Properties {
+        }
+
+        /** Represents an ImportChunk. */
+        class ImportChunk {
+
+            /**
+             * Constructs a new ImportChunk.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.ImportChunk.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** Requests or replies, cut anywhere. */
+            data: Uint8Array;
+
+            /** In the first message only, like the fields below. */
+            namespace: string;
+
+            /**
+             * Of an importer that follows an old server: it reaches the cluster's own items, and ends the
+             * streams of lower terms. 0 = a client like any other.
+             */
+            term: number;
+
+            /** The node answers once it has this version of the namespace's settings, and no earlier write runs. */
+            configVersion: number;
+
+            /**
+             * Creates a new ImportChunk instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ImportChunk instance
+             */
+            static create(properties: cache.v1.ImportChunk.$Shape): cache.v1.ImportChunk & cache.v1.ImportChunk.$Shape;
+            static create(properties?: cache.v1.ImportChunk.$Properties): cache.v1.ImportChunk;
+
+            /**
+             * Encodes the specified ImportChunk message. Does not implicitly {@link cache.v1.ImportChunk.verify|verify} messages.
+             * @param message ImportChunk message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.ImportChunk.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an ImportChunk message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.ImportChunk & cache.v1.ImportChunk.$Shape} ImportChunk
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.ImportChunk & cache.v1.ImportChunk.$Shape;
+        }
+
+        namespace ImportChunk {
+
+            /** Properties of an ImportChunk. */
+            interface $Properties {
+
+                /** Requests or replies, cut anywhere. */
+                data?: (Uint8Array|null)|undefined;
+
+                /** In the first message only, like the fields below. */
+                namespace?: (string|null)|undefined;
+
+                /**
+                 * Of an importer that follows an old server: it reaches the cluster's own items, and ends the
+                 * streams of lower terms. 0 = a client like any other.
+                 */
+                term?: (number|null)|undefined;
+
+                /** The node answers once it has this version of the namespace's settings, and no earlier write runs. */
+                configVersion?: (number|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an ImportChunk. */
+            type $Shape = cache.v1.ImportChunk.$Properties;
         }
 
         /**
@@ -12710,8 +12817,11 @@ export namespace cache {
             /** OriginTask flush. */
             flush?: (cache.v1.FlushTask|null)|undefined;
 
+            /** A question for an old Redis, as src/model/relay.ts describes it. An item's value answers it. */
+            relay?: (Uint8Array|null)|undefined;
+
             /** OriginTask task. */
-            task?: ("load"|"write"|"inspect"|"flush")|undefined;
+            task?: ("load"|"write"|"inspect"|"flush"|"relay")|undefined;
 
             /**
              * Creates a new OriginTask instance using the specified properties.
@@ -12766,8 +12876,11 @@ export namespace cache {
                 /** OriginTask flush */
                 flush?: (cache.v1.FlushTask.$Properties|null)|undefined;
 
+                /** A question for an old Redis, as src/model/relay.ts describes it. An item's value answers it. */
+                relay?: (Uint8Array|null)|undefined;
+
                 /** OriginTask task */
-                task?: ("load"|"write"|"inspect"|"flush")|undefined;
+                task?: ("load"|"write"|"inspect"|"flush"|"relay")|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -12782,9 +12895,10 @@ export namespace cache {
               write?: cache.v1.WriteTask.$Shape|null|undefined;
               inspect?: number|null|undefined;
               flush?: cache.v1.FlushTask.$Shape|null|undefined;
+              relay?: Uint8Array|null|undefined;
               $unknowns?: Uint8Array[];
             } & (
-              ({ task?: undefined; load?: null; write?: null; inspect?: null; flush?: null }|{ task?: "load"; load: Uint8Array; write?: null; inspect?: null; flush?: null }|{ task?: "write"; load?: null; write: cache.v1.WriteTask.$Shape; inspect?: null; flush?: null }|{ task?: "inspect"; load?: null; write?: null; inspect: number; flush?: null }|{ task?: "flush"; load?: null; write?: null; inspect?: null; flush: cache.v1.FlushTask.$Shape })
+              ({ task?: undefined; load?: null; write?: null; inspect?: null; flush?: null; relay?: null }|{ task?: "load"; load: Uint8Array; write?: null; inspect?: null; flush?: null; relay?: null }|{ task?: "write"; load?: null; write: cache.v1.WriteTask.$Shape; inspect?: null; flush?: null; relay?: null }|{ task?: "inspect"; load?: null; write?: null; inspect: number; flush?: null; relay?: null }|{ task?: "flush"; load?: null; write?: null; inspect?: null; flush: cache.v1.FlushTask.$Shape; relay?: null }|{ task?: "relay"; load?: null; write?: null; inspect?: null; flush?: null; relay: Uint8Array })
             );
         }
 

@@ -2656,6 +2656,7 @@ export const cache = $root.cache = (() => {
             NamespaceConfig.prototype.redisDb = null;
             NamespaceConfig.prototype.maxBytesPct = null;
             NamespaceConfig.prototype.oneSlot = null;
+            NamespaceConfig.prototype["import"] = null;
 
             let $oneOfFields;
 
@@ -2737,6 +2738,12 @@ export const cache = $root.cache = (() => {
                 set: $util.oneOfSetter($oneOfFields)
             });
 
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(NamespaceConfig.prototype, "_import", {
+                get: $util.oneOfGetter($oneOfFields = ["import"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
             NamespaceConfig.create = function(properties) {
                 return new NamespaceConfig(properties);
             };
@@ -2788,6 +2795,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(152).uint64(message.maxBytesPct);
                 if (message.oneSlot != null && $Object.hasOwnProperty.call(message, "oneSlot"))
                     writer.uint32(160).bool(message.oneSlot);
+                if (message["import"] != null && $Object.hasOwnProperty.call(message, "import"))
+                    writer.uint32(170).string(message["import"]);
                 if (message.origin != null && $Object.hasOwnProperty.call(message, "origin"))
                     writer.uint32(242).string(message.origin);
                 if (message.writePolicy != null && $Object.hasOwnProperty.call(message, "writePolicy"))
@@ -3061,6 +3070,13 @@ export const cache = $root.cache = (() => {
                                 break;
                             message.oneSlot = reader.bool();
                             message._oneSlot = "oneSlot";
+                            continue;
+                        }
+                    case 21: {
+                            if (wireType !== 2)
+                                break;
+                            message["import"] = reader.stringVerify();
+                            message._import = "import";
                             continue;
                         }
                     }
@@ -18001,6 +18017,7 @@ export const cache = $root.cache = (() => {
                 this.loadsFor = [];
                 this.writesFor = [];
                 this.flushesFor = [];
+                this.relaysFor = {};
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -18021,6 +18038,7 @@ export const cache = $root.cache = (() => {
             OriginWorker.prototype.loadsFor = $util.emptyArray;
             OriginWorker.prototype.writesFor = $util.emptyArray;
             OriginWorker.prototype.flushesFor = $util.emptyArray;
+            OriginWorker.prototype.relaysFor = $util.emptyObject;
 
             OriginWorker.create = function(properties) {
                 return new OriginWorker(properties);
@@ -18064,6 +18082,9 @@ export const cache = $root.cache = (() => {
                 if (message.flushesFor != null && message.flushesFor.length)
                     for (let i = 0; i < message.flushesFor.length; ++i)
                         writer.uint32(114).string(message.flushesFor[i]);
+                if (message.relaysFor != null && $Object.hasOwnProperty.call(message, "relaysFor"))
+                    for (let keys = $Object.keys(message.relaysFor), i = 0; i < keys.length; ++i)
+                        writer.uint32(122).fork().uint32(10).string(keys[i]).uint32(16).uint64(message.relaysFor[keys[i]]).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -18077,7 +18098,7 @@ export const cache = $root.cache = (() => {
                     _depth = 0;
                 if (_depth > $Reader.recursionLimit)
                     throw $Error("max depth exceeded");
-                let end, message, value;
+                let end, message, key, value;
                 if (length === $undefined)
                     end = reader.len;
                 else {
@@ -18220,6 +18241,42 @@ export const cache = $root.cache = (() => {
                             message.flushesFor.push(reader.stringVerify());
                             continue;
                         }
+                    case 15: {
+                            if (wireType !== 2)
+                                break;
+                            if (message.relaysFor === $util.emptyObject)
+                                message.relaysFor = {};
+                            let end2 = reader.size() + reader.pos;
+                            if (end2 > reader.len)
+                                throw $RangeError("index out of range");
+                            reader.len = end2;
+                            key = "";
+                            value = $util.Long ? $util.Long.fromNumber(0, true) : 0;
+                            while (reader.pos < end2) {
+                                let tag2 = reader.tag();
+                                wireType = tag2 & 7;
+                                switch (tag2 >>>= 3) {
+                                case 1:
+                                    if (wireType !== 2)
+                                        break;
+                                    key = reader.stringVerify();
+                                    continue;
+                                case 2:
+                                    if (wireType !== 0)
+                                        break;
+                                    value = reader.uint64();
+                                    continue;
+                                }
+                                reader.skipType(wireType, _depth, tag2);
+                            }
+                            if (reader.pos !== end2)
+                                throw $RangeError("index out of range");
+                            reader.len = end;
+                            if (key === "__proto__")
+                                $util.makeProp(message.relaysFor, key);
+                            message.relaysFor[key] = value;
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -18238,6 +18295,128 @@ export const cache = $root.cache = (() => {
             };
 
             return OriginWorker;
+        })();
+
+        v1.ImportChunk = (function() {
+
+            const ImportChunk = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            ImportChunk.prototype.data = $util.newBuffer([]);
+            ImportChunk.prototype.namespace = "";
+            ImportChunk.prototype.term = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            ImportChunk.prototype.configVersion = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+
+            ImportChunk.create = function(properties) {
+                return new ImportChunk(properties);
+            };
+
+            ImportChunk.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.data != null && $Object.hasOwnProperty.call(message, "data") && message.data.length)
+                    writer.uint32(10).bytes(message.data);
+                if (message.namespace != null && $Object.hasOwnProperty.call(message, "namespace") && message.namespace !== "")
+                    writer.uint32(18).string(message.namespace);
+                if (message.term != null && $Object.hasOwnProperty.call(message, "term") && (typeof message.term === "object" ? message.term.low || message.term.high : message.term !== 0))
+                    writer.uint32(24).uint64(message.term);
+                if (message.configVersion != null && $Object.hasOwnProperty.call(message, "configVersion") && (typeof message.configVersion === "object" ? message.configVersion.low || message.configVersion.high : message.configVersion !== 0))
+                    writer.uint32(32).uint64(message.configVersion);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            ImportChunk.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.cache.v1.ImportChunk();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.bytes()).length)
+                                message.data = value;
+                            else
+                                delete message.data;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.namespace = value;
+                            else
+                                delete message.namespace;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.term = value;
+                            else
+                                delete message.term;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.configVersion = value;
+                            else
+                                delete message.configVersion;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return ImportChunk;
         })();
 
         v1.WorkerMessage = (function() {
@@ -18357,11 +18536,12 @@ export const cache = $root.cache = (() => {
             OriginTask.prototype.write = null;
             OriginTask.prototype.inspect = null;
             OriginTask.prototype.flush = null;
+            OriginTask.prototype.relay = null;
 
             let $oneOfFields;
 
             $Object.defineProperty(OriginTask.prototype, "task", {
-                get: $util.oneOfGetter($oneOfFields = ["load", "write", "inspect", "flush"]),
+                get: $util.oneOfGetter($oneOfFields = ["load", "write", "inspect", "flush", "relay"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -18390,6 +18570,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(48).uint32(message.inspect);
                 if (message.flush != null && $Object.hasOwnProperty.call(message, "flush"))
                     $root.cache.v1.FlushTask.encode(message.flush, writer.uint32(58).fork(), _depth + 1).ldelim();
+                if (message.relay != null && $Object.hasOwnProperty.call(message, "relay"))
+                    writer.uint32(66).bytes(message.relay);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -18476,6 +18658,13 @@ export const cache = $root.cache = (() => {
                                 break;
                             message.flush = $root.cache.v1.FlushTask.decode(reader, reader.size(), $undefined, _depth + 1, message.flush);
                             message.task = "flush";
+                            continue;
+                        }
+                    case 8: {
+                            if (wireType !== 2)
+                                break;
+                            message.relay = reader.bytes();
+                            message.task = "relay";
                             continue;
                         }
                     }

@@ -100,6 +100,7 @@ export declare const invalidationServiceDefinition: {
 /** cache.v1.OriginService */
 export declare const originServiceDefinition: {
   readonly work: MethodDefinition<typeof cache.v1.WorkerMessage, typeof cache.v1.OriginTask, true, true>;
+  readonly import: MethodDefinition<typeof cache.v1.ImportChunk, typeof cache.v1.ImportChunk, true, true>;
   readonly sampleKeys: MethodDefinition<typeof cache.v1.SampleKeysRequest, typeof cache.v1.SampleKeysResponse, false, false>;
   readonly listWorkers: MethodDefinition<typeof cache.v1.ListWorkersRequest, typeof cache.v1.ListWorkersResponse, false, false>;
   readonly inspect: MethodDefinition<typeof cache.v1.InspectRequest, typeof cache.v1.Inspection, false, false>;

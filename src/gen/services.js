@@ -491,6 +491,15 @@ export const originServiceDefinition = {
     responseSerialize: (message) => cache.v1.OriginTask.encode(message).finish(),
     responseDeserialize: (bytes) => cache.v1.OriginTask.decode(bytes),
   },
+  import: {
+    path: "/cache.v1.OriginService/Import",
+    requestStream: true,
+    responseStream: true,
+    requestSerialize: (message) => cache.v1.ImportChunk.encode(message).finish(),
+    requestDeserialize: (bytes) => cache.v1.ImportChunk.decode(bytes),
+    responseSerialize: (message) => cache.v1.ImportChunk.encode(message).finish(),
+    responseDeserialize: (bytes) => cache.v1.ImportChunk.decode(bytes),
+  },
   sampleKeys: {
     path: "/cache.v1.OriginService/SampleKeys",
     requestStream: false,

@@ -20,6 +20,9 @@ export type OriginReads = "none" | "read_through";
 /** Where writes go: into the cache only, or into the origin, too: first or later (PROTOCOL §14). */
 export type WritePolicy = "cache" | "write_through" | "write_behind";
 
+/** How far the import of an old Redis has come (PROTOCOL §19). */
+export type ImportPhase = "none" | "following" | "switched" | "returning" | "finished";
+
 /** The fields of all settings. */
 type Common<T> = {
   /** The name in the API and on the command line. The protocol's messages use it in camel case. */
@@ -248,6 +251,15 @@ const laterSettings = {
     since: 3,
     help: "keeps all keys in one slot: scripts, transactions and commands may use any of them",
   }),
+  import: choice<ImportPhase>(
+    "import",
+    ["none", "following", "switched", "returning", "finished"],
+    {
+      default: "none",
+      since: 3,
+      help: "whether an old Redis still decides about the items; `cachectl import` sets it",
+    },
+  ),
 };
 
 const namespaceSettings = { ...firstSettings, ...laterSettings };

@@ -7,6 +7,8 @@ import { CacheError } from "../model/cache-error.js";
 import { namespaceNameProblem } from "../model/namespace-schema.js";
 import { type ConnectOptions, isEndpoint } from "../sdk/options.js";
 import type { SecurityOptions } from "../sdk/security-options.js";
+import type { ImportOptions } from "./import/importer.js";
+import { oldAddressOf } from "./import/old-address.js";
 import type { ServiceSettings } from "./service-source.js";
 
 /** The mapping of a table's rows to items. */
@@ -52,6 +54,8 @@ export type OriginOptions = {
   readonly queries?: boolean | readonly string[] | undefined;
   /** HTTP services that namespaces with `origin=read_through` are loaded from, by namespace. */
   readonly services?: Readonly<Record<string, ServiceOptions>> | undefined;
+  /** An old Redis to follow while applications move over, as by `cachectl import --follow`. */
+  readonly import?: string | ImportOptions | undefined;
   /** The most connections for loads and writes. Default: 10 */
   readonly connections?: number | undefined;
   /** Whether to compare a few cached items with their rows every ten seconds. Default: true */
@@ -87,6 +91,7 @@ export type OriginSettings = {
   /** Tables whose changes invalidate cached results of queries; undefined = none. */
   readonly queries?: "all" | readonly TablePlace[] | undefined;
   readonly services: ReadonlyMap<string, ServiceSettings>;
+  readonly import: ImportOptions | undefined;
   readonly connections: number;
   readonly inspects: boolean;
   readonly replicas: readonly string[];
@@ -98,7 +103,7 @@ export type OriginSettings = {
 
 const allowed = [
   ...["cache", "postgres", "publication", "tables", "replicas", "slot", "name"],
-  ...["queries", "services", "connections", "inspect", "tls", "token"],
+  ...["queries", "services", "connections", "inspect", "tls", "token", "import"],
 ];
 const connectionsMax = 1000;
 const knownOfTable = ["namespace", "key", "tags", "value", "follow"];
@@ -120,7 +125,8 @@ export function originSettings(options: OriginOptions): OriginSettings {
     throw invalid(`${field} is a name of at most ${max} letters a-z, digits and _`);
   }
   const { services = {}, tables: mapped = {}, connections = 10, inspect = true } = options;
-  const isDatabase = options.postgres !== undefined || Object.keys(services).length === 0;
+  const hasOthers = Object.keys(services).length > 0 || options.import !== undefined;
+  const isDatabase = options.postgres !== undefined || !hasOthers;
   const tables = Object.entries(objectOf("tables", mapped)).map(([name, one]) =>
     tableOf(name, one),
   );
@@ -139,6 +145,7 @@ export function originSettings(options: OriginOptions): OriginSettings {
     tables,
     queries,
     services: servicesOf(services),
+    import: options.import === undefined ? undefined : importOf(options.import),
     connections,
     inspects: inspect,
     replicas: listOf("replicas", options.replicas ?? []).map((url) => urlOf("replicas", url)),
@@ -164,6 +171,21 @@ export function followedTables({
 /** Whether a table has the place. */
 export function isAt({ schema, table }: TablePlace): (other: TablePlace) => boolean {
   return (other) => other.schema === schema && other.table === table;
+}
+
+function importOf(given: unknown): ImportOptions {
+  const fields = typeof given === "string" ? { url: given } : objectOf("import", given);
+  const texts = ["url", "password", "namespace", "ca", "cert", "key"];
+  demandKnown("import.", fields, [...texts, "databases"]);
+  const { databases = [0], ...rest } = fields;
+  for (const [name, value] of Object.entries(rest)) textOf(`import.${name}`, value);
+  const numbers = listOf("import.databases", databases);
+  if (numbers.length === 0 || !numbers.every((one) => Number.isInteger(one) && Number(one) >= 0)) {
+    throw invalid("import.databases is a list of numbers, such as [0, 2]");
+  }
+  const options = fields as ImportOptions;
+  oldAddressOf(options);
+  return options;
 }
 
 function queriesOf(given: unknown): OriginSettings["queries"] {

@@ -2,18 +2,16 @@
 // changed, and loads and writes items for the nodes. Any number of workers may run with the same
 // options. One of them follows the log, and another takes over when it ends.
 
-import { setMaxListeners } from "node:events";
+import { once, setMaxListeners } from "node:events";
 import { hostname } from "node:os";
 import { setTimeout as delay } from "node:timers/promises";
 import type { ChangeFeed } from "../changes/change-feed.js";
 import type { Targets } from "../changes/targets.js";
 import type { Logger } from "../ports/logger.js";
 import { type CacheClient, connect } from "../sdk/cache-client.js";
-import { channelTo } from "../sdk/call/channel-pool.js";
-import { SecureChannels } from "../sdk/call/secure-channel.js";
-import { resolveOptions } from "../sdk/options.js";
 import { cure, Database, databaseTrouble } from "./database.js";
 import { Fence } from "./fence.js";
+import { clusterOf, Importer, type ImportStatus } from "./import/index.js";
 import type { OriginInspection } from "./inspector.js";
 import { Invalidations } from "./invalidations.js";
 import { followLog } from "./log-stream.js";
@@ -61,6 +59,8 @@ export type OriginStatus = {
   /** Items that it compared with their rows, and those that stayed wrong. */
   readonly inspected: number;
   readonly wrong: number;
+  /** The databases of an old Redis that it follows now. */
+  readonly imports: readonly ImportStatus[];
 };
 
 /** Where a worker writes its log. Default: nowhere. */
@@ -74,6 +74,7 @@ const followerConnections = 2;
 const waitingMs = 500;
 const failedMsMin = 250;
 const failedMsMax = 10_000;
+const importAgainMs = 1000;
 /** How often a worker inspects its namespaces by itself, and how many items of each. */
 const inspectionEveryMs = 10_000;
 const inspectionSample = 50;
@@ -102,6 +103,7 @@ export class OriginWorker implements AsyncDisposable {
   /** How far the last stream has heard of the log. */
   #followed = 0n;
   readonly #working: Promise<unknown>;
+  #importer: Importer | undefined;
 
   private constructor(
     settings: OriginSettings,
@@ -129,7 +131,8 @@ export class OriginWorker implements AsyncDisposable {
     });
     // Everything that the worker waits for listens to its end.
     setMaxListeners(0, this.#end.signal);
-    this.#working = Promise.all([this.#work(), this.#inspectNowAndThen()]);
+    const importing = this.#import(parts.dial);
+    this.#working = Promise.all([this.#work(), this.#inspectNowAndThen(), importing]);
   }
 
   /**
@@ -142,8 +145,6 @@ export class OriginWorker implements AsyncDisposable {
   static async start(options: OriginOptions, reports: OriginReports = {}): Promise<OriginWorker> {
     const settings = originSettings(options);
     const { postgres, replicas, connections } = settings;
-    const { security } = resolveOptions(settings.client);
-    const secure = security && new SecureChannels(security);
     const pg = postgres === undefined ? undefined : await loadPg();
     const cache = await connect(settings.client);
     const open: Database[] = [];
@@ -164,7 +165,7 @@ export class OriginWorker implements AsyncDisposable {
     const fence = rows && new Fence(rows.database, () => cache.map.clusterId);
     const tasks = new OriginTasks(cache, sourcesOf(settings, rows && fence && { ...rows, fence }));
     const close = () => Promise.all(open.map((one) => one[Symbol.asyncDispose]()));
-    const dial = (address: string) => channelTo(address, { proxy: false, secure });
+    const { dial } = clusterOf(cache, { ...settings.client, proxy: false });
     return new OriginWorker(settings, reports, { cache, databases, tasks, close, dial });
   }
 
@@ -178,6 +179,7 @@ export class OriginWorker implements AsyncDisposable {
       ...this.#counts,
       ...done,
       failures: this.#counts.failures + failures,
+      imports: this.#importer?.statuses() ?? [],
     };
   }
 
@@ -210,7 +212,7 @@ export class OriginWorker implements AsyncDisposable {
   }
 
   #described() {
-    const { trouble, ...status } = this.status();
+    const { trouble, imports: _imports, ...status } = this.status();
     // Without a worker that follows the log, or is about to, a write's outcome could be lost to the
     // cache. Whoever begins invalidates what was committed before.
     const isFollowed = this.#feed !== undefined || this.#hasSlot || this.#state === "waiting";
@@ -249,6 +251,25 @@ export class OriginWorker implements AsyncDisposable {
         if (!isWaiting) pauseMs = Math.min(2 * pauseMs, failedMsMax);
       }
     }
+  }
+
+  /** Follows the old Redis, if there is one. It may be down for a while when the worker starts. */
+  async #import(dial: NodeLinksParts["dial"]): Promise<void> {
+    const { signal } = this.#end;
+    const options = this.#settings.import;
+    const parts = { cache: this.#cache, dial, logger: this.#reports.logger };
+    while (options !== undefined && !signal.aborted && this.#importer === undefined) {
+      try {
+        this.#importer = await Importer.start(options, parts);
+        this.#waitsFor("import", undefined);
+      } catch (error) {
+        this.#waitsFor("import", databaseTrouble(error));
+        await delay(importAgainMs, undefined, { signal }).catch(() => undefined);
+      }
+    }
+    if (this.#importer === undefined) return;
+    if (!signal.aborted) await once(signal, "abort");
+    await this.#importer.close();
   }
 
   async #follow({ primary, replicas }: Databases, onFollowing: () => void): Promise<void> {

@@ -80,6 +80,13 @@ async function work({ options, http }: OriginFile): Promise<void> {
   });
 }
 
+const importGauges = [
+  ["holdfast_import_complete", "isComplete"],
+  ["holdfast_import_pending_keys", "pending"],
+  ["holdfast_import_skipped_keys", "skipped"],
+  ["holdfast_import_different_keys", "different"],
+] as const;
+
 function measure(status: OriginStatus, metrics: PrometheusMetrics): void {
   const { changes, invalidated, loads, writes, failures, inspected, wrong } = status;
   const total = (name: string, value: number): void => {
@@ -94,9 +101,17 @@ function measure(status: OriginStatus, metrics: PrometheusMetrics): void {
   total("holdfast_origin_wrong_total", wrong);
   metrics.gauge("holdfast_origin_following", status.state === "following" ? 1 : 0);
   metrics.gauge("holdfast_origin_lag_bytes", status.lagBytes);
+  for (const [name, field] of importGauges) {
+    const rows = status.imports.map((one) => {
+      return { labels: { namespace: one.namespace }, value: Number(one[field]) };
+    });
+    metrics.show({ name, kind: "gauge" }, rows);
+  }
 }
 
 function notReady({ state, trouble }: OriginStatus): string | undefined {
+  // It has no log to follow.
+  if (state === "serving") return trouble;
   return state === "following" || state === "waiting" ? undefined : (trouble ?? state);
 }
 

@@ -58,6 +58,8 @@ import { GrpcServer } from "./grpc/server.js";
 import { ApiCalls } from "./http/api-calls.js";
 import { CommandDoor } from "./http/command-door.js";
 import { HttpServer } from "./http/server.js";
+import { ImportGate } from "./import/import-gate.js";
+import { ImportedCache, importedInvalidations, importedKeys } from "./import/imported-cache.js";
 import type { NodeConfig } from "./node-config.js";
 import { measureFlushes, measureNode } from "./node-gauges.js";
 import { Outside } from "./outside.js";
@@ -170,7 +172,7 @@ async function compose(
   const clusterVersion = () => node.state.clusterVersion;
   const scans = { cache, slots, clock: systemClock, map: () => node.map(), clusterVersion };
   const keys: KeyScan = new KeyScan(scans);
-  const data = { cache: front, invalidations, keys };
+  const data = importsOf(node, { cache: front, invalidations, keys, workers: origins.workers });
   const meter = new RequestMeter((namespace) => node.state.namespaces.has(namespace));
   const bounds = new ClientBounds(config.rates, systemClock);
   const redis = redisDoors(config, {
@@ -193,6 +195,7 @@ async function compose(
     topology: topologyOf(node),
     admin: { ...backend, reload: () => reload.run() },
     origins,
+    imports: { gate: data.imports, redis },
   });
   const shown = consoleOf({ node, backend, meter, guard, isSecure: tls !== undefined });
   const counted = { metrics, meter, syncs, byNamespace: config.namespaceMetrics };
@@ -223,6 +226,27 @@ async function compose(
     logger.flush();
   };
   return { node, logger, leave: leaving(node, grpc), ...endings(node, stop) };
+}
+
+/** The data plane as clients see it, of which an old Redis may still answer a part. */
+function importsOf(
+  node: NodeDriver,
+  data: {
+    readonly cache: OriginCache;
+    readonly invalidations: InvalidationService;
+    readonly keys: KeyScan;
+    readonly workers: Pick<OriginWorkers, "ask">;
+  },
+) {
+  const clock = systemClock;
+  const gate = new ImportGate({ ...data, clock, namespaces: () => node.state.namespaces });
+  const parts = { gate, clock, map: () => node.map() };
+  return {
+    imports: gate,
+    cache: new ImportedCache(data.cache, parts),
+    invalidations: importedInvalidations(data.invalidations, gate),
+    keys: importedKeys(data.keys, parts),
+  };
 }
 
 function commandDoorOf(
@@ -311,12 +335,12 @@ function httpServer(
 
 type RedisParts = Pick<
   RedisDoorsOptions,
-  "bounds" | "guard" | "invalidations" | "keys" | "logger" | "node" | "slots"
+  "bounds" | "guard" | "imports" | "invalidations" | "keys" | "logger" | "node" | "slots"
 > & {
   readonly tls: Awaited<ReturnType<typeof openTls>>;
   readonly backend: AdminBackend;
   readonly meter: RequestMeter;
-  readonly cache: OriginCache;
+  readonly cache: ImportedCache;
 };
 
 function redisDoors(config: NodeConfig, { tls, backend, meter, ...parts }: RedisParts): RedisDoors {

@@ -36,12 +36,18 @@ export type KeyScanRequest = {
   /** Of the caller's connection, if copies may answer; see {@link ExecuteOptions}. */
   readonly past?: ExecuteOptions["past"];
   readonly readMode?: ReadMode | undefined;
+  /** For the old Redis of an import: only keys of this type. */
+  readonly type?: string | undefined;
+  /** Whether it wants the cluster's own keys, also while an old Redis decides. */
+  readonly isImporter?: boolean | undefined;
 };
 
 /** Some keys. `cursor` 0 = there are no more. */
 export type ScannedKeys = {
   readonly found: ScanReply["found"];
   readonly cursor: number;
+  /** Whether all have the type that was asked for. They come without their heads then. */
+  readonly isOfType?: boolean;
 };
 
 export type KeyScanOptions = {

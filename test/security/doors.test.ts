@@ -69,6 +69,7 @@ const doors: Readonly<Record<string, readonly string[]>> = {
       (name) => `CacheService/${name}`,
     ),
     "OriginService/Work",
+    "OriginService/Import",
     "OriginService/SettleFailed",
   ],
   "see a namespace's settings and statistics": [
@@ -168,6 +169,7 @@ function requestOf({ path, requestSerialize }: Method): Buffer {
     return Buffer.from(cache.v1.SessionRequest.encode({ operations: [{ tag: 1, get }] }).finish());
   }
   if (path.endsWith("/Work")) return requestSerialize({ worker: { loadsFor: ["orders"] } });
+  if (path.endsWith("/Import")) return requestSerialize({ namespace: "orders" });
   const more = path.endsWith("/Subscribe") ? { namespaces: ["orders"], probe: 1 } : {};
   const items = [{ get }];
   return requestSerialize({ ...get, name: "orders", service: "", items, ...more });

@@ -31,7 +31,9 @@ const settings = (action: Action): AccessRule => ({
   needs: ({ name }: Named) => ({ action, namespace: name }),
 });
 
-type Worker = Readonly<Record<"flushesFor" | "loadsFor" | "writesFor", readonly string[]>>;
+type Worker = Readonly<Record<"flushesFor" | "loadsFor" | "writesFor", readonly string[]>> & {
+  readonly relaysFor: Readonly<Record<string, number>>;
+};
 
 type Lists = {
   readonly namespaces?: readonly Named[];
@@ -124,6 +126,7 @@ const services: Readonly<Record<string, Readonly<Record<string, AccessRule>>>> =
   "cache.v1.AdminService": admin,
   "cache.v1.OriginService": {
     Work: "asks for each part",
+    Import: "asks for each part",
     SampleKeys: item("read"),
     Inspect: item("read"),
     ListFailed: item("read"),
@@ -136,6 +139,9 @@ const services: Readonly<Record<string, Readonly<Record<string, AccessRule>>>> =
           loadsFor: worker.loadsFor.filter((name) => seen.has(name)),
           writesFor: worker.writesFor.filter((name) => seen.has(name)),
           flushesFor: worker.flushesFor.filter((name) => seen.has(name)),
+          relaysFor: Object.fromEntries(
+            Object.entries(worker.relaysFor).filter(([name]) => seen.has(name)),
+          ),
         })),
       }),
     },

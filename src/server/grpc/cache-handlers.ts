@@ -166,7 +166,8 @@ function scanHandler(
     context,
     (request, deadline, reply) => {
       const { cursor, count, prefix, pattern } = request;
-      inRange("cursor", cursor, 0, cursorEnd - 1);
+      // The upper half belongs to the old server of an import.
+      inRange("cursor", cursor, 0, 2 * cursorEnd - 1);
       inRange("count", count, 0, limits.scanKeysMax);
       const namespace = namespaceName(request.namespace);
       const what = { namespace, cursor, prefix, pattern, headBytes: 0 };

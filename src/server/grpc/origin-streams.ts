@@ -93,8 +93,10 @@ export class OriginStreams {
   }
 
   /** A worker decides what readers get. @throws {CacheError} PERMISSION_DENIED */
-  #demand(call: Call, { loadsFor, writesFor, flushesFor }: cache.v1.OriginWorker): void {
-    for (const namespace of new Set([...loadsFor, ...writesFor, ...flushesFor])) {
+  #demand(call: Call, worker: cache.v1.OriginWorker): void {
+    const { loadsFor, writesFor, flushesFor, relaysFor } = worker;
+    const imported = Object.keys(relaysFor);
+    for (const namespace of new Set([...loadsFor, ...writesFor, ...flushesFor, ...imported])) {
       const refusal = this.#context.guard.mayDo(callerOf(call), "write", namespace);
       if (refusal !== undefined) throw refusal;
     }
@@ -146,6 +148,8 @@ function taskMessage({ id, namespace, task, waitMs }: GivenTask): cache.v1.Origi
       return { ...given, load: task.key };
     case "inspect":
       return { ...given, inspect: task.sample };
+    case "relay":
+      return { ...given, relay: task.question };
     case "write":
       return { ...given, write: rowMessage(task) };
     case "flush":

@@ -16,6 +16,7 @@ import { MeteredCache, meteredInvalidations } from "../../service/traffic/metere
 import type { RequestMeter } from "../../service/traffic/request-meter.js";
 import { acceptCall, withFrames } from "../../stream/grpc-stream.js";
 import type { ApiService } from "../http/api-calls.js";
+import { type ImportBackend, ImportStreams } from "../import/import-streams.js";
 import type { DoorGuard } from "../security/guard.js";
 import { adminHandlers, type NodeBackend } from "./admin-handlers.js";
 import { type CacheBackend, cacheHandlers } from "./cache-handlers.js";
@@ -38,6 +39,7 @@ export type GrpcServerOptions = {
   readonly topology: TopologyBackend;
   readonly admin: NodeBackend;
   readonly origins: OriginBackend;
+  readonly imports: ImportBackend;
   /** Counts the clients' requests. */
   readonly meter: RequestMeter;
   readonly transport: Pick<TcpPeerTransport, "accept">;
@@ -78,6 +80,7 @@ export class GrpcServer {
   readonly #frames: FrameDoor;
   readonly #port: SharedPort;
   readonly #origins: OriginStreams;
+  readonly #imports: ImportStreams;
 
   constructor(options: GrpcServerOptions) {
     const { context, transport, meter } = options;
@@ -88,6 +91,7 @@ export class GrpcServer {
     this.#sessions = new Sessions(context, { ...session, self: options.topology.self });
     this.#subscribers = new SubscribeStreams(context, options.cache.invalidations.subscriptions);
     this.#origins = new OriginStreams(context, options.origins);
+    this.#imports = new ImportStreams(context, options.imports);
     this.#server = new Server({
       "grpc.max_receive_message_length": receivedBytesMax,
       "grpc.max_send_message_length": -1,
@@ -127,7 +131,10 @@ export class GrpcServer {
       subscribe: this.#subscribers.accept,
       trace: traceHandler(context, options.cache.invalidations.receipts),
     });
-    server.addService(tolerant(originServiceDefinition), this.#origins.handlers);
+    server.addService(tolerant(originServiceDefinition), {
+      ...this.#origins.handlers,
+      import: this.#imports.accept,
+    });
     server.addService(
       { exchange },
       {
@@ -171,6 +178,7 @@ export class GrpcServer {
     this.#sessions.finish();
     this.#subscribers.finish();
     this.#origins.finish();
+    this.#imports.finish();
     return new Promise((resolve) => {
       const cut = setTimeout(() => {
         this.#server.forceShutdown();

@@ -53,6 +53,8 @@ export type Client = Subscriber & {
   /** Milliseconds since 1970. */
   readonly since: number;
   readonly services: Services;
+  /** Whether it copies the items of an old Redis; see {@link Visitor.isImporter}. */
+  readonly isImporter: boolean;
   name: string;
   readonly library: { name: string; version: string };
   version: RespVersion;

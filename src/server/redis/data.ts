@@ -13,9 +13,10 @@ import {
   type RequestIdentity,
   waitMsOf,
 } from "../../model/data-request.js";
-import type { NodeId, Sequence, Slot } from "../../model/ids.js";
+import type { NodeId, Sequence, ShardId, Slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { ReadMode } from "../../model/namespace-config.js";
+import { noSequence } from "../../model/sequence.js";
 import type { ShardMap } from "../../model/shard-map.js";
 import { slotOf } from "../../model/slot.js";
 import type { Clock } from "../../ports/clock.js";
@@ -25,6 +26,8 @@ import type { CacheService } from "../../service/cache-service.js";
 import type { OneSlots } from "../../service/one-slots.js";
 import type { Caller } from "../../service/ongoing.js";
 import type { OwnPast } from "../../service/own-past.js";
+import type { ImportGate } from "../import/import-gate.js";
+import { relayStep } from "../import/relayed-steps.js";
 import { type ItemCommand, keyPlacesOf, keysOf } from "./command.js";
 import type { Databases } from "./databases.js";
 import { itemCommand } from "./item-commands.js";
@@ -49,6 +52,8 @@ export type DataClient = {
   readonly readMode?: ReadMode | undefined;
   /** Whether it said that it wants to read copies: READONLY. */
   readonly readsCopies?: boolean;
+  /** Whether it reaches the cluster's own items while the old Redis of an import decides. */
+  readonly isImporter?: boolean;
 };
 
 export type DataOptions = {
@@ -57,6 +62,7 @@ export type DataOptions = {
   readonly cache: Pick<CacheService, "execute">;
   readonly databases: Pick<Databases, "begin" | "isUnused">;
   readonly slots: OneSlots;
+  readonly imports: ImportGate;
   readonly clock: Clock;
   readonly self: NodeId;
   /** Unlike that of any other process. */
@@ -163,7 +169,8 @@ export class Data {
       return this.#spread(client, command, words, { how, groups: [...bySlot.values()] });
     }
     const key = words[places[0] ?? -1] ?? emptyBytes;
-    if (command.isLong === true && this.options.clusterVersion() >= partsSince) {
+    const isInParts = command.isLong === true && !this.#isRelayed(client);
+    if (isInParts && this.options.clusterVersion() >= partsSince) {
       return readLong(words, (work) => this.step(client, key, { work, ...how }));
     }
     const answer = await this.step(client, key, { work: commandsOf([words]), ...how });
@@ -171,7 +178,53 @@ export class Data {
   }
 
   /** Runs a step on the slot of a key. */
-  async step(
+  step(client: DataClient, key: Uint8Array, how: StepHow): Promise<StepAnswer> {
+    if (this.#isRelayed(client)) return this.#relay(client, key, how);
+    const isLate =
+      client.isImporter && this.options.imports.phaseOf(client.namespace) !== "following";
+    // Its copy would replace what clients have written since the switch.
+    if (isLate && !how.isRead) {
+      return Promise.resolve(errorReply("TRYAGAIN the namespace does not follow an old server"));
+    }
+    return this.#stepHere(client, key, how);
+  }
+
+  #isRelayed({ namespace, isImporter }: DataClient): boolean {
+    return isImporter !== true && this.options.imports.relays(namespace);
+  }
+
+  /** Lets the old server of an import run a step. */
+  async #relay(client: DataClient, key: Uint8Array, how: StepHow): Promise<StepAnswer> {
+    const { imports, clock, tracking } = this.options;
+    const { version, namespace, tracker } = client;
+    const { work, isRead, watched = [], keeps, turn } = how;
+    const moved = key.length === 0 ? undefined : this.redirection(client, key);
+    if (moved !== undefined) return moved;
+    const read = keeps ? readBy(work) : [];
+    const answered = tracker && keeps ? tracking.sends(tracker, namespace, read) : undefined;
+    const written = writtenBy(work);
+    const deadline = after(clock.now(), limits.defaultDeadlineMs);
+    const step = { version, namespace, key, work, watched, written, isRead, deadline };
+    const answer = await relayStep(imports, { ...step, waitMs: turn?.waitMs });
+    if (answer === undefined || answer instanceof CacheError) {
+      answered?.();
+      return answer === undefined ? this.#stepHere(client, key, how) : errorOf(answer);
+    }
+    // A client that keeps values hears of a change when the importer has copied it.
+    const seen = read.map((one) => ({
+      key: one,
+      isRead: true,
+      version: 0,
+      isNew: false,
+      ttlMs: -1,
+    }));
+    answered?.({ record: { shard: 0 as ShardId, sequence: noSequence }, isChanged: false, seen });
+    if (tracker && !tracker.isNoLoop && !isRead) tracker.changed.push({ namespace, keys: written });
+    const replies = answer.replies.map((bytes): Reply => ({ kind: "encoded", bytes }));
+    return { isAborted: answer.isAborted, replies };
+  }
+
+  async #stepHere(
     client: DataClient,
     key: Uint8Array,
     { work, isRead, watched = [], keeps = false, isForCopies = false, turn }: StepHow,
@@ -192,7 +245,9 @@ export class Data {
     const { waitMs = 0, waitedMs = 0, identity, caller } = turn ?? {};
     // A read may be repeated without it, and need not be remembered.
     const own = isRead ? undefined : identity;
-    const rest = { isRead, writeConcern: undefined, identity: own, readMode, waitMs, waitedMs };
+    // A copy that a failover loses would bring back the value from before it.
+    const writeConcern = client.isImporter ? ("insync" as const) : undefined;
+    const rest = { isRead, writeConcern, identity: own, readMode, waitMs, waitedMs };
     if (call.length > callBytesMax) {
       return errorReply(`ERR a request on one slot has at most ${callBytesMax} bytes`);
     }

@@ -21,6 +21,7 @@ import type { InvalidationService } from "../../service/invalidation/invalidatio
 import type { KeyScan } from "../../service/key-scan.js";
 import type { OneSlots } from "../../service/one-slots.js";
 import type { ClientBounds } from "../client-bounds.js";
+import type { ImportGate } from "../import/import-gate.js";
 import type { DoorGuard } from "../security/guard.js";
 import { TurnShare } from "../turn-share.js";
 import { allCommands } from "./all-commands.js";
@@ -47,8 +48,9 @@ import { bytesOf } from "./words.js";
 export type RedisDoorsOptions = {
   readonly node: NodeDriver;
   readonly cache: Pick<CacheService, "execute" | "readInto" | "setNow">;
-  readonly invalidations: InvalidationService;
-  readonly keys: KeyScan;
+  readonly invalidations: Pick<InvalidationService, "invalidate" | "subscriptions">;
+  readonly keys: Pick<KeyScan, "scan">;
+  readonly imports: ImportGate;
   readonly slots: OneSlots;
   readonly statistics: Pick<NamespaceStatistics, "ask">;
   readonly admin: Pick<AdminService, "change">;
@@ -216,7 +218,7 @@ export class RedisDoors {
 
   #createServices(): Services {
     const { node, cache, admin, invalidations, statistics, clock, slots } = this.#options;
-    const { advertised, version } = this.#options;
+    const { advertised, version, imports, keys } = this.#options;
     const { self, calls, bootId } = node;
     const map = () => node.map();
     const clusterVersion = () => node.state.clusterVersion;
@@ -239,6 +241,7 @@ export class RedisDoors {
       ...shared,
       cache,
       databases,
+      imports,
       processName: `wait-${bootId}`,
       slots,
       tracking,
@@ -252,7 +255,6 @@ export class RedisDoors {
         return shard?.primary?.node === self && node.shard(shard.id)?.mayServe() === true;
       },
     });
-    const { keys } = this.#options;
     const keyspace = new Keyspace({ node, keys, clock, databases, invalidations, statistics });
     const port = Number(advertised.slice(advertised.lastIndexOf(":") + 1)) || 0;
     const scripts = new ScriptStore(peers);

@@ -33,7 +33,7 @@ export const everyKeyOf: KeyFilter = { pattern: emptyBytes, prefix: emptyBytes, 
 
 export type KeyspaceOptions = {
   readonly node: Pick<NodeDriver, "self" | "state" | "map" | "copies">;
-  readonly keys: KeyScan;
+  readonly keys: Pick<KeyScan, "scan">;
   readonly clock: Clock;
   readonly databases: Databases;
   readonly invalidations: Pick<InvalidationService, "invalidate">;
@@ -73,9 +73,9 @@ export class Keyspace {
     count: number,
     { kind, ...filter }: KeyFilter,
   ): Promise<{ readonly cursor: number; readonly keys: Uint8Array[] } | CacheError> {
-    const { namespace, past, readMode } = client;
+    const { namespace, past, readMode, isImporter } = client;
     if (this.#options.databases.isUnused(namespace)) return { cursor: 0, keys: [] };
-    const mode = { past, readMode };
+    const mode = { past, readMode, isImporter, type: kind };
     const what = { namespace, cursor, count, ...filter, headBytes: kind ? headBytes : 0, ...mode };
     const { node } = this.#options;
     // Clients of a cluster ask each node for its own keys.
@@ -85,7 +85,8 @@ export class Keyspace {
       this.#options.keys.scan(request, this.#deadline(), resolve);
     });
     if (answer instanceof CacheError) return answer;
-    const found = answer.found.filter(({ head }) => kind === undefined || kindOf(head) === kind);
+    const isAny = kind === undefined || answer.isOfType === true;
+    const found = answer.found.filter(({ head }) => isAny || kindOf(head) === kind);
     return { cursor: answer.cursor, keys: found.map(({ key }) => key) };
   }
 

@@ -101,6 +101,7 @@ export class Session implements Client, Holder {
   heldBytes = 0;
   followedBytes = 0;
   readonly isBrief: boolean;
+  readonly isImporter: boolean;
   readonly #options: SharedParts;
   readonly #socket: Wire;
   #bound: ClientBound | undefined;
@@ -146,7 +147,8 @@ export class Session implements Client, Holder {
     this.services = services;
     this.#waits = new Waits(`${services.data.options.processName}-${id}`);
     this.address = `${socket.remoteAddress}:${socket.remotePort}`;
-    this.namespace = services.databases.namespaceOf(0) ?? "";
+    this.namespace = visitor?.namespace ?? services.databases.namespaceOf(0) ?? "";
+    this.isImporter = visitor?.isImporter ?? false;
     this.isBrief = visitor?.isBrief ?? false;
     this.caller = visitor?.caller ?? callerOn(socket, guard);
     this.#parser.isTrusted = this.caller !== undefined;
@@ -328,7 +330,7 @@ export class Session implements Client, Holder {
   /** Answers a plain GET or SET at once. False = it needs the general path. */
   #answerQuickly({ name }: Command): boolean {
     const { caller } = this;
-    if (caller === undefined || this.#due.length > 0) return false;
+    if (caller === undefined || this.#due.length > 0 || this.isImporter) return false;
     if (this.transaction !== undefined || this.tracker !== undefined) return false;
     if (this.#isUnwanted() || (this.version === 2 && this.isSubscriber)) return false;
     const { quick, counts } = this.#options;
@@ -463,10 +465,11 @@ export class Session implements Client, Holder {
     const slots = keys.map(this.services.data.options.slots.slotsOf(this.namespace));
     const isWrite = command.writes === true;
     if (slots.some((slot) => this.#busy.holdsUp(slot, isWrite))) return false;
-    const { servesHere, writesInWait } = this.services.data.options;
+    const { servesHere, writesInWait, imports } = this.services.data.options;
     // A request of many slots takes several turns, even if all of them are here, and so does the
-    // first one of a database.
-    const isLong = slots.length > slotsAtOnce || this.#opensDatabase();
+    // first one of a database, and one that the old server of an import answers.
+    const isRelayed = imports.relays(this.namespace);
+    const isLong = slots.length > slotsAtOnce || this.#opensDatabase() || isRelayed;
     const held = isLong ? [...new Set(slots)] : slots.filter((slot) => !servesHere(slot));
     for (const slot of held) this.#busy.add(slot, isWrite, 1);
     let isOver = false;
@@ -484,15 +487,10 @@ export class Session implements Client, Holder {
         this.#busy.add(slot, isWrite, 1);
       }
     };
-    const first = slots[0];
     // Only a step tells what a client needs that keeps values.
     const isKept = this.tracker !== undefined && (!isWrite || this.tracker.isNoLoop);
-    if (
-      !isKept &&
-      first !== undefined &&
-      slots.length === 1 &&
-      this.#runPlainly(command, words, free)
-    ) {
+    const isPlain = !isKept && !isRelayed && !this.isImporter && slots.length === 1;
+    if (isPlain && this.#runPlainly(command, words, free)) {
       holdOthers();
       return true;
     }

@@ -18,6 +18,8 @@ export type Tracker = {
   mode: TrackingMode;
   /** Only with `bcast`: beginnings of keys; empty = all. Names as in {@link textOf}. */
   prefixes: readonly string[];
+  /** Only with `bcast`: it hears of this namespace alone. Default: of all, as with Redis. */
+  readonly namespace?: string | undefined;
   /** The number of the client that is told instead; 0 = this one. */
   redirect: number;
   /** Whether it does not want to hear of its own changes. */
@@ -245,9 +247,9 @@ export class Tracking {
         const { sequence } = event;
         const key = this.#slots.shown(event.namespace, event.key);
         const name = textOf(key);
-        changed.push({ name, key, record: { shard, sequence } });
+        changed.push({ name, key, namespace: event.namespace, record: { shard, sequence } });
         this.#forget(placeName(event.namespace, name), changed.at(-1)?.record);
-      } else if (event.kind === "namespace") this.#forgetAll();
+      } else if (event.kind === "namespace") this.#forgetAll(event.namespace);
       else if (event.kind === "lost") this.#forgetShard(shard);
       // Nobody here knows which keys have the tag.
       else this.#forgetShard(shard, event.namespace);
@@ -284,7 +286,7 @@ export class Tracking {
   }
 
   /** Tells everybody to forget everything, as Redis does after FLUSHDB. */
-  #forgetAll(): void {
+  #forgetAll(namespace: string): void {
     for (const [name, readers] of this.#readers) {
       for (const [tracker, reading] of readers) {
         if (reading.version === undefined) reading.changedAt = Number.POSITIVE_INFINITY;
@@ -292,7 +294,7 @@ export class Tracking {
       }
       if (readers.size === 0) this.#readers.delete(name);
     }
-    for (const tracker of this.#trackers) this.#clear(tracker);
+    for (const tracker of this.#trackers) if (hears(tracker, namespace)) this.#clear(tracker);
   }
 
   /** Forgets everything of a shard, or only of one namespace in it. */
@@ -304,7 +306,9 @@ export class Tracking {
       const slot = this.#slots.slotsOf(namespace)(bytesOf(key));
       if (shards[slotTable[slot] ?? -1]?.id === shard) this.#forget(name);
     }
-    for (const tracker of this.#trackers) if (tracker.mode === "bcast") this.#clear(tracker);
+    for (const tracker of this.#trackers) {
+      if (tracker.mode === "bcast" && hears(tracker, only)) this.#clear(tracker);
+    }
   }
 
   /** One message is enough for all shards that are heard of in this turn. */
@@ -339,12 +343,22 @@ export function invalidation(keys: readonly Uint8Array[] | null): Reply {
 }
 
 /** A changed key. Its name as in {@link textOf}. */
-type ChangedKey = { readonly name: string; readonly key: Uint8Array; readonly record: LogPlace };
+type ChangedKey = {
+  readonly name: string;
+  readonly key: Uint8Array;
+  readonly namespace: string;
+  readonly record: LogPlace;
+};
+
+/** @param namespace where something has changed; undefined = anywhere */
+function hears(tracker: Tracker, namespace: string | undefined): boolean {
+  return namespace === undefined || (tracker.namespace ?? namespace) === namespace;
+}
 
 /** Tells a client of changed keys: one message for each beginning that it follows. */
 function tellOfBeginnings(
   { prefixes, forget }: Tracker,
-  keys: readonly Omit<ChangedKey, "record">[],
+  keys: readonly Pick<ChangedKey, "name" | "key">[],
 ): void {
   for (const prefix of prefixes.length === 0 ? [""] : prefixes) {
     const fits = new Map(keys.map(({ name, key }) => [name, key]));
@@ -353,7 +367,8 @@ function tellOfBeginnings(
   }
 }
 
-function tellFollower(tracker: Tracker, changed: readonly ChangedKey[]): void {
+function tellFollower(tracker: Tracker, all: readonly ChangedKey[]): void {
+  const changed = all.filter(({ namespace }) => hears(tracker, namespace));
   if (!tracker.isNoLoop) {
     tellOfBeginnings(tracker, changed);
     return;

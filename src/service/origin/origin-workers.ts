@@ -13,7 +13,9 @@ export type OriginTask =
   /** `value` undefined = the row is to be deleted. */
   | { readonly kind: "write"; readonly key: Uint8Array; readonly value: Uint8Array | undefined }
   | { readonly kind: "inspect"; readonly sample: number }
-  | { readonly kind: "flush"; readonly parts: readonly FlushPart[] };
+  | { readonly kind: "flush"; readonly parts: readonly FlushPart[] }
+  /** For the old Redis of an import; see model/relay. */
+  | { readonly kind: "relay"; readonly question: Uint8Array; readonly isRead: boolean };
 
 /** An item as the origin has it. */
 export type OriginItem = {
@@ -47,6 +49,8 @@ export type WorkerView = {
   readonly loadsFor: readonly string[];
   readonly writesFor: readonly string[];
   readonly flushesFor: readonly string[];
+  /** Namespaces whose requests it passes to an old Redis, with its term. */
+  readonly relaysFor?: Readonly<Record<string, number>>;
 };
 
 /** A task as a worker gets it. */
@@ -189,12 +193,23 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
 
   /** The least busy worker that can do the task. */
   #workerFor(kind: OriginTask["kind"], namespace: string): Worker<View> | undefined {
+    if (kind === "relay") return this.#importerOf(namespace);
     let best: Worker<View> | undefined;
     for (const worker of this.#workers) {
       if (worker.view === undefined || !ableFor(kind, worker.view).includes(namespace)) continue;
       if (best === undefined || worker.tasks.size < best.tasks.size) best = worker;
     }
     return best;
+  }
+
+  /** The one with the highest term: all others have been replaced. */
+  #importerOf(namespace: string): Worker<View> | undefined {
+    let best: { readonly worker: Worker<View>; readonly term: number } | undefined;
+    for (const worker of this.#workers) {
+      const term = worker.view?.relaysFor?.[namespace];
+      if (typeof term === "number" && term > (best?.term ?? 0)) best = { worker, term };
+    }
+    return best?.worker;
   }
 
   #tick(now: Instant): void {
@@ -230,8 +245,8 @@ function ableFor(kind: OriginTask["kind"], view: WorkerView): readonly string[] 
   return kind === "flush" ? view.flushesFor : view.loadsFor;
 }
 
-function mayHaveWritten({ kind }: OriginTask): boolean {
-  return kind === "write" || kind === "flush";
+function mayHaveWritten(task: OriginTask): boolean {
+  return task.kind === "relay" ? !task.isRead : task.kind === "write" || task.kind === "flush";
 }
 
 /** No worker got the task. */

@@ -101,6 +101,7 @@ async function begin(client: Client, wish: Wish): Promise<Reply> {
   let isBroken = false;
   const tracker: Tracker = {
     ...wish,
+    namespace: client.isImporter ? client.namespace : undefined,
     own: new OwnChanges(),
     changed: [],
     caching: undefined,

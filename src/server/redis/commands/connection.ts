@@ -10,9 +10,13 @@ import { clientCommand, nameOf } from "./client.js";
 const none = emptyBytes;
 const pong: Reply = { kind: "status", text: "PONG" };
 
-function ping(client: Client, words: Words): Reply {
+function ping(client: Client, words: Words): Reply | Promise<Reply> {
   if (words.length > 2) throw new CommandError("ERR wrong number of arguments for 'ping' command");
-  const { followed, version } = client;
+  const { followed, version, isImporter, services } = client;
+  // As with Redis, an importer has heard of all earlier changes when it gets the reply.
+  if (isImporter && client.tracker !== undefined) {
+    return services.tracking.caughtUp().then(() => pong);
+  }
   const isSubscribed = Object.values(followed).some(({ size }) => size > 0);
   if (isSubscribed && version === 2) return ["pong", words[1] ?? ""];
   return words[1] ?? pong;

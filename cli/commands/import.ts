@@ -1,0 +1,218 @@
+// `cachectl import`: brings the keys of an old Redis over, once or while applications move.
+
+import { setTimeout as delay } from "node:timers/promises";
+import { type Command, InvalidArgumentError } from "commander";
+import {
+  clusterOf,
+  type DatabaseReport,
+  finishImport,
+  Importer,
+  type ImportOptions,
+  type ImportStatus,
+  type ImportView,
+  importFile,
+  importServer,
+  importsOf,
+  turnImport,
+} from "../../src/origin/import/index.js";
+import type { Context } from "../context.js";
+import { type ExitCode, exitCodes, NotFoundError, UsageError } from "../exit-code.js";
+import type { ProgressBar } from "../output/progress.js";
+import { table } from "../output/table.js";
+import { argument, type RegisterVerb } from "../verb.js";
+
+type FromOptions = Pick<ImportOptions, "databases" | "ca" | "cert" | "key"> & {
+  readonly follow?: boolean;
+  readonly replace?: boolean;
+};
+type Forced = { readonly force?: boolean };
+
+const uses = { namespace: true };
+/** Milliseconds after which a follower repeats a state whose numbers alone have changed. */
+const repeatMs = 10_000;
+
+export function addImport(program: Command, register: RegisterVerb): void {
+  const group = program
+    .command("import")
+    .description(
+      "brings the keys of a Redis or Valkey over: `import redis://…`, `import dump.rdb`",
+    );
+  const from = group
+    .command("from", { isDefault: true })
+    .description("copies a server or an RDB file; the word `from` may be left out")
+    .argument("<source>", "redis://user:password@host:6379, rediss://… or the path of a file")
+    .option("--follow", "keeps both sides equal while applications move, until `import finish`")
+    .option("--databases <numbers>", "as 0,2 (default: the URL's, or all with keys)", numbers)
+    .option("--replace", "replaces keys that the cluster has already")
+    .option("--ca <file>", "the authority that signed the old server's certificate")
+    .option("--cert <file>", "a certificate to show to the old server")
+    .option("--key <file>", "its key");
+  register<FromOptions>(
+    from,
+    (context, call) => run(context, argument(call, 0), call.options),
+    uses,
+  );
+  const status = group.command("status").description("how far each import has come");
+  register(status, showStatus, uses);
+  for (const [turn, description, forced] of [
+    ["switch", "lets the cluster decide; the old server is kept equal", "keys or clients are left"],
+    ["back", "lets the old server decide again", "the old server lacks changes"],
+  ] as const) {
+    const command = group.command(turn).description(description);
+    command.option("--force", `also if ${forced}`);
+    register<Forced>(command, (context, { options }) => turnAll(context, turn, options), uses);
+  }
+  const finish = group
+    .command("finish")
+    .description("lets go of the old server after the switch; there is no way back")
+    .option("--force", "before the switch: gives the import up, and empties the namespace");
+  register<Forced>(finish, (context, { options }) => finishAll(context, options), uses);
+}
+
+function numbers(text: string): readonly number[] {
+  if (/^\d{1,4}(?:,\d{1,4})*$/.test(text)) return [...new Set(text.split(",").map(Number))];
+  throw new InvalidArgumentError("it is a list of numbers, such as 0,2.");
+}
+
+async function run(context: Context, source: string, given: FromOptions): Promise<ExitCode> {
+  const { follow = false, replace: replaces = false, ...rest } = given;
+  const isServer = source.includes("://");
+  if (follow && !isServer) throw new UsageError("--follow needs a server: redis://host:6379");
+  if (follow && replaces) throw new UsageError("--replace is for an import without --follow");
+  const password = context.terminal.env["REDISCLI_AUTH"] || undefined;
+  const options = { ...rest, url: source, password, namespace: context.options.namespace };
+  const cluster = clusterOf(await context.connected(), context.clientOptions);
+  if (follow)
+    return followUntilEnd(context, await Importer.start(options, { ...cluster, isAsked: true }));
+  let progress: ProgressBar | undefined;
+  const onBegin = (total: number) => {
+    const goesOn = "interrupted: the keys so far are imported, and the command can be run again";
+    progress = context.progress({ what: "importing", total, goesOn });
+    return (done: number) => progress?.update(Math.min(done, total));
+  };
+  const parts = { ...cluster, replaces, onBegin };
+  const work = isServer ? importServer(options, parts) : importFile(source, options, parts);
+  const reports = await work.finally(() => progress?.[Symbol.dispose]());
+  context.emit(reports, () => reportText(reports));
+  return reports.some(({ skipped }) => skipped > 0) ? exitCodes.failed : exitCodes.ok;
+}
+
+function reportText(reports: readonly DatabaseReport[]): string {
+  if (reports.length === 0) return "there are no keys to import";
+  const counts = ["copied", "kept", "expired", "skipped"] as const;
+  const heads = counts.map((name) => ({ head: name.toUpperCase(), align: "right" }) as const);
+  const rows = reports.map((one) => [
+    one.database,
+    one.namespace,
+    ...counts.map((name) => one[name]),
+  ]);
+  const remarks = reports.flatMap(({ namespace, kept, evicted, skippedKeys }) => [
+    ...skippedKeys.map((example) => `${namespace}: skipped ${example}`),
+    ...(kept > 0 ? [`${namespace}: had ${kept} keys already; --replace replaces them`] : []),
+    ...(evicted > 0 ? [`${namespace}: evicted ${evicted} items; its max_bytes is too small`] : []),
+  ]);
+  return [table([{ head: "DB" }, { head: "NAMESPACE" }, ...heads], rows), ...remarks].join("\n");
+}
+
+/** Tells what happens on stderr, until the import is finished or the user ends the command. */
+async function followUntilEnd(context: Context, importer: Importer): Promise<ExitCode> {
+  let isOver = false;
+  const ended = importer.ended.then(() => {
+    isOver = true;
+  });
+  const shown = new Map<string, { readonly text: string; readonly at: number }>();
+  const narrate = async (): Promise<void> => {
+    while (!isOver) {
+      await Promise.race([ended, delay(500)]);
+      const statuses = importer.statuses();
+      for (const namespace of isOver ? [] : importer.namespaces) {
+        const status = statuses.find((one) => one.namespace === namespace);
+        const text = status ? linesOf(status).join("\n  ") : `${namespace}: waits for its turn`;
+        const last = shown.get(namespace) ?? { text: "", at: 0 };
+        const isNews = last.text.replace(/\d+/g, "") !== text.replace(/\d+/g, "");
+        if (!isNews && (last.text === text || performance.now() - last.at < repeatMs)) continue;
+        shown.set(namespace, { text, at: performance.now() });
+        context.note(text);
+      }
+    }
+  };
+  await context.stoppable(() => void importer.close(), narrate());
+  await importer.close();
+  const isFinished = !context.isInterrupted;
+  return context.emit({ namespaces: importer.namespaces, isFinished }, () =>
+    isFinished
+      ? "the import is finished"
+      : "the import goes on, and needs an importer: before the switch requests fail without one",
+  );
+}
+
+function linesOf(status: ImportStatus): string[] {
+  const { namespace, source, phase, isComplete, scanned, keys, pending, oldClients } = status;
+  const since = status.switchedAt === null ? "" : ` since ${status.switchedAt}`;
+  const role = phase === "following" ? "answers" : `is no longer asked${since}, and is kept equal`;
+  const copy = isComplete
+    ? `all ${keys} keys are copied`
+    : `copied ${scanned} of about ${keys} keys`;
+  const isReady = phase === "following" && isComplete && oldClients?.length === 0;
+  return [
+    `${namespace}: ${source} ${role}`,
+    `${copy}, ${pending} changes are on their way; ${status.relayed} requests were passed on`,
+    `${status.different} of ${status.compared} compared keys differed`,
+    ...status.differentKeys.map((key) => `differed: ${key}`),
+    ...(status.skipped > 0 ? [`${status.skipped} keys cannot be copied`] : []),
+    ...status.skippedKeys.map((example) => `skipped ${example}`),
+    ...(oldClients?.length ? [`still on the old server: ${oldClients.join(", ")}`] : []),
+    ...(status.deafness
+      ? [`changes are not told, so a switch copies all: ${status.deafness}`]
+      : []),
+    ...(status.trouble ? [`failing: ${status.trouble}`] : []),
+    ...(isReady ? ["no other client uses the old server: ready for `cachectl import switch`"] : []),
+  ];
+}
+
+async function showStatus(context: Context): Promise<ExitCode> {
+  const views = await importsOf(await context.connected(), context.options.namespace);
+  const textOf = ({ namespace, phase, status }: ImportView): string => {
+    if (status !== null) return linesOf(status).join("\n  ");
+    const effect = phase === "switched" ? "the old server falls behind" : "requests fail";
+    return `${namespace}: ${phase}, but no importer runs, so ${effect}`;
+  };
+  context.emit(views, () => views.map(textOf).join("\n") || "no import is under way");
+  return views.some(({ status }) => status === null) ? exitCodes.failed : exitCodes.ok;
+}
+
+/** @throws {NotFoundError} when there is none */
+async function namespacesUnderWay(context: Context): Promise<string[]> {
+  const views = await importsOf(await context.connected(), context.options.namespace);
+  if (views.length === 0) throw new NotFoundError("no import is under way");
+  return views.map(({ namespace }) => namespace);
+}
+
+async function turnAll(context: Context, turn: "switch" | "back", { force = false }: Forced) {
+  const namespaces = await namespacesUnderWay(context);
+  const who = turn === "switch" ? "the cluster decides" : "the old server decides again";
+  for (const [at, namespace] of namespaces.entries()) {
+    const goesOn = "interrupted: `cachectl import status` says which side decides";
+    using progress = context.progress({ what: `preparing ${namespace}`, total: undefined, goesOn });
+    const onStatus = ({ scanned, keys, trouble }: ImportStatus) =>
+      progress.update(0, trouble ?? `${scanned} of about ${keys} keys`);
+    await turnImport(context.client, namespace, { turn, isForced: force, onStatus }).catch(
+      (error: unknown) => {
+        if (at > 0) context.note(`cachectl: in ${namespaces.slice(0, at).join(", ")} ${who}`);
+        throw error;
+      },
+    );
+  }
+  const phase = turn === "switch" ? "switched" : "following";
+  return context.emit({ namespaces, phase }, () => `${namespaces.join(", ")}: ${who}`);
+}
+
+async function finishAll(context: Context, { force = false }: Forced): Promise<ExitCode> {
+  const namespaces = await namespacesUnderWay(context);
+  await context.confirmed(`The old server will no longer follow ${namespaces.join(", ")}. Go on?`);
+  for (const namespace of namespaces) {
+    await context.change("finishing the import", finishImport(context.client, namespace, force));
+  }
+  const text = `${namespaces.join(", ")}: the old server is no longer needed`;
+  return context.emit({ namespaces, phase: "finished" }, () => text);
+}

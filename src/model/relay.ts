@@ -1,0 +1,61 @@
+// What a node asks of the importer while an old Redis still decides about a namespace, and what it
+// is answered (PROTOCOL §19). Used since cluster version 3.
+
+import {
+  bytes,
+  counter,
+  flag,
+  list,
+  message,
+  struct,
+  text,
+  union,
+  type ValueOf,
+  within,
+} from "../base/shape.js";
+import { errorCode } from "./cache-error.js";
+import { dataReply, dataRequest } from "./data-request.js";
+
+const words = list(bytes);
+
+const question = union({
+  /** Commands of a client of Redis. Several run as a transaction, and none of them waits. */
+  commands: struct({
+    /** The version of the protocol in which the client wants its replies. */
+    version: within<2 | 3>(2, 3),
+    /** Names the slot. */
+    key: bytes,
+    commands: list(words),
+    isRead: flag,
+    /** If one of these has another mark now, nothing is done. */
+    watched: list(struct({ key: bytes, mark: text() })),
+    /** The keys that they may change. */
+    written: words,
+  }),
+  /** Asks for texts that change when the keys do. */
+  marks: struct({ keys: words }),
+  /** A request of the SDK, or of gRPC. */
+  item: struct({ request: dataRequest }),
+  /** Empty texts match every key. */
+  scan: struct({ cursor: counter(), count: counter(), pattern: bytes, type: text() }),
+  /** Deletes keys; without any, all. */
+  delete: struct({ keys: words }),
+});
+
+const answer = union({
+  /** Each reply is bytes for the client. */
+  replies: struct({ isAborted: flag, replies: words }),
+  item: struct({ reply: dataReply }),
+  keys: struct({ cursor: counter(), keys: words }),
+  /** Nothing was done: with this version of the namespace's settings, the cluster decides. */
+  switched: struct({ configVersion: counter() }),
+  /** Nothing was done, and another importer may soon be there. */
+  again: struct({ reason: text() }),
+  failed: struct({ code: errorCode, message: text() }),
+});
+
+export type RelayQuestion = ValueOf<typeof question>;
+export type RelayAnswer = ValueOf<typeof answer>;
+
+export const relayQuestion = message(question, { what: "a question to an importer", format: 1 }, 3);
+export const relayAnswer = message(answer, { what: "an answer of an importer", format: 1 }, 3);

@@ -1,0 +1,65 @@
+// Hears which keys of a server change, by CLIENT TRACKING. That needs neither CONFIG nor the right
+// to replicate, which managed servers withhold, and it includes scripts, expiry and eviction.
+
+import { bytesOf, type Connection, listOf, textOf, Unreachable } from "./connection.js";
+import type { RedisServer } from "./redis-server.js";
+
+export type ChangeListener = {
+  readonly changed: (key: Uint8Array) => void;
+  /** Anything may have changed. */
+  readonly missed: () => void;
+};
+
+export class ChangeWatch {
+  readonly #server: RedisServer;
+  readonly #primaries: string;
+  readonly #connections: readonly Connection[];
+
+  private constructor(server: RedisServer, connections: readonly Connection[]) {
+    this.#server = server;
+    this.#primaries = server.primaries.join();
+    this.#connections = connections;
+  }
+
+  /**
+   * Resolves once every later change will be heard.
+   * @throws {ServerError} when the server does not tell of changes
+   * @throws {Unreachable}
+   */
+  static async begin(server: RedisServer, listener: ChangeListener): Promise<ChangeWatch> {
+    const connections: Connection[] = [];
+    const watch = new ChangeWatch(server, connections);
+    try {
+      for (const address of server.primaries) {
+        const connection = await server.dial(address, 3);
+        connections.push(connection);
+        connection.onPush = (message) => {
+          const [kind, keys] = listOf(message);
+          if (textOf(kind) !== "invalidate") return;
+          if (keys === null) listener.missed();
+          for (const key of listOf(keys)) listener.changed(bytesOf(key));
+        };
+        await connection.call("CLIENT", "TRACKING", "ON", "BCAST");
+      }
+      return watch;
+    } catch (error) {
+      watch.close();
+      throw error;
+    }
+  }
+
+  /**
+   * Resolves once the listener has heard of every change that was acknowledged before this call.
+   * @throws {Unreachable} when it will hear no more
+   */
+  async caughtUp(): Promise<void> {
+    if (this.#server.primaries.join() !== this.#primaries) {
+      throw new Unreachable("the old cluster has other primaries now", false);
+    }
+    await Promise.all(this.#connections.map((connection) => connection.call("PING")));
+  }
+
+  close(): void {
+    for (const connection of this.#connections) connection.close();
+  }
+}

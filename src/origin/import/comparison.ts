@@ -1,0 +1,67 @@
+// Compares random keys on both sides of an import. A difference that no pending copy explains is a
+// defect, or somebody writes where nobody should.
+
+import { createHash } from "node:crypto";
+import { bytesOf, textOf, type Word } from "./connection.js";
+import type { Copier } from "./copier.js";
+import type { Part } from "./key-content.js";
+import { readKey } from "./key-reader.js";
+import type { RedisServer } from "./redis-server.js";
+
+export type Sides = { readonly from: RedisServer; readonly to: RedisServer };
+
+/** Larger keys are not compared. */
+const elementsMax = 10_000;
+/** Milliseconds by which the ends of two lives may differ. */
+const expiryMsMax = 5000;
+/** Words of an element, by the command that adds it in any order. */
+const unordered: Readonly<Record<string, number>> = { HSET: 2, ZADD: 2, SADD: 1 };
+
+/**
+ * Compares one key. undefined = nobody can tell, as when it has changed meanwhile.
+ * @param hasChanged whether a change of the key was heard since before this call
+ */
+export async function isEqual(
+  { from, to }: Sides,
+  key: Uint8Array,
+  copier: Copier,
+  hasChanged: () => boolean,
+): Promise<boolean | undefined> {
+  if (copier.isPending(key)) return undefined;
+  const [original, copy] = await Promise.all([summaryOf(from, key), summaryOf(to, key)]);
+  await copier.heard();
+  if (!original || !copy || hasChanged() || !copier.isComplete) return undefined;
+  // Namespaces may shorten lives, but no copy may outlive its original.
+  return original.digest === copy.digest && copy.expiresAt <= original.expiresAt + expiryMsMax;
+}
+
+/** undefined = it is too large, or is not there: a cache may lack any key. */
+async function summaryOf(server: RedisServer, key: Uint8Array) {
+  const content = await readKey(server, key);
+  if (content === undefined) return undefined;
+  const [ordered, others] = [[] as string[], new Set<string>()];
+  for await (const part of content.parts) {
+    for (const element of elementsOf(part)) {
+      if (Object.hasOwn(unordered, part[0])) others.add(element);
+      else ordered.push(element);
+    }
+    if (ordered.length + others.size > elementsMax) return undefined;
+  }
+  const hash = createHash("sha1").update(JSON.stringify([ordered, [...others].sort()]));
+  return { digest: hash.digest("hex"), expiresAt: content.expiresAt ?? Number.POSITIVE_INFINITY };
+}
+
+/** Leaves out what depends on the moment of the question. */
+function elementsOf([name, ...words]: Part): string[] {
+  const text = (word: Word) => (word instanceof Uint8Array ? textOf(bytesOf(word)) : String(word));
+  const texts = words.map(text);
+  if (name === "SET" || name === "XADD") return [JSON.stringify([name, texts])];
+  const size = name === "RPUSH" ? 1 : unordered[name];
+  if (size === undefined) return [];
+  return Array.from({ length: texts.length / size }, (_, at) => {
+    const [first = "", second] = texts.slice(at * size, (at + 1) * size);
+    // Servers write the same score with more or fewer digits.
+    const head = name === "ZADD" ? String(Number(first.replace("inf", "Infinity"))) : first;
+    return JSON.stringify([name, head, second]);
+  });
+}

@@ -1,0 +1,7 @@
+// What `cachectl import` and `holdfast origin` use of imports.
+
+export type { ImportStatus } from "./board.js";
+export { clusterOf } from "./cluster-side.js";
+export { Importer, type ImportOptions } from "./importer.js";
+export { finishImport, type ImportView, importsOf, turnImport } from "./operations.js";
+export { type DatabaseReport, importFile, importServer } from "./single-import.js";

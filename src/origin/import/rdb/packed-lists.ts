@@ -1,0 +1,99 @@
+// The forms in which Redis packs small collections into one string. Numbers come out as their text,
+// as clients get them.
+
+import { DamagedFile } from "./rdb-input.js";
+
+const endMark = 0xff;
+
+/** Since Redis 7, and in streams since Redis 5. */
+export function listpack(bytes: Buffer): Buffer[] {
+  return checked("listpack", () => {
+    const entries: Buffer[] = [];
+    let at = 6;
+    while (bytes.readUInt8(at) !== endMark) {
+      const [entry, size] = listpackEntry(bytes, at);
+      entries.push(entry);
+      // Each entry ends with its own size, seven bits in a byte.
+      const sizeBytes =
+        1 + [127, 16_382, 2_097_150, 268_435_454].filter((max) => size > max).length;
+      at += size + sizeBytes;
+    }
+    return entries;
+  });
+}
+
+function listpackEntry(bytes: Buffer, at: number): readonly [entry: Buffer, size: number] {
+  const first = bytes.readUInt8(at);
+  const text = (head: number, length: number) =>
+    [slice(bytes, at + head, length), head + length] as const;
+  if (first < 0x80) return [digits(first), 1];
+  if (first < 0xc0) return text(1, first & 0x3f);
+  // Thirteen bits with a sign.
+  if (first < 0xe0) return [digits((bytes.readUInt16BE(at) << 19) >> 19), 2];
+  if (first < 0xf0) return text(2, bytes.readUInt16BE(at) & 0xfff);
+  if (first === 0xf0) return text(5, bytes.readUInt32LE(at + 1));
+  const width = [2, 3, 4, 8][first - 0xf1];
+  if (width === undefined) throw new RangeError("no such encoding");
+  return [integer(bytes, at + 1, width), 1 + width];
+}
+
+const ziplistWidths: Readonly<Record<number, number>> = { 192: 2, 208: 4, 224: 8, 240: 3, 254: 1 };
+
+/** Before Redis 7. */
+export function ziplist(bytes: Buffer): Buffer[] {
+  return checked("ziplist", () => {
+    const entries: Buffer[] = [];
+    let at = 10;
+    const text = (head: number, length: number): void => {
+      entries.push(slice(bytes, at + head, length));
+      at += head + length;
+    };
+    while (bytes.readUInt8(at) !== endMark) {
+      // The size of the entry before.
+      at += bytes.readUInt8(at) === 0xfe ? 5 : 1;
+      const first = bytes.readUInt8(at);
+      if (first < 0x40) text(1, first);
+      else if (first < 0x80) text(2, bytes.readUInt16BE(at) & 0x3fff);
+      else if (first < 0xc0) text(5, bytes.readUInt32BE(at + 1));
+      else {
+        const width = ziplistWidths[first] ?? 0;
+        if (width === 0 && (first < 0xf1 || first > 0xfd)) throw new RangeError("no such encoding");
+        entries.push(width === 0 ? digits(first - 0xf1) : integer(bytes, at + 1, width));
+        at += 1 + width;
+      }
+    }
+    return entries;
+  });
+}
+
+/** A small set of whole numbers. */
+export function intset(bytes: Buffer): Buffer[] {
+  return checked("set of numbers", () => {
+    const [width, count] = [bytes.readUInt32LE(0), bytes.readUInt32LE(4)];
+    const isWhole = [2, 4, 8].includes(width) && 8 + width * count === bytes.length;
+    if (!isWhole) throw new RangeError("wrong size");
+    return Array.from({ length: count }, (_, at) => integer(bytes, 8 + at * width, width));
+  });
+}
+
+function checked(form: string, read: () => Buffer[]): Buffer[] {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof RangeError) throw new DamagedFile(`a ${form} is malformed`);
+    throw error;
+  }
+}
+
+function slice(bytes: Buffer, start: number, length: number): Buffer {
+  if (start + length > bytes.length) throw new RangeError("beyond the end");
+  return bytes.subarray(start, start + length);
+}
+
+function integer(bytes: Buffer, at: number, width: number): Buffer {
+  return digits(width === 8 ? bytes.readBigInt64LE(at) : bytes.readIntLE(at, width));
+}
+
+function digits(value: number | bigint): Buffer {
+  return Buffer.from(String(value));
+}

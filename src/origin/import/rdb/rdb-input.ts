@@ -1,0 +1,171 @@
+// The bytes of an RDB file, read from front to back: its lengths, its strings with their
+// compression, and its checksum.
+
+import { closeSync, fstatSync, openSync, readSync } from "node:fs";
+
+/** A file that is not what Redis writes. */
+export class DamagedFile extends Error {
+  override readonly name = "DamagedFile";
+}
+
+const bufferBytes = 256 * 1024;
+/** No string of Redis is longer, unless its server was told otherwise. */
+const stringBytesMax = 1024 ** 3;
+/** Three bytes of LZF stand for at most 264. */
+const expansionMax = 88;
+
+export class RdbInput implements Disposable {
+  readonly size: number;
+  readonly #file: number;
+  #buffer = Buffer.alloc(0);
+  /** Where the buffer begins in the file, and the next byte in it. */
+  #start = 0;
+  #at = 0;
+
+  /** @throws {Error} of the system when the file cannot be opened */
+  constructor(path: string) {
+    this.#file = openSync(path, "r");
+    const facts = fstatSync(this.#file);
+    this.size = facts.size;
+    if (facts.isFile()) return;
+    closeSync(this.#file);
+    throw new DamagedFile("it is no regular file");
+  }
+
+  get position(): number {
+    return this.#start + this.#at;
+  }
+
+  /** The next bytes. They stay as they are. */
+  bytes(count: number): Buffer {
+    if (this.#at + count > this.#buffer.length) {
+      const left = this.size - this.position;
+      if (count > left) throw new DamagedFile("it ends too early: was it copied whole?");
+      if (count > stringBytesMax) throw new DamagedFile("a string has more than 1 GiB");
+      this.#start = this.position;
+      this.#at = 0;
+      this.#buffer = this.#read(this.#start, Math.min(left, Math.max(count, bufferBytes)));
+    }
+    this.#at += count;
+    return this.#buffer.subarray(this.#at - count, this.#at);
+  }
+
+  byte(): number {
+    return this.#at < this.#buffer.length
+      ? (this.#buffer[this.#at++] ?? 0)
+      : this.bytes(1).readUInt8();
+  }
+
+  /** A length with all its 64 bits. */
+  bigLength(): bigint {
+    return BigInt(this.#lengthAfter(this.byte()));
+  }
+
+  length(): number {
+    return Number(this.#lengthAfter(this.byte()));
+  }
+
+  /** Milliseconds since 1970. */
+  time(): number {
+    return Number(this.bytes(8).readBigInt64LE());
+  }
+
+  string(): Buffer {
+    const first = this.byte();
+    if (first >= 0xc0 && first <= 0xc2) {
+      const width = 1 << (first - 0xc0);
+      return Buffer.from(String(this.bytes(width).readIntLE(0, width)));
+    }
+    if (first !== 0xc3) return this.bytes(Number(this.#lengthAfter(first)));
+    const [packed, size] = [this.length(), this.length()];
+    if (size > Math.min(stringBytesMax, packed * expansionMax)) throw damagedCompression();
+    return expanded(this.bytes(packed), size);
+  }
+
+  /** CRC-64/Jones of all bytes before a position. */
+  checksum(end: number): bigint {
+    const table = crcTable();
+    let [low, high] = [0, 0];
+    for (let from = 0; from < end; from += bufferBytes) {
+      const bytes = this.#read(from, Math.min(bufferBytes, end - from));
+      for (let at = 0; at < bytes.length; at++) {
+        const row = 2 * ((low ^ (bytes[at] ?? 0)) & 0xff);
+        low = ((low >>> 8) | (high << 24)) ^ (table[row] ?? 0);
+        high = (high >>> 8) ^ (table[row + 1] ?? 0);
+      }
+    }
+    return (BigInt(high >>> 0) << 32n) | BigInt(low >>> 0);
+  }
+
+  /** Goes back to the beginning. */
+  rewind(): void {
+    this.#buffer = Buffer.alloc(0);
+    this.#start = 0;
+    this.#at = 0;
+  }
+
+  [Symbol.dispose](): void {
+    closeSync(this.#file);
+  }
+
+  #lengthAfter(first: number): number | bigint {
+    if (first < 0x40) return first;
+    if (first < 0x80) return ((first & 0x3f) << 8) | this.byte();
+    if (first === 0x80) return this.bytes(4).readUInt32BE();
+    if (first === 0x81) return this.bytes(8).readBigUInt64BE();
+    throw new DamagedFile("a length is malformed");
+  }
+
+  #read(position: number, count: number): Buffer<ArrayBuffer> {
+    const bytes = Buffer.allocUnsafe(count);
+    for (let filled = 0; filled < count; ) {
+      const read = readSync(this.#file, bytes, filled, count - filled, position + filled);
+      if (read === 0) throw new DamagedFile("it has become shorter while it was read");
+      filled += read;
+    }
+    return bytes;
+  }
+}
+
+/** LZF: runs of literal bytes, and references to what was produced before. */
+function expanded(packed: Buffer, size: number): Buffer {
+  const bytes = Buffer.allocUnsafe(size);
+  let filled = 0;
+  for (let at = 0; at < packed.length; ) {
+    const control = packed[at++] ?? 0;
+    if (control < 32) {
+      const count = control + 1;
+      if (at + count > packed.length || filled + count > size) throw damagedCompression();
+      filled += packed.copy(bytes, filled, at, at + count);
+      at += count;
+      continue;
+    }
+    const count = 2 + (control >> 5) + (control >> 5 === 7 ? (packed[at++] ?? 0) : 0);
+    const distance = 1 + (((control & 0x1f) << 8) | (packed[at++] ?? 0));
+    if (at > packed.length || distance > filled || filled + count > size)
+      throw damagedCompression();
+    // The source may overlap what is being written.
+    for (const end = filled + count; filled < end; filled++) {
+      bytes[filled] = bytes[filled - distance] ?? 0;
+    }
+  }
+  if (filled !== size) throw damagedCompression();
+  return bytes;
+}
+
+function damagedCompression(): DamagedFile {
+  return new DamagedFile("a compressed string is malformed");
+}
+
+/** The low and the high half for each byte. */
+function crcTable(): Int32Array {
+  const polynomial = 0x95ac9329ac4bc9b5n;
+  const table = new Int32Array(512);
+  for (let byte = 0; byte < 256; byte++) {
+    let sum = BigInt(byte);
+    for (let bit = 0; bit < 8; bit++) sum = sum & 1n ? (sum >> 1n) ^ polynomial : sum >> 1n;
+    table[2 * byte] = Number(BigInt.asIntN(32, sum));
+    table[2 * byte + 1] = Number(BigInt.asIntN(32, sum >> 32n));
+  }
+  return table;
+}

@@ -1,0 +1,158 @@
+// The values of an RDB file, by the number of their type. Each is read while its parts are used.
+
+import type { Word } from "../connection.js";
+import { type Field, fieldParts, inParts, NotCopyable, type Part } from "../key-content.js";
+import { intset, listpack, ziplist } from "./packed-lists.js";
+import { DamagedFile, type RdbInput } from "./rdb-input.js";
+import { streamIn } from "./rdb-stream.js";
+
+/** From type 22 on, the same number means one thing to Redis and another to Valkey. */
+export type Maker = "Redis" | "Valkey";
+
+/** @throws {NotCopyable} after it has read the whole value */
+type ValueReader = (input: RdbInput) => Iterable<Part>;
+
+const fieldsAtOnce = 500;
+
+function* counted<T>(input: RdbInput, read: () => T): Iterable<T> {
+  for (let left = input.length(); left > 0; left--) yield read();
+}
+
+function* grouped(words: readonly Buffer[], size: number): Iterable<Buffer[]> {
+  if (words.length % size !== 0) throw new DamagedFile("a packed collection is incomplete");
+  for (let at = 0; at < words.length; at += size) yield words.slice(at, at + size);
+}
+
+/** A collection in one string, with so many words for each element. */
+function packed(name: string, unpack: (bytes: Buffer) => Buffer[], size: number): ValueReader {
+  return function* (input) {
+    const elements = [...grouped(unpack(input.string()), size)];
+    // The file has each score behind its member.
+    yield* inParts(name, name === "ZADD" ? elements.map((pair) => pair.reverse()) : elements);
+  };
+}
+
+function strings(name: string, size: number): ValueReader {
+  return function* (input) {
+    const element = () => Array.from({ length: size }, () => input.string());
+    yield* inParts(name, counted(input, element));
+  };
+}
+
+function scored(score: (input: RdbInput) => Word): ValueReader {
+  return function* (input) {
+    const element = () => [input.string(), score(input)].reverse();
+    yield* inParts("ZADD", counted(input, element));
+  };
+}
+
+function binaryScore(input: RdbInput): Word {
+  return String(input.bytes(8).readDoubleLE()).replace("Infinity", "inf");
+}
+
+function textScore(input: RdbInput): Word {
+  const length = input.byte();
+  return ["nan", "inf", "-inf"][length - 253] ?? input.bytes(length);
+}
+
+function quicklist(node: (input: RdbInput) => Buffer[]): ValueReader {
+  function* elements(input: RdbInput): Iterable<Buffer[]> {
+    for (const words of counted(input, () => node(input))) yield* grouped(words, 1);
+  }
+  return (input) => inParts("RPUSH", elements(input));
+}
+
+/** A large element has a node of its own. */
+function listNode(input: RdbInput): Buffer[] {
+  const isPlain = input.length() === 1;
+  return isPlain ? [input.string()] : listpack(input.string());
+}
+
+function* expiring(fields: Iterable<Field>): Iterable<Part> {
+  const some: Field[] = [];
+  for (const field of fields) {
+    if (some.push(field) === fieldsAtOnce) yield* fieldParts(some.splice(0));
+  }
+  yield* fieldParts(some);
+}
+
+function* redisFields(input: RdbInput): Iterable<Field> {
+  const earliest = input.time();
+  yield* counted(input, () => {
+    const later = input.length();
+    const expiresAt = later === 0 ? undefined : earliest + later - 1;
+    return { expiresAt, name: input.string(), value: input.string() };
+  });
+}
+
+function* redisPackedFields(input: RdbInput): Iterable<Field> {
+  input.time();
+  for (const [name = "", value = "", time] of grouped(listpack(input.string()), 3)) {
+    yield { name, value, expiresAt: Number(String(time)) || undefined };
+  }
+}
+
+function valkeyFields(input: RdbInput): Iterable<Field> {
+  return counted(input, () => {
+    const [name, value, time] = [input.string(), input.string(), input.time()];
+    return { name, value, expiresAt: time < 0 ? undefined : time };
+  });
+}
+
+/** Skips what a module has written: each value says what it is, up to a mark at the end. */
+export function skipModuleData(input: RdbInput): void {
+  for (let kind = input.length(); kind !== 0; kind = input.length()) {
+    if (kind <= 2) input.length();
+    else if (kind <= 4) input.bytes(kind === 3 ? 4 : 8);
+    else if (kind === 5) input.string();
+    else throw new DamagedFile("the data of a module are malformed");
+  }
+}
+
+// biome-ignore lint/correctness/useYield: like every reader, it must not read before it is asked
+function* moduleValue(input: RdbInput): Iterable<Part> {
+  // Nine letters of six bits each, and ten bits of a version.
+  const id = Buffer.alloc(8);
+  id.writeBigUInt64BE(input.bigLength());
+  skipModuleData(input);
+  throw new NotCopyable(`its type ${id.toString("base64url").slice(0, 9)} is not served`);
+}
+
+const common: Readonly<Record<number, ValueReader>> = {
+  *0(input) {
+    yield ["SET", input.string()];
+  },
+  1: strings("RPUSH", 1),
+  2: strings("SADD", 1),
+  3: scored(textScore),
+  4: strings("HSET", 2),
+  5: scored(binaryScore),
+  7: moduleValue,
+  10: packed("RPUSH", ziplist, 1),
+  11: packed("SADD", intset, 1),
+  12: packed("ZADD", ziplist, 2),
+  13: packed("HSET", ziplist, 2),
+  14: quicklist((input) => ziplist(input.string())),
+  15: (input) => streamIn(input, 1),
+  16: packed("HSET", listpack, 2),
+  17: packed("ZADD", listpack, 2),
+  18: quicklist(listNode),
+  19: (input) => streamIn(input, 2),
+  20: packed("SADD", listpack, 1),
+  21: (input) => streamIn(input, 3),
+};
+
+const own: Readonly<Record<Maker, typeof common>> = {
+  Redis: {
+    24: (input) => expiring(redisFields(input)),
+    25: (input) => expiring(redisPackedFields(input)),
+    26: (input) => streamIn(input, 4),
+    27: (input) => streamIn(input, 5),
+  },
+  Valkey: { 22: (input) => expiring(valkeyFields(input)) },
+};
+
+/** undefined = the type is unknown, and so is where its value ends. */
+export function valueReaderOf(type: number, maker: Maker): ValueReader | undefined {
+  return common[type] ?? own[maker][type];
+}

@@ -1,0 +1,126 @@
+// Reads the replies of a Redis server, in both versions of the protocol. A reply stays bytes until
+// somebody needs its content, since most are only passed on to a client.
+
+import { byteText, emptyBytes } from "../base/bytes.js";
+import { ProtocolError } from "./request-parser.js";
+
+/** The content of a reply. Maps are flat lists, and every kind of text or fraction is bytes. */
+export type ParsedReply = null | number | Uint8Array | ServerError | readonly ParsedReply[];
+
+/** An error that a server has answered. */
+export class ServerError extends Error {
+  override readonly name = "ServerError";
+}
+
+const newline = 0x0a;
+const bufferBytes = 16 * 1024;
+const bulks = "$=!";
+const lists = "*~>";
+const lines = "+-:_,#(";
+
+/** A value's first line: where it ends, and how many bytes or values belong to it. */
+type Head = { readonly type: string; readonly end: number; readonly size: number };
+
+/** undefined = the line is not complete. @throws {ProtocolError} when it is no line of a reply */
+function headAt(bytes: Uint8Array, at: number): Head | undefined {
+  if (at >= bytes.length) return undefined;
+  const type = String.fromCharCode(bytes[at] ?? 0);
+  const isSized = bulks.includes(type) || lists.includes(type) || type === "%";
+  if (!isSized && !lines.includes(type)) throw new ProtocolError("the answer is not from Redis");
+  const end = bytes.indexOf(newline, at) + 1;
+  if (end === 0) return undefined;
+  if (!isSized) return { type, end, size: 0 };
+  const size = Number(byteText(bytes.subarray(at + 1, end - 2)));
+  if (!Number.isSafeInteger(size)) throw new ProtocolError("the answer is not from Redis");
+  return { type, end, size: type === "%" ? 2 * size : size };
+}
+
+/** Where a value ends, without the values in it. */
+function endOf({ type, end, size }: Head): number {
+  return bulks.includes(type) && size >= 0 ? end + size + 2 : end;
+}
+
+function valuesIn({ type, size }: Head): number {
+  return bulks.includes(type) ? 0 : Math.max(0, size);
+}
+
+/** Cuts what arrives into replies. No byte is looked at twice, however small the chunks are. */
+export class ReplyParser {
+  #buffer = emptyBytes;
+  #length = 0;
+  /** Where the present reply begins, how far it is checked, and how many values it still lacks. */
+  #start = 0;
+  #at = 0;
+  #lacking = 1;
+
+  push(chunk: Uint8Array): void {
+    if (this.#length + chunk.length > this.#buffer.length) {
+      // Earlier replies are views of the buffer, so it is never written again.
+      const kept = this.#buffer.subarray(this.#start, this.#length);
+      this.#buffer = new Uint8Array(Math.max(bufferBytes, 2 * kept.length + chunk.length));
+      this.#buffer.set(kept);
+      this.#at -= this.#start;
+      this.#start = 0;
+      this.#length = kept.length;
+    }
+    this.#buffer.set(chunk, this.#length);
+    this.#length += chunk.length;
+  }
+
+  /** The next whole reply. @throws {ProtocolError} when the bytes are no replies */
+  next(): Uint8Array | undefined {
+    const bytes = this.#buffer.subarray(0, this.#length);
+    while (this.#lacking > 0) {
+      const head = headAt(bytes, this.#at);
+      if (head === undefined || endOf(head) > bytes.length) return undefined;
+      this.#at = endOf(head);
+      this.#lacking += valuesIn(head) - 1;
+    }
+    const reply = bytes.subarray(this.#start, this.#at);
+    this.#start = this.#at;
+    this.#lacking = 1;
+    return reply;
+  }
+}
+
+/** The content of one whole reply. */
+export function parseReply(reply: Uint8Array): ParsedReply {
+  let at = 0;
+  const value = (): ParsedReply => {
+    const head = headAt(reply, at);
+    if (head === undefined) throw new ProtocolError("the reply is incomplete");
+    const { type, end, size } = head;
+    const line = reply.subarray(at + 1, end - 2);
+    at = endOf(head);
+    if (size < 0 || type === "_") return null;
+    if (type === ":") return Number(byteText(line));
+    if (type === "-") return new ServerError(byteText(line));
+    if (lines.includes(type)) return line;
+    if (!bulks.includes(type)) return Array.from({ length: size }, value);
+    const content = reply.subarray(end, end + size);
+    return type === "!" ? new ServerError(byteText(content)) : content;
+  };
+  return value();
+}
+
+/** The replies in one that is a list, as that of EXEC; undefined = it is no list. */
+export function repliesIn(reply: Uint8Array): Uint8Array[] | undefined {
+  const head = headAt(reply, 0);
+  if (head?.type !== "*" || head.size < 0) return undefined;
+  let at = head.end;
+  return Array.from({ length: head.size }, () => {
+    const start = at;
+    for (let lacking = 1; lacking > 0; lacking--) {
+      const inner = headAt(reply, at);
+      if (inner === undefined) throw new ProtocolError("the reply is incomplete");
+      at = endOf(inner);
+      lacking += valuesIn(inner);
+    }
+    return reply.subarray(start, at);
+  });
+}
+
+/** The text of a reply that is an error; undefined = it is none. */
+export function errorIn(reply: Uint8Array): string | undefined {
+  return reply[0] === 0x2d ? byteText(reply.subarray(1, -2)) : undefined;
+}

@@ -1,0 +1,140 @@
+// Decides, on the node that a client has asked, whether the cluster or the old Redis of an import
+// answers (PROTOCOL §19). It also tells an importer when this node has no write left that began
+// under an earlier decision.
+
+import { setTimeout as delay } from "node:timers/promises";
+import type { Instant } from "../../base/time.js";
+import { CacheError } from "../../model/cache-error.js";
+import type { ImportPhase, NamespaceConfig } from "../../model/namespace-config.js";
+import {
+  type RelayAnswer,
+  type RelayQuestion,
+  relayAnswer,
+  relayQuestion,
+} from "../../model/relay.js";
+import type { Clock } from "../../ports/clock.js";
+import type { OriginWorkers, TaskEnd } from "../../service/origin/origin-workers.js";
+
+type Namespaces = ReadonlyMap<
+  string,
+  { readonly config: NamespaceConfig; readonly version: number }
+>;
+
+export type ImportGateParts = {
+  /** The same object as long as nothing changes. */
+  readonly namespaces: () => Namespaces;
+  readonly workers: Pick<OriginWorkers, "ask">;
+  readonly clock: Clock;
+};
+
+export type RelayTerms = {
+  readonly namespace: string;
+  readonly deadline: Instant;
+  readonly isRead: boolean;
+};
+
+/** What the old server has said. */
+export type Relayed = Extract<RelayAnswer, { kind: "replies" | "item" | "keys" }>;
+
+/** Milliseconds between two looks at something that has no event. */
+const pauseMs = 10;
+/** Milliseconds that a request must have left to be sent to an importer again. */
+const againMsMin = 300;
+
+export class ImportGate {
+  readonly #parts: ImportGateParts;
+  /** The writes that run here for namespaces with an import. */
+  readonly #writes = new Set<{ readonly namespace: string }>();
+  #seen: Namespaces | undefined;
+  #phases: ReadonlyMap<string, ImportPhase> = new Map();
+
+  constructor(parts: ImportGateParts) {
+    this.#parts = parts;
+  }
+
+  /** undefined = no import is under way there. */
+  phaseOf(namespace: string): ImportPhase | undefined {
+    const namespaces = this.#parts.namespaces();
+    if (this.#seen !== namespaces) {
+      this.#seen = namespaces;
+      const phases = [...namespaces].map(([name, { config }]) => [name, config.import] as const);
+      this.#phases = new Map(phases.filter(([, one]) => one !== "none" && one !== "finished"));
+    }
+    return this.#phases.size === 0 ? undefined : this.#phases.get(namespace);
+  }
+
+  /** Whether requests go to the importer. */
+  relays(namespace: string): boolean {
+    const phase = this.phaseOf(namespace);
+    return phase === "following" || phase === "returning";
+  }
+
+  /**
+   * Lets the old server answer. Waits until the deadline for an importer.
+   * @returns undefined if the cluster answers: run the request at once, without waiting in between
+   */
+  async relay(
+    question: RelayQuestion,
+    terms: RelayTerms,
+  ): Promise<Relayed | CacheError | undefined> {
+    const { namespace, deadline } = terms;
+    const encoded = relayQuestion.encode(question);
+    while (this.relays(namespace)) {
+      const answer = await this.#ask(encoded, terms);
+      if (answer.kind === "failed") return new CacheError(answer.code, answer.message);
+      if (answer.kind === "switched") {
+        // Otherwise the way back may have begun since the importer said so.
+        if (this.#versionOf(namespace) <= answer.configVersion) return undefined;
+      } else if (answer.kind !== "again") return answer;
+      else if (deadline - this.#parts.clock.now() < againMsMin) {
+        const what = `namespace ${namespace} is being imported, and ${answer.reason}`;
+        return new CacheError("ORIGIN_FAILED", `${what}; see cachectl import status`);
+      }
+      await delay(pauseMs);
+    }
+    return undefined;
+  }
+
+  /** Notes a write that runs in the cluster. Call the result when it has ended. */
+  beginWrite(namespace: string): () => void {
+    const write = { namespace };
+    this.#writes.add(write);
+    return () => void this.#writes.delete(write);
+  }
+
+  /**
+   * Resolves once this node has a version of the namespace's settings, and every write has ended
+   * that began before. False = the deadline came first.
+   */
+  async settled(namespace: string, configVersion: number, deadline: Instant): Promise<boolean> {
+    const until = async (holds: () => boolean): Promise<boolean> => {
+      while (!holds() && this.#parts.clock.now() < deadline) await delay(pauseMs);
+      return holds();
+    };
+    if (!(await until(() => this.#versionOf(namespace) >= configVersion))) return false;
+    const earlier = [...this.#writes].filter((write) => write.namespace === namespace);
+    return until(() => !earlier.some((write) => this.#writes.has(write)));
+  }
+
+  #versionOf(namespace: string): number {
+    return this.#parts.namespaces().get(namespace)?.version ?? 0;
+  }
+
+  async #ask(question: Uint8Array, { isRead, ...terms }: RelayTerms): Promise<RelayAnswer> {
+    const end = await new Promise<TaskEnd>((done) => {
+      this.#parts.workers.ask({ kind: "relay", question, isRead }, terms, done);
+    });
+    if (end.kind === "failed") {
+      const { code, message } = end.error;
+      if (end.isUnused !== true) return { kind: "failed", code, message };
+      const reason = code === "OVERLOADED" ? message : "no importer is connected to this node";
+      return { kind: "again", reason };
+    }
+    try {
+      if (end.kind === "item") return relayAnswer.decode(end.value);
+    } catch {
+      // The same as any other answer that does not fit.
+    }
+    return { kind: "failed", code: "INTERNAL", message: "the importer's answer is malformed" };
+  }
+}

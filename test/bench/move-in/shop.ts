@@ -1,0 +1,202 @@
+// An application in several instances: it caches the rows of a database, deletes their keys when it
+// changes them, and counts in the cache. Every answer is checked against what was acknowledged
+// before its question.
+
+import { setTimeout as delay } from "node:timers/promises";
+import { Redis } from "ioredis";
+import { type CacheClient, connect, text } from "../../../src/sdk/index.js";
+
+/** Counts since the start. */
+export type Tally = {
+  reads: number;
+  hits: number;
+  loads: number;
+  writes: number;
+  errors: number;
+  wrong: number;
+};
+
+/** Rows that exist; those with low numbers are read most. */
+const rowCount = 20_000;
+/** Of all requests. The rest counts, and reads and changes profiles. */
+const readShare = 0.75;
+const changeShare = 0.03;
+const counterCount = 20;
+const profileCount = 200;
+const loadMs = 2;
+/** Pause of each caller between two requests, so that the load is the same on either side. */
+const thinkMs = 10;
+const callersPerInstance = 4;
+
+export class Shop {
+  readonly tally: Tally = { reads: 0, hits: 0, loads: 0, writes: 0, errors: 0, wrong: 0 };
+  /** The first of the wrong answers and of the errors. */
+  readonly findings: string[] = [];
+  /** Milliseconds of the slowest request since somebody has reset it. */
+  slowestMs = 0;
+  /** The database: the version of each row. */
+  readonly #rows = new Uint32Array(rowCount);
+  /** The least that a reader may get for a key. */
+  readonly #floors = new Map<string, number>();
+  /** The greatest that a counter may have: its increments, answered or not. */
+  readonly #ceilings = new Map<string, number>();
+  /**
+   * Keys that are being loaded or changed. A load never overlaps a change of its row: that race of
+   * every cache-aside application would be wrong with Redis alone, too.
+   */
+  readonly #busy = new Map<string, number>();
+
+  /** Fills the cache as after a long time: a row is missing if it was last changed, not read. */
+  async warm(redis: Redis): Promise<void> {
+    const all = redis.pipeline();
+    for (let row = 0; row < rowCount; row++) {
+      const isMissing = Math.random() < changeShare / (readShare + changeShare);
+      if (!isMissing) all.set(`row:${row}`, rowText(0), "EX", 3600);
+    }
+    await all.exec();
+  }
+
+  /** One request of a random kind. Never rejects. */
+  async serve(instance: Instance): Promise<void> {
+    const choice = Math.random();
+    const row = Math.floor(rowCount * Math.random() ** 3);
+    const begunAt = performance.now();
+    try {
+      if (choice < readShare) await this.#read(instance, row);
+      else if (choice < readShare + changeShare) await this.#change(instance, row);
+      else if (choice < 0.88) await this.#count(instance.redis, `count:${row % counterCount}`);
+      else await this.#profile(instance.redis, `profile:${row % profileCount}`, choice < 0.92);
+    } catch (error) {
+      if (this.tally.errors++ < 5) this.findings.push(`error: ${error}`);
+    }
+    this.slowestMs = Math.max(this.slowestMs, performance.now() - begunAt);
+  }
+
+  /** Checks that a server has every acknowledged change. */
+  async audit(redis: Redis): Promise<void> {
+    for (const [key, floor] of [...this.#floors]) {
+      const isProfile = key.startsWith("profile:");
+      const value = await (isProfile ? redis.hget(key, "version") : redis.get(key));
+      if (value !== null || !key.startsWith("row:")) this.#check(key, value, floor);
+    }
+  }
+
+  async #read({ redis, cache }: Instance, row: number): Promise<void> {
+    const key = `row:${row}`;
+    const floor = this.#floors.get(key) ?? 0;
+    let isHit = true;
+    const load = async (): Promise<string> => {
+      while ((this.#busy.get(key) ?? 0) < 0) await delay(1);
+      this.#hold(key, 1);
+      isHit = false;
+      this.tally.loads++;
+      await delay(loadMs);
+      return rowText(this.#rows[row] ?? 0);
+    };
+    try {
+      let value = await (cache === undefined
+        ? redis.get(key)
+        : cache.namespace("default", { codec: text }).getOrLoad(key, load, { ttl: "1h" }));
+      if (value === null) {
+        value = await load();
+        await redis.set(key, value, "EX", 3600);
+      }
+      this.#check(key, value, floor);
+      this.tally.reads++;
+      if (isHit) this.tally.hits++;
+    } finally {
+      if (!isHit) this.#hold(key, -1);
+    }
+  }
+
+  async #change({ redis }: Instance, row: number): Promise<void> {
+    const key = `row:${row}`;
+    await this.#alone(key, async () => {
+      const version = (this.#rows[row] ?? 0) + 1;
+      this.#rows[row] = version;
+      await redis.del(key);
+      this.#floors.set(key, version);
+    });
+  }
+
+  async #count(redis: Redis, key: string): Promise<void> {
+    const floor = this.#floors.get(key) ?? 0;
+    this.#ceilings.set(key, (this.#ceilings.get(key) ?? 0) + 1);
+    const count = await redis.incr(key);
+    this.tally.writes++;
+    this.#check(key, String(count), floor + 1);
+    this.#floors.set(key, Math.max(count, this.#floors.get(key) ?? 0));
+  }
+
+  /** Profiles are hashes that only the cache has. */
+  async #profile(redis: Redis, key: string, isChange: boolean): Promise<void> {
+    const floor = this.#floors.get(key) ?? 0;
+    if (!isChange) return this.#check(key, await redis.hget(key, "version"), floor);
+    await this.#alone(key, async () => {
+      const results = await redis
+        .multi()
+        .hset(key, "version", floor + 1)
+        .expire(key, 3600)
+        .exec();
+      const failure = results?.find(([error]) => error !== null)?.[0];
+      if (failure) throw failure;
+      this.#floors.set(key, floor + 1);
+    });
+  }
+
+  async #alone(key: string, change: () => Promise<void>): Promise<void> {
+    if (this.#busy.has(key)) return;
+    this.#hold(key, -1);
+    await change().finally(() => this.#hold(key, 1));
+    this.tally.writes++;
+  }
+
+  /** Loads count up, a change counts down. */
+  #hold(key: string, by: number): void {
+    const holders = (this.#busy.get(key) ?? 0) + by;
+    if (holders === 0) this.#busy.delete(key);
+    else this.#busy.set(key, holders);
+  }
+
+  #check(key: string, value: string | null | undefined, floor: number): void {
+    const version = Number.parseInt(value ?? "0", 10);
+    if (version >= floor && version <= (this.#ceilings.get(key) ?? version)) return;
+    if (this.tally.wrong++ < 5)
+      this.findings.push(`${key} is ${version}, at least ${floor} was due`);
+  }
+}
+
+function rowText(version: number): string {
+  return `${version} `.padEnd(200, "x");
+}
+
+/** Where an instance finds its cache. With `endpoints` it reads rows by the SDK. */
+export type Address = { readonly port: number; readonly endpoints?: readonly string[] };
+
+/** One process of the shop. */
+export class Instance {
+  readonly redis: Redis;
+  readonly cache: CacheClient | undefined;
+  readonly #callers: Promise<unknown>;
+  #isStopped = false;
+
+  private constructor(shop: Shop, port: number, cache: CacheClient | undefined) {
+    this.redis = new Redis(port, "127.0.0.1");
+    this.cache = cache;
+    const call = async (): Promise<void> => {
+      while (!this.#isStopped) await Promise.all([shop.serve(this), delay(thinkMs)]);
+    };
+    this.#callers = Promise.all(Array.from({ length: callersPerInstance }, call));
+  }
+
+  static async start(shop: Shop, { port, endpoints }: Address): Promise<Instance> {
+    return new Instance(shop, port, endpoints && (await connect({ endpoints })));
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await this.#callers;
+    this.redis.disconnect();
+    await this.cache?.close();
+  }
+}

@@ -1,0 +1,169 @@
+// `cachectl import` without --follow: servers and their files, as real programs have written them.
+import { execFileSync } from "node:child_process";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { gzipSync } from "node:zlib";
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { RdbFile } from "../../src/origin/import/rdb/rdb-file.js";
+import { cachectl, cachectlJson } from "../cli/run-cachectl.js";
+import { type OneDoor, startOneDoor } from "../redis/one-door.js";
+import { freePort } from "../server/one-node.js";
+import { hasRedis, OldRedis, oldPrograms } from "./old-redis.js";
+import { contentsOf, writeSamples } from "./sample-keys.js";
+
+describe.skipIf(!hasRedis)("a single import (needs redis-server 7 or newer)", () => {
+  let door: OneDoor;
+  const words = (...more: string[]) => ["import", ...more, "--endpoints", door.endpoint];
+  const run = (...more: string[]) => cachectl(words(...more));
+  const saved = async (old: OldRedis): Promise<string> => {
+    await old.client({ protocol: 2 }).save();
+    return join(old.folder, "dump.rdb");
+  };
+  beforeAll(async () => {
+    door = await startOneDoor();
+  });
+  beforeEach(() => door.client().flushall());
+  afterAll(() => door[Symbol.asyncDispose]());
+
+  it.each(oldPrograms)("copies every type from $name, and from its file", async ({ program }) => {
+    // With this policy, a file says for each key when it was used.
+    await using old = await OldRedis.start(["--maxmemory-policy", "allkeys-lru"], program);
+    const client = old.client({ protocol: 2 });
+    await writeSamples(client);
+    await old.client({ db: 3, protocol: 2 }).set("elsewhere", "three");
+    const expected = await contentsOf(client);
+    for (const source of [old.url, await saved(old)]) {
+      const { code, json } = await cachectlJson(words(source));
+      const copied = Object.keys(expected).length;
+      expect(json).toMatchObject([
+        { database: 0, namespace: "default", copied, skippedKeys: [] },
+        { database: 3, namespace: "db3", copied: 1 },
+      ]);
+      expect(code).toBe(0);
+      expect(await contentsOf(door.client({ protocol: 2 }))).toEqual(expected);
+      expect(await door.client({ db: 3 }).get("elsewhere")).toBe("three");
+      await door.client().flushall();
+    }
+  });
+
+  it("keeps what the cluster has unless told otherwise, and drops what has expired", async () => {
+    await using old = await OldRedis.start();
+    const [theirs, ours] = [old.client(), door.client()];
+    await theirs.multi().set("text", "old").rpush("list", "old").set("brief", 1, "PX", 1000).exec();
+    await ours.multi().set("text", "new").rpush("list", "new").exec();
+    const file = await saved(old);
+    await expect.poll(() => theirs.exists("brief"), { timeout: 300_000 }).toBe(0);
+    expect((await cachectlJson(words(file))).json).toMatchObject([{ copied: 0, kept: 2 }]);
+    expect([await ours.get("text"), await ours.lrange("list", 0, -1)]).toEqual(["new", ["new"]]);
+    await run(file, "--replace");
+    expect([await ours.get("text"), await ours.lrange("list", 0, -1)]).toEqual(["old", ["old"]]);
+    expect((await ours.keys("*")).sort()).toEqual(["list", "text"]);
+  });
+
+  it("names the keys that it cannot take, and takes all others", async () => {
+    await using old = await OldRedis.start();
+    await old.client().multi().setrange("huge", 9_000_000, "x").set("", 1).set("fine", 1).exec();
+    for (const source of [old.url, await saved(old)]) {
+      const { code, out } = await run(source, "--replace");
+      expect(out).toContain('skipped "huge": it has more than 8 MiB');
+      expect(out).toContain('skipped "": ');
+      expect([code, await door.client().keys("*")]).toEqual([1, ["fine"]]);
+    }
+  });
+
+  it("leaves no part of a collection that the namespace has no room for", async () => {
+    await using old = await OldRedis.start();
+    const elements = Array.from({ length: 9000 }, (_, at) => `${at}`.padEnd(200));
+    await old.client().rpush("queue", ...elements);
+    const create = ["namespace", "create", "tight", "max_bytes=1mb", "redis_db=40"];
+    await cachectl([...create, "--endpoints", door.endpoint]);
+    const { code, out } = await run(old.url, "-n", "tight");
+    expect(out).toContain('skipped "queue"');
+    expect([code, await door.client({ db: 40 }).keys("*")]).toEqual([1, []]);
+  });
+
+  it("skips the value of a module, and reads on behind it", async () => {
+    await using old = await OldRedis.start();
+    const id = Buffer.from("ReJSON-RLAA", "base64url");
+    const value = [
+      Buffer.from("\x07\x03doc\x81", "latin1"),
+      id,
+      Buffer.from("\x05\x02{}\x02\x09\0"),
+    ];
+    const rest = Buffer.from(`\0\x01k\x01v\xff${"\0".repeat(8)}`, "latin1");
+    const file = join(old.folder, "module.rdb");
+    writeFileSync(file, Buffer.concat([Buffer.from("REDIS0011"), ...value, rest]));
+    const { code, out } = await run(file);
+    expect(out).toContain('skipped "doc": its type ReJSON-RL is not served');
+    expect([code, await door.client().get("k")]).toEqual([1, "v"]);
+  });
+
+  it("imports nothing of a damaged file, and says what is wrong with it", async () => {
+    await using old = await OldRedis.start();
+    const client = old.client();
+    await client.multi().set("a", "first value").hset("h", "a", 1).xadd("s", "1-1", "a", 1).exec();
+    await client
+      .multi()
+      .set("z", "ab".repeat(50))
+      .sadd("n", 1)
+      .rpush("l", 1)
+      .zadd("o", 1, 1)
+      .exec();
+    const whole = readFileSync(await saved(old));
+    const file = join(old.folder, "damaged.rdb");
+    const changed = Buffer.from(whole.toString("latin1").replace("first", "worst"), "latin1");
+    for (const [bytes, cause] of [
+      [whole.subarray(0, -20), "it ends too early"],
+      [changed, "its checksum does not fit"],
+      [gzipSync(whole), "run gunzip first"],
+      [Buffer.from(""), "it is empty"],
+      [Buffer.from("*2\r\n$6\r\nSELECT\r\n"), "it is an append-only file"],
+      [Buffer.concat([whole, Buffer.from("*2\r\n")]), "commands of an append-only file follow"],
+      [
+        Buffer.from("REDIS0099\x63\x01k\0"),
+        `the key "k" of type 99 of Redis's format 99 is unknown`,
+      ],
+    ] as const) {
+      writeFileSync(file, bytes);
+      expect(await run(file)).toMatchObject({ code: 1, err: expect.stringContaining(cause) });
+    }
+    expect((await run(join(old.folder, "absent.rdb"))).err).toContain("no such file");
+    expect(await door.client().dbsize()).toBe(0);
+    for (let at = 0; at < whole.length; at++) {
+      writeFileSync(file, whole.with(at, (whole[at] ?? 0) ^ 0xc5));
+      expect(() => new RdbFile(file), `byte ${at}`).toThrow(/cannot be read/);
+    }
+  });
+
+  it("signs in as a user over TLS, and shows no password when that fails", async () => {
+    await using files = await OldRedis.start();
+    const [cert, key] = [join(files.folder, "cert.pem"), join(files.folder, "key.pem")];
+    const request = "req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=old";
+    const rest = ["-addext", "subjectAltName=IP:127.0.0.1", "-out", cert, "-keyout", key];
+    execFileSync("openssl", [...request.split(" "), ...rest], { stdio: "ignore" });
+    const port = await freePort();
+    const tls = ["--tls-port", `${port}`, "--tls-cert-file", cert, "--tls-key-file", key];
+    const flags = [...tls, "--tls-ca-cert-file", cert, "--requirepass", "other"];
+    await using old = await OldRedis.start(flags);
+    const client = old.client({ password: "other" });
+    await client.call("ACL", ..."SETUSER mover on >s3/cr#t ~* +@all -@dangerous".split(" "));
+    await client.set("k", "v");
+    const url = (secret: string) => `rediss://mover${secret}@127.0.0.1:${port}`;
+    const identity = ["--ca", cert, "--cert", cert, "--key", key];
+    for (const [given, cause] of [
+      [[old.url], "NOAUTH"],
+      [[url(":s3-wrong"), ...identity], "WRONGPASS"],
+      [[url(":s3/cr#t"), ...identity], "%23"],
+      [[url(":s3-any")], "self-signed certificate"],
+      [[url(":s3-any").replace("rediss", "redis")], "write rediss://"],
+    ] as const) {
+      const { code, err } = await run(...given);
+      expect([code, err]).toEqual([1, expect.stringContaining(cause)]);
+      expect(err).not.toContain("s3");
+    }
+    expect((await run(url(":s3%2Fcr%23t"), ...identity)).code).toBe(0);
+    const env = { REDISCLI_AUTH: "s3/cr#t" };
+    expect((await cachectl(words(url(""), ...identity), { env })).code).toBe(0);
+    expect(await door.client().get("k")).toBe("v");
+  });
+});
