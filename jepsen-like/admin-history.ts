@@ -39,7 +39,7 @@ export type AdminOperation = {
   /** The code of the refusal; empty = none. */
   code: string;
   /** The answer of each attempt that succeeded, even after another had succeeded. */
-  readonly told: { readonly index: number; readonly value: number }[];
+  readonly replies: { readonly index: number; readonly value: number }[];
   /** read: the result; undefined = no such namespace. */
   seen: SeenNamespace | undefined;
   attempts: number;
@@ -73,7 +73,7 @@ export class AdminHistory {
       endedAt: Number.POSITIVE_INFINITY,
       ending: "info",
       code: "",
-      told: [],
+      replies: [],
       seen: undefined,
       attempts: 0,
     };
@@ -87,9 +87,9 @@ export class AdminHistory {
 }
 
 export function adminText(operation: AdminOperation): string {
-  const { id, operator, action, invokedAt, endedAt, ending, code, told, seen } = operation;
+  const { id, operator, action, invokedAt, endedAt, ending, code, replies, seen } = operation;
   const { f, ...asked } = action;
-  const answer = seen === undefined ? JSON.stringify(told) : JSON.stringify(seen);
+  const answer = seen === undefined ? JSON.stringify(replies) : JSON.stringify(seen);
   const times = `${invokedAt.toFixed(2)}–${endedAt.toFixed(2)}`;
   return `@${id} o${operator} ${times} ${f} ${JSON.stringify(asked)} ${ending} ${code} ${answer}`;
 }

@@ -111,7 +111,7 @@ function beginLine(process: number, operation: Operation): Line {
 
 function endLine(at: { process: number; time: number }, operation: Operation): Line {
   const { action, answer, ending, namespace, client, id, attempts, error } = operation;
-  const { value, ...told } = answer ?? { value: undefined };
+  const { value, ...details } = answer ?? { value: undefined };
   // An unmet condition surely changed nothing: other checkers call that a failure.
   const type = ending === "ok" && answer?.stored === false ? "fail" : ending;
   return {
@@ -124,7 +124,7 @@ function endLine(at: { process: number; time: number }, operation: Operation): L
     id,
     client,
     namespace,
-    ...told,
+    ...details,
     attempts,
     ...(error === "" ? {} : { error }),
   };
@@ -304,8 +304,9 @@ function actionOf({ f, value, ttlMs, fromVersion }: Record<string, unknown>): Ac
     case "invalidate":
       return { f: name, tag: textOr(value, "") };
     default: {
-      const known = "get (read), set (write), add, cas, delete, increment, invalidate or flush";
-      throw new Error(`f must be ${known}, not ${JSON.stringify(f)}`);
+      const validNames =
+        "get (read), set (write), add, cas, delete, increment, invalidate or flush";
+      throw new Error(`f must be ${validNames}, not ${JSON.stringify(f)}`);
     }
   }
 }

@@ -109,9 +109,9 @@ export class History {
     for (const operation of this.#operations) {
       if (operation.namespace !== namespace || operation.key === "") continue;
       if (operation.ending === "fail") continue;
-      const known = keys.get(operation.key);
-      if (known === undefined) keys.set(operation.key, [operation]);
-      else known.push(operation);
+      const existing = keys.get(operation.key);
+      if (existing === undefined) keys.set(operation.key, [operation]);
+      else existing.push(operation);
     }
     return keys;
   }
@@ -121,7 +121,7 @@ export function operationText(operation: Operation): string {
   const { id, client, namespace, key, action, invokedAt, endedAt, ending, answer } = operation;
   const { f, ...details } = action;
   const asked = Object.values(details).join("→");
-  const told =
+  const outcome =
     answer === undefined
       ? operation.error
       : [
@@ -133,5 +133,5 @@ export function operationText(operation: Operation): string {
         ].join(" ");
   const end = Number.isFinite(endedAt) ? endedAt.toFixed(2) : "?";
   const times = `${invokedAt.toFixed(2)}–${end}`;
-  return `#${id} c${client} ${times} ${namespace}/${key} ${f} ${asked} ${ending} ${told}`.trim();
+  return `#${id} c${client} ${times} ${namespace}/${key} ${f} ${asked} ${ending} ${outcome}`.trim();
 }

@@ -54,8 +54,8 @@ function judge(
 function namespacesOf({ operations }: History): CheckedNamespace[] {
   const names = new Set(operations.map(({ namespace }) => namespace));
   return [...names].map((name) => {
-    const known = workloadNamespaces.find((namespace) => namespace.name === name);
-    if (known !== undefined) return known;
+    const spec = workloadNamespaces.find((namespace) => namespace.name === name);
+    if (spec !== undefined) return spec;
     const ours = operations.filter(({ namespace }) => namespace === name);
     return { name, kind: kindOf(ours), insync: ours.every(({ insync }) => insync) };
   });

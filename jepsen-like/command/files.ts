@@ -70,10 +70,10 @@ export function readPlan(path: string): Plan {
   }
   const isPlan = typeof plan.seed === "number" && plan.knobs && plan.workload && plan.faults;
   if (!isPlan) throw new UsageError(`--plan ${path}: holds no plan as the shrinker writes it`);
-  const known = [...faultNames, ...regionFaultNames];
+  const validNames = [...faultNames, ...regionFaultNames];
   for (const { name } of plan.faults ?? []) {
-    if (known.includes(name)) continue;
-    throw new UsageError(`--plan ${path}: no fault ${name}; there are ${known.join(" ")}`);
+    if (validNames.includes(name)) continue;
+    throw new UsageError(`--plan ${path}: no fault ${name}; there are ${validNames.join(" ")}`);
   }
   return plan as Plan;
 }

@@ -29,8 +29,8 @@ export async function liveCommand(options: Options, scenario: string): Promise<n
     const title = `live ${scenario}, seed ${seed}`;
     writeText(page, runPage({ title, ...readRun(history), failures }));
   }
-  const { events: _, ...told } = report;
-  process.stdout.write(json ? `${JSON.stringify(told)}\n` : liveText(report));
+  const { events: _, ...summary } = report;
+  process.stdout.write(json ? `${JSON.stringify(summary)}\n` : liveText(report));
   return report.failures.length === 0 ? 0 : 1;
 }
 

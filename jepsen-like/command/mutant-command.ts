@@ -34,16 +34,16 @@ export async function mutantCommand(options: Options): Promise<number> {
 
 /** @throws {UsageError} when there is none, or no simulated run notices it */
 function scenarioMutant(asked: string): ScenarioMutant {
-  const found = catalogue.find(({ name, at }) => asked === name || asked === at);
-  if (found === undefined) {
+  const match = catalogue.find(({ name, at }) => asked === name || asked === at);
+  if (match === undefined) {
     const near = catalogue.filter(({ name, at }) => `${name} ${at}`.includes(asked)).map(nameOf);
     const hint = near.length === 0 ? "they are in jepsen-like/mutants/" : near.join(", ");
     throw new UsageError(`no mutant or marker is called "${asked}"; ${hint}`);
   }
-  if ("test" in found) {
-    throw new UsageError(`no simulated run notices ${found.name}, only ${found.test} does`);
+  if ("test" in match) {
+    throw new UsageError(`no simulated run notices ${match.name}, only ${match.test} does`);
   }
-  return found;
+  return match;
 }
 
 function nameOf({ name }: Mutant): string {

@@ -130,9 +130,9 @@ function minimize(totals: Totals, given: Plan | undefined): Minimal | undefined 
   return { minimal: { seed, runs, complete, faults: small.faults, replay } };
 }
 
-function minimalText(found: Minimal | undefined): string {
-  if (found === undefined) return "";
-  const { seed, runs, complete, faults, replay } = found.minimal;
+function minimalText(minimal: Minimal | undefined): string {
+  if (minimal === undefined) return "";
+  const { seed, runs, complete, faults, replay } = minimal.minimal;
   return [
     `seed ${seed} needs ${faults.length} faults ` +
       `(${runs} runs${complete ? "" : "; more was not tried"}):`,

@@ -31,10 +31,10 @@ const namespaceModel: Model<NamespaceState, NamespaceEvent> = {
 };
 
 function step(state: NamespaceState, operation: AdminOperation): NamespaceState | undefined {
-  const { action, code, told, id } = operation;
+  const { action, code, replies, id } = operation;
   const exists = state.version !== 0;
   if (code !== "") return exists === (code === "NAMESPACE_EXISTS") ? state : undefined;
-  const version = told[0]?.index ?? `by @${id}`;
+  const version = replies[0]?.index ?? `by @${id}`;
   const isKnown = typeof version === "number" && typeof state.version === "number";
   if (isKnown && version <= state.version) return undefined;
   switch (action.f) {
@@ -81,21 +81,22 @@ export function checkAdminHistory(history: AdminHistory, end: AdminEnd): void {
   for (const operation of history.operations) {
     const { action } = operation;
     if (action.f === "hand-over" || action.f === "read") continue;
-    const known = names.get(action.name);
-    if (known === undefined) names.set(action.name, [operation]);
-    else known.push(operation);
+    const existing = names.get(action.name);
+    if (existing === undefined) names.set(action.name, [operation]);
+    else existing.push(operation);
   }
   for (const [name, operations] of names) checkNamespace(operations, end.namespace(name));
 }
 
 /** If an operator was told that a hand-over is done, it was done, and to the requested shard. */
 function checkHandOver(operation: AdminOperation, { handOvers }: AdminEnd): void {
-  const { action, told } = operation;
+  const { action, replies } = operation;
   if (action.f !== "hand-over") return;
-  for (const { value } of told) {
-    const known = handOvers.get(value);
-    const isDone = known === undefined || (known.phase === "done" && known.shard === action.shard);
-    demand(isDone, "admin", () => `${adminText(operation)}, but it is ${JSON.stringify(known)}`);
+  for (const { value } of replies) {
+    const existing = handOvers.get(value);
+    const isDone =
+      existing === undefined || (existing.phase === "done" && existing.shard === action.shard);
+    demand(isDone, "admin", () => `${adminText(operation)}, but it is ${JSON.stringify(existing)}`);
   }
 }
 
@@ -120,8 +121,8 @@ function checkNamespace(
 /** All answers to one request are the same. */
 function checkOnce(operations: readonly AdminOperation[]): void {
   for (const operation of operations) {
-    const [first] = operation.told;
-    const alike = operation.told.every(
+    const [first] = operation.replies;
+    const alike = operation.replies.every(
       ({ index, value }) => index === first?.index && value === first.value,
     );
     demand(alike, "admin", () => `a request took effect twice: ${adminText(operation)}`);

@@ -105,9 +105,9 @@ export function checkEpochs(
   const epochs = new Map<number, Operation[]>();
   for (const operation of answered) {
     const epoch = operation.answer?.epoch ?? 0;
-    const known = epochs.get(epoch);
-    if (known === undefined) epochs.set(epoch, [operation]);
-    else known.push(operation);
+    const existing = epochs.get(epoch);
+    if (existing === undefined) epochs.set(epoch, [operation]);
+    else existing.push(operation);
   }
   for (const [epoch, ours] of epochs) {
     if (ours.length < 2) continue;

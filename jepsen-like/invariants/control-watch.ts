@@ -83,9 +83,9 @@ export class ControlWatch {
 
   #checkHash(node: NodeId, state: ControlState): void {
     const hash = stateHash(state);
-    const known = this.#hashes.get(state.appliedIndex);
-    if (known === undefined) this.#hashes.set(state.appliedIndex, hash);
-    else if (known !== hash) {
+    const earlier = this.#hashes.get(state.appliedIndex);
+    if (earlier === undefined) this.#hashes.set(state.appliedIndex, hash);
+    else if (earlier !== hash) {
       throw new Violation("I4", `${node} has another state at index ${state.appliedIndex}`);
     }
   }

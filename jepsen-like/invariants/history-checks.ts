@@ -88,9 +88,9 @@ function checkMembers(
   const members = new Map<string, Operation[]>();
   for (const operation of history.operations) {
     if (operation.namespace !== name) continue;
-    const known = members.get(operation.key);
-    if (known === undefined) members.set(operation.key, [operation]);
-    else known.push(operation);
+    const existing = members.get(operation.key);
+    if (existing === undefined) members.set(operation.key, [operation]);
+    else existing.push(operation);
   }
   if (!insync && facts.losses === undefined) return;
   const losses = insync ? undefined : facts.losses;

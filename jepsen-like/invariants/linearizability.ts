@@ -107,9 +107,9 @@ class Search<State, Op> {
 
   constructor(model: Model<State, Op>, history: readonly Timed<Op>[]) {
     this.#model = model;
-    const known = history.filter(({ endedAt }) => Number.isFinite(endedAt));
-    this.#needed = known.length;
-    this.#head = listOf(known);
+    const finished = history.filter(({ endedAt }) => Number.isFinite(endedAt));
+    this.#needed = finished.length;
+    this.#head = listOf(finished);
     this.#kinds = kindsOf(model, history);
     const none = { unnoticed: undefined, high: -1, unknowns: 0, ended: 0 };
     this.#search = { state: model.initial, ...none };
@@ -272,8 +272,8 @@ class TakenSets {
   /** The set with one more of a kind. */
   with(set: number, kind: number): number {
     const step = `${set}+${kind}`;
-    const known = this.#larger.get(step);
-    if (known !== undefined) return known;
+    const cached = this.#larger.get(step);
+    if (cached !== undefined) return cached;
     const members = [...(this.#members[set] ?? []), kind].sort((a, b) => a - b);
     const name = members.join(" ");
     const number = this.#byName.get(name) ?? this.#members.length;

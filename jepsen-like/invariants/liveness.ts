@@ -25,8 +25,8 @@ function missingLeader(cluster: SimCluster): string | undefined {
   for (const node of cluster.nodes.values()) {
     const { running } = node;
     if (running === undefined) return `${node.id} does not run`;
-    const { leader: known, role } = running.driver.raftStatus();
-    if (known !== leader.id) return `${node.id} (${role}) does not follow ${leader.id}`;
+    const { leader: itsLeader, role } = running.driver.raftStatus();
+    if (itsLeader !== leader.id) return `${node.id} (${role}) does not follow ${leader.id}`;
     const { appliedIndex } = running.driver.state;
     const newest = cluster.control.newest.appliedIndex;
     if (appliedIndex !== newest) return `${node.id} has applied ${appliedIndex} of ${newest}`;

@@ -28,8 +28,8 @@ const texts = new WeakMap<object, string>();
 
 /** Equal texts, equal maps. */
 export function mapText(map: WatchedMap): string {
-  const known = texts.get(map);
-  if (known !== undefined) return known;
+  const cached = texts.get(map);
+  if (cached !== undefined) return cached;
   const shards = map.shards.map(
     ({ id, slots, epoch, configVersion, primary, backups, joining, inSync, takeover }) => {
       const members = [primary ? [primary] : [], backups, joining, inSync].map((list) =>
@@ -69,9 +69,9 @@ export class MapStreams {
 
   /** Checks a message of a stream after the client has applied it. */
   received(stream: number, { full, mapVersion, sent, before, map }: MapMessage): void {
-    const known = this.#streams[stream];
-    if (known === undefined) throw new Error(`unreachable: there is no stream ${stream}`);
-    const { name, messages, version } = known;
+    const previous = this.#streams[stream];
+    if (previous === undefined) throw new Error(`unreachable: there is no stream ${stream}`);
+    const { name, messages, version } = previous;
     demand(messages > 0 || full, "map-stream", () => `${name} begins with a change`);
     demand(mapVersion >= version, "map-stream", () => {
       return `${name} goes from map ${version} back to ${mapVersion}`;
@@ -80,8 +80,8 @@ export class MapStreams {
       return `${name}: the client's map goes from ${before} back to ${map.mapVersion}`;
     });
     if (!full) this.#deltas++;
-    known.version = mapVersion;
-    known.messages++;
+    previous.version = mapVersion;
+    previous.messages++;
     demandCover(map, name);
     if (map.mapVersion !== mapVersion) return;
     demand(mapText(map) === sent, "map-stream", () => {

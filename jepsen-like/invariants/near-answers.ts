@@ -30,7 +30,7 @@ export function checkNearAnswers(
   history: History,
   { stalenessMs, shardOf }: NearFacts,
 ): void {
-  const byPlace = new Map<string, Operation[]>();
+  const byItem = new Map<string, Operation[]>();
   const killers: Operation[] = [];
   const writes = new Map<string, Operation>();
   for (const operation of history.operations) {
@@ -39,21 +39,21 @@ export function checkNearAnswers(
     if (ending !== "ok" || action.f === "get") continue;
     if (action.f === "invalidate" || action.f === "flush") killers.push(operation);
     else if (insync && operation.answer?.stored !== false) {
-      const place = `${namespace}/${key}`;
-      const known = byPlace.get(place);
-      if (known === undefined) byPlace.set(place, [operation]);
-      else known.push(operation);
+      const itemName = `${namespace}/${key}`;
+      const existing = byItem.get(itemName);
+      if (existing === undefined) byItem.set(itemName, [operation]);
+      else existing.push(operation);
     }
   }
   for (const answer of answers) {
     const { namespace, key, version, value, at } = answer;
     const what = `${value} (v${version}) of ${namespace}/${key}`;
     const seen = `near-${answer.client} said ${what} at ${at.toFixed(2)}`;
-    const changed = byPlace.get(`${namespace}/${key}`)?.find((change) => {
+    const changed = byItem.get(`${namespace}/${key}`)?.find((change) => {
       return change.endedAt < at - stalenessMs && sequenceOf(change) > version;
     });
     demand(changed === undefined, "I19", () => `${seen}, after ${operationText(changed as never)}`);
-    const told = { value, version, sequence: version, shard: shardOf(key), epoch: 0 };
+    const nearAnswer = { value, version, sequence: version, shard: shardOf(key), epoch: 0 };
     const write = writes.get(`${namespace}/${value}`);
     for (const killer of killers) {
       if (killer.namespace !== namespace) continue;
@@ -61,7 +61,7 @@ export function checkNearAnswers(
       const isEverywhere = action.f === "invalidate" && action.everywhere === true;
       if (killer.endedAt >= at - (isEverywhere ? 0 : stalenessMs)) continue;
       demand(
-        !isKilled(key, told, write, killer),
+        !isKilled(key, nearAnswer, write, killer),
         "I23",
         () => `${seen}, after ${operationText(killer)}`,
       );

@@ -88,15 +88,15 @@ export class GroupChecker {
   #checkCommitted(id: NodeId, node: ObservedNode, index: LogIndex, term: Term): void {
     const entry = node.entryAt(index);
     assert(entry !== undefined, () => `I5: ${id} holds its committed entry ${index}`);
-    const known = this.#committed[index - this.#base - 1];
-    if (known === undefined) {
+    const earlier = this.#committed[index - this.#base - 1];
+    if (earlier === undefined) {
       // The entries in a snapshot were committed by others, and checked there.
       const next = this.#base + this.#committed.length + 1;
       assert(index === next, () => `committed ${index} of ${id} is next`);
       this.#committed.push(entry);
       this.#committedIn.push(term);
     } else
-      assert(sameEntry(known, entry), () => `I2, I3: ${id} committed another entry at ${index}`);
+      assert(sameEntry(earlier, entry), () => `I2, I3: ${id} committed another entry at ${index}`);
   }
 }
 

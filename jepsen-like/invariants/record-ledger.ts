@@ -61,9 +61,9 @@ export class RecordLedger {
   /** A copy applies a record, possibly again. `hash` = the record's fingerprint. */
   applied(shard: number, sequence: number, record: DataRecord, hash: number): void {
     const ledger = this.#of(shard);
-    const known = ledger.records.get(sequence);
-    if (known !== undefined) {
-      demand(known.hash === hash, "I9", () => `shard ${shard} has two records ${sequence}`);
+    const earlier = ledger.records.get(sequence);
+    if (earlier !== undefined) {
+      demand(earlier.hash === hash, "I9", () => `shard ${shard} has two records ${sequence}`);
       return;
     }
     const entry: LedgerRecord = {
@@ -103,7 +103,7 @@ export class RecordLedger {
     const ledger = this.#of(shard);
     const last = ledger.epochs.at(-1);
     if (last !== undefined && last.epoch >= epoch) {
-      if (!ledger.epochs.some((known) => known.epoch === epoch)) ledger.lateEpochs.push(start);
+      if (!ledger.epochs.some((earlier) => earlier.epoch === epoch)) ledger.lateEpochs.push(start);
       return;
     }
     const bounds = boundsOf([...ledger.epochs, ...ledger.lateEpochs], start);

@@ -27,27 +27,27 @@ export class ServingWatch {
    * new entries are compared with all others; `thorough` also asks again about known ones.
    */
   check(running: RunningNode, thorough: boolean): void {
-    const known = this.#of(running);
+    const epochs = this.#of(running);
     const { process, driver } = running;
     for (const copy of driver.copies()) {
       const epoch = copy.record?.epoch ?? 0;
-      const before = known.get(copy.shard);
+      const before = epochs.get(copy.shard);
       if (before === epoch && !thorough) continue;
       const isPrimary = copy.record?.primary?.node === driver.self;
       if (before === undefined && !isPrimary) continue;
       const serving = process.observe(() => copy.mayServe());
       if (!serving) {
-        if (before !== undefined) this.#lapsed(known, copy.shard, isPrimary);
+        if (before !== undefined) this.#lapsed(epochs, copy.shard, isPrimary);
         continue;
       }
       if (before === epoch) continue;
-      known.set(copy.shard, epoch);
+      epochs.set(copy.shard, epoch);
       this.#checkAlone(running, copy.shard, epoch);
     }
   }
 
-  #lapsed(known: ServedEpochs, shard: ShardId, stillPrimary: boolean): void {
-    known.delete(shard);
+  #lapsed(epochs: ServedEpochs, shard: ShardId, stillPrimary: boolean): void {
+    epochs.delete(shard);
     if (stillPrimary) this.#lapses++;
   }
 
@@ -67,11 +67,11 @@ export class ServingWatch {
   }
 
   #of(running: RunningNode): ServedEpochs {
-    let known = this.#served.get(running);
-    if (known === undefined) {
-      known = new Map();
-      this.#served.set(running, known);
+    let epochs = this.#served.get(running);
+    if (epochs === undefined) {
+      epochs = new Map();
+      this.#served.set(running, epochs);
     }
-    return known;
+    return epochs;
   }
 }

@@ -27,9 +27,9 @@ export function checkVersionOrder(
     const effect = effectOf(operation);
     if (effect === undefined) continue;
     const name = group(operation);
-    const known = groups.get(name);
-    if (known === undefined) groups.set(name, [effect]);
-    else known.push(effect);
+    const existing = groups.get(name);
+    if (existing === undefined) groups.set(name, [effect]);
+    else existing.push(effect);
   }
   for (const effects of groups.values()) {
     const violation = checkGroup(effects);

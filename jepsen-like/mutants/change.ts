@@ -157,17 +157,17 @@ function isChain(node: ts.Node): node is ts.BinaryExpression {
 /** The outermost nodes of a kind. */
 function outermost<N extends ts.Node>(node: ts.Node, is: (node: ts.Node) => node is N): N[] {
   if (is(node)) return [node];
-  const found: N[] = [];
+  const matches: N[] = [];
   ts.forEachChild(node, (child) => {
-    found.push(...outermost(child, is));
+    matches.push(...outermost(child, is));
   });
-  return found;
+  return matches;
 }
 
-function onlyOne<N>(found: readonly N[], what: string): N {
-  const [first] = found;
-  if (first === undefined || found.length > 1) {
-    throw new Error(`it has ${found.length} times ${what}, not once`);
+function onlyOne<N>(matches: readonly N[], what: string): N {
+  const [first] = matches;
+  if (first === undefined || matches.length > 1) {
+    throw new Error(`it has ${matches.length} times ${what}, not once`);
   }
   return first;
 }

@@ -15,17 +15,17 @@ export function markerNames(text: string): string[] {
 
 /** The markers of a file, each with the outermost node that begins below it. */
 export function markersOf(source: ts.SourceFile): Marker[] {
-  const found: Marker[] = [];
+  const markers: Marker[] = [];
   const visit = (node: ts.Node, outer: number): void => {
     const start = node.getStart(source);
     if (start !== outer) {
       const above = source.text.slice(triviaOf(node), start);
-      for (const name of markerNames(above)) found.push({ name, node });
+      for (const name of markerNames(above)) markers.push({ name, node });
     }
     ts.forEachChild(node, (child) => visit(child, start));
   };
   ts.forEachChild(source, (node) => visit(node, -1));
-  return found;
+  return markers;
 }
 
 /** Where the comments above a node may begin; for an `else` that is before the word itself. */

@@ -183,9 +183,9 @@ function shardGaps(operations: readonly Operation[], epochs: readonly EpochEvent
   for (const operation of operations) {
     if (!operation.linearizable) continue;
     const id = shardOf(operation, epochs);
-    const known = shards.get(id);
-    if (known === undefined) shards.set(id, [operation]);
-    else known.push(operation);
+    const previous = shards.get(id);
+    if (previous === undefined) shards.set(id, [operation]);
+    else previous.push(operation);
   }
   shards.delete(-1);
   const begun = new Set(

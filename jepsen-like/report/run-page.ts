@@ -62,8 +62,8 @@ function controlsHtml(shards: readonly number[], hasIllegal: boolean): string {
 function availabilityHtml(run: ShownRun): string {
   const { faults, failovers } = availabilityOfRun(run);
   const head = ["fault", "times", "longest gap ms", "failovers", "p50 ms", "p99 ms", "longest ms"];
-  const rows = faults.map(({ name, times, longestGapMs, failovers: found }) => {
-    const { count = 0, p50 = "–", p99 = "–", max = "–" } = found ?? {};
+  const rows = faults.map(({ name, times, longestGapMs, failovers: failoverStats }) => {
+    const { count = 0, p50 = "–", p99 = "–", max = "–" } = failoverStats ?? {};
     return [name, times, longestGapMs, count, p50, p99, max];
   });
   const sum =

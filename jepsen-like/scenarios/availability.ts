@@ -89,7 +89,7 @@ function takeoverKinds(cluster: SimCluster): ReadonlyMap<string, string> {
 function byShard(cluster: SimCluster): ReadonlyMap<number, readonly Operation[]> {
   const { shards } = cluster.control.newest;
   const owners = new Map<string, number>();
-  const known = new Map<number, Operation[]>();
+  const byShard = new Map<number, Operation[]>();
   for (const operation of cluster.history.operations) {
     const { key, linearizable } = operation;
     if (key === "" || !linearizable) continue;
@@ -99,11 +99,11 @@ function byShard(cluster: SimCluster): ReadonlyMap<number, readonly Operation[]>
       owner = shards.findIndex(({ slots }) => slots.lo <= slot && slot <= slots.hi);
       owners.set(key, owner);
     }
-    const ours = known.get(owner);
-    if (ours === undefined) known.set(owner, [operation]);
+    const ours = byShard.get(owner);
+    if (ours === undefined) byShard.set(owner, [operation]);
     else ours.push(operation);
   }
-  return known;
+  return byShard;
 }
 
 /**

@@ -149,7 +149,7 @@ export function coverageOf(cluster: SimCluster): Coverage {
     configChange: rows("namespace-set") + rows("namespace-flush"),
     ...ofFacts(cluster.facts),
     adminDone: cluster.adminHistory.operations.filter(({ ending }) => ending === "ok").length,
-    adminRepeat: cluster.adminHistory.operations.filter(({ told }) => told.length > 1).length,
+    adminRepeat: cluster.adminHistory.operations.filter(({ replies }) => replies.length > 1).length,
     replyUnderChange: cluster.configs.repliesUnderChange,
     mapReset: cluster.mapStreams.resets,
     mapDelta: cluster.mapStreams.deltas,

@@ -30,9 +30,9 @@ export class OperatorWorkload {
     return { f: "hand-over", shard: random.between(0, this.#shards - 1) };
   }
 
-  ended({ action, seen, told }: AdminOperation): void {
+  ended({ action, seen, replies }: AdminOperation): void {
     if (!("name" in action)) return;
-    const version = seen?.version ?? told.at(-1)?.index;
+    const version = seen?.version ?? replies.at(-1)?.index;
     if (version !== undefined) this.#versions.set(action.name, version);
   }
 }

@@ -231,9 +231,9 @@ export class MixedWorkload implements Workload {
 
   /** Adds a unique member; reads of others reveal duplicates early. */
   #memberIntent(random: Random, { name, insync }: CheckedNamespace): Intent {
-    const known = this.#members;
-    if (known.length > 0 && random.chance(0.2)) {
-      const member = random.pick(known);
+    const members = this.#members;
+    if (members.length > 0 && random.chance(0.2)) {
+      const member = random.pick(members);
       const action = { f: "get" } as const;
       return intent({ ...member, action, insync: isInsync(member.namespace) });
     }

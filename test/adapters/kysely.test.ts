@@ -104,7 +104,7 @@ describe.skipIf(isMissing)("cached queries of Kysely", () => {
     const named = () => cached(scene.cache, raw, { tables: ["person"], tags: ["mine"], ttl: "1h" });
     await named();
     expect(await scene.outcomes(named)).toEqual(["hit"]);
-    expect(scene.told[0]?.tags).toContain("mine");
+    expect(scene.explanations[0]?.tags).toContain("mine");
     const fresh = () => cached(scene.cache, raw, { tables: ["person"], fresh: true });
     expect(await scene.outcomes(fresh)).toEqual(["database: fresh was asked for"]);
     await scene.cache.invalidateTags(["mine"]);

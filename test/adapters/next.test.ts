@@ -50,10 +50,10 @@ describe("the handler of pages and data", () => {
     const cacheControl = { revalidate: 10, expire: 60 };
     await one().set("/", page("a"), { cacheControl });
     cache.advance(5000);
-    const found = await two().get("/", asPage);
-    expect(found).toMatchObject({ value: page("a"), cacheControl });
-    expect(Buffer.isBuffer(found?.value.segmentData.get("/_tree"))).toBe(true);
-    const ageMs = performance.timeOrigin + performance.now() - (found?.lastModified ?? 0);
+    const entry = await two().get("/", asPage);
+    expect(entry).toMatchObject({ value: page("a"), cacheControl });
+    expect(Buffer.isBuffer(entry?.value.segmentData.get("/_tree"))).toBe(true);
+    const ageMs = performance.timeOrigin + performance.now() - (entry?.lastModified ?? 0);
     expect(Math.round(ageMs / 1000)).toBeGreaterThanOrEqual(5);
     cache.advance(55_000);
     expect(await two().get("/", asPage)).toBeNull();
@@ -182,9 +182,9 @@ describe('the handler of "use cache"', () => {
     const { cache, one, two } = instances();
     await one.set("key", Promise.resolve(entryOf("result")));
     cache.advance(1000);
-    const found = await two.get("key", []);
-    expect(found).toMatchObject({ tags: ["posts"], stale: 30, expire: 3600, revalidate: 60 });
-    expect(await new Response(found?.value).text()).toBe("result");
+    const entry = await two.get("key", []);
+    expect(entry).toMatchObject({ tags: ["posts"], stale: 30, expire: 3600, revalidate: 60 });
+    expect(await new Response(entry?.value).text()).toBe("result");
     expect(await two.getExpiration()).toBe(Number.POSITIVE_INFINITY);
     cache.advance("1h");
     expect(await two.get("key", [])).toBeUndefined();
@@ -197,9 +197,9 @@ describe('the handler of "use cache"', () => {
       finish = resolve;
     });
     void one.set("key", coming);
-    const found = one.get("key", []);
+    const entry = one.get("key", []);
     finish(entryOf("late"));
-    expect(await new Response((await found)?.value).text()).toBe("late");
+    expect(await new Response((await entry)?.value).text()).toBe("late");
     await one.set("failed", Promise.reject(new Error("render")));
     await one.set("dynamic", Promise.resolve(entryOf("x", { expire: 0 })));
     expect([await one.get("failed", []), await one.get("dynamic", [])]).toEqual([

@@ -132,7 +132,7 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
         .from(items)
         .where(and(eq(items.id, 1), sql`name > ''`)),
     );
-    expect(scene.told[0]?.tags[0]).toMatch(/ =1$/);
+    expect(scene.explanations[0]?.tags[0]).toMatch(/ =1$/);
   });
 
   it("does not overlook a table that SQL text names", async () => {

@@ -18,7 +18,7 @@ export class QueryScene implements AsyncDisposable {
   readonly postgres: OwnPostgres;
   readonly node: OneNode;
   readonly cache: CacheClient;
-  readonly told: Explained[] = [];
+  readonly explanations: Explained[] = [];
   #worker: OriginWorker | undefined;
 
   private constructor(postgres: OwnPostgres, node: OneNode, cache: CacheClient) {
@@ -58,14 +58,16 @@ export class QueryScene implements AsyncDisposable {
   }
 
   get options(): QueryCacheOptions {
-    return { explain: (_line, told) => void this.told.push(told) };
+    return { explain: (_line, explanation) => void this.explanations.push(explanation) };
   }
 
   /** What became of the queries that `run` makes. */
   async outcomes(run: () => Promise<unknown>): Promise<string[]> {
-    this.told.length = 0;
+    this.explanations.length = 0;
     await run();
-    return this.told.map(({ outcome, reason }) => (reason ? `${outcome}: ${reason}` : outcome));
+    return this.explanations.map(({ outcome, reason }) =>
+      reason ? `${outcome}: ${reason}` : outcome,
+    );
   }
 
   /**
@@ -74,11 +76,11 @@ export class QueryScene implements AsyncDisposable {
    */
   async sameFromCache<Result>(cached: () => Promise<Result>, plain: () => Promise<Result>) {
     await cached();
-    this.told.length = 0;
-    const found = await cached();
-    expect(this.told.map(({ outcome, reason }) => reason ?? outcome)).toEqual(["hit"]);
-    expect(found).toStrictEqual(await plain());
-    return found;
+    this.explanations.length = 0;
+    const result = await cached();
+    expect(this.explanations.map(({ outcome, reason }) => reason ?? outcome)).toEqual(["hit"]);
+    expect(result).toStrictEqual(await plain());
+    return result;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

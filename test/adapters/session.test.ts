@@ -28,14 +28,14 @@ async function countingServer(store: session.Store, cookie: session.CookieOption
           response.writeHead(500).end();
           return;
         }
-        const found = request.session;
-        if (request.url === "/out") found?.destroy(() => response.end("out"));
-        else if (request.url === "/save") found?.save(() => response.end("saved"));
-        else if (request.url === "/look" || found === undefined)
-          response.end(`${found?.visits ?? 0}`);
+        const stored = request.session;
+        if (request.url === "/out") stored?.destroy(() => response.end("out"));
+        else if (request.url === "/save") stored?.save(() => response.end("saved"));
+        else if (request.url === "/look" || stored === undefined)
+          response.end(`${stored?.visits ?? 0}`);
         else {
-          found.visits = (found.visits ?? 0) + 1;
-          response.end(`${found.visits}`);
+          stored.visits = (stored.visits ?? 0) + 1;
+          response.end(`${stored.visits}`);
         }
       });
     },
@@ -95,8 +95,8 @@ it("keeps a session that the application saves after visits that only renewed it
       vi.advanceTimersByTime(240_000);
       expect(await server.visit("/look")).toBe("1");
     }
-    const [found] = Object.values((await promisify(store.all?.bind(store) ?? never)()) ?? {});
-    expect(Number(new Date(found?.cookie.expires ?? 0))).toBe(Date.now() + 600_000);
+    const [stored] = Object.values((await promisify(store.all?.bind(store) ?? never)()) ?? {});
+    expect(Number(new Date(stored?.cookie.expires ?? 0))).toBe(Date.now() + 600_000);
     expect(await server.visit("/save")).toBe("saved");
     expect(await server.visit("/look")).toBe("1");
     // The request took longer than the session had left.

@@ -22,8 +22,8 @@ it("gives numbers back in their order, however many come and go", () => {
         }
         queue.drop(dropped);
         expected.splice(0, dropped);
-        const found = Array.from({ length: queue.length }, (_, at) => queue.at(at));
-        expect(found).toEqual(expected);
+        const contents = Array.from({ length: queue.length }, (_, at) => queue.at(at));
+        expect(contents).toEqual(expected);
       }
       expect(queue.at(queue.length)).toBe(0);
     }),

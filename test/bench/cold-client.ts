@@ -53,8 +53,8 @@ async function holdfast(addresses: string, namespace: string): Promise<Subject> 
 function ioredis(address: string): Subject {
   const redis = new Redis({ port: Number(address.split(":")[1]), enableAutoPipelining: true });
   return async (key) => {
-    const found = await redis.get(key);
-    if (found === null) await redis.set(key, await load());
+    const cached = await redis.get(key);
+    if (cached === null) await redis.set(key, await load());
   };
 }
 

@@ -130,8 +130,8 @@ function wishOrExit(name: string, parts: readonly string[]): BenchWish {
     const wish = wishOf(process.argv.slice(2));
     const unknown = [...(wish.only ?? [])].filter((part) => !parts.includes(part));
     if (unknown.length === 0) return wish;
-    const known = parts.length === 0 ? "it has no parts" : `parts are ${parts.join(", ")}`;
-    throw new Error(`--only ${unknown.join(",")}: ${known}`);
+    const choices = parts.length === 0 ? "it has no parts" : `parts are ${parts.join(", ")}`;
+    throw new Error(`--only ${unknown.join(",")}: ${choices}`);
   } catch (error) {
     process.stderr.write(`${name}: ${error instanceof Error ? error.message : String(error)}\n`);
     process.exit(2);

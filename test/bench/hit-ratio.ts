@@ -103,9 +103,9 @@ function seedsOf(range: string | undefined): number[] {
 }
 
 function oneOf<T extends string>(word: string, allowed: readonly T[]): T {
-  const found = allowed.find((one) => one === word);
-  if (found === undefined) throw new Error(`"${word}" is not one of ${allowed.join(", ")}`);
-  return found;
+  const match = allowed.find((one) => one === word);
+  if (match === undefined) throw new Error(`"${word}" is not one of ${allowed.join(", ")}`);
+  return match;
 }
 
 function numbers(text: string | undefined, least: number, most: number): number[] {

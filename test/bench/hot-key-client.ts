@@ -89,8 +89,8 @@ async function run(task: HotTask): Promise<HotOutcome> {
     const key = isHot ? task.hot : isBeside ? `${task.beside}${number}` : `other-${number}`;
     const at = performance.now();
     try {
-      const found = await read(key);
-      if (found === undefined || found === null) throw new Error(`${key} is missing`);
+      const value = await read(key);
+      if (value === undefined || value === null) throw new Error(`${key} is missing`);
       reads++;
       if (isBeside) besideMs.push(performance.now() - at);
     } catch {

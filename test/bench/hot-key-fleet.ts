@@ -100,12 +100,12 @@ export class HotFleet implements AsyncDisposable {
       }),
     );
     const serverUs = pids.map((pid, at) => processorUsOfThreads(pid) - (before[at] ?? 0));
-    const told = outcomes.flatMap(({ toldMs }) => toldMs ?? []);
+    const noticeMs = outcomes.flatMap(({ toldMs }) => toldMs ?? []);
     return {
       reads: outcomes.reduce((sum, one) => sum + one.reads, 0),
       errors: outcomes.reduce((sum, one) => sum + one.errors, 0),
       besideMs: outcomes.flatMap(({ besideMs }) => besideMs),
-      toldMs: told.length === 0 ? null : Math.min(...told),
+      toldMs: noticeMs.length === 0 ? null : Math.min(...noticeMs),
       serverUs,
     };
   }

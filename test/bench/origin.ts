@@ -15,7 +15,7 @@ const probe = { keys: 30, callers: 400, patienceMs: 1000 };
 const downMs = 5000;
 const recoveryMsMax = 30_000;
 
-function told(what: string, { loads, most, failed, failures, tookMs }: CrowdReport): string {
+function reportLine(what: string, { loads, most, failed, failures, tookMs }: CrowdReport): string {
   const errors = failed === 0 ? "nobody failed" : `${failed} failed: ${JSON.stringify(failures)}`;
   const line = `${what}: ${loads} loads, ${most} at once, ${errors}, ${tookMs} ms`;
   say(line);
@@ -46,13 +46,13 @@ async function bench({ basePort }: BenchWish): Promise<BenchResult> {
   await using fleet = await ColdFleet.start("holdfast", cluster.addresses.join(","), { namespace });
   await fleet.ask({ ...probe, prefix: "first" });
   const calm = await fleet.ask({ ...crowd, prefix: "cold" });
-  const lines = [told("cold start", calm)];
+  const lines = [reportLine("cold start", calm)];
   const begun = fleet.loaded(100);
   const storm = fleet.ask({ ...crowd, prefix: "killed" });
   await begun;
   cluster.program("n2").kill();
   const killed = await storm;
-  lines.push(told("cold start, and a node is killed", killed));
+  lines.push(reportLine("cold start, and a node is killed", killed));
   const recoveryMs = await recovery(fleet);
   lines.push(`all is normal ${recoveryMs} ms after the database`);
   const loadsMax = Math.max(calm.most, killed.most);

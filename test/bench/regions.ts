@@ -160,13 +160,13 @@ async function loseHome(world: RegionCluster, eu: RegionClient, us: RegionClient
 
 /** A key in each shard: they have equal parts of the slots. */
 function oneOfEachShard(): string[] {
-  const found = new Map<number, string>();
-  for (let at = 0; found.size < shards; at++) {
+  const byNumber = new Map<number, string>();
+  for (let at = 0; byNumber.size < shards; at++) {
     const key = `shard-${at}`;
     const shard = Math.floor((slotOf(Buffer.from(key)) * shards) / 16_384);
-    if (!found.has(shard)) found.set(shard, key);
+    if (!byNumber.has(shard)) byNumber.set(shard, key);
   }
-  return [...found.values()];
+  return [...byNumber.values()];
 }
 
 type Figures = {
@@ -181,15 +181,15 @@ type Figures = {
 function tableOf(figures: Figures): string {
   const { localReadShare, readP99Ratio, invalidationMs, deleteRatio, homeLost, refusalMs } =
     figures;
-  const told = invalidationMs.oneWayMs + 20;
+  const targetMs = invalidationMs.oneWayMs + 20;
   const rows: readonly (readonly [string, number, string, boolean])[] = [
     ["reads answered in the region", localReadShare, "≥ 0.99", localReadShare >= 0.99],
     ["their p99, to a single region's", readP99Ratio, "≤ 1.3", readP99Ratio <= 1.3],
     [
       "invalidation seen everywhere, p99 ms",
       invalidationMs.p99,
-      `≤ ${told}`,
-      invalidationMs.p99 <= told,
+      `≤ ${targetMs}`,
+      invalidationMs.p99 <= targetMs,
     ],
     ["deletes at home, to a single region's", deleteRatio, "≤ 1.1", deleteRatio <= 1.1],
     ["home lost: all shards serve after ms", homeLost.ms, "≤ 10000", homeLost.ms <= 10_000],

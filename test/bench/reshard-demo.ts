@@ -86,9 +86,9 @@ class HitMeter {
     while (!this.#stop.signal.aborted) {
       const isHot = this.#reads % hotEvery === 0;
       const key = isHot ? hotItem : `item-${Math.floor(Math.random() * itemCount)}`;
-      const found = await this.#cache.get(key).catch(() => undefined);
+      const cached = await this.#cache.get(key).catch(() => undefined);
       this.#reads++;
-      if (found !== undefined) this.#hits++;
+      if (cached !== undefined) this.#hits++;
       await delay(itemReadPauseMs);
     }
   }

@@ -187,7 +187,7 @@ async function bench(wish: BenchWish, budget: TimeBudget): Promise<BenchResult> 
     version === undefined ? undefined : await RedisCluster.start(wish.basePort + redisOffset);
   const subjects = [subject, ...(peer === undefined ? [] : [redis(peer, slots)])];
   for (const one of subjects) await fill(one, megabytes, budget);
-  const found = new Map<string, Run[]>(subjects.map(({ name }) => [name, []]));
+  const runsBySubject = new Map<string, Run[]>(subjects.map(({ name }) => [name, []]));
   let roundMs = 0;
   for (let round = 0; round < runs[size]; round++) {
     // One round there always is, however long the clusters took to fill.
@@ -195,16 +195,16 @@ async function bench(wish: BenchWish, budget: TimeBudget): Promise<BenchResult> 
     const from = performance.now();
     for (const one of subjects) {
       const run = await measured(one, round % 2 === 1);
-      found.get(one.name)?.push(run);
+      runsBySubject.get(one.name)?.push(run);
       say(`${one.name}: ${run.seconds} s, p99 ${run.p99BeforeMs} → ${run.p99DuringMs} ms`);
     }
     roundMs = performance.now() - from;
   }
-  return resultOf(found, { slots, megabytes, version });
+  return resultOf(runsBySubject, { slots, megabytes, version });
 }
 
 function resultOf(
-  found: ReadonlyMap<string, readonly Run[]>,
+  runsBySubject: ReadonlyMap<string, readonly Run[]>,
   moved: {
     readonly slots: number;
     readonly megabytes: number;
@@ -212,7 +212,7 @@ function resultOf(
   },
 ): BenchResult {
   const { slots, megabytes, version } = moved;
-  const rows = [...found].map(([name, all]) => {
+  const rows = [...runsBySubject].map(([name, all]) => {
     const of = (field: keyof Run): number => rounded(median(all.map((run) => run[field])));
     const [before, during] = [of("p99BeforeMs"), of("p99DuringMs")];
     const errors = all.reduce((sum, run) => sum + run.errors, 0);

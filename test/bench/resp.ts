@@ -58,25 +58,25 @@ async function bench(wish: BenchWish, budget: TimeBudget): Promise<BenchResult> 
     redis: { port: peer.port, pid: peer.pids[0] ?? 0 },
   };
   const cases = pipelines.flatMap((pipeline) => verbs.map((verb): Case => ({ verb, pipeline })));
-  const found = new Map(cases.map((one) => [one, [] as Round[]]));
+  const roundsByCase = new Map(cases.map((one) => [one, [] as Round[]]));
   // The first round fills both, and compiles the node's code: it does not count.
   let roundMs = 0;
   for (let round = 0; round <= rounds && (round < 2 || budget.fits(roundMs)); round++) {
     const from = performance.now();
     say(round === 0 ? "warm-up" : `round ${round} of ${rounds}`);
-    for (const [{ verb, pipeline }, seen] of found) {
+    for (const [{ verb, pipeline }, seen] of roundsByCase) {
       const count = requests * (pipeline === 1 ? 1 : pipelinedTimes);
       const ask = async ({ port, pid }: { port: number; pid: number }): Promise<Figures> => {
         const before = processorUsOfThreads(pid);
-        const found = await perSecond(port, { verb, pipeline }, count);
-        return { perSecond: found, cpuUs: (processorUsOfThreads(pid) - before) / count };
+        const rate = await perSecond(port, { verb, pipeline }, count);
+        return { perSecond: rate, cpuUs: (processorUsOfThreads(pid) - before) / count };
       };
       const one = { holdfast: await ask(subjects.holdfast), redis: await ask(subjects.redis) };
       if (round > 0) seen.push(one);
     }
     roundMs = performance.now() - from;
   }
-  const rows = cases.map((one) => ({ ...one, ...medians(found.get(one) ?? []) }));
+  const rows = cases.map((one) => ({ ...one, ...medians(roundsByCase.get(one) ?? []) }));
   const byCase = (field: "ratio" | "cpuRatio") =>
     Object.fromEntries(rows.map((row) => [`${row.verb}P${row.pipeline}`, row[field]]));
   const lines = rows.map((row) => [

@@ -116,12 +116,12 @@ async function rolling(cluster: BenchCluster, count: number) {
   const caller = async (): Promise<void> => {
     while (goesOn) {
       const from = performance.now();
-      const found = await data.get(keyOf(Math.floor(Math.random() * count))).catch(() => {
+      const cached = await data.get(keyOf(Math.floor(Math.random() * count))).catch(() => {
         errors++;
       });
       times.push(performance.now() - from);
       reads++;
-      if (found !== undefined) hits++;
+      if (cached !== undefined) hits++;
       await delay(pauseMs);
     }
   };

@@ -58,8 +58,8 @@ class Side implements AsyncDisposable {
 
   /** Operations a second of all applications together. */
   async run(load: Load): Promise<number> {
-    const found = await Promise.all(this.applications.map((one) => one.run(load)));
-    return found.reduce((sum, { opsPerSecond }) => sum + opsPerSecond, 0);
+    const results = await Promise.all(this.applications.map((one) => one.run(load)));
+    return results.reduce((sum, { opsPerSecond }) => sum + opsPerSecond, 0);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -95,25 +95,25 @@ export async function benchProcesses(
   await using all = new Together();
   const one = all.use(await Side.start(1, processes, basePort));
   const several = all.use(await Side.start(processes, processes, basePort + otherOffset));
-  const found = { one: [] as number[], several: [] as number[] };
+  const rates = { one: [] as number[], several: [] as number[] };
   for (let round = 0; round <= runs && budget.fits(2 * ms); round++) {
     const load: Load = { operation: "get", inFlight, ms: round === 0 ? warmUpMs : ms };
     // The order changes, so that neither gains from it.
     const order = round % 2 === 0 ? (["one", "several"] as const) : (["several", "one"] as const);
     for (const side of order) {
       const ops = await (side === "one" ? one : several).run(load);
-      if (round > 0) found[side].push(ops);
+      if (round > 0) rates[side].push(ops);
     }
   }
-  const ratio = rounded(median(found.several.map((ops, at) => ops / (found.one[at] ?? 0))));
+  const ratio = rounded(median(rates.several.map((ops, at) => ops / (rates.one[at] ?? 0))));
   const right = (head: string) => ({ head, align: "right" as const });
   const text = table(["PROCESSES", "GETS/S", "RATIO", "RUNS"].map(right), [
-    [1, Math.round(median(found.one)), 1, found.one.length],
-    [processes, Math.round(median(found.several)), ratio, found.several.length],
+    [1, Math.round(median(rates.one)), 1, rates.one.length],
+    [processes, Math.round(median(rates.several)), ratio, rates.several.length],
   ]);
   return {
     versions: { holdfast: holdfastVersion() },
     text: `${text}\n\n${processes} applications, each with ${inFlight} gets in flight`,
-    record: { processes, ratio, ...found },
+    record: { processes, ratio, ...rates },
   };
 }

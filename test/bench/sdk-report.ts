@@ -50,9 +50,9 @@ function measured(rows: readonly Row[], operation: string, inFlight: number): re
 /** Holdfast's processor time to that of the frugal peer; less is better, null = not measured. */
 export function cpuRatiosOf(rows: readonly Row[]): Record<string, number | null> {
   const ratio = (operation: string, inFlight: number): number | null => {
-    const found = measured(rows, operation, inFlight);
-    const ours = found.filter(({ kind }) => kind === "holdfast").map(cpuOf)[0];
-    const theirs = found.filter(({ kind }) => isRedis(kind)).map(cpuOf);
+    const measurement = measured(rows, operation, inFlight);
+    const ours = measurement.filter(({ kind }) => kind === "holdfast").map(cpuOf)[0];
+    const theirs = measurement.filter(({ kind }) => isRedis(kind)).map(cpuOf);
     return ours === undefined || theirs.length === 0 ? null : rounded(ours / Math.min(...theirs));
   };
   return {

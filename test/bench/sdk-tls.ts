@@ -56,18 +56,18 @@ export async function benchTls(
       // The order changes, so that neither gains from it.
       const order = round % 2 === 0 ? [plain, secure] : [secure, plain];
       for (const one of order) {
-        const found = await measured(one, load);
-        if (round > 0) (one === plain ? row.plain : row.secure).push(found);
+        const measurement = await measured(one, load);
+        if (round > 0) (one === plain ? row.plain : row.secure).push(measurement);
       }
     }
   }
   const ratios = rows.map((row) => {
     return rounded(median(row.secure.map(({ ops }, at) => ops / (row.plain[at]?.ops ?? 0))));
   });
-  const opsOf = (found: readonly Measurement[]): number =>
-    Math.round(median(found.map((one) => one.ops)));
-  const cpuOf = (found: readonly Measurement[]): string =>
-    median(found.map((one) => one.cpuUs)).toFixed(1);
+  const opsOf = (measurements: readonly Measurement[]): number =>
+    Math.round(median(measurements.map((one) => one.ops)));
+  const cpuOf = (measurements: readonly Measurement[]): string =>
+    median(measurements.map((one) => one.cpuUs)).toFixed(1);
   const right = (head: string) => ({ head, align: "right" as const });
   const text = table(
     ["IN FLIGHT", "GETS/S", "WITH TLS", "RATIO", "CPU µs/GET", "WITH TLS", "RUNS"].map(right),

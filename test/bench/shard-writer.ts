@@ -93,8 +93,8 @@ export class ShardWriter {
   async countLost(): Promise<number> {
     let lost = 0;
     for (const [key, acked] of this.#acked) {
-      const found = await this.#options.cache.get(key, { timeoutMs: operationMsMax });
-      if (found === undefined || Number(found) < acked) lost++;
+      const cached = await this.#options.cache.get(key, { timeoutMs: operationMsMax });
+      if (cached === undefined || Number(cached) < acked) lost++;
     }
     return lost;
   }
@@ -134,9 +134,9 @@ export class ShardWriter {
       const key = this.#keys[number % keysPerShard] ?? "";
       const floor = this.#acked.get(key) ?? 0;
       try {
-        const found = await cache.get(key, { timeoutMs: operationMsMax });
+        const cached = await cache.get(key, { timeoutMs: operationMsMax });
         this.reads++;
-        if (Number(found ?? 0) < floor) this.stale++;
+        if (Number(cached ?? 0) < floor) this.stale++;
       } catch (error) {
         this.#note(error);
       }

@@ -60,8 +60,8 @@ async function holdfast(addresses: string, isApart: boolean): Promise<Subject> {
 function ioredis(address: string): Subject {
   const redis = new Redis({ port: Number(address.split(":")[1]), enableAutoPipelining: true });
   return async (key) => {
-    const found = await redis.get(key);
-    if (found !== null) return found;
+    const cached = await redis.get(key);
+    if (cached !== null) return cached;
     const loaded = await load();
     await redis.set(key, loaded);
     return loaded;

@@ -21,7 +21,7 @@ type Changed = StormReport & {
   readonly staleAfterwards: boolean;
 };
 
-function told(name: string, report: StormReport): void {
+function printReport(name: string, report: StormReport): void {
   const { loads, errors, stale, p99Ms } = report;
   say(`${name}: ${loads} loads, ${errors} errors, ${stale} stale, p99 ${p99Ms} ms`);
 }
@@ -60,17 +60,17 @@ async function onHoldfast(basePort: number, apart: boolean) {
   await using fleet = await Fleet.start("holdfast", cluster.addresses.join(","), clients, apart);
   const items = client.namespace("default");
   const quiet = await fleet.storm("quiet", requests);
-  told("all miss at once", quiet);
+  printReport("all miss at once", quiet);
   const changed = await changedStorm(
     fleet,
     "changed",
     () => items.delete("changed"),
     async () => {
-      const found = await items.get("changed");
-      return found === undefined ? undefined : Buffer.from(found).toString();
+      const cached = await items.get("changed");
+      return cached === undefined ? undefined : Buffer.from(cached).toString();
     },
   );
-  told("the row changes meanwhile", changed);
+  printReport("the row changes meanwhile", changed);
   const begun = fleet.loading();
   const storm = fleet.storm("killed", requests);
   await begun;
@@ -82,7 +82,7 @@ async function onHoldfast(basePort: number, apart: boolean) {
   const report = await storm;
   // On a machine that is busy enough the next primary may lose its lease, too.
   const failovers = (await failoversOf(client, shard?.id)) - before;
-  told(`${victim}, the primary, is killed meanwhile (${failovers} failovers)`, report);
+  printReport(`${victim}, the primary, is killed meanwhile (${failovers} failovers)`, report);
   return { quiet, changed, killed: { ...report, failovers } };
 }
 
@@ -93,14 +93,14 @@ async function onRedis(port: number) {
   await using fleet = await Fleet.start("redis", `127.0.0.1:${peer.port}`, clients);
   const redis = new Redis({ port: peer.port });
   const quiet = await fleet.storm("quiet", requests);
-  told(`Redis ${version}: all miss at once`, quiet);
+  printReport(`Redis ${version}: all miss at once`, quiet);
   const changed = await changedStorm(
     fleet,
     "changed",
     () => redis.del("changed"),
     async () => (await redis.get("changed")) ?? undefined,
   );
-  told("Redis: the row changes meanwhile", changed);
+  printReport("Redis: the row changes meanwhile", changed);
   redis.disconnect();
   return { version, quiet, changed };
 }

@@ -60,21 +60,21 @@ async function bench(wish: BenchWish, budget: TimeBudget): Promise<BenchResult> 
   await Promise.all(Array.from({ length: 64 }, load));
   await measure(items, "warm-up");
   const before = await measure(items, "before");
-  const found: Look[] = [];
+  const measured: Look[] = [];
   let tags = 0;
   while (tags < size.tags && budget.fits(measuringMs)) {
     const from = performance.now();
-    const until = Math.round((size.tags / looks) * (found.length + 1));
+    const until = Math.round((size.tags / looks) * (measured.length + 1));
     const done = tags;
     tags = await invalidate(items, tags, until, budget);
     const tagsPerSecond = Math.round((tags - done) / ((performance.now() - from) / 1000));
-    found.push({ tags, tagsPerSecond, memoryMib: await memoryOf(cluster) });
+    measured.push({ tags, tagsPerSecond, memoryMib: await memoryOf(cluster) });
     say(`${tags} tags`);
   }
   const after = await measure(items, "after");
   const there = await patiently(hasTime, () => items.getMany(keys, { timeoutMs: 10_000 }));
   const alive = there.filter((item) => item !== undefined).length / keys.length;
-  const memory = found.map(({ memoryMib }) => memoryMib);
+  const memory = measured.map(({ memoryMib }) => memoryMib);
   const ratios = {
     alive: rounded(alive),
     memoryGrowth: rounded((memory.at(-1) ?? 0) / (memory[1] ?? 0)),
@@ -82,14 +82,14 @@ async function bench(wish: BenchWish, budget: TimeBudget): Promise<BenchResult> 
   };
   return {
     versions: { holdfast: holdfastVersion() },
-    text: [lookTable(found), "", receiptTable({ before, after }), "", ratioTable(ratios)].join(
+    text: [lookTable(measured), "", receiptTable({ before, after }), "", ratioTable(ratios)].join(
       "\n",
     ),
     record: {
       shards,
       tags,
       items: keys.length,
-      looks: found,
+      looks: measured,
       receipts: { before, after },
       ratios,
       targets,
@@ -138,8 +138,8 @@ async function memoryOf(cluster: BenchCluster): Promise<number> {
 
 const right = (head: string) => ({ head, align: "right" as const });
 
-function lookTable(found: readonly Look[]): string {
-  const cells = found.map(({ tags, tagsPerSecond, memoryMib }) => [tags, tagsPerSecond, memoryMib]);
+function lookTable(looks: readonly Look[]): string {
+  const cells = looks.map(({ tags, tagsPerSecond, memoryMib }) => [tags, tagsPerSecond, memoryMib]);
   return table(["TAGS", "A SECOND", "LARGEST NODE MiB"].map(right), cells);
 }
 

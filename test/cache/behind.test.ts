@@ -33,7 +33,7 @@ const add = (key: string, more: Partial<BehindRequest> = {}) =>
   behind(key, { kind: "increment", delta: 1, initial: 10 }, more);
 
 /** An evaluation in one word. */
-function told(evaluation: Evaluation): string | number {
+function outcomeOf(evaluation: Evaluation): string | number {
   if (evaluation.kind === "refuse") return evaluation.code;
   if (evaluation.kind === "answer") return evaluation.status;
   return evaluation.outcome.value || evaluation.outcome.status;
@@ -67,7 +67,7 @@ class Shop extends LoneShard {
   }
 
   /** What a caller finds that would load the key. */
-  found(key: string): string | undefined {
+  valueAt(key: string): string | undefined {
     const hit = this.read(key);
     if (hit !== undefined) return hit.value;
     return this.store.readStale(id, utf8(key), shardTime(this.now), emptyResult(), false);
@@ -87,16 +87,16 @@ describe("a dirty item", () => {
     shop.now += 1000;
     shop.tick();
     for (let i = 0; i < 60; i++) shop.send(setRequest(`other-${i}`, "v".repeat(40)));
-    expect(shop.found("a")).toBe("1");
+    expect(shop.valueAt("a")).toBe("1");
     shop.send(deleteRequest("b"));
     shop.send({ ...invalidateRequest([]), soft: true });
     shop.send(invalidateRequest([]));
     shop.store.sweep(sequence(shop.last), 10_000);
-    expect(["a", "b", "gone"].map((key) => shop.found(key))).toEqual(["1", "1", "negative"]);
+    expect(["a", "b", "gone"].map((key) => shop.valueAt(key))).toEqual(["1", "1", "negative"]);
     const copied = shop.present(["a", "b", "gone"]);
     expect(copied).toEqual(["a", "b", "gone"]);
     shop.clean();
-    expect(["a", "b", "gone"].map((key) => shop.found(key))).toEqual(["miss", "miss", "miss"]);
+    expect(["a", "b", "gone"].map((key) => shop.valueAt(key))).toEqual(["miss", "miss", "miss"]);
   });
 
   it("outlives a smaller share of its namespace", () => {
@@ -114,13 +114,13 @@ describe("a dirty item", () => {
     shop.send(deleteRequest("a"));
     shop.send(set("a", "2", { ttl: 10 }));
     shop.clean();
-    expect(shop.found("a")).toBe("2");
+    expect(shop.valueAt("a")).toBe("2");
     shop.send(set("b", "1"));
     shop.send(deleteRequest("b"));
     shop.clean();
-    expect(shop.found("b")).toBe("miss");
+    expect(shop.valueAt("b")).toBe("miss");
     shop.now += 11;
-    expect(shop.found("a")).toBe("miss");
+    expect(shop.valueAt("a")).toBe("miss");
   });
 
   it("is clean only if the origin has its last change, and keeps its turn", () => {
@@ -145,11 +145,15 @@ describe("a dirty item", () => {
     const lease = shop.lease("a");
     shop.send(set("a", "new"));
     expect(shop.refusal(setRequest("a", "plain"))).toContain("ORIGIN_BUSY");
-    expect(told(shop.send(setRequest("a", "old", { loadStamp: stamp })))).toBe("CONDITION_NOT_MET");
-    expect(told(shop.send(fillRequest("a", lease)))).toBe("CONDITION_NOT_MET");
+    expect(outcomeOf(shop.send(setRequest("a", "old", { loadStamp: stamp })))).toBe(
+      "CONDITION_NOT_MET",
+    );
+    expect(outcomeOf(shop.send(fillRequest("a", lease)))).toBe("CONDITION_NOT_MET");
     shop.clean();
-    expect(told(shop.send(setRequest("a", "old", { loadStamp: stamp })))).toBe("CONDITION_NOT_MET");
-    expect(shop.found("a")).toBe("new");
+    expect(outcomeOf(shop.send(setRequest("a", "old", { loadStamp: stamp })))).toBe(
+      "CONDITION_NOT_MET",
+    );
+    expect(shop.valueAt("a")).toBe("new");
   });
 
   it("is removed when an operator gives it up", () => {
@@ -157,21 +161,21 @@ describe("a dirty item", () => {
     shop.send(set("a", "1"));
     const items = [{ key: utf8("a"), version: sequence(shop.last) }];
     shop.log({ kind: "clean", namespace: id, items, isDropped: true });
-    expect(shop.found("a")).toBe("miss");
+    expect(shop.valueAt("a")).toBe("miss");
     expect(shop.store.hasDirty()).toBe(false);
   });
 
   it("is refused where half of the share is dirty already", () => {
     const shop = new Shop({ config: { shareBytes: 2000, config: { eviction: "lru" } } });
     let stored = 0;
-    while (told(shop.send(set(`${stored}`, "v".repeat(50)))) === "STORED") stored++;
+    while (outcomeOf(shop.send(set(`${stored}`, "v".repeat(50)))) === "STORED") stored++;
     expect(shop.refusal(set("one more", "v".repeat(50)))).toContain("ORIGIN_BUSY");
     expect(shop.stats()?.bytes).toBeGreaterThan(800);
     expect(shop.stats()?.bytes).toBeLessThanOrEqual(1000);
     // A change of one that is dirty already needs no room.
-    expect(told(shop.send(set("0", "w".repeat(50))))).toBe("STORED");
+    expect(outcomeOf(shop.send(set("0", "w".repeat(50))))).toBe("STORED");
     shop.clean();
-    expect(told(shop.send(set("one more", "v".repeat(50))))).toBe("STORED");
+    expect(outcomeOf(shop.send(set("one more", "v".repeat(50))))).toBe("STORED");
   });
 
   it("is dirty in a copy with imported tables, and in one half of a split shard", () => {
@@ -197,34 +201,34 @@ describe("a dirty item", () => {
 describe("a write that depends on the present item", () => {
   it("waits until the cache knows what the origin has", () => {
     const shop = new Shop();
-    expect(told(shop.send(add("a")))).toBe("UNREAD");
+    expect(outcomeOf(shop.send(add("a")))).toBe("UNREAD");
     shop.log({ kind: "fence", namespace: id });
-    expect(told(shop.send(add("a")))).toBe("UNREAD");
+    expect(outcomeOf(shop.send(add("a")))).toBe("UNREAD");
     shop.load("a", undefined);
-    expect(told(shop.send(add("a")))).toBe(11);
+    expect(outcomeOf(shop.send(add("a")))).toBe(11);
     shop.load("b", "5");
-    expect(told(shop.send(add("b", { identity: identityOf("c", 1) })))).toBe(6);
-    expect(told(shop.send(add("b", { identity: identityOf("c", 1) })))).toBe("REPEATED");
-    expect(shop.found("b")).toBe("6");
+    expect(outcomeOf(shop.send(add("b", { identity: identityOf("c", 1) })))).toBe(6);
+    expect(outcomeOf(shop.send(add("b", { identity: identityOf("c", 1) })))).toBe("REPEATED");
+    expect(shop.valueAt("b")).toBe("6");
     const absent = { kind: "set", value: utf8("1"), condition: { kind: "if-absent" } } as const;
-    expect(told(shop.send(behind("b", absent)))).toBe("CONDITION_NOT_MET");
-    expect(told(shop.send(behind("c", absent)))).toBe("UNREAD");
+    expect(outcomeOf(shop.send(behind("b", absent)))).toBe("CONDITION_NOT_MET");
+    expect(outcomeOf(shop.send(behind("c", absent)))).toBe("UNREAD");
     shop.send(remove("b"));
-    expect(told(shop.send(behind("b", absent)))).toBe("STORED");
+    expect(outcomeOf(shop.send(behind("b", absent)))).toBe("STORED");
   });
 
   it("does not rely on what was loaded before the fence", () => {
     const shop = new Shop();
     shop.load("a", "5");
-    expect(told(shop.send(add("a")))).toBe("UNREAD");
+    expect(outcomeOf(shop.send(add("a")))).toBe("UNREAD");
     shop.log({ kind: "fence", namespace: id });
-    expect(shop.found("a")).toBe("miss");
+    expect(shop.valueAt("a")).toBe("miss");
     shop.load("a", "5");
-    expect(told(shop.send(add("a")))).toBe(6);
+    expect(outcomeOf(shop.send(add("a")))).toBe(6);
     shop.clean();
     // A copy took over that may lack what was on its way to the origin.
     shop.log({ kind: "distrust", namespaces: [id] });
     shop.load("a", "5");
-    expect(told(shop.send(add("a")))).toBe("UNREAD");
+    expect(outcomeOf(shop.send(add("a")))).toBe("UNREAD");
   });
 });

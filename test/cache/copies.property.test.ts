@@ -191,8 +191,8 @@ class Reign {
       }
     } else {
       const request = this.world.requestOf(step, this.last);
-      const found = request && this.store.evaluate(request, context);
-      if (found?.kind === "apply") for (const record of found.records) this.log(record);
+      const evaluation = request && this.store.evaluate(request, context);
+      if (evaluation?.kind === "apply") for (const record of evaluation.records) this.log(record);
     }
   }
 }

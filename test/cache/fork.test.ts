@@ -187,8 +187,13 @@ describe("a store that is split", () => {
     const listed: string[] = [];
     /** Lists some keys of a store, and returns where to go on. */
     const list = (store: ShardStore, from: number): number => {
-      const { found, to } = store.keys(namespaceId(7), from, query, shardTime(halves.lone.now));
-      listed.push(...found.map(({ key }) => fromUtf8(key)));
+      const { found: entries, to } = store.keys(
+        namespaceId(7),
+        from,
+        query,
+        shardTime(halves.lone.now),
+      );
+      listed.push(...entries.map(({ key }) => fromUtf8(key)));
       return to;
     };
     let begun = 0;

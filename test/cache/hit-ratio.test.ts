@@ -32,9 +32,9 @@ function hitRatio(trace: URL, eviction: EvictionPolicy, maxItems: number): numbe
       hits++;
       continue;
     }
-    const found = store.evaluate(setRequest(key, value), { now, last: sequence(last) });
-    if (found.kind !== "apply") throw new Error("a set is stored");
-    for (const record of found.records) store.apply(sequence(++last), record, now);
+    const evaluation = store.evaluate(setRequest(key, value), { now, last: sequence(last) });
+    if (evaluation.kind !== "apply") throw new Error("a set is stored");
+    for (const record of evaluation.records) store.apply(sequence(++last), record, now);
   }
   store.checkInvariants();
   return hits / keys.length;

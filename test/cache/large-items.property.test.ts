@@ -53,9 +53,9 @@ class World {
   compact(slotsMax: number): number {
     return this.arena.compact(slotsMax, (from, to) => {
       if (!this.layout.moved(from, to)) return;
-      const known = this.items.get(from) ?? expect.fail(`${from} is no item`);
+      const original = this.items.get(from) ?? expect.fail(`${from} is no item`);
       this.items.delete(from);
-      this.items.set(to, known);
+      this.items.set(to, original);
     });
   }
 
@@ -64,9 +64,9 @@ class World {
     for (const [item, { key, fields }] of this.items) {
       expect(this.layout.position(item)).toBe(hashRange(key, 0, key.length, seed));
       expect(this.layout.matches(item, 1, key, 0)).toBe(true);
-      const found = this.layout.fields(item);
-      expect(isEqual(found.value, fields.value) && isEqual(this.layout.key(item), key)).toBe(true);
-      expect({ ...found, value: "" }).toEqual({ ...fields, value: "" });
+      const actual = this.layout.fields(item);
+      expect(isEqual(actual.value, fields.value) && isEqual(this.layout.key(item), key)).toBe(true);
+      expect({ ...actual, value: "" }).toEqual({ ...fields, value: "" });
       if (fields.tags.length === 0) continue;
       this.layout.setSurvived(item, fields.version);
       expect(this.layout.survived(item)).toBe(fields.version);

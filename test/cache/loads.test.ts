@@ -38,8 +38,8 @@ class LoadingShard extends LoneShard {
   /** The rest of an item that no read hits. */
   stale(key: string): string {
     const out = emptyResult();
-    const found = this.store.readStale(namespace, utf8(key), shardTime(this.now), out, true);
-    return found === "stale" ? fromUtf8(out.value) : found;
+    const outcome = this.store.readStale(namespace, utf8(key), shardTime(this.now), out, true);
+    return outcome === "stale" ? fromUtf8(out.value) : outcome;
   }
 }
 

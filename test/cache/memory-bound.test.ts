@@ -57,9 +57,9 @@ function fill(lone: LoneShard, count: number, bytesMax: number): string[] {
   const refusals: string[] = [];
   for (let i = 0; i < count; i++) {
     if (i % 250 === 0) lone.store.allow(lone.engine.allowance(false));
-    const found = lone.evaluate(setRequest(`key-${i}`, "v".repeat((i * 7) % bytesMax)));
-    if (found.kind === "refuse") refusals.push(found.message);
-    if (found.kind === "apply") apply(lone, found.records);
+    const evaluation = lone.evaluate(setRequest(`key-${i}`, "v".repeat((i * 7) % bytesMax)));
+    if (evaluation.kind === "refuse") refusals.push(evaluation.message);
+    if (evaluation.kind === "apply") apply(lone, evaluation.records);
   }
   lone.store.checkInvariants();
   return refusals;
@@ -78,9 +78,9 @@ describe("an engine with a bound", () => {
     const memory = { bytesMax: 4 * mib, pageBytes: 16_384 };
     const lone = new LoneShard({ config: { shareBytes: 4 * mib }, memory });
     const put = (key: string, bytes: number) => {
-      const found = lone.evaluate(setRequest(key, "v".repeat(bytes)));
-      expect(found.kind).toBe("apply");
-      if (found.kind === "apply") apply(lone, found.records);
+      const evaluation = lone.evaluate(setRequest(key, "v".repeat(bytes)));
+      expect(evaluation.kind).toBe("apply");
+      if (evaluation.kind === "apply") apply(lone, evaluation.records);
     };
     for (let i = 0; i < 36_000; i++) put(`key-${i}`, 50);
     const deletion = (i: number): DataRecord => {
@@ -100,9 +100,9 @@ describe("an engine with a bound", () => {
     const memory = { bytesMax: 16 * mib, pageBytes: 16_384 };
     const lone = new LoneShard({ config: { shareBytes: 0.88 * 16 * mib }, memory });
     const put = (key: string, bytes: number) => {
-      const found = lone.evaluate(setRequest(key, "v".repeat(bytes)));
-      expect(found.kind).toBe("apply");
-      if (found.kind === "apply") apply(lone, found.records);
+      const evaluation = lone.evaluate(setRequest(key, "v".repeat(bytes)));
+      expect(evaluation.kind).toBe("apply");
+      if (evaluation.kind === "apply") apply(lone, evaluation.records);
     };
     const count = 50_000;
     for (let i = 0; i < count; i++) put(`key-${i}`, 200);

@@ -30,9 +30,9 @@ type Situation = {
 export function expectedOf(model: RuledModel, request: MutationRequest, at: Moment): Expected {
   if ("identity" in request && request.identity !== undefined) {
     const { clientId, requestSeq, ackedUpTo } = request.identity;
-    const known = model.dedupe.lookup(clientId, requestSeq, ackedUpTo);
-    if (known === "expired") return { kind: "refuse", code: "REQUEST_EXPIRED" };
-    if (known !== "new") return { kind: "answer", status: "REPEATED", version: known };
+    const remembered = model.dedupe.lookup(clientId, requestSeq, ackedUpTo);
+    if (remembered === "expired") return { kind: "refuse", code: "REQUEST_EXPIRED" };
+    if (remembered !== "new") return { kind: "answer", status: "REPEATED", version: remembered };
   }
   const namespace = model.named(request.namespace);
   if (namespace === undefined) return { kind: "refuse", code: "UNKNOWN_NAMESPACE" };

@@ -159,8 +159,8 @@ export class NaiveShard {
   }
 
   invalidate(namespace: number, at: number, tag?: string): void {
-    const known = tag === undefined ? {} : { tag };
-    this.#invalidations.push({ namespace, at, ...known });
+    const tagField = tag === undefined ? {} : { tag };
+    this.#invalidations.push({ namespace, at, ...tagField });
   }
 
   /** The tags that must be forgotten before `tags` are invalidated, lowest stamp first. */

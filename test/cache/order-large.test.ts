@@ -159,9 +159,9 @@ describe("the tables of a large order", () => {
     for (let key = 0; key < 300_000; key++) ghosts.add(mix32(key), 0);
     ghosts.limit(0, 90_000);
     const share = (from: number) => {
-      let known = 0;
-      for (let key = from; key < from + 10_000; key++) if (ghosts.take(mix32(key), 0)) known++;
-      return known / 10_000;
+      let counted = 0;
+      for (let key = from; key < from + 10_000; key++) if (ghosts.take(mix32(key), 0)) counted++;
+      return counted / 10_000;
     };
     expect(share(280_000)).toBeGreaterThan(0.95);
     expect(share(220_000)).toBeGreaterThan(0.8);

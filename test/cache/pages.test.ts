@@ -47,8 +47,8 @@ describe("pages", () => {
     expect(held?.items).toBe(1);
     expect(held?.bytes).toBeGreaterThan(4 * 40);
     const query = { prefix: utf8(""), pattern: utf8(""), looks: 1e6, headBytes: 0 };
-    const { found } = shard.store.keys(namespaceId(7), 0, query, shardTime(shard.now));
-    expect(found.map(({ key }) => fromUtf8(key))).toEqual(["{k}a"]);
+    const { found: entries } = shard.store.keys(namespaceId(7), 0, query, shardTime(shard.now));
+    expect(entries.map(({ key }) => fromUtf8(key))).toEqual(["{k}a"]);
     expect(run(shard, "drop {k}a")).toBe("3,4,5,6,7,8,9");
     expect(pagesIn(shard)).toHaveLength(3);
     expect(shard.stats()?.bytes).toBeLessThan(held?.bytes ?? 0);

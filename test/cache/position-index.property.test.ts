@@ -143,9 +143,9 @@ class World {
     this.index.checkInvariants();
     expect(this.index.size).toBe(this.rows.size);
     for (const [item, { position }] of this.rows) {
-      let found = this.index.seek(position);
-      while (found !== item && found !== 0) found = this.index.next();
-      if (found !== item) throw new Error(`the index does not find ${item}`);
+      let candidate = this.index.seek(position);
+      while (candidate !== item && candidate !== 0) candidate = this.index.next();
+      if (candidate !== item) throw new Error(`the index does not find ${item}`);
     }
   }
 }

@@ -268,8 +268,10 @@ describe("the time to live", () => {
 
   it("is spread by the jitter, never beyond what was asked, and repeatably", () => {
     const lone = shard({ ttlJitterPct: 20 });
-    const found = Array.from({ length: 200 }, (_, i) => expiryOf(lone, { ttl: 10_000 }, `k${i}`));
-    const ttls = found.map((at) => (at ?? 0) - 1000);
+    const expiries = Array.from({ length: 200 }, (_, i) =>
+      expiryOf(lone, { ttl: 10_000 }, `k${i}`),
+    );
+    const ttls = expiries.map((at) => (at ?? 0) - 1000);
     expect(Math.max(...ttls)).toBeLessThanOrEqual(10_000);
     expect(Math.min(...ttls)).toBeGreaterThanOrEqual(8000);
     expect(Math.max(...ttls) - Math.min(...ttls)).toBeGreaterThan(1500);

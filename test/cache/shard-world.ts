@@ -28,9 +28,9 @@ export const smallLimits = {
 const noticedMs = 1024;
 
 /** Cheaper than expect, which would dominate the time of a run. */
-function same(what: string, found: unknown, expected: unknown): void {
-  if (found === expected) return;
-  throw new Error(`${what}: found ${String(found)}, expected ${String(expected)}`);
+function same(what: string, actual: unknown, expected: unknown): void {
+  if (actual === expected) return;
+  throw new Error(`${what}: found ${String(actual)}, expected ${String(expected)}`);
 }
 
 export class ShardWorld {
@@ -176,37 +176,37 @@ export class ShardWorld {
     const expected = expectedOf(this.model, request, { now: this.now, last: this.last });
     const context = { now: shardTime(this.now), last: sequence(this.last) };
     const before = this.primary.digest(context.now);
-    const found = this.primary.evaluate(request, context);
+    const actual = this.primary.evaluate(request, context);
     expect(this.primary.digest(context.now), "evaluate changes nothing").toBe(before);
-    expect(this.primary.evaluate(request, context), "evaluate is repeatable").toEqual(found);
-    this.#comparePlain(request, found);
+    expect(this.primary.evaluate(request, context), "evaluate is repeatable").toEqual(actual);
+    this.#comparePlain(request, actual);
     const identified = "identity" in request && request.identity !== undefined;
     if (identified && expected.kind === "answer" && expected.status !== "REPEATED") {
-      this.#compareRemembered(found, expected);
+      this.#compareRemembered(actual, expected);
     } else {
-      this.#compareEvaluation(found, expected);
+      this.#compareEvaluation(actual, expected);
     }
-    if (found.kind !== "apply") return;
+    if (actual.kind !== "apply") return;
     if (expected.kind === "apply" && expected.put !== undefined) {
-      this.#judgeVictims(found.records, expected.put);
+      this.#judgeVictims(actual.records, expected.put);
     }
-    for (const record of found.records) this.#applyToModel(record, this.log(record));
+    for (const record of actual.records) this.#applyToModel(record, this.log(record));
   }
 
   /** A plain set that is decided quickly becomes the same record as by the general way. */
-  #comparePlain(request: MutationRequest, found: Evaluation): void {
+  #comparePlain(request: MutationRequest, actual: Evaluation): void {
     const plain = plainSetOf(request);
-    if (plain === undefined || (found.kind === "apply" && found.insync)) return;
+    if (plain === undefined || (actual.kind === "apply" && actual.insync)) return;
     const context = { now: shardTime(this.now), last: sequence(this.last) };
     const record = this.primary.decidePlain(plain, context);
     if (record === undefined) return;
-    const records = found.kind === "apply" ? found.records : [];
+    const records = actual.kind === "apply" ? actual.records : [];
     expect([record].map(bytesOfRecord)).toEqual(records.map(bytesOfRecord));
   }
 
   /** A request without effect is remembered by a record of its own, since it may be sent again. */
-  #compareRemembered(found: Evaluation, expected: Extract<Expected, { kind: "answer" }>): void {
-    expect(found).toMatchObject({
+  #compareRemembered(actual: Evaluation, expected: Extract<Expected, { kind: "answer" }>): void {
+    expect(actual).toMatchObject({
       kind: "apply",
       existed: false,
       outcome: { status: expected.status, value: expected.version },
@@ -214,19 +214,19 @@ export class ShardWorld {
     });
   }
 
-  #compareEvaluation(found: Evaluation, expected: Expected): void {
-    const context = JSON.stringify({ found, expected });
-    expect(found.kind, context).toBe(expected.kind);
-    if (found.kind === "refuse" && expected.kind === "refuse") {
-      expect(found.code).toBe(expected.code);
-      expect(found.message).not.toBe("");
-    } else if (found.kind === "answer" && expected.kind === "answer") {
-      expect([found.status, found.version]).toEqual([expected.status, expected.version]);
-      expect(found.reveals).toBeGreaterThanOrEqual(found.version);
-      expect(found.reveals).toBeLessThanOrEqual(this.last);
-    } else if (found.kind === "apply" && expected.kind === "apply") {
-      const { existed, insync } = found;
-      const outcome: MutationOutcome = found.outcome;
+  #compareEvaluation(actual: Evaluation, expected: Expected): void {
+    const context = JSON.stringify({ actual, expected });
+    expect(actual.kind, context).toBe(expected.kind);
+    if (actual.kind === "refuse" && expected.kind === "refuse") {
+      expect(actual.code).toBe(expected.code);
+      expect(actual.message).not.toBe("");
+    } else if (actual.kind === "answer" && expected.kind === "answer") {
+      expect([actual.status, actual.version]).toEqual([expected.status, expected.version]);
+      expect(actual.reveals).toBeGreaterThanOrEqual(actual.version);
+      expect(actual.reveals).toBeLessThanOrEqual(this.last);
+    } else if (actual.kind === "apply" && expected.kind === "apply") {
+      const { existed, insync } = actual;
+      const outcome: MutationOutcome = actual.outcome;
       expect({ existed, insync, outcome }, context).toEqual({
         existed: expected.existed,
         insync: expected.insync,

@@ -50,11 +50,12 @@ class World {
     const store = this.stores[at % this.stores.length] as ShardStore;
     for (let tried = 0; ; tried++) {
       const last = sequence(this.#last.get(store) ?? 0);
-      const found = store.evaluate(setRequest(key, "v".repeat(bytes)), { now, last });
-      if (found.kind === "apply") for (const record of found.records) this.log(store, record);
+      const evaluation = store.evaluate(setRequest(key, "v".repeat(bytes)), { now, last });
+      if (evaluation.kind === "apply")
+        for (const record of evaluation.records) this.log(store, record);
       this.settle();
-      if (found.kind !== "refuse" || !found.isEarly || tried === 9) {
-        return found.kind === "refuse" ? found.code : found.kind;
+      if (evaluation.kind !== "refuse" || !evaluation.isEarly || tried === 9) {
+        return evaluation.kind === "refuse" ? evaluation.code : evaluation.kind;
       }
     }
   }

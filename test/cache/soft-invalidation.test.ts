@@ -24,9 +24,9 @@ class SoftShard extends LoneShard {
   state(key: string): string {
     if (this.read(key) !== undefined) return "fresh";
     const out = emptyResult();
-    const found = this.store.readStale(namespace, utf8(key), shardTime(this.now), out, true);
-    if (found === "stale") expect(fromUtf8(out.value)).toBe(`${key}!`);
-    return found;
+    const outcome = this.store.readStale(namespace, utf8(key), shardTime(this.now), out, true);
+    if (outcome === "stale") expect(fromUtf8(out.value)).toBe(`${key}!`);
+    return outcome;
   }
 
   states(...keys: string[]): string[] {

@@ -17,7 +17,7 @@ function step(words: string, more: Partial<StepRequest> = {}): StepRequest {
 const shardWith = (options: LoneOptions = {}) => new LoneShard({ steps: simSteps, ...options });
 
 /** The result of a step, or the code of its refusal. */
-function told(evaluation: Evaluation): string {
+function outcomeOf(evaluation: Evaluation): string {
   if (evaluation.kind === "refuse") return evaluation.code;
   const result = evaluation.kind === "apply" ? evaluation.step?.result : evaluation.result;
   return fromUtf8(result ?? new Uint8Array(0));
@@ -27,7 +27,7 @@ describe("a step", () => {
   it("changes several items by one record, and sees its own changes", () => {
     const shard = shardWith();
     const before = shard.last;
-    expect(told(shard.send(step("add {k}a {k}b {k}a")))).toBe("2 1 2");
+    expect(outcomeOf(shard.send(step("add {k}a {k}b {k}a")))).toBe("2 1 2");
     expect(shard.last).toBe(before + 1);
     expect(shard.read("{k}a")?.value).toBe("2");
     expect(shard.read("{k}b")).toMatchObject({ value: "1", version: shard.last });
@@ -50,17 +50,17 @@ describe("a step", () => {
   it("is answered as before when it is repeated, also by a copy with imported tables", () => {
     const shard = shardWith();
     const request = step("add {k}a", { identity: identityOf("c", 1) });
-    expect(told(shard.send(request))).toBe("1");
-    expect(told(shard.send(request))).toBe("1");
+    expect(outcomeOf(shard.send(request))).toBe("1");
+    expect(outcomeOf(shard.send(request))).toBe("1");
     const copy = shardWith();
     copy.store.importTables(shard.store.exportTables());
-    expect(told(copy.evaluate(request))).toBe("1");
+    expect(outcomeOf(copy.evaluate(request))).toBe("1");
     const read = step("read {k}a", { identity: identityOf("c", 2) });
     expect(shard.send(read).kind).toBe("apply");
     const long = "v".repeat(5000);
     const large = step(`put ${long} {k}a`, { identity: identityOf("c", 3) });
-    expect(told(shard.send(large))).toBe(long);
-    expect(told(shard.send(large))).toBe("INDETERMINATE");
+    expect(outcomeOf(shard.send(large))).toBe(long);
+    expect(outcomeOf(shard.send(large))).toBe("INDETERMINATE");
   });
 
   it("makes room for all its items, and evicts none of them", () => {
@@ -111,8 +111,13 @@ describe("a scan", () => {
       const keys: string[] = [];
       const query = { prefix: utf8(prefix), pattern: utf8(pattern), looks: 50, headBytes: 1 };
       for (let at = 0; at < 2 ** 32; ) {
-        const { found, to } = shard.store.keys(namespaceId(7), at, query, shardTime(shard.now));
-        keys.push(...found.map(({ key, head }) => fromUtf8(key) + fromUtf8(head)));
+        const { found: entries, to } = shard.store.keys(
+          namespaceId(7),
+          at,
+          query,
+          shardTime(shard.now),
+        );
+        keys.push(...entries.map(({ key, head }) => fromUtf8(key) + fromUtf8(head)));
         at = to;
       }
       return keys.sort();

@@ -24,16 +24,16 @@ it("gives every tag in use one number, and forgets it with its last use", () => 
         const owner = owners[at] ?? owners[0];
         if (owner === undefined) throw new Error("there are owners");
         const name = `${at} ${tag}`;
-        const known = model.get(name);
-        expect(names.find(owner, utf8(tag))).toBe(known?.number ?? 0);
+        const existing = model.get(name);
+        expect(names.find(owner, utf8(tag))).toBe(existing?.number ?? 0);
         if (!releases) {
           const number = names.use(owner, utf8(tag));
-          expect(number).toBe(known?.number ?? number);
-          model.set(name, { number, uses: (known?.uses ?? 0) + 1 });
+          expect(number).toBe(existing?.number ?? number);
+          model.set(name, { number, uses: (existing?.uses ?? 0) + 1 });
           expect([names.ownerOf(number), fromUtf8(names.textOf(number))]).toEqual([owner.id, tag]);
-        } else if (known !== undefined) {
-          names.release(known.number);
-          if (--known.uses === 0) model.delete(name);
+        } else if (existing !== undefined) {
+          names.release(existing.number);
+          if (--existing.uses === 0) model.delete(name);
         }
       }
       names.checkInvariants();

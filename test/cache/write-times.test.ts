@@ -26,9 +26,9 @@ describe("the times of writes", () => {
     }
     for (let one = 1; one < written.length; one += 7) {
       const age = now - (written[one] ?? 0);
-      const found = now - times.at(sequence(one));
-      expect(found).toBeGreaterThanOrEqual(age);
-      expect(found).toBeLessThanOrEqual(age * 1.03 + 1);
+      const reportedAge = now - times.at(sequence(one));
+      expect(reportedAge).toBeGreaterThanOrEqual(age);
+      expect(reportedAge).toBeLessThanOrEqual(age * 1.03 + 1);
     }
   });
 

@@ -13,12 +13,12 @@ const users = {
 function outdated(change: RowChange, mapping = users) {
   const targets = new Targets();
   addOutdated(targets, mapping, change);
-  const [found] = [...targets.entries()].map(([, { isWhole, keys, tags }]) => ({
+  const [target] = [...targets.entries()].map(([, { isWhole, keys, tags }]) => ({
     isWhole,
     keys: [...keys],
     tags: [...tags],
   }));
-  return found;
+  return target;
 }
 
 it("gives up on a text that could be read in endless ways", () => {

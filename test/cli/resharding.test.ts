@@ -43,8 +43,8 @@ describe("shard split", () => {
     const { code, json } = await cachectlJson([...at, "shard", "split", "1"]);
     expect(code).toBe(0);
     expect(json).toMatchObject({ kind: "split", shard: 1, at: 8192, into: 4, phase: "done" });
-    const told = await cachectl([...at, "shard", "split", "1", "--at", "77"]);
-    expect(told.out).toContain("shard 1 → 1, 4");
+    const result = await cachectl([...at, "shard", "split", "1", "--at", "77"]);
+    expect(result.out).toContain("shard 1 → 1, 4");
     expect(cluster.operations.at(-1)).toMatchObject({ at: 77 });
   });
 

@@ -73,8 +73,8 @@ for (const release of releases) {
     });
 
     it("forgot the same as today once there was too much to remember", () => {
-      const found = /^long (\w+)/m.exec(leftBy(release, "logs.txt"));
-      expect(hashOfLongLog().toString(16).padStart(8, "0")).toBe(found?.[1]);
+      const match = /^long (\w+)/m.exec(leftBy(release, "logs.txt"));
+      expect(hashOfLongLog().toString(16).padStart(8, "0")).toBe(match?.[1]);
     });
   });
 }

@@ -7,7 +7,7 @@ const names = Array.from({ length: 300 }, (_, at) => `item-${at}`);
 /** Old items are trusted, since nobody tells when the test runs. */
 const policy = { max_bytes: "8mb", trusted_outage: "none", eviction: "none" };
 
-/** What {@link found} finds after {@link fill}. */
+/** What {@link readBack} finds after {@link fill}. */
 export const filled = {
   items: names.map((name, at) => (at % 10 === 0 ? undefined : `value of ${name}`)),
   large: 100_000,
@@ -43,7 +43,7 @@ export async function fill(client: CacheClient, redisPort: number): Promise<void
 }
 
 /** The same items, as this checkout reads them. */
-export async function found(client: CacheClient, redisPort: number): Promise<typeof filled> {
+export async function readBack(client: CacheClient, redisPort: number): Promise<typeof filled> {
   const items = client.namespace("kept", { codec: text });
   const options = { timeoutMs: 30_000 };
   const redis = new Redis(redisPort, { db: 3 });

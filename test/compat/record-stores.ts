@@ -74,8 +74,8 @@ async function knownBy(cluster: MixedCluster, build: string): Promise<StoredFact
 }
 
 /** JSON with a line for each row of each list. */
-function jsonByRows(known: StoredFacts): string {
-  const parts = Object.entries(known).map(([name, value]) => {
+function jsonByRows(facts: StoredFacts): string {
+  const parts = Object.entries(facts).map(([name, value]) => {
     const rows = Array.isArray(value) && value.map((row) => `\n  ${JSON.stringify(row)}`).join();
     return `\n"${name}": ${rows === false ? JSON.stringify(value) : `[${rows}]`}`;
   });
@@ -107,14 +107,14 @@ try {
   await using cluster = await MixedCluster.start({ build, shards });
   await cluster.untilWhole();
   await live(cluster, build);
-  const known = await knownBy(cluster, build);
+  const facts = await knownBy(cluster, build);
   await cluster.leave(kept);
   // The other way to a store: a snapshot instead of a log.
   const main = join(build, "dist/src/server/main.js");
   const from = ["--recover-from", join(kept, "n1"), "--data", join(kept, "recovered")];
   execFileSync(process.execPath, [main, "--id", "n1", ...from]);
   writeFileSync(join(folder, "stores.br"), packed(kept));
-  writeFileSync(join(folder, "known.json"), jsonByRows(known));
+  writeFileSync(join(folder, "known.json"), jsonByRows(facts));
 } finally {
   rmSync(kept, { recursive: true, force: true });
 }

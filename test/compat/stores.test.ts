@@ -12,7 +12,7 @@ import { openLogStore } from "../../src/platform/level-log-store.js";
 import { recover } from "../../src/raft/recovery.js";
 import { text } from "../../src/sdk/index.js";
 import { home } from "../house/scratch.js";
-import { filled, found } from "./kept-items.js";
+import { filled, readBack } from "./kept-items.js";
 import { folderOf, leftBy, releases } from "./releases.js";
 import { type StoredFacts, unpack } from "./stores.js";
 import { MixedCluster } from "./upgrade/mixed-cluster.js";
@@ -24,9 +24,9 @@ async function stateIn(
 ): Promise<ControlState> {
   const opened = await openLogStore(directory);
   await opened.close();
-  const found = recover(opened.stored, { voters: [], learners: [] });
-  if (!found.ok) throw new Error(found.detail);
-  const { snapshot, entries } = found.stored;
+  const recovered = recover(opened.stored, { voters: [], learners: [] });
+  if (!recovered.ok) throw new Error(recovered.detail);
+  const { snapshot, entries } = recovered.stored;
   const machine = new ControlMachine((index, reason) => {
     throw new Error(`entry ${index}: ${reason}`);
   });
@@ -38,7 +38,7 @@ async function stateIn(
 
 for (const release of releases) {
   describe(`stores of release ${release.commit.slice(0, 7)}`, () => {
-    const known: StoredFacts = JSON.parse(leftBy(release, "known.json"));
+    const facts: StoredFacts = JSON.parse(leftBy(release, "known.json"));
     const furnish = (folder: string) =>
       unpack(readFileSync(join(folderOf(release), "stores.br")), folder);
     let folder = "";
@@ -50,18 +50,18 @@ for (const release of releases) {
 
     it("hold the very state that the release had, in a log", async () => {
       for (const node of ["n1", "n2", "n3"]) {
-        const state = await stateIn(join(folder, node), known.index);
+        const state = await stateIn(join(folder, node), facts.index);
         const hash = stateHash(state).toString(16).padStart(8, "0");
-        expect([node, state.appliedIndex, hash]).toEqual([node, known.index, known.stateHash]);
+        expect([node, state.appliedIndex, hash]).toEqual([node, facts.index, facts.stateHash]);
       }
     });
 
     it("hold its policies in a snapshot", async () => {
       const state = await stateIn(join(folder, "recovered"));
       expect([...state.namespaces.values()]).toMatchObject(
-        known.namespaces.map(({ name, generation, config }) => ({ name, generation, config })),
+        facts.namespaces.map(({ name, generation, config }) => ({ name, generation, config })),
       );
-      expect(state.shards.map(({ slots }) => slots.lo)).toEqual(known.slots);
+      expect(state.shards.map(({ slots }) => slots.lo)).toEqual(facts.slots);
       expect([...state.nodes.values()].map(({ id, state: its }) => [id, its])).toEqual([
         ["n1", "GONE"],
         ["n2", "GONE"],
@@ -74,17 +74,17 @@ for (const release of releases) {
       await cluster.untilWhole();
       const { admin } = cluster.client;
       const namespaces = await admin.namespaces();
-      const policies = known.namespaces.map(({ effectiveVersion: _, ...policy }) => policy);
+      const policies = facts.namespaces.map(({ effectiveVersion: _, ...policy }) => policy);
       expect(namespaces).toMatchObject(policies);
-      expect((await admin.shards()).map(({ record }) => record.slots.lo)).toEqual(known.slots);
+      expect((await admin.shards()).map(({ record }) => record.slots.lo)).toEqual(facts.slots);
       // How much was copied is told by the nodes that copied it, and is in no store.
-      const operations = known.operations.map(({ progress: _, ...operation }) => operation);
+      const operations = facts.operations.map(({ progress: _, ...operation }) => operation);
       // Events since the stores were left come behind those that they hold.
       const begun = await admin.operations({ ended: true });
       expect(begun.slice(0, operations.length)).toMatchObject(operations);
       const [history, losses] = [await admin.history(), await admin.losses()];
-      expect(history.slice(0, known.history.length)).toMatchObject(known.history);
-      expect(losses.slice(0, known.losses.length)).toMatchObject(known.losses);
+      expect(history.slice(0, facts.history.length)).toMatchObject(facts.history);
+      expect(losses.slice(0, facts.losses.length)).toMatchObject(facts.losses);
       const items = cluster.client.namespace("users", { codec: text });
       await items.set("ada", "here", { timeoutMs: 30_000 });
       expect(await items.get("ada", { timeoutMs: 30_000 })).toBe("here");
@@ -96,7 +96,7 @@ for (const release of releases) {
       const options = { build: home, shards: 1, furnish: (at: string) => unpack(bytes, at) };
       await using cluster = await MixedCluster.start({ ...options, hasRedis: true });
       await cluster.untilWhole();
-      expect(await found(cluster.client, cluster.redisPort)).toEqual(filled);
+      expect(await readBack(cluster.client, cluster.redisPort)).toEqual(filled);
     });
   });
 }

@@ -11,9 +11,9 @@ let load: WatchfulLoad;
 
 beforeEach(async () => {
   cluster = await FakeCluster.start();
-  const [known] = cluster.namespaces.values();
+  const [namespace] = cluster.namespaces.values();
   for (const name of Object.keys(namespaces)) {
-    if (known !== undefined) cluster.namespaces.set(name, { ...known, name });
+    if (namespace !== undefined) cluster.namespaces.set(name, { ...namespace, name });
   }
   load = await WatchfulLoad.start("client", sdk, cluster.endpoints);
   await eventually(() => expect(load.operations).toBeGreaterThan(100));

@@ -64,8 +64,10 @@ export function cacheConformance(open: () => Cache, pass: (ms: number) => void =
       return open().namespace("default").set(key, bytes);
     });
     await Promise.all(writes);
-    const found = await open().namespace("default").getMany(keys);
-    expect(found.map((value) => Buffer.from(value ?? []).readUInt32LE())).toEqual([...keys.keys()]);
+    const values = await open().namespace("default").getMany(keys);
+    expect(values.map((value) => Buffer.from(value ?? []).readUInt32LE())).toEqual([
+      ...keys.keys(),
+    ]);
   });
 
   it("takes a codec that is an object of a class", async () => {
@@ -131,8 +133,8 @@ export function cacheConformance(open: () => Cache, pass: (ms: number) => void =
   it("tells and changes expiries", async () => {
     const [key = "", other = ""] = fresh("t", "none");
     await items().set(key, "v", { ttl: "10m", ttlJitterPct: 0 });
-    const found = await items().lookup(key);
-    expect(found.status === "HIT" && found.ttlMs).toBeGreaterThan(590_000);
+    const lookup = await items().lookup(key);
+    expect(lookup.status === "HIT" && lookup.ttlMs).toBeGreaterThan(590_000);
     expect(await items().touch(key, { ttl: "none" })).toEqual({ touched: true, ttlMs: undefined });
     expect(await items().lookup(key)).toMatchObject({ ttlMs: undefined });
     expect(await items().touch(other)).toEqual({ touched: false, ttlMs: undefined });

@@ -38,9 +38,9 @@ function drop(machine: Machine, node: string): void {
 }
 
 function operation(machine: Machine, id: number): OperationRecord {
-  const found = machine.state.operations.get(id);
-  if (found === undefined) throw new Error(`no operation ${id}`);
-  return found;
+  const record = machine.state.operations.get(id);
+  if (record === undefined) throw new Error(`no operation ${id}`);
+  return record;
 }
 
 const holders = (machine: Machine) => copiesOf(machine.shard(0)).map(({ node }) => node);

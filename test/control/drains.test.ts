@@ -22,11 +22,11 @@ function drain(world: World, name: string): void {
 
 /** A shard that one node leads, with its other copy on another. */
 function shardOn(world: World, primary: string, backup: string): Shard {
-  const found = world.state.shards.find(
+  const match = world.state.shards.find(
     (shard) => shard.primary?.node === primary && shard.backups[0]?.node === backup,
   );
-  if (found === undefined) throw new Error(`no shard of ${primary} has its backup on ${backup}`);
-  return found;
+  if (match === undefined) throw new Error(`no shard of ${primary} has its backup on ${backup}`);
+  return match;
 }
 
 /** Keeps the in-sync sets as primaries do, but the copies of some shards never fit on `full`. */
@@ -97,11 +97,11 @@ describe("a move whose old copy cannot go yet", () => {
 describe("a drain", () => {
   it("goes on when a shard whose only copy it has is to be split", () => {
     const world = World.serving({ nodes: 6, shards: 24 });
-    const found = shardOn(world, "n1", "n2");
+    const match = shardOn(world, "n1", "n2");
     world.node("n2").alive = false;
     drain(world, "n1");
-    const at = slot(found.slots.lo + 1);
-    const split = { kind: "begin-split", shard: found.id, at, reason: "test" } as const;
+    const at = slot(match.slots.lo + 1);
+    const split = { kind: "begin-split", shard: match.id, at, reason: "test" } as const;
     expect(world.commit(split).ok).toBe(true);
     world.run(60_000, () => copiesOn(world, "n1") === 0);
     expect(copiesOn(world, "n1")).toBe(0);

@@ -145,8 +145,8 @@ export class Machine {
 
   /** History rows of a kind, without their times. */
   rows(kind: string): Omit<HistoryRow, "time">[] {
-    const found = this.state.history.filter((row) => row.kind === kind);
-    return found.map(({ time: _, ...row }) => row);
+    const rows = this.state.history.filter((row) => row.kind === kind);
+    return rows.map(({ time: _, ...row }) => row);
   }
 }
 

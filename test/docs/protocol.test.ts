@@ -10,7 +10,7 @@ const protocol = readFileSync("docs/PROTOCOL.md", "utf8");
  * The places that a reader can look up: sections, numbered rules, rules of Raft and of splits,
  * invariants.
  */
-const known = new Set([
+const sections = new Set([
   ...[...protocol.matchAll(/^## (\d+|C)\. /gm)].map(([, section]) => `§${section}`),
   ...[...protocol.matchAll(/^### (C\d+)\. /gm)].map(([, section]) => `§${section}`),
   ...[...protocol.matchAll(/^- \*\*(\d+\.\d+)\*\*/gm)].map(([, rule]) => `§${rule}`),
@@ -30,7 +30,7 @@ function sources(): string[] {
 
 it("knows its sections, the rules of Raft and all invariants", () => {
   for (const name of ["§1", "§11", "§C4", "§6.8", "R1", "R9", "I1", "I23"]) {
-    expect(known).toContain(name);
+    expect(sections).toContain(name);
   }
 });
 
@@ -41,7 +41,7 @@ it("has everything that is cited of it", () => {
     if (!citesPapers.test(name)) {
       for (const [, section] of text.matchAll(/§+(C?\d+(?:\.\d+)?)/g)) cited.push(`§${section}`);
     }
-    return cited.filter((rule) => !known.has(rule)).map((rule) => `${name}: ${rule}`);
+    return cited.filter((rule) => !sections.has(rule)).map((rule) => `${name}: ${rule}`);
   });
   expect(missing).toEqual([]);
 });

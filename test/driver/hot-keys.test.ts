@@ -61,8 +61,8 @@ it("finds an item that makes up more than its share of places, whatever else com
   const random = new Random(1);
   for (let i = 0; i < 20_000; i++) {
     const hash = i % 5 === 0 ? 42 : random.u32();
-    const known = heaviest.find(hash);
-    heaviest.add(known >= 0 ? known : heaviest.take(hash), 1);
+    const existing = heaviest.find(hash);
+    heaviest.add(existing >= 0 ? existing : heaviest.take(hash), 1);
   }
   expect(heaviest.find(42)).toBeGreaterThanOrEqual(0);
   expect(heaviest.used).toBe(8);
@@ -80,9 +80,9 @@ it("looks at few requests of many, and still estimates each key's share", () => 
   const { uses, cost } = sampler.drain();
   expect(looks).toBeLessThan(12_000);
   expect(cost / requests).toBeCloseTo(1, 1);
-  const [found] = uses.toSorted((a, b) => b.cost - a.cost);
-  expect(found?.key).toEqual(viral);
-  expect((found?.reads ?? 0) / requests).toBeCloseTo(0.25, 1);
+  const [costliest] = uses.toSorted((a, b) => b.cost - a.cost);
+  expect(costliest?.key).toEqual(viral);
+  expect((costliest?.reads ?? 0) / requests).toBeCloseTo(0.25, 1);
 });
 
 describe("a key", () => {

@@ -41,7 +41,7 @@ function fill(lease: number, more: Partial<FillRequest> = {}): FillRequest {
 }
 
 /** An answer in a few words: status, value and whether it came with a lease. */
-function told(executed: Executed | undefined): string {
+function outcomeOf(executed: Executed | undefined): string {
   if (executed === undefined) return "nothing";
   if (!executed.ok) return executed.error.code;
   const { reply } = executed;
@@ -68,7 +68,7 @@ function alone() {
     world.driver.tick(instant(now));
     world.driver.settleReplies();
   };
-  return { ...world, send, tick, all: () => world.answers.map(told) };
+  return { ...world, send, tick, all: () => world.answers.map(outcomeOf) };
 }
 
 it("lets one of many load, and answers the others by his fill, with one copy of the value", () => {
@@ -189,10 +189,10 @@ it("answers nobody by a fill that its copies have not acknowledged (I11)", () =>
   send(load({ namespace: "strict" }));
   send(fill(leaseOf(answers[0]), strict));
   driver.settleReplies();
-  expect(answers.map(told)).toEqual(["MISS lease"]);
+  expect(answers.map(outcomeOf)).toEqual(["MISS lease"]);
   driver.configure(shard(6, [self]), state, instant(20));
   driver.settleReplies();
-  expect(answers.map(told)).toEqual(["MISS lease", "INDETERMINATE", "HIT v"]);
+  expect(answers.map(outcomeOf)).toEqual(["MISS lease", "INDETERMINATE", "HIT v"]);
 });
 
 it("sends all who wait away when the shard changes hands", () => {
@@ -248,7 +248,7 @@ it("keeps the queue of one key bounded", () => {
   for (let i = 0; i < limits.loadWaitersPerKeyMax; i++) send(load());
   expect(answers).toHaveLength(1);
   send(load());
-  expect(told(answers[1])).toBe("LOADING");
+  expect(outcomeOf(answers[1])).toBe("LOADING");
 });
 
 it("lets more and more load where nothing comes of it, so that the last does not wait for ever", () => {
@@ -257,10 +257,10 @@ it("lets more and more load where nothing comes of it, so that the last does not
   for (let i = 0; i < callers; i++) send(load());
   const rounds: number[] = [];
   for (let heard = 0; heard < callers; ) {
-    const told = answers.filter((one) => one.ok && one.reply.kind === "get");
-    rounds.push(told.length - heard);
-    heard = told.length;
-    const holder = told.findLast((one) => !Number.isNaN(leaseOf(one)));
+    const gets = answers.filter((one) => one.ok && one.reply.kind === "get");
+    rounds.push(gets.length - heard);
+    heard = gets.length;
+    const holder = gets.findLast((one) => !Number.isNaN(leaseOf(one)));
     send(fill(leaseOf(holder), { loaded: { kind: "failed" } }));
   }
   expect(rounds).toEqual([1, 1, 2, 4, 7]);

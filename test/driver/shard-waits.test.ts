@@ -15,16 +15,16 @@ const written = { kind: "set", namespace: namespaceId(1), key } as unknown as Da
 /** A shard with a list of so many elements, and callers who take one each. */
 function shard() {
   const list = { length: 0 };
-  const told: string[] = [];
+  const answers: string[] = [];
   const gone = new Set<string>();
   const tries = { count: 0 };
   const run = (request: StepRequest, call: ShardCall): boolean => {
     tries.count++;
     if (list.length === 0 && (request.waitMs ?? 0) > 0) waits.add(request, call, wait);
-    else if (list.length === 0) told.push(`${request.identity?.clientId} nothing`);
+    else if (list.length === 0) answers.push(`${request.identity?.clientId} nothing`);
     else {
       list.length--;
-      told.push(`${request.identity?.clientId} takes`);
+      answers.push(`${request.identity?.clientId} takes`);
     }
     return true;
   };
@@ -34,7 +34,7 @@ function shard() {
     const identity = { clientId: clientId(name), requestSeq: 1, ackedUpTo: 0 };
     const rest = { isRead: false, writeConcern: undefined, call: key, waitMs: 100, waitedMs };
     const respond: ShardCall["respond"] = (executed) => {
-      if (!executed.ok) told.push(`${name} ${executed.error.code}`);
+      if (!executed.ok) answers.push(`${name} ${executed.error.code}`);
     };
     const call = { now: instant(10), deadline: instant(500), isWanted: () => !gone.has(name) };
     run({ kind: "step", namespace: "n", key, identity, ...rest }, { ...call, respond });
@@ -44,41 +44,41 @@ function shard() {
     waits.noted([written], instant(20));
     waits.serve();
   };
-  return { waits, ask, push, told, gone, tries };
+  return { waits, ask, push, answers, gone, tries };
 }
 
 it("serves those who have waited longest, wherever that was", () => {
-  const { ask, push, told, tries } = shard();
+  const { ask, push, answers, tries } = shard();
   ask("new");
   ask("newer");
   ask("moved", 50);
   tries.count = 0;
   push(1);
-  expect(told).toEqual(["moved takes"]);
+  expect(answers).toEqual(["moved takes"]);
   // The first one that finds nothing answers for all behind it.
   expect(tries.count).toBe(2);
   push(5);
-  expect(told).toEqual(["moved takes", "new takes", "newer takes"]);
+  expect(answers).toEqual(["moved takes", "new takes", "newer takes"]);
 });
 
 it("gives nothing to callers that have left", () => {
-  const { waits, ask, push, told, gone } = shard();
+  const { waits, ask, push, answers, gone } = shard();
   for (const name of ["gone", "ended", "last"]) ask(name);
   gone.add("gone");
   waits.end({ clientId: clientId("ended"), requestSeq: 1 });
   push(1);
-  expect(told.filter((text) => text.endsWith("takes"))).toEqual(["last takes"]);
+  expect(answers.filter((text) => text.endsWith("takes"))).toEqual(["last takes"]);
 });
 
 it("answers when the time is over, and at once when the shard moves", () => {
-  const { waits, ask, told } = shard();
+  const { waits, ask, answers } = shard();
   ask("a");
   waits.tick(instant(109));
-  expect(told).toEqual([]);
+  expect(answers).toEqual([]);
   waits.tick(instant(110));
-  expect(told).toEqual(["a nothing"]);
+  expect(answers).toEqual(["a nothing"]);
   ask("b");
   waits.demote();
-  expect(told.at(-1)).toBe("b STALE_EPOCH");
+  expect(answers.at(-1)).toBe("b STALE_EPOCH");
   expect(waits.isAwaited).toBe(false);
 });

@@ -20,27 +20,30 @@ function entry(index: number, command: Command, format = 1) {
 }
 
 function machine() {
-  const told: string[] = [];
-  return { told, machine: new ControlMachine((index, reason) => told.push(`${index}: ${reason}`)) };
+  const reasons: string[] = [];
+  return {
+    reasons,
+    machine: new ControlMachine((index, reason) => reasons.push(`${index}: ${reason}`)),
+  };
 }
 
 it("stops the machine, which says what it needs and applies nothing behind it", () => {
-  const { told, machine: stopped } = machine();
+  const { reasons, machine: stopped } = machine();
   const flush: Command = { kind: "flush-namespace", name: "default" };
   stopped.apply([entry(1, bootstrap), entry(2, flush, 7), entry(3, flush)]);
   stopped.apply([entry(4, flush)]);
-  expect(told).toHaveLength(1);
-  expect(told[0]).toContain("2: a command needs a release that speaks cluster version 7");
+  expect(reasons).toHaveLength(1);
+  expect(reasons[0]).toContain("2: a command needs a release that speaks cluster version 7");
   expect(stopped.state.appliedIndex).toBe(1);
   expect(stopped.state.namespaces.get("default" as never)?.generation).toBe(1);
 });
 
 it("is told of a snapshot as well, and the state stays as it was", () => {
-  const { told, machine: stopped } = machine();
+  const { reasons, machine: stopped } = machine();
   stopped.apply([entry(1, bootstrap)]);
   const state = encodeControlState(stopped.state).slice();
   state[0] = 7;
   stopped.restore(state, logIndex(9));
-  expect(told[0]).toContain("9: a control state needs a release that speaks cluster version 7");
+  expect(reasons[0]).toContain("9: a control state needs a release that speaks cluster version 7");
   expect(stopped.state.appliedIndex).toBe(1);
 });

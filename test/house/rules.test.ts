@@ -106,11 +106,11 @@ describe("the layer rules", () => {
     tree.write({ ...sound, ...Object.fromEntries(Object.values(broken)) });
     const run = tree.node(join(home, "scripts/layers.mjs"), "--root", tree.root);
     expect(run.status).toBe(1);
-    const found = run.stderr.split("\n").filter((line) => line.includes(" → "));
+    const arrows = run.stderr.split("\n").filter((line) => line.includes(" → "));
     const rulesFound = new Set(run.stderr.match(/^ {4}[\w-]+(?=:)/gm)?.map((line) => line.trim()));
     expect([...rulesFound].sort()).toEqual(Object.keys(broken).sort());
     const guilty = Object.values(broken).map(([file]) => file);
-    for (const line of found) {
+    for (const line of arrows) {
       expect([...guilty, "src/base/circle-back.ts"]).toContain(line.split(" → ")[0]);
     }
   });

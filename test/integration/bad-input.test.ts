@@ -43,8 +43,8 @@ async function expectUnharmed(): Promise<void> {
 }
 
 function expectRefusal(refusal: Refusal, code: string, grpc: status): void {
-  const { status: found, code: named, outcome, message } = refusal;
-  expect({ status: found, code: named, outcome }, message).toEqual({
+  const { status: actualStatus, code: named, outcome, message } = refusal;
+  expect({ status: actualStatus, code: named, outcome }, message).toEqual({
     status: grpc,
     code,
     outcome: REFUSED,

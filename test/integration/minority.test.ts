@@ -26,13 +26,13 @@ afterEach(async () => {
 
 /** One key for every shard of the default 64. */
 function keyPerShard(): Buffer[] {
-  const found = new Map<number, Buffer>();
-  for (let number = 0; found.size < 64; number++) {
+  const byShard = new Map<number, Buffer>();
+  for (let number = 0; byShard.size < 64; number++) {
     const key = Buffer.from(`minority-${number}`);
     const shard = Math.floor(slotOf(key) / 256);
-    if (!found.has(shard)) found.set(shard, key);
+    if (!byShard.has(shard)) byShard.set(shard, key);
   }
-  return [...found.values()];
+  return [...byShard.values()];
 }
 
 const keys = keyPerShard();

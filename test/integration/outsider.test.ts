@@ -38,9 +38,9 @@ afterAll(async () => {
 
 /** Makes a client of a service in a loaded package. */
 function stubOf(loaded: GrpcObject, path: string, address: string): Stub {
-  let found: unknown = loaded;
-  for (const name of path.split(".")) found = (found as GrpcObject)[name];
-  const Service = found as ServiceClientConstructor;
+  let part: unknown = loaded;
+  for (const name of path.split(".")) part = (part as GrpcObject)[name];
+  const Service = part as ServiceClientConstructor;
   const stub = new Service(address, credentials.createInsecure()) as unknown as Stub;
   open.push(stub);
   return stub;

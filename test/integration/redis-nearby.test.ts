@@ -59,11 +59,11 @@ it("answers them near by while home stands still, and no transaction", async () 
   }
   writer.disconnect();
   const readAll = async () => {
-    const found = new Map<string, unknown>();
+    const answers = new Map<string, unknown>();
     for (const tag of tags) {
-      for (const read of reads) found.set(`${tag} ${read}`, await ask(near, tag, read));
+      for (const read of reads) answers.set(`${tag} ${read}`, await ask(near, tag, read));
     }
-    return found;
+    return answers;
   };
   await eventually(async () => expect(await readAll()).toEqual(expected));
   for (const node of home) cluster.signal(node, "SIGSTOP");

@@ -41,9 +41,9 @@ afterAll(async () => {
 });
 
 const pagesIn = (region: Region): NamespaceClient<string> => {
-  const found = pages.get(region);
-  if (found === undefined) throw new Error(`no client in ${region}`);
-  return found;
+  const items = pages.get(region);
+  if (items === undefined) throw new Error(`no client in ${region}`);
+  return items;
 };
 
 /** Writes a new value of every key, from the regions in turn. */
@@ -62,21 +62,21 @@ async function writeAll(): Promise<ReadonlyMap<string, string>> {
 
 /** What the region's own nodes answer for every key. */
 async function readNear(region: Region): Promise<ReadonlyMap<string, unknown>> {
-  const found = await Promise.all(
+  const values = await Promise.all(
     keys.map(async (key) => {
       const read = await pagesIn(region).lookup(key, { readMode: "any" });
       if (read.status === "HIT") expect(regions[region]).toContain(read.node);
       return [key, read.status === "HIT" ? read.value : undefined] as const;
     }),
   );
-  return new Map(found);
+  return new Map(values);
 }
 
 async function untilReadNear(written: ReadonlyMap<string, string>): Promise<void> {
   for (const region of names) {
     await eventually(async () => {
-      const found = await readNear(region);
-      const wrong = keys.filter((key) => found.get(key) !== written.get(key));
+      const values = await readNear(region);
+      const wrong = keys.filter((key) => values.get(key) !== written.get(key));
       expect(wrong, `old in ${region}`).toEqual([]);
     });
   }

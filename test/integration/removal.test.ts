@@ -13,8 +13,8 @@ it("goes on when two of three voters are removed, one right after the other", as
   const joined = ["n4", "n5"] as const;
   for (const node of joined) cluster().join(node, "n3");
   await eventually(async () => {
-    const known = (await admin.nodes()).map(({ id }) => id);
-    expect(known).toEqual(expect.arrayContaining([...joined]));
+    const ids = (await admin.nodes()).map(({ id }) => id);
+    expect(ids).toEqual(expect.arrayContaining([...joined]));
   });
   for (const node of ["n1", "n2"]) {
     const { id } = await admin.setNodeState({ node, state: "DRAINING" });

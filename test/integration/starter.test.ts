@@ -33,8 +33,8 @@ describe("the starter", () => {
   it("lets three of four nodes vote, the fourth follows and serves all the same", async () => {
     cluster = await RealCluster.start({ nodes: 4, flags: ["--shards", "16"] });
     const status = (await ctl(["status"])) as { nodes: Record<string, unknown>[]; leader: string };
-    const known = ["clusterId", "leader", "mapVersion", "nodes", "shards", "term"];
-    expect(Object.keys(status)).toEqual(expect.arrayContaining(known));
+    const fields = ["clusterId", "leader", "mapVersion", "nodes", "shards", "term"];
+    expect(Object.keys(status)).toEqual(expect.arrayContaining(fields));
     const roles = status.nodes.map(({ id, raftRole }) => [id, raftRole]);
     expect(roles.filter(([, role]) => role === "follower")).toHaveLength(2);
     expect(roles).toContainEqual(["n4", "learner"]);

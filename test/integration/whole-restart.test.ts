@@ -46,8 +46,8 @@ function expectIntact(before: Remembered, after: Remembered): void {
 /** The items in memory are gone with all copies: reported by shard, and never half. */
 async function expectEmptyAndTold(before: Remembered, after: Remembered): Promise<void> {
   const fresh = after.losses.slice(before.losses.length);
-  const told = new Set(fresh.filter((loss) => !loss.clean).map((loss) => loss.shard));
-  expect(before.records.filter(({ id }) => !told.has(id))).toEqual([]);
+  const reported = new Set(fresh.filter((loss) => !loss.clean).map((loss) => loss.shard));
+  expect(before.records.filter(({ id }) => !reported.has(id))).toEqual([]);
   expect(after.history.some((row) => row.kind === "cold-start")).toBe(true);
   const items = cluster.client.namespace("users", { codec: text });
   for (let number = 0; number < 50; number++) {
@@ -85,9 +85,9 @@ describe("a stop of the whole cluster", () => {
     expect(after.losses).toEqual(before.losses);
     const items = cluster.client.namespace("users", { codec: text });
     for (let number = 0; number < 50; number++) {
-      const found = await items.lookup(`user-${number}`);
-      expect(found).toMatchObject({ status: "HIT", value: "here" });
-      expect(found.status === "HIT" && found.ttlMs).toBeLessThan(600_000);
+      const lookup = await items.lookup(`user-${number}`);
+      expect(lookup).toMatchObject({ status: "HIT", value: "here" });
+      expect(lookup.status === "HIT" && lookup.ttlMs).toBeLessThan(600_000);
     }
   });
 });

@@ -54,12 +54,12 @@ function disagree(): Disagreement {
   const leader = cluster.leader();
   if (leader === undefined) throw new Error("no leader");
   const to = leader.id;
-  const found = cluster.control.newest.shards.find(
+  const match = cluster.control.newest.shards.find(
     ({ primary, inSync }) => primary?.node !== to && inSync.some(({ node }) => node === to),
   );
-  const from = found?.primary?.node;
+  const from = match?.primary?.node;
   const behind = [...cluster.nodes.keys()].find((id) => id !== from && id !== to);
-  if (found === undefined || from === undefined || behind === undefined) {
+  if (match === undefined || from === undefined || behind === undefined) {
     throw new Error("no shard to hand over to the leader");
   }
   cluster.network.cut(to, behind, "drop");
@@ -68,14 +68,14 @@ function disagree(): Disagreement {
   process.run("client", () => {
     const deadline = after(clock.now(), 3000);
     const options = { requestId: "hand-over", basisIndex: 0, deadline };
-    admin.failoverShard({ shard: found.id, to, reason: "test" }, options, (changed) => {
+    admin.failoverShard({ shard: match.id, to, reason: "test" }, options, (changed) => {
       if (!changed.ok) throw changed.error;
       done = true;
     });
   });
-  until("handed over", 3000, () => done && stateOf(from).shards[found.id]?.primary?.node === to);
-  expect(stateOf(behind).shards[found.id]?.primary?.node).toBe(from);
-  return { shard: found.id, key: keyIn(found), from, to, behind };
+  until("handed over", 3000, () => done && stateOf(from).shards[match.id]?.primary?.node === to);
+  expect(stateOf(behind).shards[match.id]?.primary?.node).toBe(from);
+  return { shard: match.id, key: keyIn(match), from, to, behind };
 }
 
 const stateOf = (id: NodeId) => runningOf(cluster.nodes.get(id)).driver.state;

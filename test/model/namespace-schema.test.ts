@@ -199,8 +199,8 @@ describe("checks", () => {
 
   it("find every field that is out of range", () => {
     const broken = { ...defaultNamespaceConfig, maxBytes: 0, ttlMaxMs: -1, minInSync: 99 };
-    const found = checkNamespaceConfig(broken).map((text) => text.split(":")[0]);
-    expect(found).toEqual(["max_bytes", "ttl_max", "min_in_sync"]);
+    const fields = checkNamespaceConfig(broken).map((text) => text.split(":")[0]);
+    expect(fields).toEqual(["max_bytes", "ttl_max", "min_in_sync"]);
   });
 
   it("accept names of letters, digits, dots, dashes and underscores only", () => {

@@ -152,8 +152,8 @@ describe.skipIf(isMissing)("many rows at once", () => {
     ];
     const { refused } = await source.flush("people", batchOf(1, ...rows), signal);
     expect(refused).toMatchObject([{ row: 2 }]);
-    const found = await postgres.sql<{ id: string }>("SELECT id FROM public.people ORDER BY id");
-    expect(found.map(({ id }) => id)).toEqual(["bob", "kim", "lee", "max"]);
+    const result = await postgres.sql<{ id: string }>("SELECT id FROM public.people ORDER BY id");
+    expect(result.map(({ id }) => id)).toEqual(["bob", "kim", "lee", "max"]);
   });
 
   it("do not wait for one that somebody else holds", async () => {
@@ -196,11 +196,11 @@ describe.skipIf(isMissing)("many rows at once", () => {
     const wanted = { a: 2, b: 3, c: 1, f: 5, d: 9 };
     const rows = Object.entries(wanted).map(([id, place]) => put(id, { place }));
     const { refused } = await source.flush(`ranks ${what}`, batchOf(1, ...rows), signal);
-    const found = await postgres.sql<{ text: string }>(
+    const result = await postgres.sql<{ text: string }>(
       "SELECT string_agg(id || place, ' ' ORDER BY id) AS text FROM public.ranks",
     );
     const isTold = what.includes("told");
-    expect(found).toEqual([{ text: isTold ? "a1 b2 c3 d9 e5" : "a2 b3 c1 d9 e5" }]);
+    expect(result).toEqual([{ text: isTold ? "a1 b2 c3 d9 e5" : "a2 b3 c1 d9 e5" }]);
     expect(refused).toHaveLength(isTold ? 4 : 1);
     const reason = "it wants the place of b, which wants that of another row";
     if (isTold) expect(refused[0]?.message).toContain(reason);

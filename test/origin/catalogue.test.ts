@@ -69,9 +69,9 @@ describe.skipIf(isMissing)("the picture of a catalogue", () => {
           FROM pg_publication_tables t JOIN pg_class c ON c.relname = tablename
           WHERE c.relnamespace = schemaname::regnamespace`);
         const entries = new Map(listed.map(({ oid, filtered }) => [oid, filtered]));
-        const found = (await picture()).tables.flatMap(({ parts }) => parts);
-        expect(found.length).toBeGreaterThan(tables.length);
-        for (const { oid, name, loggedAs, isFiltered } of found) {
+        const allParts = (await picture()).tables.flatMap(({ parts }) => parts);
+        expect(allParts.length).toBeGreaterThan(tables.length);
+        for (const { oid, name, loggedAs, isFiltered } of allParts) {
           const above = await postgres.sql<{ oid: string }>(
             "SELECT relid::oid::text AS oid FROM pg_partition_ancestors($1)",
             [oid],

@@ -46,8 +46,8 @@ describe.skipIf(isMissing)("the check of an origin", () => {
         PARTITION BY LIST (region);
       CREATE TABLE shop.east PARTITION OF shop."Orders" FOR VALUES IN ('east');
       CREATE PUBLICATION holdfast WITH (publish = 'insert')`);
-    const found = await checkOrigin(options());
-    const needed = found.filter(({ isNeeded }) => isNeeded).map(({ problem }) => problem);
+    const findings = await checkOrigin(options());
+    const needed = findings.filter(({ isNeeded }) => isNeeded).map(({ problem }) => problem);
     expect(needed).toEqual([
       "wal_level is replica, not logical",
       "the publication holdfast leaves out some kinds of changes",
@@ -57,12 +57,12 @@ describe.skipIf(isMissing)("the check of an origin", () => {
       'changes of "shop"."Orders" are published under the names of its partitions',
     ]);
     const effect = "so each update or delete invalidates the whole namespace";
-    expect(found).toContainEqual({
+    expect(findings).toContainEqual({
       problem: `the replica identity of users lacks org_id, ${effect}`,
       cure: 'ALTER TABLE "public"."users" REPLICA IDENTITY FULL;',
       isNeeded: false,
     });
-    for (const { cure } of found) {
+    for (const { cure } of findings) {
       for (const statement of cure.split("; ")) await postgres.sql(statement);
     }
     // All that is left needs a restart of the server.
@@ -97,12 +97,12 @@ describe.skipIf(isMissing)("the check of an origin", () => {
         "shop.carts": { namespace: "carts", key: "{owner}", value: "n", follow: false },
       },
     };
-    const found = await checkOrigin(given);
+    const findings = await checkOrigin(given);
     const owner = await server.connect();
-    for (const { cure } of found) await owner.query(cure);
+    for (const { cure } of findings) await owner.query(cure);
     await owner.end();
     const about = (text: string) => expect.stringContaining(text);
-    expect(found.map(({ problem }) => problem)).toEqual([
+    expect(findings.map(({ problem }) => problem)).toEqual([
       about("the replica identity of users lacks org_id"),
       about("there is no publication"),
       about('may not read "public"."users"'),
@@ -136,16 +136,16 @@ describe.skipIf(isMissing)("the check of an origin", () => {
       postgres: server.url.replace("holdfast@", "worker@"),
       tables: { carts: { namespace: "carts", key: "{id}", value: "n", follow: false } },
     };
-    const found = async () => (await checkOrigin(given)).map(({ problem }) => problem);
+    const problems = async () => (await checkOrigin(given)).map(({ problem }) => problem);
     const standby = expect.stringContaining("synchronous_standby_names has *");
     const tables = (verb: string) =>
       `the worker may not ${verb} the tables that write_behind needs`;
-    expect(await found()).toEqual([standby, tables("make")]);
+    expect(await problems()).toEqual([standby, tables("make")]);
     const [, finding] = await checkOrigin(given);
     await server.sql(finding?.cure ?? "");
-    expect(await found()).toEqual([standby]);
+    expect(await problems()).toEqual([standby]);
     await server.sql("REVOKE INSERT ON holdfast.caches FROM worker");
-    expect(await found()).toEqual([standby, tables("use")]);
+    expect(await problems()).toEqual([standby, tables("use")]);
   });
 
   it("lets others write all the while, whatever the tables compute and other publications have", async () => {
@@ -202,8 +202,8 @@ describe.skipIf(isMissing)("the check of an origin", () => {
   it("tells a user without rights what to grant", async () => {
     await postgres.sql("CREATE ROLE worker LOGIN");
     const url = postgres.url.replace("holdfast@", "worker@");
-    const found = await checkOrigin({ ...options(), postgres: url });
-    expect(found.map(({ cure }) => cure)).toEqual(
+    const findings = await checkOrigin({ ...options(), postgres: url });
+    expect(findings.map(({ cure }) => cure)).toEqual(
       expect.arrayContaining(['ALTER ROLE "worker" REPLICATION;']),
     );
   });

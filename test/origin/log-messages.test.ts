@@ -31,9 +31,9 @@ function outdatedBy(message: Partial<Pgoutput.Message>, parts: readonly StoredPa
   tellFeed(feed, logged, { relation, ...message } as Pgoutput.Message);
   feed.commit(11n);
   feed.seen(snapshotOf("8:8:"));
-  const [found] = feed.take()?.targets.entries() ?? [];
-  if (found === undefined) return [];
-  return found[1].isWhole ? ["all"] : [...found[1].keys, ...found[1].tags].toSorted();
+  const [target] = feed.take()?.targets.entries() ?? [];
+  if (target === undefined) return [];
+  return target[1].isWhole ? ["all"] : [...target[1].keys, ...target[1].tags].toSorted();
 }
 
 const full = [part("2", { loggedAs: "1" })];

@@ -77,8 +77,8 @@ describe.skipIf(isMissing)("a table", () => {
 
   it("is read by plain gets, once for all callers", async () => {
     const loads = worker.status().loads;
-    const found = await Promise.all(Array.from({ length: 50 }, () => users().get("1")));
-    expect(found).toEqual(found.map(() => ({ id: 1, org_id: 3, name: "old" })));
+    const values = await Promise.all(Array.from({ length: 50 }, () => users().get("1")));
+    expect(values).toEqual(values.map(() => ({ id: 1, org_id: 3, name: "old" })));
     expect(worker.status().loads).toBe(loads + 1);
     expect(await users().get("1")).toMatchObject({ name: "old" });
     expect(worker.status().loads).toBe(loads + 1);

@@ -88,8 +88,8 @@ it("gives back parts of any length, wherever the blocks that are read end", asyn
   const sizes = [1, 4 * 1024 * 1024, 0, 9_000_000, ...Array.from({ length: 500 }, (_, k) => k * 7)];
   const parts = sizes.map((size, k) => String.fromCharCode(97 + (k % 26)).repeat(size));
   expect(await write(...parts, "the summary")).toBeUndefined();
-  const found = await read(await openCheckpoints(folder));
-  expect(found.error).toBeUndefined();
-  expect(found.parts.length).toBe(parts.length);
-  expect(found.parts.every((part, k) => part === parts[k])).toBe(true);
+  const restored = await read(await openCheckpoints(folder));
+  expect(restored.error).toBeUndefined();
+  expect(restored.parts.length).toBe(parts.length);
+  expect(restored.parts.every((part, k) => part === parts[k])).toBe(true);
 });

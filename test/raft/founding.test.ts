@@ -274,8 +274,8 @@ describe("R10", () => {
     founding.gaveUp({ agreed: undefined, gone });
     // n3 may still begin with the lost one.
     const proposer = new Founding(fresh, names, { gone });
-    const { self, names: told } = { self: n2, names };
-    proposer.hear(n2.id, { kind: "anew", self, names: told, gone });
+    const { self, names: named } = { self: n2, names };
+    proposer.hear(n2.id, { kind: "anew", self, names: named, gone });
     proposer.hear(n3.id, { kind: "new", self: n3, names });
     for (const id of [n2.id, n3.id]) proposer.asked(id, undefined);
     expect(proposer.next()).toBeUndefined();

@@ -66,8 +66,8 @@ describe("quorums", () => {
         for (let index = 0; index <= 20; index++) {
           if (bruteForce(membership, (id) => indexOf(id) >= index)) greatest = index;
         }
-        const found = quorumIndex(membership, ({ id }) => indexOf(id) as LogIndex);
-        expect(found).toBe(greatest);
+        const actual = quorumIndex(membership, ({ id }) => indexOf(id) as LogIndex);
+        expect(actual).toBe(greatest);
       }),
     );
   });

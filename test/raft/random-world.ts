@@ -202,8 +202,8 @@ export class RandomWorld {
       node.raft.proposeMembership({ kind: "leaveJoint" }, this.now);
     } else if (chance < 0.98) {
       // Never n8, which may be bound to a store that nobody has.
-      const known = this.nodes.filter(({ id }) => id !== "n8" && random.chance(0.6));
-      const voters = known.map(({ id }) => nodeId(id));
+      const chosen = this.nodes.filter(({ id }) => id !== "n8" && random.chance(0.6));
+      const voters = chosen.map(({ id }) => nodeId(id));
       const begun = node.raft.proposeMembership({ kind: "changeVoters", voters }, this.now);
       if (begun.ok) this.count.voterChanges++;
     } else {

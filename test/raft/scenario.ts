@@ -37,7 +37,7 @@ class Scenario {
   /** Nodes that hear nothing but are heard. */
   #deaf = new Set<string>();
   readonly #roles = new Map<string, string>();
-  readonly #told = new Map<string, { commit: number; reads: number; installs: number }>();
+  readonly #reported = new Map<string, { commit: number; reads: number; installs: number }>();
 
   run(line: string): string[] {
     if (line.startsWith("#") || line.trim() === "") return [];
@@ -202,7 +202,7 @@ class Scenario {
       case "heartbeatReply":
         return message.readToken === undefined;
       case "commit":
-        return message.commitIndex <= (this.#told.get(message.to)?.commit ?? 0);
+        return message.commitIndex <= (this.#reported.get(message.to)?.commit ?? 0);
       default:
         return false;
     }
@@ -216,15 +216,15 @@ class Scenario {
       const shown = `${role} term=${term} leader=${leader ?? "-"}`;
       if (this.#roles.get(name) !== shown) this.#say(`  ${name} is ${shown}`);
       this.#roles.set(name, shown);
-      const told = this.#told.get(name) ?? { commit: 0, reads: 0, installs: 0 };
-      if (node.installs > told.installs) this.#say(`  ${name} installed a snapshot`);
-      if (commitIndex > told.commit) this.#say(`  ${name} commits ${logIndex(commitIndex)}`);
-      for (const read of node.reads.slice(told.reads)) {
+      const reported = this.#reported.get(name) ?? { commit: 0, reads: 0, installs: 0 };
+      if (node.installs > reported.installs) this.#say(`  ${name} installed a snapshot`);
+      if (commitIndex > reported.commit) this.#say(`  ${name} commits ${logIndex(commitIndex)}`);
+      for (const read of node.reads.slice(reported.reads)) {
         const index = read.outcome === "confirmed" ? ` at ${read.index}` : "";
         this.#say(`  ${name} read ${read.token} ${read.outcome}${index}`);
       }
       const { installs, reads } = node;
-      this.#told.set(name, { commit: commitIndex, reads: reads.length, installs });
+      this.#reported.set(name, { commit: commitIndex, reads: reads.length, installs });
     }
   }
 }

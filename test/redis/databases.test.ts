@@ -91,11 +91,11 @@ it("lists every key once while shards are split", async () => {
 it("tells clients of all keys with a beginning what others have changed", async () => {
   const redis = door.client();
   // This client hears of it on a channel only in the second version of the protocol.
-  const told = door.client({ protocol: 2 });
+  const listener = door.client({ protocol: 2 });
   const heard: string[] = [];
-  told.on("message", (_channel, message) => heard.push(String(message)));
-  const id = String(await told.client("ID"));
-  await told.subscribe("__redis__:invalidate");
+  listener.on("message", (_channel, message) => heard.push(String(message)));
+  const id = String(await listener.client("ID"));
+  await listener.subscribe("__redis__:invalidate");
   await redis.call("CLIENT", "TRACKING", "ON", "REDIRECT", id, "BCAST", "PREFIX", "near:");
   await eventually(async () => {
     await client.namespace("default", { codec: text }).set("near:1", "v");

@@ -104,10 +104,10 @@ describe("keys", () => {
     for (const name of names) pipeline.set(name, "v");
     await pipeline.exec();
     await redis.hset("user:hash", "f", "v");
-    const found = new Set<string>();
+    const scanned = new Set<string>();
     const stream = redis.scanStream({ match: "user:*", count: 50, type: "string" });
-    for await (const part of stream) for (const key of part) found.add(key);
-    expect([...found].sort()).toEqual([...names].sort());
+    for await (const part of stream) for (const key of part) scanned.add(key);
+    expect([...scanned].sort()).toEqual([...names].sort());
     expect(await redis.dbsize()).toBe(301);
     expect(await redis.keys("user:29?")).toHaveLength(10);
     expect(names).toContain(await redis.randomkey().then((key) => key ?? "user:0"));

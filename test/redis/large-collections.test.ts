@@ -133,15 +133,15 @@ describe("a collection that is read whole", () => {
 
   it("is scanned page by page, and nothing that stays is missed", async () => {
     const redis = door.client();
-    const found = new Set<string>();
+    const scanned = new Set<string>();
     let cursor = "0";
     do {
       const [next, fields] = await redis.hscan("h", cursor, "COUNT", 200);
-      for (let at = 0; at < fields.length; at += 2) found.add(fields[at] ?? "");
+      for (let at = 0; at < fields.length; at += 2) scanned.add(fields[at] ?? "");
       // What was there from the start stays, and pages before and behind are changed.
       await redis.hset("h", `new:${next}`, "v", `a:${next}`, "v".repeat(900));
       cursor = next;
     } while (cursor !== "0");
-    for (let at = 0; at < 12_000; at++) expect(found.has(`member:${at}`)).toBe(true);
+    for (let at = 0; at < 12_000; at++) expect(scanned.has(`member:${at}`)).toBe(true);
   });
 });

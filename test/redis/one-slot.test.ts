@@ -45,9 +45,9 @@ describe("a database that stays together", () => {
     expect(await redis.incr("n")).toBe(3);
     expect(await cache.getOrLoad("loaded", () => "three")).toBe("three");
     expect((await redis.keys("*")).sort()).toEqual(["from-redis", "from-sdk", "loaded", "n"]);
-    const found: string[] = [];
-    for await (const key of cache.keys({ prefix: "from-" })) found.push(String(key));
-    expect(found.sort()).toEqual(["from-redis", "from-sdk"]);
+    const scanned: string[] = [];
+    for await (const key of cache.keys({ prefix: "from-" })) scanned.push(String(key));
+    expect(scanned.sort()).toEqual(["from-redis", "from-sdk"]);
     await cache.delete("from-redis");
     expect(await redis.exists("from-redis", "from-sdk")).toBe(1);
     await cache.invalidateAll();
@@ -56,15 +56,15 @@ describe("a database that stays together", () => {
 
   it("tells a client that keeps values of changed keys by their names", async () => {
     const [reader, hearer] = [door.client(), door.client({ protocol: 2 })];
-    const told: string[] = [];
+    const messages: string[] = [];
     const id = await hearer.client("ID");
     await reader.call("CLIENT", "TRACKING", "ON", "REDIRECT", String(id));
-    hearer.on("message", (_channel, keys) => told.push(String(keys)));
+    hearer.on("message", (_channel, keys) => messages.push(String(keys)));
     await hearer.subscribe("__redis__:invalidate");
     await reader.set("seen", "1");
     await reader.get("seen");
     await door.client().set("seen", "2");
-    await eventually(() => expect(told).toEqual(["seen"]));
+    await eventually(() => expect(messages).toEqual(["seen"]));
   });
 
   it("has the whole budget in its one shard", async () => {

@@ -14,10 +14,10 @@ const heard: string[] = [];
 beforeAll(async () => {
   door = await startOneDoor();
   other = door.client();
-  const told = door.client({ protocol: 2 });
-  told.on("message", (_channel, keys) => heard.push(String(keys)));
-  id = String(await told.client("ID"));
-  await told.subscribe("__redis__:invalidate");
+  const listener = door.client({ protocol: 2 });
+  listener.on("message", (_channel, keys) => heard.push(String(keys)));
+  id = String(await listener.client("ID"));
+  await listener.subscribe("__redis__:invalidate");
 });
 afterAll(() => door[Symbol.asyncDispose]());
 beforeEach(async () => {

@@ -46,10 +46,10 @@ export class Journal {
     const writer = new Writer();
     encodeDataRecord(writer, record);
     const hash = crc32c(writer.varint(time).finish());
-    const known = this.#rows.get(sequence);
-    if (known === undefined) this.#rows.set(sequence, { sequence, record, time, hash });
-    else if (known.hash !== hash) {
-      throw new Error(`I9: ${sequence} is ${known.record.kind} and ${record.kind}`);
+    const earlier = this.#rows.get(sequence);
+    if (earlier === undefined) this.#rows.set(sequence, { sequence, record, time, hash });
+    else if (earlier.hash !== hash) {
+      throw new Error(`I9: ${sequence} is ${earlier.record.kind} and ${record.kind}`);
     }
   }
 

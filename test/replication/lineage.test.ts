@@ -39,8 +39,8 @@ describe("the last common sequence", () => {
       for (const a of histories) {
         for (const b of histories) {
           const shared = a.records.findLast((record) => b.records.includes(record));
-          const found = lastCommon(pointOf(a), pointOf(b));
-          if (found !== shared) throw new Error(`seed ${seed}: ${found} is not ${shared}`);
+          const actual = lastCommon(pointOf(a), pointOf(b));
+          if (actual !== shared) throw new Error(`seed ${seed}: ${actual} is not ${shared}`);
         }
       }
     }
@@ -53,11 +53,11 @@ describe("the last common sequence", () => {
         for (const read of records) {
           const of = epochOfSequence(lineage, sequence(read)) ?? epoch(0);
           for (const copy of histories) {
-            const known = copy.lineage.some((entry) => entry.epoch === of);
+            const hasEpoch = copy.lineage.some((entry) => entry.epoch === of);
             const shared = records.findLast((one) => one <= read && copy.records.includes(one));
-            const found = sharedWithReader(pointOf(copy), of, sequence(read));
-            if (found !== (known ? shared : undefined)) {
-              throw new Error(`seed ${seed}: ${found} is not ${shared}, epoch ${of}`);
+            const actual = sharedWithReader(pointOf(copy), of, sequence(read));
+            if (actual !== (hasEpoch ? shared : undefined)) {
+              throw new Error(`seed ${seed}: ${actual} is not ${shared}, epoch ${of}`);
             }
           }
         }

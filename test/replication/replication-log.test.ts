@@ -127,9 +127,9 @@ describe("the window of the log", () => {
       expect(log.floor).toBe((kept[0]?.sequence ?? next) - 1);
       expect(memory.bytes).toBe(log.held);
     }
-    const found = [...log.after(log.floor)];
-    expect(found.map(({ sequence: s }) => s)).toEqual(kept.map(({ sequence: s }) => s));
-    for (const [at, entry] of found.entries()) expect(entry.record).toEqual(kept[at]?.record);
+    const actual = [...log.after(log.floor)];
+    expect(actual.map(({ sequence: s }) => s)).toEqual(kept.map(({ sequence: s }) => s));
+    for (const [at, entry] of actual.entries()) expect(entry.record).toEqual(kept[at]?.record);
     log.close();
     expect(memory.bytes).toBe(0);
   });

@@ -18,9 +18,9 @@ function split(world: World, diverge: (deposed: CopyNode) => void): CopyNode {
 }
 
 function rewinds(world: World): Extract<ReplicaEvent, { kind: "rewound" }>[] {
-  const found: Extract<ReplicaEvent, { kind: "rewound" }>[] = [];
-  for (const { event } of world.events) if (event.kind === "rewound") found.push(event);
-  return found;
+  const rewinds: Extract<ReplicaEvent, { kind: "rewound" }>[] = [];
+  for (const { event } of world.events) if (event.kind === "rewound") rewinds.push(event);
+  return rewinds;
 }
 
 /** Every copy equals the replay of the primary's history. */

@@ -12,10 +12,10 @@ function encoded(words: readonly Uint8Array[]): Uint8Array {
 }
 
 /** All requests in the chunks, and what stopped the parser. */
-function read(chunks: readonly Uint8Array[]): { found: string[][]; error?: string } {
+function read(chunks: readonly Uint8Array[]): { parsed: string[][]; error?: string } {
   const parser = new RequestParser();
   const kept: Uint8Array[][] = [];
-  const found = () =>
+  const parsed = () =>
     kept.map((words) => words.map((word) => Buffer.from(word).toString("latin1")));
   try {
     for (const chunk of chunks) {
@@ -24,9 +24,9 @@ function read(chunks: readonly Uint8Array[]): { found: string[][]; error?: strin
     }
   } catch (error) {
     if (!(error instanceof ProtocolError)) throw error;
-    return { found: found(), error: error.message };
+    return { parsed: parsed(), error: error.message };
   }
-  return { found: found() };
+  return { parsed: parsed() };
 }
 
 /** The bytes, cut at these places. */
@@ -45,9 +45,9 @@ describe("the parser of requests", () => {
     const requests = fc.array(fc.array(word, { minLength: 1, maxLength: 6 }), { maxLength: 8 });
     fc.assert(
       fc.property(requests, fc.array(fc.nat(), { maxLength: 20 }), (sent, places) => {
-        const { found, error } = read(cut(concatBytes(sent.map(encoded)), places));
+        const { parsed, error } = read(cut(concatBytes(sent.map(encoded)), places));
         expect(error).toBeUndefined();
-        expect(found).toEqual(
+        expect(parsed).toEqual(
           sent.map((words) => words.map((part) => Buffer.from(part).toString("latin1"))),
         );
       }),
@@ -67,7 +67,7 @@ describe("the parser of requests", () => {
   });
 
   it("reads lines that people type", () => {
-    expect(one("set  \"a \\x41\\n\" 'b\\'c'\r\nping\n\r\n").found).toEqual([
+    expect(one("set  \"a \\x41\\n\" 'b\\'c'\r\nping\n\r\n").parsed).toEqual([
       ["set", "a A\n", "b'c"],
       ["ping"],
     ]);
@@ -82,7 +82,7 @@ describe("the parser of requests", () => {
     expect(one("*1\r\n:3\r\n").error).toBe("expected '$', got ':'");
     expect(one("*x\r\n").error).toBe("invalid multibulk length");
     expect(one("a".repeat(limits.respLineBytesMax + 1)).error).toBe("too big inline request");
-    expect(one("*-1\r\n*0\r\n*1\r\n$4\r\nping\r\n").found).toEqual([["ping"]]);
+    expect(one("*-1\r\n*0\r\n*1\r\n$4\r\nping\r\n").parsed).toEqual([["ping"]]);
   });
 
   it("names the limit that a string exceeds, keeps none of it, and reads on", () => {

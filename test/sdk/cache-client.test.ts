@@ -141,8 +141,8 @@ describe("routing and batching", () => {
     const keys = cluster.keysOn("n1", 64);
     const work = async (key: string) => {
       for (let round = 0; round < 5; round++) {
-        const found = await items.lookup(key);
-        if (found.status === "MISS") await items.set(key, "v");
+        const lookup = await items.lookup(key);
+        if (lookup.status === "MISS") await items.set(key, "v");
       }
     };
     await Promise.all(keys.map(work));

@@ -132,9 +132,9 @@ describe("a node that hangs", () => {
     cluster.failOver("n1", "n2", false);
     const asked = async () => items.get(key, { timeoutMs: 100 }).catch(() => undefined);
     const deadline = performance.now() + 3000;
-    let found: string | undefined;
-    while (found === undefined && performance.now() < deadline) found = await asked();
-    expect(found).toBe("v");
+    let value: string | undefined;
+    while (value === undefined && performance.now() < deadline) value = await asked();
+    expect(value).toBe("v");
   });
 
   it("delays thousands of writes until others take them, also those that it was not sent", async () => {
@@ -212,14 +212,14 @@ describe("a node that hangs", () => {
     });
     const others = cluster.nodes.filter((node) => node.id !== "n1");
     for (const node of others) node.hung = true;
-    const told: string[] = [];
-    const asked = items.get(key, { onRetry: (error) => void told.push(error.message) });
+    const events: string[] = [];
+    const asked = items.get(key, { onRetry: (error) => void events.push(error.message) });
     await until("another node was asked", () =>
       others.some((node) => node.calls.some(({ method }) => method === "get")),
     );
     open();
     expect(await asked).toBe("v");
-    expect(told[0]).toMatch(/has not answered for \d+ ms/);
+    expect(events[0]).toMatch(/has not answered for \d+ ms/);
   });
 
   it("makes a write indeterminate when the deadline passes", async () => {
@@ -406,10 +406,10 @@ describe("a refusal", () => {
     for (const node of cluster.nodes) {
       node.intercept = () => (left-- > 0 ? new Refusal("NO_PRIMARY", "wait") : undefined);
     }
-    const told: string[] = [];
-    const onRetry = (error: CacheError) => void told.push(error.code);
+    const events: string[] = [];
+    const onRetry = (error: CacheError) => void events.push(error.code);
     await client.namespace("default").get("a", { onRetry });
-    expect(told).toEqual(["NO_PRIMARY", "NO_PRIMARY"]);
+    expect(events).toEqual(["NO_PRIMARY", "NO_PRIMARY"]);
   });
 
   it("goes on when the caller who is told of it fails, also for all others", async () => {

@@ -60,11 +60,11 @@ export class FakeAdmin {
       })),
       cancelOperation: ({ id, requestId }: cache.v1.CancelOperationRequest) => {
         const index = this.#cluster.change(requestId, (endedAt) => {
-          const found = this.#cluster.operations.find((one) => one.id === id);
-          if (found === undefined) throw new Refusal("NOT_FOUND", `no operation ${id}`);
-          if (this.#cluster.settled && found.endedAt)
+          const record = this.#cluster.operations.find((one) => one.id === id);
+          if (record === undefined) throw new Refusal("NOT_FOUND", `no operation ${id}`);
+          if (this.#cluster.settled && record.endedAt)
             throw new Refusal("CONFLICT", `operation ${id} has ended`);
-          Object.assign(found, { phase: "aborted", outcome: "asked", endedAt });
+          Object.assign(record, { phase: "aborted", outcome: "asked", endedAt });
         });
         return { index, id };
       },
@@ -193,8 +193,8 @@ export class FakeAdmin {
 
   #create(request: cache.v1.CreateNamespaceRequest) {
     const { namespaces } = this.#cluster;
-    const known = this.#cluster.changes.has(request.requestId);
-    if (namespaces.has(request.name) && !known) {
+    const isRepeat = this.#cluster.changes.has(request.requestId);
+    if (namespaces.has(request.name) && !isRepeat) {
       throw new Refusal("NAMESPACE_EXISTS", `namespace ${request.name} exists`);
     }
     const config = this.#cluster.configOf(request.config, defaultNamespaceConfig);
@@ -206,19 +206,19 @@ export class FakeAdmin {
   }
 
   #set(request: cache.v1.SetNamespaceRequest) {
-    const found = this.#namespace(request.name);
-    const config = this.#cluster.configOf(request.config, found.config);
+    const record = this.#namespace(request.name);
+    const config = this.#cluster.configOf(request.config, record.config);
     if (request.dryRun) return { index: this.#cluster.index };
     const index = this.#cluster.change(request.requestId, (configVersion) => {
-      Object.assign(found, { config, configVersion });
+      Object.assign(record, { config, configVersion });
     });
     return { index };
   }
 
   #flush(request: cache.v1.FlushNamespaceRequest) {
-    const found = this.#namespace(request.name);
+    const record = this.#namespace(request.name);
     const index = this.#cluster.change(request.requestId, (configVersion) => {
-      Object.assign(found, { generation: found.generation + 1, configVersion });
+      Object.assign(record, { generation: record.generation + 1, configVersion });
       for (const name of this.#cluster.items.keys()) {
         if (name.startsWith(`${request.name}/`)) this.#cluster.items.delete(name);
       }
@@ -271,9 +271,9 @@ export class FakeAdmin {
   }
 
   #namespace(name: string): FakeNamespace {
-    const found = this.#cluster.namespaces.get(name);
-    if (found === undefined) throw new Refusal("UNKNOWN_NAMESPACE", `no namespace ${name}`);
-    return found;
+    const record = this.#cluster.namespaces.get(name);
+    if (record === undefined) throw new Refusal("UNKNOWN_NAMESPACE", `no namespace ${name}`);
+    return record;
   }
 }
 

@@ -84,18 +84,18 @@ export class FakeCluster implements AsyncDisposable {
   }
 
   node(id: string): FakeNode {
-    const found = this.nodes.find((node) => node.id === id);
-    if (found === undefined) throw new Error(`no fake node ${id}`);
-    return found;
+    const match = this.nodes.find((node) => node.id === id);
+    if (match === undefined) throw new Error(`no fake node ${id}`);
+    return match;
   }
 
   shardOf(key: Uint8Array): cache.v1.ShardRecord.$Properties {
     const slot = slotOf(key);
-    const found = this.shards.find(
+    const match = this.shards.find(
       ({ slots }) => slot >= (slots?.lo ?? 0) && slot <= (slots?.hi ?? 0),
     );
-    if (found === undefined) throw new Error(`no shard for slot ${slot}`);
-    return found;
+    if (match === undefined) throw new Error(`no shard for slot ${slot}`);
+    return match;
   }
 
   /** Makes another node the primary of all shards of `from`, at new epochs. */
@@ -128,8 +128,8 @@ export class FakeCluster implements AsyncDisposable {
 
   /** Applies a change of a namespace once per request id; returns its index. */
   change(requestId: string, apply: (index: number) => void): number {
-    const known = this.changes.get(requestId);
-    if (known !== undefined) return known;
+    const remembered = this.changes.get(requestId);
+    if (remembered !== undefined) return remembered;
     this.index++;
     apply(this.index);
     this.changes.set(requestId, this.index);

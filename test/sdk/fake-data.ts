@@ -76,9 +76,9 @@ export class FakeData {
     this.#admit("set", request);
     const { Status } = cache.v1.SetResponse;
     const { mapVersion, items } = this.#cluster;
-    const known = this.#remembered(request);
-    if (known !== undefined) {
-      return { status: Status.STORED, version: known, achieved: 2, mapVersion };
+    const remembered = this.#remembered(request);
+    if (remembered !== undefined) {
+      return { status: Status.STORED, version: remembered, achieved: 2, mapVersion };
     }
     const present = items.get(nameOf(request));
     const condition = request.condition;
@@ -115,8 +115,8 @@ export class FakeData {
   #increment(request: cache.v1.IncrementRequest.$Properties) {
     this.#admit("increment", request);
     const { mapVersion, items } = this.#cluster;
-    const known = this.#remembered(request);
-    if (known !== undefined) return { value: known, version: 1, mapVersion };
+    const remembered = this.#remembered(request);
+    if (remembered !== undefined) return { value: remembered, version: 1, mapVersion };
     const present = items.get(nameOf(request));
     const before = present === undefined ? (request.initial ?? 0) : Number(fromUtf8(present.value));
     const value = before + (request.delta ?? 1);

@@ -395,12 +395,12 @@ it("stores a value under the key that was asked for, though its bytes change mea
   expect(await items().getOrLoad(key, load)).toBe("v");
   key.write("six");
   const many = [key, "other"];
-  const found = await items().getOrLoadMany(many, async (keys) => {
+  const values = await items().getOrLoadMany(many, async (keys) => {
     expect(keys).toEqual(many);
     key.write("ten");
     return keys.map((_, at) => `v${at}`);
   });
-  expect(found).toEqual(["v0", "v1"]);
+  expect(values).toEqual(["v0", "v1"]);
   key.write("one");
   await items().invalidateKeys(["one"]);
   // The loader runs after the key has changed: it must not load for another one.
@@ -424,8 +424,8 @@ describe("a loaded value", () => {
   const ada = (): User => ({ name: "Ada", roles: [] });
 
   /** Changes one after the other, and expects that none sees what another has done. */
-  function changeEach(found: readonly (User | undefined)[]): void {
-    for (const user of found) {
+  function changeEach(values: readonly (User | undefined)[]): void {
+    for (const user of values) {
       expect(user).toEqual(ada());
       user?.roles.push("admin");
     }
@@ -456,11 +456,11 @@ describe("a loaded value", () => {
   it("is on a miss what it is on a hit", async () => {
     const items = new FakeCache().namespace("default", { codec: json<unknown>() });
     const row = { at: new Date(7), note: undefined };
-    const found = [];
-    for (let calls = 0; calls < 2; calls++) found.push(await items.getOrLoad("k", () => row));
-    found.push(...(await items.getOrLoadMany(["l"], () => [row])));
-    expect(found.map((one) => JSON.stringify(one))).toEqual(Array(3).fill(JSON.stringify(row)));
-    expect(found).toStrictEqual(Array(3).fill({ at: "1970-01-01T00:00:00.007Z" }));
+    const values = [];
+    for (let calls = 0; calls < 2; calls++) values.push(await items.getOrLoad("k", () => row));
+    values.push(...(await items.getOrLoadMany(["l"], () => [row])));
+    expect(values.map((one) => JSON.stringify(one))).toEqual(Array(3).fill(JSON.stringify(row)));
+    expect(values).toStrictEqual(Array(3).fill({ at: "1970-01-01T00:00:00.007Z" }));
   });
 
   it("that is null lives no longer than the memory of an absent one", async () => {

@@ -56,7 +56,7 @@ it("warns once of options that it ignores, and of seconds given as milliseconds"
     await items.getOrLoad("k", () => "v", { ttl: 5000, staleTtl: 1 } as object);
   }
   const closed = await fresh.connect({ endpoint: "h:1", endpoints: [] } as object).catch(String);
-  const texts = warn.mock.calls.map(([told]) => String(told));
+  const texts = warn.mock.calls.map(([message]) => String(message));
   warn.mockRestore();
   expect(closed).toMatch(/at least one host:port/);
   expect(texts).toEqual([
@@ -109,13 +109,13 @@ it("removes the old value with `orDelete` only if a new one can be had at any ti
   await client.admin.createNamespace("carts", { eviction: "none" });
   await eventually(() => expect(client.map.rules.has("carts")).toBe(true));
   const large = "x".repeat(9_000_000);
-  const found: Record<string, unknown> = {};
+  const results: Record<string, unknown> = {};
   for (const name of ["default", "carts"]) {
     const items = client.namespace(name, { codec: text });
     await items.set("a", "old");
     const refused = (options: object) => items.set("a", large, options).catch(String);
     const plain = [await refused({}), await items.get("a")];
-    found[name] = [...plain, await refused({ orDelete: true }), await items.get("a")];
+    results[name] = [...plain, await refused({ orDelete: true }), await items.get("a")];
     await items.set("a", "old");
     const options = { orDelete: true, ifPresent: true };
     expect(await refused(options), "the old value may be wanted").not.toMatch(/old/);
@@ -125,7 +125,7 @@ it("removes the old value with `orDelete` only if a new one can be had at any ti
   const why = /at most 8388608 are allowed$/;
   const removed = /are allowed; the old value was removed$/;
   const kept = /are allowed; the old value stays, since the cache may have the only copy$/;
-  expect(found).toEqual({
+  expect(results).toEqual({
     default: [expect.stringMatching(why), "old", expect.stringMatching(removed), undefined],
     carts: [expect.stringMatching(why), "old", expect.stringMatching(kept), "old"],
   });

@@ -54,9 +54,9 @@ it("gives each reader a value of its own, unless the application has asked for a
     const reply = { valueLength: 12, version: isShared ? 7 : 8, tags: [], ...times };
     reader.begin("ada", slotOf(utf8("ada")))?.(reply, ada, "n1");
     ada.roles.push("admin");
-    const found = () => reader.findBounded("ada", { readMode: "any" })?.fields.value;
-    (found() as typeof ada).roles.push("editor");
-    seen[`${isShared}`] = found();
+    const nearValue = () => reader.findBounded("ada", { readMode: "any" })?.fields.value;
+    (nearValue() as typeof ada).roles.push("editor");
+    seen[`${isShared}`] = nearValue();
   }
   expect(seen).toEqual({ true: { roles: ["admin", "editor"] }, false: { roles: [] } });
 });

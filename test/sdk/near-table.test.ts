@@ -39,7 +39,7 @@ function end(read: NearRead | undefined, version: number, tags: string[] = [], l
 
 const keep = (key: string, version: number, tags?: string[]): void =>
   end(begin(key), version, tags);
-const found = (key: string, now = 0): unknown => table.find(users, key, codec, now)?.fields.value;
+const valueAt = (key: string, now = 0): unknown => table.find(users, key, codec, now)?.fields.value;
 const keyEvent = (key: string, at: number) =>
   ({ kind: "key", namespace: "users", key: utf8(key), sequence: at }) as const;
 const tagEvent = (tag: string, at: number) =>
@@ -49,8 +49,8 @@ it("forgets a key at its event, and keeps the value that the event is about", ()
   keep("a", 9);
   keep("b", 12);
   tell(12, [keyEvent("a", 11), keyEvent("b", 12)]);
-  expect(found("a")).toBeUndefined();
-  expect(found("b")).toBe(12);
+  expect(valueAt("a")).toBeUndefined();
+  expect(valueAt("b")).toBe(12);
 });
 
 it("keeps no value that an event overtook", () => {
@@ -59,12 +59,12 @@ it("keeps no value that an event overtook", () => {
   end(byKey, 9);
   end(newer, 12);
   end(byTag, 9, ["red"]);
-  expect([found("a"), found("b"), found("c")]).toEqual([undefined, 12, undefined]);
+  expect([valueAt("a"), valueAt("b"), valueAt("c")]).toEqual([undefined, 12, undefined]);
   tell(13, [{ kind: "namespace", namespace: "users", sequence: 13 }]);
   end(byAll, 9);
-  expect([found("b"), found("d")]).toEqual([undefined, undefined]);
+  expect([valueAt("b"), valueAt("d")]).toEqual([undefined, undefined]);
   keep("d", 9);
-  expect(found("d")).toBe(9);
+  expect(valueAt("d")).toBe(9);
 });
 
 it("forgets by tag what has the tag, and nothing else", () => {
@@ -72,17 +72,17 @@ it("forgets by tag what has the tag, and nothing else", () => {
   keep("b", 9, ["blue"]);
   keep("c", 9);
   tell(11, [tagEvent("red", 11)]);
-  expect([found("a"), found("b"), found("c")]).toEqual([undefined, 9, 9]);
+  expect([valueAt("a"), valueAt("b"), valueAt("c")]).toEqual([undefined, 9, 9]);
   for (let i = 0; i < 20_000; i++) tell(12 + i, [tagEvent(`t${i}`, 12 + i)]);
-  expect([found("b"), found("c")]).toEqual([undefined, 9]);
+  expect([valueAt("b"), valueAt("c")]).toEqual([undefined, 9]);
 });
 
 it("uses nothing of a shard that it has not heard of lately, and all of it after that", () => {
   keep("a", 9);
-  expect(found("a", 1000)).toBeUndefined();
+  expect(valueAt("a", 1000)).toBeUndefined();
   shard.freshUntil = 2000;
-  expect(found("a", 1000)).toBe(9);
-  expect(found("a", 5000)).toBeUndefined();
+  expect(valueAt("a", 1000)).toBe(9);
+  expect(valueAt("a", 5000)).toBeUndefined();
 });
 
 it("treats everything as stale after a gap, also what is under way", () => {
@@ -90,9 +90,9 @@ it("treats everything as stale after a gap, also what is under way", () => {
   const late = begin("b");
   tell(50, [], { gap: true });
   end(late, 9);
-  expect([found("a"), found("b")]).toEqual([undefined, undefined]);
+  expect([valueAt("a"), valueAt("b")]).toEqual([undefined, undefined]);
   keep("a", 9);
-  expect(found("a")).toBe(9);
+  expect(valueAt("a")).toBe(9);
 });
 
 it("drops what was read of writes that a failover lost", () => {
@@ -101,7 +101,7 @@ it("drops what was read of writes that a failover lost", () => {
   const late = begin("late");
   tell(100, [{ kind: "lost", after: 10, sequence: 100 }], { epoch: epoch(8) });
   end(late, 14);
-  expect([found("kept"), found("lost"), found("late")]).toEqual([9, undefined, undefined]);
+  expect([valueAt("kept"), valueAt("lost"), valueAt("late")]).toEqual([9, undefined, undefined]);
 });
 
 it("takes slots that leave a shard along to the next one", () => {
@@ -110,22 +110,24 @@ it("takes slots that leave a shard along to the next one", () => {
   );
   keep(high ?? "", 9);
   tell(20, [], { slots: { lo: slot(0), hi: slot(9999) }, epoch: epoch(8) });
-  expect(found(high ?? "")).toBeUndefined();
+  expect(valueAt(high ?? "")).toBeUndefined();
   const slots = { lo: slot(10_000), hi: slot(16_383) };
   const child = table.shard(shardId(1), slots);
   expect(child).toMatchObject({ epoch: 5, sequence: 10 });
   const news = { epoch: epoch(8), sequence: sequence(20), slots, gap: false, events: [] };
   table.apply(child, news);
   child.freshUntil = 1000;
-  expect(found(high ?? "")).toBe(9);
+  expect(valueAt(high ?? "")).toBe(9);
 });
 
 it("makes room by taking what was not asked for", () => {
   for (let i = 0; i < 10; i++) end(begin(`k${i}`), 9, [], 9000);
-  for (let i = 0; i < 5; i++) found(`k${i}`);
+  for (let i = 0; i < 5; i++) valueAt(`k${i}`);
   for (let i = 10; i < 15; i++) end(begin(`k${i}`), 9, [], 9000);
   expect(table.size.bytes).toBeLessThanOrEqual(100_000);
-  const left = Array.from({ length: 15 }, (_, i) => i).filter((i) => found(`k${i}`) !== undefined);
+  const left = Array.from({ length: 15 }, (_, i) => i).filter(
+    (i) => valueAt(`k${i}`) !== undefined,
+  );
   expect(left).toEqual([0, 1, 2, 3, 4, 10, 11, 12, 13, 14].filter((i) => left.includes(i)));
   expect(left.length).toBeGreaterThanOrEqual(9);
 });
@@ -140,13 +142,13 @@ it("keeps values of a cluster that was made anew at the same addresses", () => {
   const old = firstSequence(3) + 10;
   tell(old, [keyEvent("a", old)]);
   keep("a", old);
-  expect(found("a")).toBe(old);
+  expect(valueAt("a")).toBe(old);
   table.forgetAll();
   // The new one's shard has been through fewer epochs: all of its sequences are lower.
   const anew = firstSequence(1) + 1000;
   tell(anew, [], { slots: allSlots });
   shard.freshUntil = 1000;
-  expect(found("a")).toBeUndefined();
+  expect(valueAt("a")).toBeUndefined();
   keep("a", anew - 5);
-  expect(found("a")).toBe(anew - 5);
+  expect(valueAt("a")).toBe(anew - 5);
 });

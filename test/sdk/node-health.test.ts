@@ -9,21 +9,21 @@ const healthWith = (random: () => number) =>
 
 it("avoids a silent node for a while, but not one that answered meanwhile", () => {
   const health = healthWith(() => 0);
-  const told: string[] = [];
-  health.onSuspect = (address) => void told.push(address);
+  const suspects: string[] = [];
+  health.onSuspect = (address) => void suspects.push(address);
   health.answered("a", 10);
   health.silent("a", 5, 600);
   expect(health.isSuspect("a", 600)).toBe(false);
   health.silent("a", 20, 600);
   health.silent("a", 30, 610);
   expect([health.admits("a", 1109), health.admits("a", 1110)]).toEqual([false, true]);
-  expect(told).toEqual(["a"]);
+  expect(suspects).toEqual(["a"]);
 });
 
 it("lets one request try a node out, and the others follow its answer", () => {
   const health = healthWith(() => 0);
-  const told: string[] = [];
-  health.onSuspect = (address) => void told.push(address);
+  const suspects: string[] = [];
+  health.onSuspect = (address) => void suspects.push(address);
   health.silent("a", 0, 500);
   expect([health.admits("a", 1000), health.admits("a", 1000)]).toEqual([true, false]);
   // Not answered: the node is avoided as before, and nobody is told again.
@@ -33,7 +33,7 @@ it("lets one request try a node out, and the others follow its answer", () => {
   expect([health.admits("a", 2399), health.admits("a", 2400)]).toEqual([false, true]);
   health.answered("a", 2450);
   expect([health.admits("a", 2451), health.admits("a", 2451)]).toEqual([true, true]);
-  expect(told).toEqual(["a"]);
+  expect(suspects).toEqual(["a"]);
 });
 
 it("forgets a node that nobody has asked for long", () => {

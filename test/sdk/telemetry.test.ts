@@ -55,9 +55,9 @@ afterEach(async () => {
 /** The finished span of this name. */
 function spanOf(name: string): Promise<ReadableSpan> {
   return eventually(() => {
-    const found = spans.getFinishedSpans().find((span) => span.name === name);
-    if (found === undefined) throw new Error(`no span ${name}`);
-    return found;
+    const match = spans.getFinishedSpans().find((span) => span.name === name);
+    if (match === undefined) throw new Error(`no span ${name}`);
+    return match;
   });
 }
 
@@ -132,12 +132,12 @@ it("puts the queries of a loader below the span of the load", async () => {
   );
   expect(loaded?.parentSpanContext?.spanId).toBe(request?.spanContext().spanId);
   expect(select?.parentSpanContext?.spanId).toBe(loaded?.spanContext().spanId);
-  const found = await eventually(() => {
+  const loadSpans = await eventually(() => {
     const loads = spans.getFinishedSpans().filter(({ name }) => name === "getOrLoad default");
     expect(loads).toHaveLength(2);
     return loads.map(({ attributes }) => attributes["db.response.returned_rows"]);
   });
-  expect(found).toEqual([0, 1]);
+  expect(loadSpans).toEqual([0, 1]);
 });
 
 it("says why a call was slow or has failed", async () => {

@@ -32,10 +32,11 @@ it("knows values by their codec", () => {
 });
 
 it("tells hits and misses apart", () => {
-  const told = (found: Lookup<User>) => (found.status === "HIT" ? found.value : found.loadStamp);
-  expectTypeOf(told).returns.toEqualTypeOf<User | number>();
+  const narrowed = (lookup: Lookup<User>) =>
+    lookup.status === "HIT" ? lookup.value : lookup.loadStamp;
+  expectTypeOf(narrowed).returns.toEqualTypeOf<User | number>();
   // @ts-expect-error a miss has no value
-  const wrong = (found: Lookup<User>) => found.value;
+  const wrong = (lookup: Lookup<User>) => lookup.value;
   expectTypeOf(wrong).toBeFunction();
 });
 

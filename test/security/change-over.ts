@@ -49,8 +49,8 @@ class Application {
       const key = `${this.#name}.${worker}.${turn % 500}`;
       try {
         await items.set(key, Buffer.from(`${turn}`), { writeConcern: "insync" });
-        const found = await items.get(key);
-        if (Buffer.from(found ?? []).toString() !== `${turn}`) throw new Error("another value");
+        const cached = await items.get(key);
+        if (Buffer.from(cached ?? []).toString() !== `${turn}`) throw new Error("another value");
         this.#operations += 2;
       } catch (error) {
         this.#errors.push(`${new Date().toISOString()} ${String(error)}`);

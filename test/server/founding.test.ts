@@ -95,7 +95,7 @@ it("a store id with a wrong digit is told at once, by the node that it keeps fro
   const storeId = await formatStore(own.data);
   const wrong = `${storeId.startsWith("0") ? "1" : "0"}${storeId.slice(1)}`;
   const log = join(data, "n5.log");
-  const told = async (store: string) => {
+  const logOf = async (store: string) => {
     const flags = { ...own, http: "none", log, voters: `n5=${store}@${own.listen}` };
     const config = readNodeConfig(new Map(Object.entries(flags)), "/");
     const { node, stop: end } = await startNode(config, (reason) => expect.unreachable(reason));
@@ -103,7 +103,7 @@ it("a store id with a wrong digit is told at once, by the node that it keeps fro
     await end();
     return lost;
   };
-  expect(await told(wrong)).toEqual(["n5"]);
+  expect(await logOf(wrong)).toEqual(["n5"]);
   expect(warnings("n5")).toEqual(["n5"]);
-  expect(await told(storeId)).toEqual([]);
+  expect(await logOf(storeId)).toEqual([]);
 });

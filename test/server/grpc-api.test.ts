@@ -326,8 +326,8 @@ describe("operators", () => {
     const created = await node.call("AdminService.CreateNamespace", request);
     expect(await node.call("AdminService.CreateNamespace", request)).toEqual(created);
     await node.call("AdminService.WaitEffective", { name: "users", version: created["index"] });
-    const found = await node.call("AdminService.GetNamespace", { name: "users" });
-    expect(found).toMatchObject({
+    const reply = await node.call("AdminService.GetNamespace", { name: "users" });
+    expect(reply).toMatchObject({
       name: "users",
       config_version: created["index"],
       config: { eviction: "lfu", max_bytes: 8_388_608, write_concern: "async" },

@@ -10,12 +10,12 @@ it("gives all of them back, also those of different shards that have the same st
   const held = new HeldLeases({
     giveBack: ({ key, lease }) => back.push(`${fromUtf8(key)} ${lease}`),
   });
-  const told = (stamp: number) =>
+  const leased = (stamp: number) =>
     ({ ok: true, reply: { kind: "get", lease: { stamp, leaseMs: 500 } } }) as unknown as Executed;
   const load = (key: string) =>
     ({ kind: "load", namespace: "n", key: utf8(key) }) as unknown as LoadRequest;
-  for (const key of ["a", "b", "c"]) held.note(load(key), told(7));
-  held.note(load("a"), told(8));
+  for (const key of ["a", "b", "c"]) held.note(load(key), leased(7));
+  held.note(load("a"), leased(8));
   const filled = { ok: true, reply: { kind: "fill" } } as unknown as Executed;
   held.note({ ...load("b"), kind: "fill", lease: 7 } as never, filled);
   held.giveBack();

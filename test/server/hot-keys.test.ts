@@ -9,12 +9,12 @@ let node: OneNode;
 let client: CacheClient;
 const name = "front\u001bpage";
 const key = Buffer.from(name);
-const told: ClientEvents["hotKey"][] = [];
+const events: ClientEvents["hotKey"][] = [];
 
 beforeAll(async () => {
   node = await startOneNode();
   client = await connect({ endpoints: [node.address] });
-  client.on("hotKey", (event) => told.push(event));
+  client.on("hotKey", (event) => events.push(event));
   await client.namespace("default").set(name, Buffer.from("news"));
 });
 
@@ -63,7 +63,7 @@ it("is listed, counted without its name, and told to clients that take hints", a
 it("is kept near for reads that allow an age, until the client changes it", async () => {
   const items = client.namespace("default", { codec: text });
   await heat();
-  expect(told).toEqual([{ namespace: "default", key: name, isKept: true }]);
+  expect(events).toEqual([{ namespace: "default", key: name, isKept: true }]);
   await eventually(async () => {
     await Promise.all(Array.from({ length: 100 }, () => items.get(name, { maxStalenessMs: 1000 })));
     expect(node.running.node.hotKeys.list[0]?.nearReads).toBeGreaterThan(0);

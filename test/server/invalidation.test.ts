@@ -60,8 +60,8 @@ it("waits for a silent near cache until it may not answer any more, or names it"
   const silent: ClientDuplexStream<Message, Message> = node.duplex("InvalidationService.Subscribe");
   silent.on("error", () => {});
   let answers = 0;
-  silent.on("data", (told: Message) => {
-    answers = Math.max(answers, Number(told["answers"]));
+  silent.on("data", (message: Message) => {
+    answers = Math.max(answers, Number(message["answers"]));
   });
   silent.write({ client_id: "silent", positions: [{ shard: 0 }] });
   let probe = 0;

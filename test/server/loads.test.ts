@@ -64,28 +64,28 @@ it("takes loads and fills in batches", async () => {
 });
 
 /** A Session and what it was told, by tag. */
-function session(): { call: ClientDuplexStream<Message, Message>; told: Map<unknown, Message> } {
+function session(): { call: ClientDuplexStream<Message, Message>; results: Map<unknown, Message> } {
   const call = node.duplex("CacheService.Session");
-  const told = new Map<unknown, Message>();
+  const byTag = new Map<unknown, Message>();
   call.on("data", ({ results }: Message) => {
-    for (const result of results as Message[]) told.set(result["tag"], result);
+    for (const result of results as Message[]) byTag.set(result["tag"], result);
   });
   call.on("error", () => {});
-  return { call, told };
+  return { call, results: byTag };
 }
 
 it("passes the lease of a client that is gone, or no longer waits, to the next", async () => {
   const [dying, waiting] = [session(), session()];
   dying.call.write({ operations: [{ tag: 1, get: { ...item("d"), ...wanted } }] });
-  await eventually(() => expect(dying.told.get(1)).toMatchObject({ get: { status: "MISS" } }));
+  await eventually(() => expect(dying.results.get(1)).toMatchObject({ get: { status: "MISS" } }));
   const load = { get: { ...item("d"), ...wanted }, deadline_ms: 5000 };
   waiting.call.write({ operations: [{ tag: 1, ...load }] });
   waiting.call.write({ operations: [{ tag: 2, ...load }, { cancel: 1 }] });
-  await eventually(() => expect(waiting.told.has(1)).toBe(true));
-  expect(waiting.told.has(2)).toBe(false);
+  await eventually(() => expect(waiting.results.has(1)).toBe(true));
+  expect(waiting.results.has(2)).toBe(false);
   dying.call.cancel();
   await eventually(() => {
-    expect(waiting.told.get(2)).toMatchObject({ get: { status: "MISS", lease: {} } });
+    expect(waiting.results.get(2)).toMatchObject({ get: { status: "MISS", lease: {} } });
   });
   waiting.call.end();
 });

@@ -39,7 +39,7 @@ class Cluster {
 /** One stream of one node, as far as a client has read it. */
 class Stream {
   #sent: Topology | undefined;
-  #told: ClusterMap | undefined;
+  #streamed: ClusterMap | undefined;
 
   /** The client's map after the node's next message; undefined when it sends none. */
   next(now: Topology): ClusterMap | undefined {
@@ -47,8 +47,8 @@ class Stream {
     this.#sent = now;
     if (update === undefined) return undefined;
     const bytes = WatchTopologyResponse.encode(update).finish();
-    this.#told = mapAfter(this.#told, WatchTopologyResponse.decode(bytes));
-    return this.#told;
+    this.#streamed = mapAfter(this.#streamed, WatchTopologyResponse.decode(bytes));
+    return this.#streamed;
   }
 }
 

@@ -23,9 +23,9 @@ it("gives the same bytes to all who were told the same, whenever they were", () 
   const updates = new TopologyUpdates();
   const [first, second, third] = ["a", "b", "c"].map((name) => create(machine, name));
   if (first === undefined || second === undefined || third === undefined) throw new Error();
-  const news = (told: Topology | undefined) => {
-    const bytes = updates.between(told, third);
-    expect(updates.between(told && { ...told }, { ...third })).toBe(bytes);
+  const news = (sent: Topology | undefined) => {
+    const bytes = updates.between(sent, third);
+    expect(updates.between(sent && { ...sent }, { ...third })).toBe(bytes);
     const { full, namespaces } = cache.v1.WatchTopologyResponse.decode(bytes ?? Buffer.alloc(0));
     return { full, names: namespaces.map(({ name }) => name) };
   };

@@ -37,7 +37,7 @@ class Shards {
   readonly random: Random;
   /** Where the shards begin, as the primaries know it and as this node does. */
   #starts: number[];
-  #known: number[];
+  #mapStarts: number[];
   #map: ShardMap | undefined;
   readonly waiting: (() => void)[] = [];
   asked = 0;
@@ -47,7 +47,7 @@ class Shards {
   constructor(seed: number, { shards, keys }: { readonly shards: number; readonly keys: number }) {
     this.random = new Random(seed);
     this.#starts = Array.from({ length: shards }, (_, at) => Math.floor((at * slotCount) / shards));
-    this.#known = this.#starts;
+    this.#mapStarts = this.#starts;
     this.items = Array.from({ length: keys }, (_, at) => {
       const key = Buffer.from(`key:${at}`);
       return { key, slot: slotOf(key), position: this.random.between(0, walkEnd - 1) };
@@ -59,14 +59,14 @@ class Shards {
     const cut = this.random.between(1, slotCount - 1);
     this.#starts = [...new Set([...this.#starts, cut])].sort((a, b) => a - b);
     if (this.random.chance(0.5)) return;
-    this.#known = this.#starts;
+    this.#mapStarts = this.#starts;
     this.#map = undefined;
   }
 
   map(): ShardMap {
     if (this.#map !== undefined) return this.#map;
-    const shards = this.#known.map((lo, at) => {
-      const slots = { lo: slot(lo), hi: slot((this.#known[at + 1] ?? slotCount) - 1) };
+    const shards = this.#mapStarts.map((lo, at) => {
+      const slots = { lo: slot(lo), hi: slot((this.#mapStarts[at + 1] ?? slotCount) - 1) };
       return { ...template, id: shardId(at), slots } as unknown as Shard;
     });
     this.#map = shardMapOf({ ...initialControlState, shards, mapVersion: mapVersion(1) });
@@ -90,9 +90,9 @@ class Shards {
       .filter((one) => one.slot >= slots.lo && one.slot <= slots.hi)
       .filter(({ position }) => position >= request.position)
       .sort((a, b) => a.position - b.position);
-    const found = left.slice(0, request.looks).map(({ key }) => ({ key, head: nothing }));
+    const entries = left.slice(0, request.looks).map(({ key }) => ({ key, head: nothing }));
     const position = left[request.looks]?.position ?? walkEnd;
-    return { kind: "scan", found, position, slots, fence: undefined };
+    return { kind: "scan", found: entries, position, slots, fence: undefined };
   }
 }
 

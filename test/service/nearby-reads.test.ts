@@ -52,11 +52,11 @@ function region() {
   const asking = new NearbyReads(node("asking", { serve: () => undefined, call }), copies);
   const request: GetRequest = { kind: "get", namespace: "n", key: utf8("k"), readMode: "bounded" };
   const ask = (): string | undefined => {
-    let found: GetReply | undefined;
+    let answered: GetReply | undefined;
     asking.ask(nodeId("n2"), request, instant(100), (reply) => {
-      if (reply?.kind === "get") found = reply;
+      if (reply?.kind === "get") answered = reply;
     });
-    return found?.status;
+    return answered?.status;
   };
   return { cutOff, ask };
 }

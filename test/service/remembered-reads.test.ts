@@ -48,9 +48,9 @@ it("answers as long as the reader's bound and the item's time to live allow", ()
   note();
   now += 200;
   wall += 200;
-  const found = reads.find(read(), shard, "n2");
-  expect(found).toMatchObject({ ttlMs: 100, ageMs: 205 });
-  expect(found?.servedBy).toEqual({ node: "n2", role: "backup", lagMs: 200 });
+  const remembered = reads.find(read(), shard, "n2");
+  expect(remembered).toMatchObject({ ttlMs: 100, ageMs: 205 });
+  expect(remembered?.servedBy).toEqual({ node: "n2", role: "backup", lagMs: 200 });
   expect(reads.find(read({ maxStalenessMs: 150 }), shard, "n2")).toBeUndefined();
   now += 100;
   expect(reads.find(read(), shard, "n2")).toBeUndefined();

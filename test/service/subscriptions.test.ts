@@ -144,22 +144,22 @@ function follow(
   from = { epoch: epoch(0), sequence: sequence(0) },
   namespaces?: ReadonlySet<string>,
 ) {
-  const told: Telling[] = [];
+  const tellings: Telling[] = [];
   const reader = { hasRoom: true };
   const subscribed = subscriptions.open({
     name: "near",
     namespaces,
     tell: (telling) => {
-      told.push(telling);
+      tellings.push(telling);
       return reader.hasRoom;
     },
   });
   subscribed.follow([{ shard: id, ...from }], 1);
-  const news = (): ShardNews[] => told.flatMap(({ shards }) => shards);
+  const news = (): ShardNews[] => tellings.flatMap(({ shards }) => shards);
   const events = () => news().flatMap((one) => one.events);
   const keys = (): string[] =>
     events().map((event) => (event.kind === "key" ? fromUtf8(event.key) : event.kind));
-  return { told, reader, subscribed, news, events, keys };
+  return { told: tellings, reader, subscribed, news, events, keys };
 }
 
 it("reads the log once for all who want to hear of the same namespaces", () => {

@@ -29,8 +29,8 @@ describe("latencies", () => {
 });
 
 it("counts requests of unknown namespaces together, however many names callers make up", () => {
-  const known = new Set(["a", "b"]);
-  const meter = new RequestMeter((name) => known.has(name));
+  const namespaces = new Set(["a", "b"]);
+  const meter = new RequestMeter((name) => namespaces.has(name));
   const door = meter.door("session");
   door.of("get", "a").add(1, false);
   for (let i = 0; i < 2 * limits.meteredRequestsMax; i++) door.of("get", `x${i}`).add(1, true);
@@ -39,7 +39,7 @@ it("counts requests of unknown namespaces together, however many names callers m
     ["a", 0],
     ["", 2 * limits.meteredRequestsMax],
   ]);
-  known.delete("a");
+  namespaces.delete("a");
   meter.tidy();
   expect(rows()).toEqual([["", 2 * limits.meteredRequestsMax]]);
 });

@@ -21,7 +21,7 @@ type Line = {
   readonly action: AdminAction;
   readonly at: readonly [begin: number, end: number];
   /** Indexes of the log that attempts were told; none = nobody knows. */
-  readonly told?: readonly number[];
+  readonly replies?: readonly number[];
   /** The rest of their answers: for a hand-over its id. */
   readonly value?: number;
   readonly code?: string;
@@ -54,11 +54,11 @@ function broken(check: () => void): string | undefined {
 
 function judge(lines: readonly Line[], end?: SeenNamespace, seen: readonly SeenNamespace[] = []) {
   const history = new AdminHistory();
-  for (const { action, at, told = [], value = 1, code = "", ending } of lines) {
+  for (const { action, at, replies = [], value = 1, code = "", ending } of lines) {
     const operation = history.begin({ operator: 1, action, requestId: "r", invokedAt: at[0] });
-    operation.told.push(...told.map((index) => ({ index, value })));
+    operation.replies.push(...replies.map((index) => ({ index, value })));
     operation.code = code;
-    operation.ending = ending ?? (told.length > 0 || code !== "" ? "ok" : "info");
+    operation.ending = ending ?? (replies.length > 0 || code !== "" ? "ok" : "info");
     operation.endedAt = operation.ending === "info" ? never : at[1];
   }
   for (const version of seen) history.saw({ name, ...version });
@@ -67,7 +67,7 @@ function judge(lines: readonly Line[], end?: SeenNamespace, seen: readonly SeenN
 
 it("demands that a hand-over which was told done was done, in the shard that was asked for", () => {
   const handOver = (shard: number, value: number): Line => {
-    return { action: { f: "hand-over", shard }, at: [0, 1], told: [12], value };
+    return { action: { f: "hand-over", shard }, at: [0, 1], replies: [12], value };
   };
   expect(judge([handOver(3, 5), handOver(3, 99)])).toBeUndefined();
   expect(judge([handOver(2, 5)]), "of another shard").toContain("but it is");
@@ -77,13 +77,13 @@ it("demands that a hand-over which was told done was done, in the shard that was
 describe("the operators' history of a namespace", () => {
   it("is legal when the log's order explains it", () => {
     const lines: Line[] = [
-      { action: create(1), at: [0, 1], told: [10] },
+      { action: create(1), at: [0, 1], replies: [10] },
       { action: create(2), at: [2, 3], code: "NAMESPACE_EXISTS" },
-      { action: set(3, 10), at: [4, 9], told: [12] },
-      { action: flush, at: [4, 9], told: [13] },
+      { action: set(3, 10), at: [4, 9], replies: [12] },
+      { action: flush, at: [4, 9], replies: [13] },
     ];
     expect(judge(lines, { version: 13, generation: 2, mark: 3 })).toBeUndefined();
-    const dropped: Line[] = [...lines, { action: drop, at: [10, 11], told: [14] }];
+    const dropped: Line[] = [...lines, { action: drop, at: [10, 11], replies: [14] }];
     expect(
       judge([...dropped, { action: flush, at: [12, 13], code: "UNKNOWN_NAMESPACE" }]),
     ).toBeUndefined();
@@ -91,8 +91,8 @@ describe("the operators' history of a namespace", () => {
 
   it("is illegal when two creates both succeeded, or one was refused for nothing", () => {
     const twice: Line[] = [
-      { action: create(1), at: [0, 1], told: [10] },
-      { action: create(2), at: [2, 3], told: [11] },
+      { action: create(1), at: [0, 1], replies: [10] },
+      { action: create(2), at: [2, 3], replies: [11] },
     ];
     expect(judge(twice, { version: 11, generation: 1, mark: 2 })).toContain("illegal");
     expect(judge([{ action: create(1), at: [0, 1], code: "NAMESPACE_EXISTS" }])).toContain(
@@ -102,9 +102,9 @@ describe("the operators' history of a namespace", () => {
 
   it("is illegal when a set replaced another version than it named", () => {
     const lines = (expectVersion: number): Line[] => [
-      { action: create(1), at: [0, 1], told: [10] },
-      { action: set(2), at: [2, 3], told: [11] },
-      { action: set(3, expectVersion), at: [4, 5], told: [12] },
+      { action: create(1), at: [0, 1], replies: [10] },
+      { action: set(2), at: [2, 3], replies: [11] },
+      { action: set(3, expectVersion), at: [4, 5], replies: [12] },
     ];
     const end = { version: 12, generation: 1, mark: 3 };
     expect(judge(lines(11), end)).toBeUndefined();
@@ -113,9 +113,9 @@ describe("the operators' history of a namespace", () => {
 
   it("is illegal when indexes of the log go against real time, or a change is lost", () => {
     const lines: Line[] = [
-      { action: create(1), at: [0, 1], told: [10] },
-      { action: set(2), at: [2, 3], told: [12] },
-      { action: set(3), at: [4, 5], told: [11] },
+      { action: create(1), at: [0, 1], replies: [10] },
+      { action: set(2), at: [2, 3], replies: [12] },
+      { action: set(3), at: [4, 5], replies: [11] },
     ];
     expect(judge(lines, { version: 12, generation: 1, mark: 2 })).toContain("illegal");
     expect(judge(lines.slice(0, 2), { version: 10, generation: 1, mark: 1 })).toContain("illegal");
@@ -123,7 +123,7 @@ describe("the operators' history of a namespace", () => {
 
   it("lets what nobody knows have happened, or not", () => {
     const lines: Line[] = [
-      { action: create(1), at: [0, 1], told: [10] },
+      { action: create(1), at: [0, 1], replies: [10] },
       { action: set(2), at: [2, never] },
     ];
     expect(judge(lines, { version: 10, generation: 1, mark: 1 })).toBeUndefined();
@@ -132,13 +132,13 @@ describe("the operators' history of a namespace", () => {
   });
 
   it("is illegal when a request was answered twice in two ways", () => {
-    const lines: Line[] = [{ action: create(1), at: [0, 1], told: [10, 11] }];
+    const lines: Line[] = [{ action: create(1), at: [0, 1], replies: [10, 11] }];
     expect(judge(lines, { version: 10, generation: 1, mark: 1 })).toContain("twice");
   });
 
   it("is illegal when what was refused is seen, or what nobody asked for", () => {
     const lines: Line[] = [
-      { action: create(1), at: [0, 1], told: [10] },
+      { action: create(1), at: [0, 1], replies: [10] },
       { action: set(2, 9), at: [2, 3], code: "CONFLICT", ending: "fail" },
     ];
     const end = { version: 10, generation: 1, mark: 1 };

@@ -218,8 +218,8 @@ describe("the search for an order of a register's operations", () => {
     });
     fc.assert(
       fc.property(fc.array(operation, { maxLength: 6 }), (drawn) => {
-        const lines = drawn.map(({ begin, length, write, value, known }): Line => {
-          if (write && !known) return unknown({ f: "set", value }, begin);
+        const lines = drawn.map(({ begin, length, write, value, known: hasEnded }): Line => {
+          if (write && !hasEnded) return unknown({ f: "set", value }, begin);
           const at = [begin, begin + length + 0.5] as const;
           return write ? set(value, at) : get(value, at);
         });

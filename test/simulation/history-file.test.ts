@@ -7,7 +7,7 @@ import { impliedIn } from "../../jepsen-like/implied.js";
 import { checkHistory } from "../../jepsen-like/invariants/history-checks.js";
 import type { RunEvent } from "../../jepsen-like/run-events.js";
 
-const told: Answer = { version: 5, sequence: 6, shard: 1, epoch: 7 };
+const usualAnswer: Answer = { version: 5, sequence: 6, shard: 1, epoch: 7 };
 
 type Given = {
   readonly client?: number;
@@ -32,7 +32,7 @@ function historyOf(operations: readonly Given[]): History {
     });
     operation.attempts = 1;
     operation.ending = ending;
-    if (ending === "ok") operation.answer = { ...told, ...answer };
+    if (ending === "ok") operation.answer = { ...usualAnswer, ...answer };
     if (ending !== "info") operation.endedAt = at[1];
     else operation.error = "lost";
   }

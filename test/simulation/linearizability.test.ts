@@ -65,8 +65,8 @@ function eventsOf(action: fc.Arbitrary<Action>, shown: readonly string[], maxLen
     drawn.map((each): Timed<KeyEvent> => {
       const isKnown = each.ending === "ok";
       const conditional = each.action.f === "add" || each.action.f === "cas";
-      const told = { version: 0, sequence: 0, shard: 0, epoch: 0, value: each.answer.value };
-      const full = conditional ? { ...told, stored: each.answer.stored } : told;
+      const reply = { version: 0, sequence: 0, shard: 0, epoch: 0, value: each.answer.value };
+      const full = conditional ? { ...reply, stored: each.answer.stored } : reply;
       return {
         operation: { action: each.action, ending: each.ending, answer: isKnown ? full : undefined },
         invokedAt: each.begin,
@@ -175,10 +175,10 @@ describe("the search in long histories", () => {
       takesEffect.push({ at, does: () => effect(i, invokedAt, endedAt) });
     }
     function effect(i: number, invokedAt: number, endedAt: number): void {
-      const told = { version: 0, sequence: 0, shard: 0, epoch: 0 };
+      const reply = { version: 0, sequence: 0, shard: 0, epoch: 0 };
       const draw = random.float();
       if (draw < 0.5) {
-        const answer = { ...told, value: state === "" ? undefined : state };
+        const answer = { ...reply, value: state === "" ? undefined : state };
         const operation: KeyEvent = { action: { f: "get" }, ending: "ok", answer };
         events.push({ operation, invokedAt, endedAt });
         return;
@@ -192,7 +192,7 @@ describe("the search in long histories", () => {
       const stored = action.f === "set" || state !== "";
       if (isDone && stored) state = `v${i}`;
       const operation: KeyEvent = isKnown
-        ? { action, ending: "ok", answer: { ...told, stored } }
+        ? { action, ending: "ok", answer: { ...reply, stored } }
         : { action, ending: "info", answer: undefined };
       events.push({ operation, invokedAt, endedAt: isKnown ? endedAt : Number.POSITIVE_INFINITY });
     }

@@ -11,9 +11,9 @@ import { isClean, runMutants } from "../../jepsen-like/mutants/run-mutants.js";
 import { directedScenarios } from "../../jepsen-like/scenarios/directed/all.js";
 
 function mutantOf(name: string): Mutant {
-  const found = catalogue.find((mutant) => mutant.name === name);
-  if (found === undefined) throw new Error(`there is no mutant ${name}`);
-  return found;
+  const match = catalogue.find((mutant) => mutant.name === name);
+  if (match === undefined) throw new Error(`there is no mutant ${name}`);
+  return match;
 }
 
 /** A mutant that changes nothing. */
@@ -34,12 +34,12 @@ describe("catalogue", () => {
   });
 
   it("tries every mutant by a directed scenario first, and by none that is not there", () => {
-    const known = new Set([swarm, ...directedScenarios.map(({ name }) => name)]);
+    const scenarioNames = new Set([swarm, ...directedScenarios.map(({ name }) => name)]);
     for (const mutant of catalogue) {
       if ("test" in mutant) continue;
       const { name, scenarios, seedsMax } = mutant;
       expect(scenarios[0], name).not.toBe(swarm);
-      for (const scenario of scenarios) expect(known, name).toContain(scenario);
+      for (const scenario of scenarios) expect(scenarioNames, name).toContain(scenario);
       expect(seedsMax, name).toBeGreaterThan(0);
     }
   });

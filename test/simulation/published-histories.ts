@@ -18,8 +18,8 @@ export type PublishedHistory = {
 const never = Number.POSITIVE_INFINITY;
 type Times = readonly [begin: number, end: number];
 
-function done(action: Action, [invokedAt, endedAt]: Times, told: object = {}): Timed<KeyEvent> {
-  const answer = { version: 0, sequence: 0, shard: 0, epoch: 0, ...told };
+function done(action: Action, [invokedAt, endedAt]: Times, details: object = {}): Timed<KeyEvent> {
+  const answer = { version: 0, sequence: 0, shard: 0, epoch: 0, ...details };
   return { operation: { action, ending: "ok", answer }, invokedAt, endedAt };
 }
 

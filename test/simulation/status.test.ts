@@ -10,15 +10,15 @@ import type { Changed, StatusReport } from "../../src/service/admin/admin-servic
 const version = { version: 2, next: undefined, waitsFor: [] };
 
 function statusAt(stage: Stage, node = stage.node(1)) {
-  let found: StatusReport | undefined;
+  let report: StatusReport | undefined;
   const { process, admin } = stage.running(node);
   process.run("client", () => {
     admin.status((status) => {
-      found = status;
+      report = status;
     });
   });
-  stage.eventually("a status", () => found !== undefined);
-  return statusMessage(found as unknown as StatusReport, node.id, version);
+  stage.eventually("a status", () => report !== undefined);
+  return statusMessage(report as unknown as StatusReport, node.id, version);
 }
 
 it("is confirmed by the leader while there is one, and by nobody in a minority", () => {

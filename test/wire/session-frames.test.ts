@@ -80,14 +80,14 @@ const rareFields = fc.option(
 
 /** The positions of the parts of a frame: field 1, as often as it is there. */
 function parts(reader: FrameReader): { at: number; end: number }[] {
-  const found: { at: number; end: number }[] = [];
+  const spans: { at: number; end: number }[] = [];
   while (reader.at < reader.buffer.length) {
     expect(reader.varint()).toBe(0x0a);
     const end = reader.end(reader.buffer.length);
-    found.push({ at: reader.at, end });
+    spans.push({ at: reader.at, end });
     reader.at = end;
   }
-  return found;
+  return spans;
 }
 
 /** Long byte strings are compared as text: that is quick. */
@@ -230,8 +230,8 @@ describe("results", () => {
         writeHit(writer, hit.tag, read, hit.ttlMs, hit.ageMs, near, hint);
         writeMiss(writer, tag, version);
         writeStored(writer, tag, resultStatus.stored, version, achieved);
-        const { tag: hitTag, ttlMs, ...found } = hit;
-        const get = { status: 1, ...found, ...(ttlMs < 0 ? {} : { ttlMs }) };
+        const { tag: hitTag, ttlMs, ...item } = hit;
+        const get = { status: 1, ...item, ...(ttlMs < 0 ? {} : { ttlMs }) };
         const results = [
           { tag: hitTag, get },
           { tag, get: { status: 3, loadStamp: version } },

@@ -8,7 +8,7 @@ import type { Changed } from "../../../src/service/admin/admin-service.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import { SimWatcher } from "../../world/sim/sim-watcher.js";
 import type { Directed } from "./directed.js";
-import { call, castOf, send, setRequest, settle, told } from "./parts.js";
+import { answerText, call, castOf, send, setRequest, settle } from "./parts.js";
 import type { Stage } from "./stage.js";
 
 function strict(stage: Stage): NamespaceRecord {
@@ -103,13 +103,17 @@ function createdElsewhere(stage: Stage): void {
   late.release();
   stage.until("both answers", () => write.answer !== undefined && wasEffective !== undefined);
   stage.demand(
-    told(write.answer) === "STORED",
+    answerText(write.answer) === "STORED",
     "admin",
-    `the write was told ${told(write.answer)}`,
+    `the write was told ${answerText(write.answer)}`,
   );
   stage.demand(wasEffective === true, "admin", "no version is effective before it is known");
   const unknown = call(stage, primary, setRequest("k", "1", { namespace: "none" }));
-  stage.demand(told(unknown) === "UNKNOWN_NAMESPACE", "admin", "what there is not is refused");
+  stage.demand(
+    answerText(unknown) === "UNKNOWN_NAMESPACE",
+    "admin",
+    "what there is not is refused",
+  );
 }
 
 /** Two operators change a namespace from the same version: the second change must fail. */

@@ -12,6 +12,7 @@ import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import {
   type Asking,
+  answerText,
   call,
   castOf,
   comeBack,
@@ -19,7 +20,6 @@ import {
   send,
   settle,
   successor,
-  told,
 } from "./parts.js";
 import type { Stage } from "./stage.js";
 
@@ -94,7 +94,11 @@ const fences: Directed = {
       }
     });
     const isHeard = answerOf(lost) !== undefined;
-    stage.demand(!isHeard, "I11", `${told(lost.answer)} told of a lock that no other copy has`);
+    stage.demand(
+      !isHeard,
+      "I11",
+      `${answerText(lost.answer)} told of a lock that no other copy has`,
+    );
     fence = passFence(stage, next, key, fence);
     comeBack(stage, cast, next);
     passFence(stage, stage.primary(shard), key, fence);

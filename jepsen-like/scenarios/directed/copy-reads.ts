@@ -10,7 +10,16 @@ import { slotOf } from "../../../src/model/slot.js";
 import type { Attempt } from "../../world/sim/sim-door.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
-import { aboutShard, call, castOf, handTo, setRequest, settle, successor, told } from "./parts.js";
+import {
+  aboutShard,
+  answerText,
+  call,
+  castOf,
+  handTo,
+  setRequest,
+  settle,
+  successor,
+} from "./parts.js";
 import type { Stage } from "./stage.js";
 
 /** The maximum age of a bounded read here. */
@@ -222,7 +231,7 @@ const lost: Directed = {
     const seen = writeAlone(stage, primary, key, "second");
     stage.kill(primary);
     const next = successor(stage, shard, primary);
-    const answer = told(call(stage, next, sessionGet(key, seen)));
+    const answer = answerText(call(stage, next, sessionGet(key, seen)));
     stage.demand(answer === "WRITE_LOST", "I18", `a lost write is answered with ${answer}`);
   },
 };
@@ -241,7 +250,7 @@ const wroteSince: Directed = {
     stage.kill(primary);
     const next = successor(stage, shard, primary);
     token.note(slots, writeAlone(stage, next, other, "there"));
-    const answer = told(call(stage, next, sessionGet(key, ...token.all(slotOf(utf8(key))))));
+    const answer = answerText(call(stage, next, sessionGet(key, ...token.all(slotOf(utf8(key))))));
     stage.demand(answer === "WRITE_LOST", "I18", `a lost write is answered with ${answer}`);
   },
 };
@@ -256,7 +265,7 @@ const notYetLost: Directed = {
     stage.cut([primary], stage.others(primary));
     const next = successor(stage, shard, primary);
     const seen = writeAlone(stage, next, key, "there");
-    const answer = told(call(stage, primary, sessionGet(key, seen)));
+    const answer = answerText(call(stage, primary, sessionGet(key, seen)));
     stage.demand(answer !== "WRITE_LOST", "I18", "a deposed primary calls a write lost");
   },
 };

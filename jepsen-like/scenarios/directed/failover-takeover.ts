@@ -108,8 +108,8 @@ const awaitsCopies: Directed = {
     stage.runFor(stage.settings.coldAfterMs - 1500);
     for (const node of [primary, ...backups]) stage.resume(node);
     stage.eventually("a primary", () => stage.serves(stage.primary(shard), shard));
-    const found = stage.get(key);
-    stage.demand(found === value, "I10", `${key} is ${found} although its copies came back`);
+    const answer = stage.get(key);
+    stage.demand(answer === value, "I10", `${key} is ${answer} although its copies came back`);
   },
 };
 
@@ -130,8 +130,8 @@ const longestCopy: Directed = {
     stage.runFor(50);
     stage.kill(primary);
     successor(stage, shard, primary);
-    const found = stage.get(loose.key, loose);
-    stage.demand(found === value, "I20", `a shorter copy followed: ${found}, not ${value}`);
+    const answer = stage.get(loose.key, loose);
+    stage.demand(answer === value, "I20", `a shorter copy followed: ${answer}, not ${value}`);
   },
 };
 

@@ -15,7 +15,7 @@ import {
   isInSync,
   setRequest,
   settle,
-  told as toldOf,
+  answerText as toldOf,
 } from "./parts.js";
 import { keyOf } from "./splits.js";
 import type { Stage } from "./stage.js";
@@ -30,22 +30,22 @@ function begin(
   timeoutMs: number,
   more: Partial<Invalidation> = {},
 ): Invalidated[] {
-  const told: Invalidated[] = [];
+  const results: Invalidated[] = [];
   const { process, clock, invalidation } = stage.running(at);
   process.run("client", () => {
     const deadline = instant(clock.now() + timeoutMs);
     const what = { namespace: "strict", keys: [], tags: [], wholeNamespace: true, soft: false };
     const wish: Invalidation = { ...what, wait: "IN_SYNC", deadline, ...more };
-    invalidation.invalidate(wish, (result) => told.push(result));
+    invalidation.invalidate(wish, (result) => results.push(result));
   });
-  return told;
+  return results;
 }
 
 /** Invalidates a whole namespace through a node, and returns the caller's answer. */
 function invalidate(stage: Stage, at: SimNode, timeoutMs: number): Invalidated {
-  const told = begin(stage, at, timeoutMs);
-  stage.eventually("an answer to an invalidation", () => told.length > 0, 2 * timeoutMs);
-  const [first] = told;
+  const results = begin(stage, at, timeoutMs);
+  stage.eventually("an answer to an invalidation", () => results.length > 0, 2 * timeoutMs);
+  const [first] = results;
   if (first === undefined) throw new Error("unreachable: it was told");
   return first;
 }
@@ -67,9 +67,9 @@ const lateAnswers: Directed = {
     const late = stage.others(leader).map((from) => {
       return stage.drop({ from, to: leader, kind: "answer" });
     });
-    const told = invalidate(stage, leader, 800);
+    const results = invalidate(stage, leader, 800);
     for (const rule of late) rule.discard();
-    const isDenied = !told.ok && told.error.outcome === "refused";
+    const isDenied = !results.ok && results.error.outcome === "refused";
     stage.demand(!isDenied, "I16", "an invalidation that took effect was told that it did not");
   },
 };
@@ -82,10 +82,12 @@ const oneStuck: Directed = {
     const { shard, primary, leader } = castOf(stage);
     settle(stage);
     const acks = stage.drop({ to: primary, replication: aboutShard(shard, "ack") });
-    const told = invalidate(stage, leader, 450);
+    const results = invalidate(stage, leader, 450);
     acks.discard();
-    const failed = told.ok ? told.receipt.parts.filter(({ error }) => error !== undefined) : [];
-    stage.demand(told.ok, "I22", "an invalidation of twelve shards failed for one of them");
+    const failed = results.ok
+      ? results.receipt.parts.filter(({ error }) => error !== undefined)
+      : [];
+    stage.demand(results.ok, "I22", "an invalidation of twelve shards failed for one of them");
     const others = failed.filter((part) => part.shard !== shard).map((part) => part.shard);
     stage.demand(others.length === 0, "I22", `shards ${others.join(", ")} count as not reached`);
   },
@@ -105,8 +107,12 @@ const duringSplit: Directed = {
       stage.runFor(0.5);
     }
     stage.runFor(1100);
-    for (const told of all) {
-      stage.demand(told.length === 1, "I22", `an invalidation was answered ${told.length} times`);
+    for (const results of all) {
+      stage.demand(
+        results.length === 1,
+        "I22",
+        `an invalidation was answered ${results.length} times`,
+      );
     }
   },
 };
@@ -134,13 +140,13 @@ const refusedFirst: Directed = {
     stage.runFor(50);
     // Shard 1 applies the invalidation, but receives no acks from its copies.
     const acks = stage.drop({ replication: aboutShard(1, "ack") });
-    const told = begin(stage, leader, 400, { namespace });
-    stage.eventually("an answer to an invalidation", () => told.length > 0, 1000);
+    const results = begin(stage, leader, 400, { namespace });
+    stage.eventually("an answer to an invalidation", () => results.length > 0, 1000);
     acks.discard();
     alone.discard();
     stage.runFor(1000);
     const now = toldOf(call(stage, stage.primary(1), getRequest(key, "linearizable", namespace)));
-    const [first] = told;
+    const [first] = results;
     const isDenied = first?.ok === false && first.error.outcome === "refused";
     const what = first?.ok === false ? `${first.error.code} ${first.error.outcome}` : "ok";
     stage.demand(!isDenied || now === "HIT", "I16", `told ${what}, but the item is a ${now}`);
@@ -167,7 +173,7 @@ const tracesInTheWay: Directed = {
     }
     stage.runFor(100);
     stage.assume(
-      traced.every(([told]) => told?.ok === true),
+      traced.every(([firstTrace]) => firstTrace?.ok === true),
       "they were acknowledged",
     );
     // Shard 1 has all its copies.
@@ -199,9 +205,9 @@ const splitWhileOneLags: Directed = {
     const lag = stage.drop({ from: primary, to: behind, replication: aboutShard(shard) });
     stage.until("a copy that lags", () => !isInSync(stage, shard, behind));
     const what = { keys: [utf8(key)], wholeNamespace: false, wait: "ALL" } as const;
-    const told = begin(stage, primary, 10_000, what);
+    const results = begin(stage, primary, 10_000, what);
     stage.runFor(200);
-    stage.assume(told.length === 0, "it waits for the copy that lags");
+    stage.assume(results.length === 0, "it waits for the copy that lags");
     // The new shard's copy catches up later than the old one's, as if it had more items.
     const part = stage.cluster.control.newest.shards.length;
     const later = stage.drop({ to: behind, replication: aboutShard(part) }, "strip");
@@ -209,13 +215,13 @@ const splitWhileOneLags: Directed = {
     stage.until("two shards", () => stage.cluster.control.newest.shards.length > part);
     stage.runFor(100);
     lag.discard();
-    stage.until("an answer", () => told.length > 0, 12_000);
-    const [first] = told;
+    stage.until("an answer", () => results.length > 0, 12_000);
+    const [first] = results;
     const isComplete = first?.ok === true && first.receipt.complete;
-    const found = toldOf(call(stage, behind, getRequest(key, "any")));
+    const answer = toldOf(call(stage, behind, getRequest(key, "any")));
     later.discard();
-    const wrong = `every copy is said to have it, but ${behind.id} answers ${found}`;
-    stage.demand(!isComplete || found !== "HIT", "I23", wrong);
+    const wrong = `every copy is said to have it, but ${behind.id} answers ${answer}`;
+    stage.demand(!isComplete || answer !== "HIT", "I23", wrong);
   },
 };
 
@@ -242,14 +248,14 @@ const twoKeysOfOneShard: Directed = {
         message.records.some(({ record }) => "key" in record && bytesEqual(record.key, bytes)),
     });
     const what = { keys: [utf8(first), bytes], wholeNamespace: false, wait: "ALL" } as const;
-    const told = begin(stage, leader, 2000, what);
-    stage.eventually("an answer to an invalidation", () => told.length > 0, 3000);
-    const [result] = told;
+    const results = begin(stage, leader, 2000, what);
+    stage.eventually("an answer to an invalidation", () => results.length > 0, 3000);
+    const [result] = results;
     const isComplete = result?.ok === true && result.receipt.complete;
-    const found = toldOf(call(stage, behind, getRequest(last, "any")));
+    const answer = toldOf(call(stage, behind, getRequest(last, "any")));
     lag.discard();
-    const wrong = `every copy is said to have it, but ${behind.id} answers ${found}`;
-    stage.demand(!isComplete || found !== "HIT", "I23", wrong);
+    const wrong = `every copy is said to have it, but ${behind.id} answers ${answer}`;
+    stage.demand(!isComplete || answer !== "HIT", "I23", wrong);
   },
 };
 

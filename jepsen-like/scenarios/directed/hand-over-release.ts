@@ -178,8 +178,8 @@ const twice: Directed = {
     });
     stage.handOver(shard, lost);
     stage.until("an aborted hand-over", () => {
-      const known = stage.running(primary).driver.shard(shard as never)?.record;
-      return known !== undefined && known.epoch > epoch && stage.serves(primary, shard);
+      const record = stage.running(primary).driver.shard(shard as never)?.record;
+      return record !== undefined && record.epoch > epoch && stage.serves(primary, shard);
     });
     // If it learned of the shrink and the abort at once, it never released.
     if (released.seen === 0) return;
@@ -230,8 +230,8 @@ const plannedEnd: Directed = {
     const { history } = stage.cluster.control.newest;
     const isClean = !history.some(({ kind }) => kind === "failover");
     stage.demand(isClean, "I22", "a planned end was a failover");
-    const found = stage.get(loose.key, loose);
-    stage.demand(found === value, "I20", `${loose.key} is ${found} after a planned end`);
+    const answer = stage.get(loose.key, loose);
+    stage.demand(answer === value, "I20", `${loose.key} is ${answer} after a planned end`);
   },
 };
 
@@ -254,8 +254,8 @@ const dropsLate: Directed = {
     // The node may soon get the shard again: that would be another copy.
     const kept = copy();
     const value = stage.set(key);
-    const found = stage.get(key, { linearizable: false, at: [removed] });
-    stage.demand(found === value, "I14", `a removed copy answered ${found}, not ${value}`);
+    const answer = stage.get(key, { linearizable: false, at: [removed] });
+    stage.demand(answer === value, "I14", `a removed copy answered ${answer}, not ${value}`);
     stage.runFor(stage.settings.leaseMs);
     stage.demand(copy() === kept, "I14", "a copy was dropped within two leases");
   },

@@ -109,8 +109,8 @@ const rewritten: Directed = {
       for (const end = stage.now + milliseconds; stage.now < end; stage.runFor(3)) stage.set(key);
     };
     writeOn(3000);
-    const found = treated(stage, shard, key);
-    stage.demand(found?.isKept === false, "I30", `${key} is written often, and kept near`);
+    const treatment = treated(stage, shard, key);
+    stage.demand(treatment?.isKept === false, "I30", `${key} is written often, and kept near`);
     const before = sum(clients, "nearReads");
     writeOn(2000);
     const near = sum(clients, "nearReads") - before;

@@ -49,8 +49,8 @@ function failoverUnknownToNext(stage: Stage): Cast {
   });
   stage.drop({ from: primary, to: leader, lease: isHeartbeat });
   const learned = (): boolean => {
-    const known = stage.running(backup).driver.state.shards[shard];
-    return known?.primary?.node === backup.id;
+    const record = stage.running(backup).driver.state.shards[shard];
+    return record?.primary?.node === backup.id;
   };
   stage.eventually("the backup is primary", () => learned() && logEnd(stage, next) >= failover);
   stage.kill(leader);

@@ -101,8 +101,8 @@ function oldMap(stage: Stage): void {
 
 /** Whether a node knows the shard's new primary. */
 function hasEntriesIn(stage: Stage, node: string, shard: number): boolean {
-  const known = stage.cluster.nodes.get(node as never)?.running?.driver.state.shards[shard];
-  return known?.epoch === stage.shard(shard).epoch;
+  const record = stage.cluster.nodes.get(node as never)?.running?.driver.state.shards[shard];
+  return record?.epoch === stage.shard(shard).epoch;
 }
 
 /** It stands still for long twice in a row and gives up its lease; another node serves at once. */

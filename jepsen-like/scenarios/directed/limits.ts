@@ -134,7 +134,7 @@ function demandFound(
   without: { readonly losses?: readonly LossRecord[]; readonly coldStarts?: readonly number[] },
 ): void {
   const { cluster } = stage;
-  let found: string | undefined;
+  let answer: string | undefined;
   try {
     checkHistory(cluster.history, workloadNamespaces, {
       coldStarts: (_namespace, key) =>
@@ -144,9 +144,9 @@ function demandFound(
     });
   } catch (error) {
     if (!(error instanceof Violation)) throw error;
-    found = error.invariant;
+    answer = error.invariant;
   }
-  stage.demand(found === by, by, `unexplained, it is found by ${by}, not by ${found}`);
+  stage.demand(answer === by, by, `unexplained, it is found by ${by}, not by ${answer}`);
 }
 
 /** The probe, and the scenarios that show limits. */

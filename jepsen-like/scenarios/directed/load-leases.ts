@@ -7,6 +7,7 @@ import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import {
   aboutShard,
+  answerText,
   call,
   castOf,
   getRequest,
@@ -15,7 +16,6 @@ import {
   send,
   setRequest,
   successor,
-  told,
 } from "./parts.js";
 import type { Stage } from "./stage.js";
 
@@ -62,13 +62,13 @@ export function fillRequest(
 function lease(stage: Stage, at: SimNode, item: ItemName, leaseMs = 10_000): number {
   const answer = call(stage, at, loadRequest(item, { leaseMs }));
   const reply = answer.kind === "reply" && answer.reply.kind === "get" ? answer.reply : undefined;
-  stage.demand(reply?.lease !== undefined, "I22", `no lease but ${told(answer)}`);
+  stage.demand(reply?.lease !== undefined, "I22", `no lease but ${answerText(answer)}`);
   return reply?.lease?.stamp ?? 0;
 }
 
 /** The load ends late: it must change nothing, and the key must be free for a new load. */
 function endTooLate(stage: Stage, at: SimNode, item: ItemName, stamp: number): void {
-  const answer = told(call(stage, at, fillRequest(item, stamp)));
+  const answer = answerText(call(stage, at, fillRequest(item, stamp)));
   stage.demand(answer === "SUPERSEDED", "load", `a load that was overtaken: ${answer}`);
   const read = call(stage, at, getRequest(item.key, "linearizable", item.namespace));
   const reply = read.kind === "reply" && read.reply.kind === "get" ? read.reply : undefined;
@@ -89,7 +89,7 @@ function overtakenBy(
       const { shard, primary } = castOf(stage);
       const item = { namespace: "loose", key: stage.keyIn(shard) };
       const stamp = lease(stage, primary, item);
-      const done = told(call(stage, primary, kill(item, stage, shard)));
+      const done = answerText(call(stage, primary, kill(item, stage, shard)));
       stage.assume(!/^[A-Z]+_/.test(done), `${what} succeeds, not ${done}`);
       endTooLate(stage, primary, item, stamp);
     },
@@ -121,7 +121,7 @@ const nextLease: Directed = {
     stage.runFor(100);
     const second = lease(stage, primary, item);
     endTooLate(stage, primary, item, first);
-    const answer = told(call(stage, primary, fillRequest(item, second)));
+    const answer = answerText(call(stage, primary, fillRequest(item, second)));
     stage.demand(answer === "STORED", "load", `the lease in force: ${answer}`);
   },
 };
@@ -145,9 +145,9 @@ const namespaceFreed: Directed = {
     call(stage, primary, { ...all, namespace: item.namespace });
     stage.runFor(100);
     stage.demand(
-      told(waiting.answer) === "MISS",
+      answerText(waiting.answer) === "MISS",
       "load",
-      `the caller was told ${told(waiting.answer)}`,
+      `the caller was told ${answerText(waiting.answer)}`,
     );
   },
 };
@@ -171,7 +171,7 @@ const handedOver: Directed = {
     stage.handOver(shard, heir);
     stage.eventually("a hand-over", () => stage.serves(heir, shard));
     endTooLate(stage, heir, changed, late);
-    const answer = told(call(stage, heir, fillRequest(kept, good)));
+    const answer = answerText(call(stage, heir, fillRequest(kept, good)));
     stage.demand(answer === "STORED", "load", `a lease from before the hand-over: ${answer}`);
   },
 };
@@ -188,7 +188,7 @@ const failedOver: Directed = {
     for (const to of others) stage.drop({ from: primary, to, replication: recordsOf(shard) });
     // Only the primary has acknowledged it, and it is lost with the primary.
     const set = call(stage, primary, setRequest(item.key, "new", { namespace: item.namespace }));
-    stage.assume(told(set) === "STORED", "an asynchronous set succeeds");
+    stage.assume(answerText(set) === "STORED", "an asynchronous set succeeds");
     stage.kill(primary);
     endTooLate(stage, successor(stage, shard, primary), item, stamp);
   },
@@ -210,14 +210,14 @@ const unacked: Directed = {
     stage.demand(
       waiting.answer === undefined,
       "I11",
-      `the caller was told ${told(waiting.answer)}`,
+      `the caller was told ${answerText(waiting.answer)}`,
     );
     acks.release();
     stage.runFor(100);
     stage.demand(
-      told(waiting.answer) === "HIT",
+      answerText(waiting.answer) === "HIT",
       "load",
-      `the caller was told ${told(waiting.answer)}`,
+      `the caller was told ${answerText(waiting.answer)}`,
     );
   },
 };
@@ -236,10 +236,10 @@ const softened: Directed = {
     call(stage, primary, { ...soft, wait: "IN_SYNC" });
     stage.kill(primary);
     const heir = successor(stage, shard, primary);
-    const read = told(call(stage, heir, getRequest(item.key, "linearizable", namespace)));
+    const read = answerText(call(stage, heir, getRequest(item.key, "linearizable", namespace)));
     stage.demand(read === "MISS", "I23", `a plain reader was told ${read}`);
     const more = { lease: "if-miss-or-stale", acceptStale: true } as const;
-    const load = told(call(stage, heir, loadRequest(item, more)));
+    const load = answerText(call(stage, heir, loadRequest(item, more)));
     stage.demand(load === "STALE", "load", `a loading one was told ${load}`);
   },
 };

@@ -71,8 +71,8 @@ function moveOf(stage: Stage, { shard }: MoveCast): MoveRecord | undefined {
 function settled(stage: Stage, cast: MoveCast): void {
   const { key, value } = cast;
   stage.eventually("an end of the move", () => moveOf(stage, cast) === undefined);
-  const found = stage.get(key);
-  stage.demand(found === value, "I10", `${key} is ${found} after a move, not ${value}`);
+  const answer = stage.get(key);
+  stage.demand(answer === value, "I10", `${key} is ${answer} after a move, not ${value}`);
 }
 
 type Strike = { readonly name: string; readonly on: (stage: Stage, cast: MoveCast) => void };
@@ -118,8 +118,8 @@ function writeItems(stage: Stage, { shard }: MoveCast): () => void {
   });
   return () => {
     for (const { key, value } of values) {
-      const found = stage.get(key, { namespace: "loose" });
-      stage.demand(found === value, "I20", `${key} is ${found} after a move, not ${value}`);
+      const answer = stage.get(key, { namespace: "loose" });
+      stage.demand(answer === value, "I20", `${key} is ${answer} after a move, not ${value}`);
     }
   };
 }
@@ -325,8 +325,8 @@ const returnedEmpty: Directed = {
     );
     primary.boot();
     stage.eventually("shards on the node that came back", () => shards().some(inSyncHere));
-    const found = stage.get(key);
-    stage.demand(found === value, "I10", `${key} is ${found} after its node came back`);
+    const answer = stage.get(key);
+    stage.demand(answer === value, "I10", `${key} is ${answer} after its node came back`);
   },
 };
 

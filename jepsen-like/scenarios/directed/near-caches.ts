@@ -40,8 +40,8 @@ function nearClient(
 }
 
 /** Reads a key until this value of it is near. */
-function keep(stage: Stage, near: SimNear, place: readonly [string, string, string]): void {
-  const [namespace, key, value] = place;
+function keep(stage: Stage, near: SimNear, item: readonly [string, string, string]): void {
+  const [namespace, key, value] = item;
   for (let tries = 0; tries < 100; tries++) {
     if (near.near(namespace, key) === value) return;
     near.read(namespace, key);
@@ -51,8 +51,8 @@ function keep(stage: Stage, near: SimNear, place: readonly [string, string, stri
 }
 
 /** Checks repeatedly for a while that the value is never near. */
-function neverNear(stage: Stage, near: SimNear, place: readonly [string, string, string]): void {
-  const [namespace, key, old] = place;
+function neverNear(stage: Stage, near: SimNear, item: readonly [string, string, string]): void {
+  const [namespace, key, old] = item;
   for (let looks = 0; looks < 200; looks++) {
     const value = near.near(namespace, key);
     stage.demand(value !== old, "I23", `${old} of ${key} is near although it is gone`);
@@ -144,14 +144,14 @@ const tagged: Directed = {
   script(stage) {
     const { shard } = castOf(stage);
     const [key, other] = [stage.keyIn(shard), stage.keyIn(shard, "other")];
-    const place = { namespace: "tagged", tags: ["red"] };
-    const old = stage.set(key, place);
-    const present = stage.set(other, place);
+    const item = { namespace: "tagged", tags: ["red"] };
+    const old = stage.set(key, item);
+    const present = stage.set(other, item);
     const near = nearClient(stage);
     keep(stage, near, ["tagged", other, present]);
     near.read("tagged", key, undefined, 300);
     stage.runFor(5);
-    stage.ask({ ...place, key: "", action: { f: "invalidate", tag: "red" } });
+    stage.ask({ ...item, key: "", action: { f: "invalidate", tag: "red" } });
     stage.runFor(400);
     neverNear(stage, near, ["tagged", key, old]);
     neverNear(stage, near, ["tagged", other, present]);
@@ -183,7 +183,7 @@ const silent: Directed = {
   },
 };
 
-const told: Directed = {
+const toldBeforeAsked: Directed = {
   name: "near-told-before-asked",
   rule: "I23 a near cache is asked whether it has forgotten only after it was told what",
   // One copy: there are no others to wait for, and the change is answered in the turn that logs it.
@@ -391,7 +391,7 @@ export const nearScenarios: readonly Directed[] = [
   fromCopy,
   tagged,
   silent,
-  told,
+  toldBeforeAsked,
   handedOver,
   lost,
   gap,

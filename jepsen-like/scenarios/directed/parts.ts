@@ -144,7 +144,7 @@ export function call(stage: Stage, to: SimNode, request: DataRequest, epoch = 0)
 }
 
 /** An attempt's answer in one word: a reply's status, or the error's code. */
-export function told(attempt: Attempt | undefined): string {
+export function answerText(attempt: Attempt | undefined): string {
   if (attempt?.kind === "error") return attempt.error.code;
   if (attempt?.kind !== "reply") return attempt?.kind ?? "nothing";
   return "status" in attempt.reply ? attempt.reply.status : attempt.reply.kind;

@@ -29,16 +29,16 @@ function create(
   { requestId, basisIndex }: { requestId: string; basisIndex: number },
 ): Changed | undefined {
   const { process, clock, admin } = stage.running(at);
-  let told: Changed | undefined;
+  let result: Changed | undefined;
   process.run("client", () => {
     const options = { requestId, basisIndex, deadline: instant(clock.now() + 2000) };
     const request = { name: "late", config: { max_bytes: "16mb" } };
     admin.createNamespace(request, options, (changed) => {
-      told = changed;
+      result = changed;
     });
   });
-  stage.eventually("an answer to a request of an operator", () => told !== undefined);
-  return told;
+  stage.eventually("an answer to a request of an operator", () => result !== undefined);
+  return result;
 }
 
 /** The remaining voter never saw the change, so the repeated request looks new to it. */

@@ -13,6 +13,7 @@ import type { RegionKnobs } from "../../world/sim/sim-regions.js";
 import type { Directed } from "./directed.js";
 import {
   aboutShard,
+  answerText,
   call,
   castOf,
   getRequest,
@@ -20,7 +21,6 @@ import {
   recordsOf,
   send,
   setRequest,
-  told,
 } from "./parts.js";
 import type { Stage } from "./stage.js";
 
@@ -55,7 +55,9 @@ function isServedAbroad(stage: Stage, shard: number): boolean {
 export function takeStale(stage: Stage, shard: number, key: string): string {
   const node = stage.primary(shard);
   const how = { lease: "none", leaseMs: 0, waitMs: 0, acceptStale: true, near: false } as const;
-  return told(call(stage, node, { kind: "load", namespace: "strict", key: utf8(key), ...how }));
+  return answerText(
+    call(stage, node, { kind: "load", namespace: "strict", key: utf8(key), ...how }),
+  );
 }
 
 const followers: Directed = {
@@ -85,8 +87,8 @@ const survives: Directed = {
     for (const node of home) stage.kill(node);
     const isServed = () => [0, 1].every((shard) => isServedAbroad(stage, shard));
     stage.eventually("heirs in another region", isServed, 10_000);
-    const found = keys.map((key) => stage.get(key, { at: abroad }));
-    stage.demand(`${found}` === `${values}`, "I10", `${found} is left of ${values}`);
+    const answers = keys.map((key) => stage.get(key, { at: abroad }));
+    stage.demand(`${answers}` === `${values}`, "I10", `${answers} is left of ${values}`);
     // In-sync writes need a copy in a second region again.
     for (const key of keys) stage.set(key, { at: abroad });
     const tookMs = stage.now - killedAt;
@@ -105,7 +107,8 @@ const refused: Directed = {
     // The leader is at home: it must go on, so that the primary keeps its lease.
     stage.assume(home.includes(stage.leader()), "the leader is at home");
     for (const from of abroad) stage.drop({ from, to: primary, replication: aboutShard(shard) });
-    const write = () => told(call(stage, primary, setRequest(stage.keyIn(shard), stage.value())));
+    const write = () =>
+      answerText(call(stage, primary, setRequest(stage.keyIn(shard), stage.value())));
     write();
     stage.until("a shrink", () => !isInSync(stage, shard, backup));
     stage.runFor(100);
@@ -124,7 +127,7 @@ const goesOn: Directed = {
     // Asia helps to decide, and cannot take a copy.
     for (const to of stage.region("ap")) stage.drop({ to, kind: "replication" });
     for (const node of stage.region("us")) stage.kill(node);
-    const write = () => told(call(stage, stage.primary(0), setRequest(key, stage.value())));
+    const write = () => answerText(call(stage, stage.primary(0), setRequest(key, stage.value())));
     stage.runFor(3500);
     const early = write();
     stage.demand(early === "NOT_ENOUGH_REPLICAS", "I10", `a write to one region ended ${early}`);
@@ -198,7 +201,7 @@ const cutOff: Directed = {
     const knownAfterMs = stage.now - cutAt;
     stage.demand(knownAfterMs < 1000, "I22", `a write waited ${knownAfterMs} ms for a lost region`);
     // It was under way when the link was cut.
-    const answer = told(first.answer);
+    const answer = answerText(first.answer);
     stage.demand(
       answer === "INDETERMINATE",
       "I10",
@@ -213,14 +216,14 @@ const cutOff: Directed = {
           : { ...byTag, wholeNamespace: false };
       const asking = send(stage, node, one);
       stage.until("an answer", () => asking.answer !== undefined);
-      const refusal = told(asking.answer);
+      const refusal = answerText(asking.answer);
       const tookMs = stage.now - begun;
       stage.demand(refusal === "NO_PRIMARY", "I22", `a write of a lost region ended ${refusal}`);
       stage.demand(tookMs < 50, "I22", `a refusal took ${tookMs} ms`);
       stage.runFor(300);
     }
     stage.mend(here, stage.others(...here));
-    stage.eventually("writes", () => told(call(stage, node, write())) === "STORED", 2000);
+    stage.eventually("writes", () => answerText(call(stage, node, write())) === "STORED", 2000);
   },
 };
 
@@ -242,8 +245,8 @@ const namedCopies: Directed = {
     const { answer } = asking;
     const isComplete = answer?.kind === "receipt" && answer.complete;
     const any = { ...getRequest(key), readMode: "any" } as DataRequest;
-    const found = here.map((node) => told(call(stage, node, any)));
-    stage.assume(found.includes("HIT"), "the region still answers reads of any age");
+    const answers = here.map((node) => answerText(call(stage, node, any)));
+    stage.assume(answers.includes("HIT"), "the region still answers reads of any age");
     const text =
       "an invalidation everywhere is complete, and a region that is cut off has the items";
     stage.demand(!isComplete, "I23", text);
@@ -287,10 +290,10 @@ const nearAtEveryDoor: Directed = {
     for (const node of stage.region("us")) {
       const past = new OwnPast();
       /** Runs a request of one connection, and returns how long it took and what it found. */
-      const ask = (request: DataRequest): { readonly tookMs: number; readonly found: string } => {
+      const ask = (request: DataRequest): { readonly tookMs: number; readonly answer: string } => {
         const { process, clock, cache } = stage.running(node);
         const begun = stage.now;
-        let found: string | undefined;
+        let answer: string | undefined;
         process.run("client", () => {
           const options = {
             deadline: instant(clock.now() + 5000),
@@ -299,25 +302,25 @@ const nearAtEveryDoor: Directed = {
             past,
           };
           cache.execute(request, options, ({ ok, ...rest }) => {
-            found = "reply" in rest ? foundBy(rest.reply) : `${ok}`;
+            answer = "reply" in rest ? foundBy(rest.reply) : `${ok}`;
           });
         });
-        stage.until("an answer", () => found !== undefined);
-        return { tookMs: stage.now - begun, found: found ?? "" };
+        stage.until("an answer", () => answer !== undefined);
+        return { tookMs: stage.now - begun, answer: answer ?? "" };
       };
       const what = { namespace: "strict", key: utf8(key) };
       const reads = readsOf(key);
       for (const read of reads) {
-        const { found, tookMs } = ask(read);
-        stage.demand(found === "HIT", "I22", `a ${read.kind} at ${node.id} finds ${found}`);
+        const { answer, tookMs } = ask(read);
+        stage.demand(answer === "HIT", "I22", `a ${read.kind} at ${node.id} finds ${answer}`);
         stage.demand(tookMs < 40, "I22", `a ${read.kind} took ${tookMs} ms, as far as home`);
       }
       // The copies near by do not hear of it yet.
       const late = stage.region("us").map((to) => stage.drop({ to, replication: aboutShard(0) }));
       ask({ kind: "delete", ...what });
       for (const read of reads) {
-        const { found } = ask(read);
-        stage.demand(found === "MISS", "I18", `after its delete, a ${read.kind} finds ${found}`);
+        const { answer } = ask(read);
+        stage.demand(answer === "MISS", "I18", `after its delete, a ${read.kind} finds ${answer}`);
       }
       for (const rule of late) rule.discard();
       stage.set(key);
@@ -429,8 +432,8 @@ const relayLost: Directed = {
       stage.runFor(100);
       for (const node of nodes) {
         const begun = stage.now - deletedAt;
-        const found = told(call(stage, node, bounded));
-        const isOld = found === "HIT" && begun > 300;
+        const answer = answerText(call(stage, node, bounded));
+        const isOld = answer === "HIT" && begun > 300;
         stage.demand(!isOld, "I19", `${node.id} has ${value} ${begun} ms after its delete`);
       }
     }
@@ -450,8 +453,8 @@ const patience: Directed = {
     stage.runFor(15_000);
     stage.mend(home, abroad);
     stage.eventually("home", () => home.some((node) => stage.serves(node, 0)));
-    const found = stage.get(key);
-    stage.demand(found === value, "I10", `${key} is ${found} after a short cut`);
+    const answer = stage.get(key);
+    stage.demand(answer === value, "I10", `${key} is ${answer} after a short cut`);
   },
 };
 
@@ -504,8 +507,8 @@ const heardByOthers: Directed = {
     stage.drop({ raft: ({ kind }) => kind === "timeoutNow" });
     stage.runFor(25_000);
     stage.mend(stage.region("eu"), stage.region("us"));
-    const found = stage.get(key);
-    stage.demand(found === value, "I31", `${key} is ${found}, although Asia heard its copies`);
+    const answer = stage.get(key);
+    stage.demand(answer === value, "I31", `${key} is ${answer}, although Asia heard its copies`);
   },
 };
 
@@ -523,8 +526,8 @@ const apart: Directed = {
       stage.mend([node], abroad);
       stage.runFor(500);
     }
-    const found = keys.map((key) => stage.get(key));
-    stage.demand(`${found}` === `${values}`, "I31", `${found} is left of ${values}`);
+    const answers = keys.map((key) => stage.get(key));
+    stage.demand(`${answers}` === `${values}`, "I31", `${answers} is left of ${values}`);
   },
 };
 
@@ -550,8 +553,8 @@ const stale: Directed = {
   script(stage) {
     const key = stage.keyIn(0);
     deleteAndVanish(stage, key);
-    const found = stage.get(key, { at: sides(stage).abroad });
-    stage.demand(found === undefined, "I23", `${key} is ${found} after its delete`);
+    const answer = stage.get(key, { at: sides(stage).abroad });
+    stage.demand(answer === undefined, "I23", `${key} is ${answer} after its delete`);
     const old = takeStale(stage, 0, key);
     stage.demand(old === "STALE", "I22", `callers that take stale values get ${old}`);
   },

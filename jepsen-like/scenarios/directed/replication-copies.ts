@@ -4,7 +4,7 @@
 import { utf8 } from "../../../src/base/bytes.js";
 import type { DataRequest } from "../../../src/model/data-request.js";
 import type { Directed } from "./directed.js";
-import { call, castOf, getRequest, handTo, restart, setRequest, told } from "./parts.js";
+import { answerText, call, castOf, getRequest, handTo, restart, setRequest } from "./parts.js";
 import type { Stage } from "./stage.js";
 
 const mortal = (stage: Stage, key: string, ttlMs: number) =>
@@ -94,7 +94,7 @@ const tables: Directed = {
     handTo(stage, shard, heir);
     for (const [at, { namespace }] of kills.entries()) {
       const late = setRequest(key, "x", { namespace, tags: ["red"], loadStamp: stamps[at] });
-      const answer = told(call(stage, heir, late));
+      const answer = answerText(call(stage, heir, late));
       stage.demand(answer === "CONDITION_NOT_MET", "I23", `a late fill in ${namespace}: ${answer}`);
     }
   },

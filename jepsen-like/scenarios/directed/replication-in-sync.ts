@@ -123,8 +123,8 @@ const restarted: Directed = {
     stage.runFor(50);
     primary.boot();
     stage.runFor(1500);
-    const found = stage.get(key);
-    stage.demand(found === value, "I10", `${key} is ${found} after its primary restarted`);
+    const answer = stage.get(key);
+    stage.demand(answer === value, "I10", `${key} is ${answer} after its primary restarted`);
   },
 };
 
@@ -143,8 +143,8 @@ const deaf: Directed = {
     stage.drop({ to: primary, raft: ({ kind }) => kind === "append" || kind === "snapshotChunk" });
     const served = () => stage.others(primary).some((node) => stage.serves(node, shard));
     stage.eventually("an heir of a deaf primary", served, 2 * stage.fullLeaseMs + 500);
-    const found = stage.get(key, { at: stage.others(primary) });
-    stage.demand(found === value, "I10", `${key} is ${found} after its primary went deaf`);
+    const answer = stage.get(key, { at: stage.others(primary) });
+    stage.demand(answer === value, "I10", `${key} is ${answer} after its primary went deaf`);
   },
 };
 

@@ -4,6 +4,7 @@
 import type { Directed } from "./directed.js";
 import {
   aboutShard,
+  answerText,
   type Cast,
   call,
   castOf,
@@ -14,7 +15,6 @@ import {
   send,
   setRequest,
   successor,
-  told,
 } from "./parts.js";
 import type { Stage } from "./stage.js";
 
@@ -117,13 +117,17 @@ const minInSync: Directed = {
     const key = stage.keyIn(shard);
     const request = setRequest(key, "x", { namespace: minInSyncNamespace });
     const first = call(stage, primary, request);
-    stage.assume(told(first) === "STORED", `a write with all copies: ${told(first)}`);
+    stage.assume(answerText(first) === "STORED", `a write with all copies: ${answerText(first)}`);
     stage.drop({ from: primary, to: backups[0], replication: aboutShard(shard) });
     const second = call(stage, primary, request);
-    stage.demand(told(second) === "INDETERMINATE", "I11", `a copy left, told ${told(second)}`);
+    stage.demand(
+      answerText(second) === "INDETERMINATE",
+      "I11",
+      `a copy left, told ${answerText(second)}`,
+    );
     const third = call(stage, primary, request);
-    const isRefused = told(third) === "NOT_ENOUGH_REPLICAS";
-    stage.demand(isRefused, "I11", `too few copies, told ${told(third)}`);
+    const isRefused = answerText(third) === "NOT_ENOUGH_REPLICAS";
+    stage.demand(isRefused, "I11", `too few copies, told ${answerText(third)}`);
   },
 };
 

@@ -23,8 +23,8 @@ const wholeCluster: Directed = {
     stage.cluster.bootAll();
     stage.eventually("all shards", () => shards.every(({ id }) => isServed(stage, id)));
     for (const [id, value] of values.entries()) {
-      const found = stage.get(stage.keyIn(id));
-      stage.demand(found === value, "I10", `shard ${id} has ${found} instead of ${value}`);
+      const answer = stage.get(stage.keyIn(id));
+      stage.demand(answer === value, "I10", `shard ${id} has ${answer} instead of ${value}`);
     }
     const { losses } = stage.cluster.control.newest;
     stage.demand(losses.length === lossesBefore, "I20", "a loss is recorded where nothing is lost");
@@ -99,8 +99,8 @@ const longestTail: Directed = {
     stage.cluster.bootAll();
     stage.eventually("the shard", () => isServed(stage, id));
     stage.assume(others.length > 0, "there are others");
-    const found = stage.get(key, { namespace: "loose" });
-    stage.demand(found === value, "I10", `${found} instead of the last write`);
+    const answer = stage.get(key, { namespace: "loose" });
+    stage.demand(answer === value, "I10", `${answer} instead of the last write`);
   },
 };
 
@@ -116,8 +116,8 @@ const longOutage: Directed = {
     stage.runFor(61_000);
     stage.cluster.bootAll();
     stage.eventually("the shard", () => isServed(stage, 0));
-    const found = stage.get(key, { namespace });
-    stage.demand(found === undefined, "I23", "a value is trusted after an outage");
+    const answer = stage.get(key, { namespace });
+    stage.demand(answer === undefined, "I23", "a value is trusted after an outage");
   },
 };
 

@@ -10,6 +10,7 @@ import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import {
   aboutShard,
+  answerText,
   call,
   castOf,
   getRequest,
@@ -18,7 +19,6 @@ import {
   setRequest,
   settle,
   successor,
-  told,
 } from "./parts.js";
 import type { Stage } from "./stage.js";
 
@@ -76,8 +76,8 @@ const plainSetDeposed: Directed = {
     stage.runFor(700);
     send(stage, primary, { kind: "data", request: setRequest(key, "first"), epoch: 0 });
     const next = successor(stage, shard, primary);
-    const found = valueAt(stage, next, key);
-    stage.assume(found === "first", `a copy has the first value, not ${found}`);
+    const stored = valueAt(stage, next, key);
+    stage.assume(stored === "first", `a copy has the first value, not ${stored}`);
     call(stage, next, setRequest(key, "second"));
     for (const rule of rules) rule.discard();
     stage.runFor(600);
@@ -120,7 +120,11 @@ const forwardPair: Directed = {
     stage.handOver(shard, backups[0]);
     successor(stage, shard, primary);
     stage.until("an answer", () => open.answer !== undefined);
-    stage.demand(told(open.answer) === "STORED", "I16", `a repeated set: ${told(open.answer)}`);
+    stage.demand(
+      answerText(open.answer) === "STORED",
+      "I16",
+      `a repeated set: ${answerText(open.answer)}`,
+    );
   },
 };
 
@@ -155,7 +159,7 @@ const lateAdd: Directed = {
     const late = stage.hold({ from: leader, to: primary, kind: "call" });
     send(stage, leader, { kind: "data", request: add, epoch: 0 });
     stage.until("a forward", () => late.held.length > 0);
-    const first = told(call(stage, primary, add));
+    const first = answerText(call(stage, primary, add));
     stage.assume(first === "CONDITION_NOT_MET", `an add to what is there is told ${first}`);
     call(stage, primary, { kind: "delete", namespace: "strict", key: utf8(key) });
     late.release();
@@ -179,7 +183,11 @@ const expiredSession: Directed = {
     stage.runFor(1_300_000);
     const answer = call(stage, primary, once);
     const value = valueAt(stage, primary, key);
-    stage.demand(value === "then", "I16", `${key} is ${value}: a late retry told ${told(answer)}`);
+    stage.demand(
+      value === "then",
+      "I16",
+      `${key} is ${value}: a late retry told ${answerText(answer)}`,
+    );
   },
 };
 
@@ -239,7 +247,7 @@ const forwardUnanswered: Directed = {
     answers.discard();
     const value = valueAt(stage, primary, key);
     const isWrong = value === "x" && isRefused(answer);
-    stage.demand(!isWrong, "I16", `a set that took effect was told ${told(answer)}`);
+    stage.demand(!isWrong, "I16", `a set that took effect was told ${answerText(answer)}`);
   },
 };
 
@@ -264,7 +272,7 @@ const writeUnacknowledged: Directed = {
     stage.runFor(50);
     const value = valueAt(stage, primary, key);
     const isWrong = value === "x" && isRefused(answer);
-    stage.demand(!isWrong, "I16", `a set that took effect was told ${told(answer)}`);
+    stage.demand(!isWrong, "I16", `a set that took effect was told ${answerText(answer)}`);
   },
 };
 

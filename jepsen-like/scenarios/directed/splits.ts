@@ -10,6 +10,7 @@ import { AutoSplit } from "../../../src/service/admin/auto-split.js";
 import type { Directed } from "./directed.js";
 import {
   aboutShard,
+  answerText,
   type Cast,
   call,
   castOf,
@@ -18,7 +19,6 @@ import {
   recordsOf,
   setRequest,
   settle,
-  told,
 } from "./parts.js";
 import type { Asked, Stage } from "./stage.js";
 import type { Rule } from "./wire.js";
@@ -225,7 +225,7 @@ const carriesAll: Directed = {
     done(stage, cast);
     for (const key of red) {
       const late = setRequest(key, "late", { namespace: "tagged", tags: ["red"], loadStamp });
-      const said = told(call(stage, cast.primary, late));
+      const said = answerText(call(stage, cast.primary, late));
       stage.demand(said === "CONDITION_NOT_MET", "I23", `a late fill of ${key} was ${said}`);
     }
     const shards = [upper, lower].map(
@@ -247,7 +247,7 @@ const carriesAll: Directed = {
     const versions = [first, again].map((attempt) =>
       attempt.kind === "reply" && attempt.reply.kind === "set"
         ? attempt.reply.version
-        : told(attempt),
+        : answerText(attempt),
     );
     stage.demand(versions[0] === versions[1], "I16", `a retry was done again: ${versions}`);
   },

@@ -115,25 +115,25 @@ export class Stage {
 
   /** A node by its number, from 1. */
   node(number: number): SimNode {
-    return found(`n${number}`, [...this.cluster.nodes.values()][number - 1]);
+    return required(`n${number}`, [...this.cluster.nodes.values()][number - 1]);
   }
 
   running(node: SimNode): RunningNode {
-    return found(`a process of ${node.id}`, node.running);
+    return required(`a process of ${node.id}`, node.running);
   }
 
   /** The leader of the control plane. */
   leader(): SimNode {
-    return found("a leader", this.cluster.leader());
+    return required("a leader", this.cluster.leader());
   }
 
   /** A shard's record in the newest control state. */
   shard(id: number): Shard {
-    return found(`shard ${id}`, this.cluster.control.newest.shards[id]);
+    return required(`shard ${id}`, this.cluster.control.newest.shards[id]);
   }
 
   shardWhere(fits: (shard: Shard) => boolean): Shard {
-    return found("such a shard", this.cluster.control.newest.shards.find(fits));
+    return required("such a shard", this.cluster.control.newest.shards.find(fits));
   }
 
   /** A shard whose primary does not lead the control plane. */
@@ -144,7 +144,7 @@ export class Stage {
 
   /** The node that the newest map names as a shard's primary. */
   primary(shard: number): SimNode {
-    return found(`a primary of shard ${shard}`, this.cluster.primaryOf(shard));
+    return required(`a primary of shard ${shard}`, this.cluster.primaryOf(shard));
   }
 
   others(...but: readonly SimNode[]): SimNode[] {
@@ -233,7 +233,7 @@ export class Stage {
       routes: false,
     });
     client.perform(intent, () => undefined);
-    const operation = found("an operation", history.operations.at(-1));
+    const operation = required("an operation", history.operations.at(-1));
     return {
       operation,
       get done() {
@@ -348,7 +348,7 @@ export class Stage {
   /** Cancels the shard's move, and does not wait for it. */
   cancelMove(shard: number): void {
     const move = movesByShard(this.cluster.control.newest.underWay).get(shard as never);
-    this.cancel(found(`a move of shard ${shard}`, move).id);
+    this.cancel(required(`a move of shard ${shard}`, move).id);
   }
 
   /** Drops messages from now on; "strip" keeps the other messages of a replication frame. */
@@ -510,7 +510,7 @@ type AdminAsk = (
   done: Parameters<AdminService["createNamespace"]>[2],
 ) => void;
 
-function found<T>(what: string, value: T | undefined): T {
+function required<T>(what: string, value: T | undefined): T {
   if (value === undefined) throw new NotReached(`there is no ${what}`);
   return value;
 }

@@ -9,6 +9,7 @@ import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import {
   type Asking,
+  answerText,
   call,
   castOf,
   comeBack,
@@ -19,7 +20,6 @@ import {
   send,
   settle,
   successor,
-  told,
 } from "./parts.js";
 import type { Stage } from "./stage.js";
 
@@ -43,7 +43,7 @@ function run(stage: Stage, node: SimNode, words: string, identity?: RequestIdent
 
 function resultOf({ answer }: Asking): string {
   const reply = answer?.kind === "reply" ? answer.reply : undefined;
-  return reply?.kind === "step" ? fromUtf8(reply.result) : told(answer);
+  return reply?.kind === "step" ? fromUtf8(reply.result) : answerText(answer);
 }
 
 const whole: Directed = {
@@ -90,8 +90,8 @@ const repeated: Directed = {
     const next = successor(stage, shard, primary);
     const again = run(stage, next, `add ${a} ${b}`, identity);
     stage.demand(first === "1 1" && again === first, "I16", `told ${first}, then ${again}`);
-    const found = run(stage, next, `read ${a} ${b}`);
-    stage.demand(found === first, "I16", `one step ran, and ${found} is there`);
+    const answer = run(stage, next, `read ${a} ${b}`);
+    stage.demand(answer === first, "I16", `one step ran, and ${answer} is there`);
   },
 };
 
@@ -110,8 +110,8 @@ const rewound: Directed = {
     });
     comeBack(stage, cast, next);
     stage.cluster.checkWhole();
-    const found = run(stage, next, `read ${a} ${b}`);
-    stage.demand(found === "old old", "I29", `only a deposed primary wrote ${found}`);
+    const answer = run(stage, next, `read ${a} ${b}`);
+    stage.demand(answer === "old old", "I29", `only a deposed primary wrote ${answer}`);
   },
 };
 
@@ -132,8 +132,8 @@ function pagesReturn(name: string, rule: string, lostStep: string): Directed {
       });
       comeBack(stage, cast, next);
       stage.cluster.checkWhole();
-      const found = run(stage, next, `notes ${key}`);
-      stage.demand(found === "0,1,2,3,4,5,6,7", "I29", `eight notes were kept, now ${found}`);
+      const answer = run(stage, next, `notes ${key}`);
+      stage.demand(answer === "0,1,2,3,4,5,6,7", "I29", `eight notes were kept, now ${answer}`);
     },
   };
 }
@@ -162,7 +162,11 @@ function readUnacked(stage: Stage, requestOf: (a: string, b: string) => DataRequ
   const asking = send(stage, primary, question);
   stage.runFor(60);
   const isHeld = asking.answer === undefined;
-  stage.demand(isHeld, "I11", `${told(asking.answer)} reveals a write that no other copy has`);
+  stage.demand(
+    isHeld,
+    "I11",
+    `${answerText(asking.answer)} reveals a write that no other copy has`,
+  );
 }
 
 const reads: Directed = {

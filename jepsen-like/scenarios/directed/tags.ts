@@ -4,6 +4,7 @@
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import {
+  answerText,
   call,
   castOf,
   comeBack,
@@ -13,7 +14,6 @@ import {
   restart,
   send,
   setRequest,
-  told,
 } from "./parts.js";
 import type { Stage } from "./stage.js";
 
@@ -24,7 +24,7 @@ function invalidate(stage: Stage, shard: number, node: SimNode, tags: readonly s
   const { slots } = stage.shard(shard);
   for (const tag of tags) {
     const request = { kind: "invalidate", namespace, slots, tags: [tag], wait: "IN_SYNC" } as const;
-    const answer = told(call(stage, node, request));
+    const answer = answerText(call(stage, node, request));
     stage.demand(answer === "invalidate", "I22", `the invalidation of ${tag}: ${answer}`);
   }
 }
@@ -46,7 +46,7 @@ function beginLoad(stage: Stage, node: SimNode, key: string): number {
 /** Ends the load of a value with a tag that was invalidated meanwhile. */
 function endLoad(stage: Stage, node: SimNode, key: string, loadStamp: number, tag = "red"): void {
   const late = setRequest(key, `${tag}:0`, { namespace, tags: [tag], loadStamp });
-  const answer = told(call(stage, node, late));
+  const answer = answerText(call(stage, node, late));
   const isRefused = answer === "CONDITION_NOT_MET";
   stage.demand(isRefused, "I23", `a load of before ${tag} was invalidated: ${answer}`);
 }

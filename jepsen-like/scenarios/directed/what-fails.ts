@@ -4,7 +4,7 @@
 import type { DataRequest } from "../../../src/model/data-request.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
-import { call, getRequest, setRequest, told } from "./parts.js";
+import { answerText, call, getRequest, setRequest } from "./parts.js";
 import { takeStale, threeRegions } from "./regions.js";
 import type { Stage } from "./stage.js";
 
@@ -33,8 +33,8 @@ function fill(stage: Stage): ReadonlyMap<string, string> {
 
 function demandValues(stage: Stage, values: ReadonlyMap<string, string>, at?: SimNode[]): void {
   for (const [key, value] of values) {
-    const found = stage.get(key, at === undefined ? {} : { at });
-    stage.demand(found === value, "I10", `${key} was ${value} and is ${found}`);
+    const answer = stage.get(key, at === undefined ? {} : { at });
+    stage.demand(answer === value, "I10", `${key} was ${value} and is ${answer}`);
   }
 }
 
@@ -45,7 +45,7 @@ const areServed = (stage: Stage, nodes: readonly SimNode[]): boolean =>
 function demandReadsUntilBound(stage: Stage, nodes: readonly SimNode[], key: string): void {
   const read = (node: SimNode, maxStalenessMs: number): string => {
     const request = { ...getRequest(key), readMode: "bounded", maxStalenessMs } as DataRequest;
-    return told(call(stage, node, request));
+    return answerText(call(stage, node, request));
   };
   for (const node of nodes) {
     const [old, fresh] = [read(node, 60_000), read(node, 1000)];
@@ -71,7 +71,7 @@ function withoutUs(stage: Stage, others: readonly SimNode[]): void {
   const readsNews = () =>
     us.every((node) => {
       const request = { ...getRequest(first), readMode: "bounded", maxStalenessMs: 800 };
-      return told(call(stage, node, request as DataRequest)) === "HIT";
+      return answerText(call(stage, node, request as DataRequest)) === "HIT";
     });
   stage.eventually("new values near by", readsNews, 20_000);
   demandValues(stage, values);
@@ -104,7 +104,7 @@ function goOnAlone(stage: Stage, key: string): string {
   // Asia helps to decide, and cannot take a copy.
   for (const to of stage.region("ap")) stage.drop({ to, kind: "replication" });
   for (const node of stage.region("us")) stage.kill(node);
-  const write = () => told(call(stage, stage.primary(0), setRequest(key, stage.value())));
+  const write = () => answerText(call(stage, stage.primary(0), setRequest(key, stage.value())));
   stage.runFor(3500);
   const early = write();
   stage.demand(early === "NOT_ENOUGH_REPLICAS", "I10", `a write to one region ended ${early}`);
@@ -126,8 +126,8 @@ const alone: Play = {
     const [key = ""] = fill(stage).keys();
     const value = goOnAlone(stage, key);
     for (const region of ["eu", "ap"]) {
-      const found = stage.get(key, { at: stage.region(region) });
-      stage.demand(found === value, "I22", `${region} finds ${found}, not ${value}`);
+      const answer = stage.get(key, { at: stage.region(region) });
+      stage.demand(answer === value, "I22", `${region} finds ${answer}, not ${value}`);
     }
     stage.cluster.bootAll();
     const isWhole = () => stage.cluster.control.newest.settings.leftOut === "";
@@ -152,8 +152,8 @@ const lostMeanwhile: Play = {
     for (const node of stage.region("eu")) stage.kill(node);
     stage.runFor(15_000);
     for (const node of us) {
-      const found = told(call(stage, node, getRequest(key)));
-      stage.demand(found !== "HIT", "I10", `${node.id} has an older value than was acknowledged`);
+      const answer = answerText(call(stage, node, getRequest(key)));
+      stage.demand(answer !== "HIT", "I10", `${node.id} has an older value than was acknowledged`);
     }
   },
 };
@@ -208,8 +208,8 @@ const empty: Play = {
   knobs: threeRegions({ regionPatienceMs: 3000, onHomeLost: "cold" }),
   script(stage) {
     for (const [shard, key] of [...loseHome(stage).keys()].entries()) {
-      const found = takeStale(stage, shard, key);
-      stage.demand(found !== "HIT" && found !== "STALE", "I22", `${key} is ${found}`);
+      const answer = takeStale(stage, shard, key);
+      stage.demand(answer !== "HIT" && answer !== "STALE", "I22", `${key} is ${answer}`);
       stage.set(key, { at: stage.others(...stage.region("eu")) });
     }
   },
@@ -221,8 +221,8 @@ const fromCopies: Play = {
   knobs: threeRegions({ regionPatienceMs: 3000, onHomeLost: "stale" }),
   script(stage) {
     const [key = ""] = loseHome(stage).keys();
-    const found = stage.get(key, { at: stage.others(...stage.region("eu")) });
-    stage.demand(found === undefined, "I23", `a plain read finds ${found}`);
+    const answer = stage.get(key, { at: stage.others(...stage.region("eu")) });
+    stage.demand(answer === undefined, "I23", `a plain read finds ${answer}`);
     const old = takeStale(stage, 0, key);
     stage.demand(old === "STALE", "I22", `who takes stale values gets ${old}`);
   },

@@ -81,8 +81,8 @@ export function cutFromBackups(context: FaultContext): Begun {
   const shard = random.between(0, cluster.knobs.shards - 1);
   const primary = cluster.primaryOf(shard);
   const backups = (cluster.control.newest.shards[shard]?.backups ?? []).flatMap(({ node }) => {
-    const found = cluster.nodes.get(node);
-    return found === undefined ? [] : [found];
+    const simNode = cluster.nodes.get(node);
+    return simNode === undefined ? [] : [simNode];
   });
   if (primary === undefined || backups.length === 0) return undefined;
   return cutGroups(context, [primary], backups);

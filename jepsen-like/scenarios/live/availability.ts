@@ -91,10 +91,10 @@ function oksByShard(operations: readonly Operation[]): Map<number, Ok[]> {
   const shards = new Map<number, Ok[]>();
   for (const { ending, answer, endedAt, linearizable } of operations) {
     if (ending !== "ok" || answer === undefined || answer.shard < 0 || !linearizable) continue;
-    const known = shards.get(answer.shard);
+    const existing = shards.get(answer.shard);
     const ok = { at: endedAt, epoch: answer.epoch };
-    if (known === undefined) shards.set(answer.shard, [ok]);
-    else known.push(ok);
+    if (existing === undefined) shards.set(answer.shard, [ok]);
+    else existing.push(ok);
   }
   for (const oks of shards.values()) oks.sort((a, b) => a.at - b.at);
   return shards;

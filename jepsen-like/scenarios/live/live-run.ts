@@ -356,11 +356,11 @@ export class LiveRun {
     for (let round = 0; round < 3; round++) {
       for (const node of this.#cluster.nodes.keys()) {
         const { appliedIndex, stateHash } = await this.#cluster.operator.raftOf(node);
-        const known = hashes.get(appliedIndex);
-        if (known === undefined) hashes.set(appliedIndex, { node, stateHash });
-        else if (known.node !== node) this.counts["statesCompared"] = this.#compared + 1;
-        demand(known === undefined || known.stateHash === stateHash, "I4", () => {
-          return `${node} and ${known?.node} differ at index ${appliedIndex}`;
+        const earlier = hashes.get(appliedIndex);
+        if (earlier === undefined) hashes.set(appliedIndex, { node, stateHash });
+        else if (earlier.node !== node) this.counts["statesCompared"] = this.#compared + 1;
+        demand(earlier === undefined || earlier.stateHash === stateHash, "I4", () => {
+          return `${node} and ${earlier?.node} differ at index ${appliedIndex}`;
         });
       }
     }

@@ -71,7 +71,7 @@ export async function runLive(options: LiveOptions): Promise<LiveReport> {
 function reportOf(
   { scenario, seed }: LiveOptions,
   run: LiveRun,
-  told: Pick<LiveReport, "failures" | "coverage" | "events">,
+  findings: Pick<LiveReport, "failures" | "coverage" | "events">,
 ): LiveReport {
   const seconds = run.now() / 1000;
   const { operations } = run.history;
@@ -82,7 +82,7 @@ function reportOf(
     scenario,
     seeds: 1,
     seed,
-    ...told,
+    ...findings,
     seedsPerMinute: Math.round((60 / seconds) * 100) / 100,
     faults: run.faults,
     skipped: run.skipped,

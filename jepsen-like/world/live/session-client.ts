@@ -112,12 +112,12 @@ async function answerOf(
   const written = { timeoutMs, writeConcern: concern };
   switch (action.f) {
     case "get": {
-      const found = await items.lookup(key, {
+      const lookup = await items.lookup(key, {
         timeoutMs,
         readMode: linearizable ? "linearizable" : "any",
       });
-      if (found.status === "MISS") return { ...unfenced, version: 0 };
-      return { ...unfenced, value: found.value, version: found.version };
+      if (lookup.status === "MISS") return { ...unfenced, version: 0 };
+      return { ...unfenced, value: lookup.value, version: lookup.version };
     }
     case "set":
     case "add":

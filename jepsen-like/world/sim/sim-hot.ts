@@ -95,15 +95,15 @@ export class SimHot {
     const name = this.#options.key();
     const at = scheduler.now;
     const fresh = { maxStalenessMs: age };
-    const found = this.#near?.findBounded(name, fresh);
+    const nearValue = this.#near?.findBounded(name, fresh);
     const tell = (value: string, version: number, tags: readonly string[]): void => {
       if (age !== undefined)
         answers.push({ client: id, namespace, key: name, value, version, tags, at });
       done(value);
     };
-    if (found !== undefined) {
+    if (nearValue !== undefined) {
       this.nearReads++;
-      tell(found.fields.value as string, found.fields.version, found.fields.tags);
+      tell(nearValue.fields.value as string, nearValue.fields.version, nearValue.fields.tags);
       return;
     }
     const key = utf8(name);

@@ -53,7 +53,7 @@ type Endpoint = {
   /** The address for other nodes. */
   readonly address: string;
   /** The addresses at which it looks for others. */
-  readonly known: Map<NodeId, readonly string[]>;
+  readonly addresses: Map<NodeId, readonly string[]>;
   /** The cluster's version as this process knows it. */
   version: ClusterVersion;
   /** Its cluster, once it knows one, and the one that took the place of that. */
@@ -149,7 +149,7 @@ export class SimNetwork {
       end = node,
     }: { readonly address: string; readonly facts?: PeerFacts; readonly end?: NodeId },
   ): PeerTransport {
-    const known = new Map<NodeId, readonly string[]>();
+    const dialled = new Map<NodeId, readonly string[]>();
     const version = facts.versions.oldest;
     const endpoint: Endpoint = {
       node,
@@ -157,7 +157,7 @@ export class SimNetwork {
       process,
       facts,
       address,
-      known,
+      addresses: dialled,
       version,
       cluster: undefined,
       successor: undefined,
@@ -178,7 +178,7 @@ export class SimNetwork {
         endpoint.handler = handler;
       },
       setAddress: (peer, ...addresses) => {
-        known.set(peer, addresses);
+        dialled.set(peer, addresses);
       },
       setCluster: (id) => {
         endpoint.cluster = id;
@@ -206,9 +206,9 @@ export class SimNetwork {
   }
 
   /** The process that another one finds under a name, at the likeliest address. */
-  #found(source: Endpoint, to: NodeId): Endpoint | undefined {
+  #endpointOf(source: Endpoint, to: NodeId): Endpoint | undefined {
     const living = this.#processesOf(to).filter(({ process }) => process.alive);
-    const there = (source.known.get(to) ?? []).flatMap((address) => {
+    const there = (source.addresses.get(to) ?? []).flatMap((address) => {
       return living.find((one) => one.address === address) ?? [];
     });
     return there.find((one) => this.#isOpenBetween(source, one)) ?? there[0];
@@ -216,7 +216,7 @@ export class SimNetwork {
 
   /** The process at the other end, if a connection to it is possible. */
   #connected(source: Endpoint, to: NodeId): Endpoint | undefined {
-    const target = this.#found(source, to);
+    const target = this.#endpointOf(source, to);
     if (target === undefined || !agree(source, target)) return undefined;
     return this.#isOpenBetween(source, target) && this.#isReceived(source, target)
       ? target
@@ -332,7 +332,7 @@ export class SimNetwork {
   }
 
   #send(source: Endpoint, to: NodeId, lane: PeerLane, message: PeerMessage): boolean {
-    const target = to === source.node ? undefined : this.#found(source, to);
+    const target = to === source.node ? undefined : this.#endpointOf(source, to);
     if (target === undefined) return false;
     const link = this.#link(source.end, target.end);
     if (link.cut === "refuse" || !agree(source, target)) return false;

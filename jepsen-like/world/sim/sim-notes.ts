@@ -10,8 +10,8 @@ const notesMax = 3;
 /** The pages that the item names, from the first to the last; "-" = it is no such item. */
 function rangeOf(items: StepItems, key: Uint8Array): [first: number, last: number] | undefined {
   const item = items.get(key);
-  const found = item && /^notes (\d+) (\d+)$/.exec(fromUtf8(item.value));
-  return found ? [Number(found[1]), Number(found[2])] : undefined;
+  const match = item && /^notes (\d+) (\d+)$/.exec(fromUtf8(item.value));
+  return match ? [Number(match[1]), Number(match[2])] : undefined;
 }
 
 function write(
@@ -54,9 +54,9 @@ export function dropNotes(items: StepItems, key: Uint8Array): void {
 export function notesOf(items: StepItems, key: Uint8Array): string {
   const [range, pages] = [rangeOf(items, key), items.pages(key)];
   if (range === undefined || pages === undefined) return "-";
-  const found: string[] = [];
+  const notes: string[] = [];
   for (let page = range[0]; page <= range[1]; page++) {
-    found.push(fromUtf8(pages.get(page) ?? utf8("missing")));
+    notes.push(fromUtf8(pages.get(page) ?? utf8("missing")));
   }
-  return found.join(",");
+  return notes.join(",");
 }

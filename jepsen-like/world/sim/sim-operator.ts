@@ -97,9 +97,9 @@ export class SimOperator {
     run.open--;
     const { operation } = run;
     if (attempt.kind === "told") {
-      const { told } = attempt;
-      if (told.kind === "seen") operation.seen = told.namespace;
-      else operation.told.push(told);
+      const { told: reply } = attempt;
+      if (reply.kind === "seen") operation.seen = reply.namespace;
+      else operation.replies.push(reply);
       this.#end(run, "ok", "");
       return;
     }

@@ -99,12 +99,12 @@ export class SimOrigin {
     const { slots, end } = database;
     const name = this.#nameFor(database.catalogue);
     const line = slotLine("sim", this.#history());
-    const known = [...slots.keys()].filter((one) => one.startsWith(line));
-    const slot = known.includes(name) ? name : known[0];
+    const slotNames = [...slots.keys()].filter((one) => one.startsWith(line));
+    const slot = slotNames.includes(name) ? name : slotNames[0];
     const isLost = slot !== undefined && database.lostSlots.has(slot);
-    const found = slot === undefined || created !== undefined ? undefined : { isLost };
+    const existing = slot === undefined || created !== undefined ? undefined : { isLost };
     const isCreated = created !== undefined;
-    switch (nextSlotStep({ existing: found, end, followed: this.#followed, isCreated })) {
+    switch (nextSlotStep({ existing, end, followed: this.#followed, isCreated })) {
       case "drop":
         database.dropSlot(slot ?? name);
         this.#followed = 0n;
@@ -116,7 +116,7 @@ export class SimOrigin {
       case "stream":
         // The database refuses to read what it has removed, and the worker begins again.
         if (isLost) this.#later(() => this.connect());
-        else this.#stream(found && slot, slots.get(slot ?? "") ?? created ?? 0n);
+        else this.#stream(existing && slot, slots.get(slot ?? "") ?? created ?? 0n);
     }
   }
 

@@ -33,10 +33,10 @@ export const simSteps: StepProgram = (call, items) => {
   }
   if (action === "take") {
     const [key = new Uint8Array(0)] = keys;
-    const found = read(key);
-    if (found === "-") items.wait({ keys, line: "take" });
+    const item = read(key);
+    if (item === "-") items.wait({ keys, line: "take" });
     else items.delete(key);
-    return utf8(found);
+    return utf8(item);
   }
   if (action === "fail") throw new CacheError("INVALID_ARGUMENT", "the program gives up");
   const isNoted = action === "note" || action === "drop" || action === "notes";

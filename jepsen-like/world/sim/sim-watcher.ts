@@ -115,12 +115,12 @@ export class SimWatcher {
     const { scheduler, streams, id: watcher, door } = this.#options;
     const stream = streams.opened(watcher, id);
     let broken = false;
-    let told: ClusterMap | undefined;
+    let streamed: ClusterMap | undefined;
     const call = new ServerCall(this.#options, node, (bytes, sent) => {
       if (broken) return;
       const message = cache.v1.WatchTopologyResponse.decode(bytes);
-      told = mapAfter(told, message);
-      this.#take(told, message, { stream, sent });
+      streamed = mapAfter(streamed, message);
+      this.#take(streamed, message, { stream, sent });
     });
     const look = (): void => {
       const lives = node.process.alive && !door.isCut(id);
@@ -137,13 +137,13 @@ export class SimWatcher {
   }
 
   #take(
-    told: ClusterMap,
+    streamed: ClusterMap,
     { full, mapVersion }: Message,
     from: { readonly stream: number; readonly sent: string },
   ): void {
     const { streams, scheduler } = this.#options;
     const before = this.#router.map.mapVersion;
-    this.#router.learn(told, scheduler.now);
+    this.#router.learn(streamed, scheduler.now);
     const { map } = this.#router;
     streams.received(from.stream, { full, mapVersion, sent: from.sent, before, map });
   }

@@ -37,10 +37,10 @@ export async function measureSpeed(wish: SpeedWish, budget: TimeBudget): Promise
   await using holdfast = await Subject.start("speed", "holdfast", String(items));
   await using map = await Subject.start("speed", "map", String(items));
   await using lruCache = await Subject.start("speed", "lru-cache", String(items));
-  const round = async (known: string, fromBytes: string) => ({
-    holdfast: await holdfast.ask<number>(known, requests),
-    map: await map.ask<number>(known, requests),
-    lruCache: await lruCache.ask<number>(known, requests),
+  const round = async (withStrings: string, fromBytes: string) => ({
+    holdfast: await holdfast.ask<number>(withStrings, requests),
+    map: await map.ask<number>(withStrings, requests),
+    lruCache: await lruCache.ask<number>(withStrings, requests),
     mapFromBytes: await map.ask<number>(fromBytes, requests),
     lruCacheFromBytes: await lruCache.ask<number>(fromBytes, requests),
   });

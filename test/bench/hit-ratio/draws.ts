@@ -51,8 +51,8 @@ export function byRecency(random: Random, keys: number, skew: number, newShare: 
   let next = 0;
   return () => {
     const at = depth();
-    const known = at < stack.length && !random.chance(newShare);
-    const key = known ? (stack.splice(stack.length - 1 - at, 1)[0] as number) : next++;
+    const isRepeat = at < stack.length && !random.chance(newShare);
+    const key = isRepeat ? (stack.splice(stack.length - 1 - at, 1)[0] as number) : next++;
     stack.push(key);
     if (stack.length > keys) stack.shift();
     return key;
@@ -149,8 +149,8 @@ export function tokens(random: Random, distance: number): Draw {
   return () => {
     ready.push(...(due.get(++now) ?? []));
     due.delete(now);
-    const known = ready.pop();
-    if (known !== undefined) return known;
+    const reused = ready.pop();
+    if (reused !== undefined) return reused;
     let at = now;
     for (let left = random.between(1, 5); left > 0; left--) {
       at += 1 + Math.floor(-Math.log(1 - random.float()) * distance);

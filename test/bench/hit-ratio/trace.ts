@@ -20,8 +20,8 @@ export async function readTrace(path: string): Promise<Trace> {
   const numbers = new Map<string, number>();
   const requests: number[] = [];
   for (;;) {
-    const found = reader.next();
-    const key = found instanceof Promise ? await found : found;
+    const entry = reader.next();
+    const key = entry instanceof Promise ? await entry : entry;
     if (key === undefined) break;
     let number = numbers.get(key);
     if (number === undefined) {

@@ -109,8 +109,8 @@ export class Scene implements AsyncDisposable {
   async untilAllWork(): Promise<void> {
     const { admin } = this.cluster.client;
     for (const begunAt = performance.now(); performance.now() - begunAt < caughtUpMsMax; ) {
-      const found = await admin.originWorkers().catch(() => []);
-      const able = found.filter(({ writesFor }) => writesFor.length > 0);
+      const workers = await admin.originWorkers().catch(() => []);
+      const able = workers.filter(({ writesFor }) => writesFor.length > 0);
       if (able.length === this.workers.length) return;
       await delay(100);
     }
@@ -128,8 +128,8 @@ export class Scene implements AsyncDisposable {
 
   /** Cached users that do not show their row now. */
   async outdated(ids: readonly number[]): Promise<number> {
-    const found = await this.rows.query<User>("SELECT * FROM users WHERE id = ANY($1)", [ids]);
-    const names = new Map(found.rows.map(({ id, name }) => [id, name]));
+    const result = await this.rows.query<User>("SELECT * FROM users WHERE id = ANY($1)", [ids]);
+    const names = new Map(result.rows.map(({ id, name }) => [id, name]));
     let wrong = 0;
     for (const client of this.clients) {
       const users = client.namespace(usersName, { codec: json<User>() });

@@ -43,10 +43,12 @@ export async function storm(scene: Scene, seconds: number): Promise<StormReport>
     const { admin } = scene.cluster.client;
     while (!isOver) {
       // There may be no worker, or no primary, at this moment.
-      const found = await admin.inspectOrigin(namespace, { sample: 500 }).catch(() => undefined);
-      wrong += found?.wrong ?? 0;
-      compared += found?.compared ?? 0;
-      if (found?.wrong) say(`${namespace} stays wrong: ${found.wrongKeys.join(" ")}`);
+      const inspection = await admin
+        .inspectOrigin(namespace, { sample: 500 })
+        .catch(() => undefined);
+      wrong += inspection?.wrong ?? 0;
+      compared += inspection?.compared ?? 0;
+      if (inspection?.wrong) say(`${namespace} stays wrong: ${inspection.wrongKeys.join(" ")}`);
       await delay(100);
     }
   });

@@ -57,9 +57,9 @@ export class ThroughWriters {
   /** Compares the table itself with what was acknowledged. */
   async judgeTable(): Promise<void> {
     const { rows } = await this.#scene.rows.query<Account>("SELECT id, turn FROM accounts");
-    const found = new Map(rows.map((row) => [row.id, row.turn]));
+    const turns = new Map(rows.map((row) => [row.id, row.turn]));
     this.#rows.forEach((row, id) => {
-      this.#judge(id, row.acknowledged, found.get(id), "table");
+      this.#judge(id, row.acknowledged, turns.get(id), "table");
     });
   }
 
@@ -94,9 +94,9 @@ export class ThroughWriters {
       const id = Math.floor(Math.random() * throughRows);
       const acknowledged = this.#rows[id]?.acknowledged ?? 0;
       try {
-        const found = await accounts.get(`${id}`);
+        const cached = await accounts.get(`${id}`);
         this.counts.read++;
-        this.#judge(id, acknowledged, found?.turn, "cache");
+        this.#judge(id, acknowledged, cached?.turn, "cache");
       } catch {
         // A read may fail while its node or all workers are dead.
       }

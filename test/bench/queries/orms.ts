@@ -95,16 +95,16 @@ export async function compareOrms(
     await client.query(`${tables}; CREATE PUBLICATION holdfast FOR ALL TABLES`);
     await client.end();
     const worker = await OriginWorker.start({ cache: endpoints, postgres: url, queries: true });
-    let told: Explained | undefined;
+    let explanation: Explained | undefined;
     const { pairs, close } = open(url, {
       explain: (_line, one) => {
-        told = one;
+        explanation = one;
       },
     });
     const isSame = async ([cached, direct]: readonly [Run, Run]): Promise<boolean> => {
       for (let turn = 0; turn < tries; turn++) {
-        const found = await cached();
-        if (told?.outcome === "hit") return isDeepStrictEqual(found, await direct());
+        const result = await cached();
+        if (explanation?.outcome === "hit") return isDeepStrictEqual(result, await direct());
         await delay(100);
       }
       return false;

@@ -91,10 +91,10 @@ export async function judge(shop: Shop, readsMin: number): Promise<Judged> {
       const table = allTables[Math.floor(Math.random() * allTables.length)] ?? "";
       const page = Math.floor(Math.random() * pages);
       const floor = floors.of(table);
-      const [found] = await shop.page(shop.db, table, page);
-      if ((found?.turn ?? 0) < floor) {
+      const [row] = await shop.page(shop.db, table, page);
+      if ((row?.turn ?? 0) < floor) {
         wrong++;
-        say(`${table} showed turn ${found?.turn} after turn ${floor} was invalidated`);
+        say(`${table} showed turn ${row?.turn} after turn ${floor} was invalidated`);
       }
       reads++;
       await delay(0);

@@ -146,8 +146,8 @@ const does: { readonly [Name in keyof Wishes]: (wish: Wishes[Name]) => Promise<A
     return clock();
   },
   async count({ keys, value }) {
-    const found = await items.getMany(keys, { readMode: "linearizable", timeoutMs: 20_000 });
-    return found.filter((one) => one === value).length;
+    const values = await items.getMany(keys, { readMode: "linearizable", timeoutMs: 20_000 });
+    return values.filter((one) => one === value).length;
   },
 };
 

@@ -30,7 +30,7 @@ class Surface {
   readonly #own: string;
   readonly #lines = new Set<string>();
   /** Types that are named without being exported are reached all the same. */
-  readonly #known = new Set<ts.Symbol>();
+  readonly #visited = new Set<ts.Symbol>();
   readonly #open: ts.Symbol[] = [];
 
   constructor(checker: ts.TypeChecker, own: string) {
@@ -67,16 +67,16 @@ class Surface {
   }
 
   /** Remembers a type of this project, to be described once. */
-  #meet(found: ts.Symbol): void {
-    const symbol = this.#original(found);
+  #meet(alias: ts.Symbol): void {
+    const symbol = this.#original(alias);
     if (
       !this.#isOwn(symbol) ||
       (symbol.flags & ts.SymbolFlags.Type) === 0 ||
-      this.#known.has(symbol)
+      this.#visited.has(symbol)
     )
       return;
     if ((symbol.flags & ts.SymbolFlags.TypeParameter) !== 0 || symbol.name === "__type") return;
-    this.#known.add(symbol);
+    this.#visited.add(symbol);
     this.#open.push(symbol);
   }
 

@@ -146,8 +146,8 @@ export class MixedCluster implements AsyncDisposable {
     });
     const [stateHash = ""] = hashes.values();
     if (new Set(hashes.values()).size === 1) return { index, stateHash };
-    const told = [...hashes].map(([node, hash]) => `${node} has ${hash}`);
-    throw new Error(`the nodes came to different states: ${told.join(", ")}`);
+    const lines = [...hashes].map(([node, hash]) => `${node} has ${hash}`);
+    throw new Error(`the nodes came to different states: ${lines.join(", ")}`);
   }
 
   /** Waits for the status to be as wanted. @throws {Error} with what it was instead */

@@ -36,8 +36,8 @@ export function buildOf(commit: string): string {
 }
 
 function demandHistory(commit: string): void {
-  const known = spawnSync("git", ["cat-file", "-e", `${commit}^{commit}`], { cwd: home });
-  if (known.status === 0) return;
+  const probe = spawnSync("git", ["cat-file", "-e", `${commit}^{commit}`], { cwd: home });
+  if (probe.status === 0) return;
   const where = existsSync(join(home, ".git"))
     ? "the history of this clone does not reach back to it; run `git fetch --unshallow`"
     : "this folder is no git checkout";

@@ -97,12 +97,12 @@ export class WatchfulLoad {
   }
 
   async #write(namespace: "ledger" | "notes", key: string, value: string): Promise<void> {
-    const told = namespace === "ledger" ? this.#ledger : this.#notes;
+    const records = namespace === "ledger" ? this.#ledger : this.#notes;
     // Until it is acknowledged, both the old value and the new one are right.
-    told.delete(key);
+    records.delete(key);
     const done = await this.#try("set", () => this.#items(namespace).set(key, value));
     if (done === undefined || (namespace === "notes" && !this.#keepsNotes)) return;
-    told.set(key, value);
+    records.set(key, value);
     await this.#expect(namespace, key, value);
   }
 
@@ -125,13 +125,13 @@ export class WatchfulLoad {
   }
 
   async #expect(namespace: "ledger" | "notes", key: string, value: string): Promise<void> {
-    const told = namespace === "ledger" ? this.#ledger : this.#notes;
-    const found = await this.#try("get", async () => ({
+    const records = namespace === "ledger" ? this.#ledger : this.#notes;
+    const answer = await this.#try("get", async () => ({
       value: await this.#items(namespace).get(key),
     }));
     // It may have been forgotten meanwhile.
-    if (found === undefined || found.value === value || told.get(key) !== value) return;
-    this.#note(this.lost, `${namespace} ${key} holds ${found.value}, acknowledged was ${value}`);
+    if (answer === undefined || answer.value === value || records.get(key) !== value) return;
+    this.#note(this.lost, `${namespace} ${key} holds ${answer.value}, acknowledged was ${value}`);
   }
 
   async #try<Result>(what: string, work: () => Promise<Result>): Promise<Result | undefined> {

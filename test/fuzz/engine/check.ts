@@ -1,9 +1,9 @@
 // Comparisons that cost nothing while they hold: they run some dozen times a step.
 
 /** @throws {Error} when a value is not the expected one */
-export function same(what: string, found: unknown, expected: unknown): void {
-  if (found === expected) return;
-  throw new Error(`${what}: found ${shown(found)}, expected ${shown(expected)}`);
+export function same(what: string, actual: unknown, expected: unknown): void {
+  if (actual === expected) return;
+  throw new Error(`${what}: found ${shown(actual)}, expected ${shown(expected)}`);
 }
 
 /** @throws {Error} when something does not hold */

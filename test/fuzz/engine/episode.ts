@@ -99,9 +99,9 @@ export function shrink(seed: number, failure: Failure, every: number): Failure {
   let clean = Math.max(0, (Math.ceil(failure.step / every) - 1) * every);
   while (least.step - clean > 1) {
     const middle = Math.floor((clean + least.step) / 2);
-    const found = new Episode(seed).run(middle, Number.POSITIVE_INFINITY);
-    if (found === undefined) clean = middle;
-    else least = found;
+    const rerun = new Episode(seed).run(middle, Number.POSITIVE_INFINITY);
+    if (rerun === undefined) clean = middle;
+    else least = rerun;
   }
   return least;
 }

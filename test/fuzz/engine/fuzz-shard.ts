@@ -133,17 +133,18 @@ export class FuzzShard {
     this.lastRequest = request;
     const moment = { now: copies.now as ShardTime, last: copies.last as Sequence };
     const expected = expectedOf(model, request, moment);
-    const found = copies.primary.evaluate(request, moment);
-    const isFull = found.kind === "refuse" && /^(OUT_OF_MEMORY|OVERLOADED)$/.test(found.code);
+    const evaluation = copies.primary.evaluate(request, moment);
+    const isFull =
+      evaluation.kind === "refuse" && /^(OUT_OF_MEMORY|OVERLOADED)$/.test(evaluation.code);
     if (isFull && expected.kind === "apply") {
       this.#judge.refusal(expected.put);
       return;
     }
-    judgeEvaluation(request, found, expected);
-    if (found.kind !== "apply") return;
+    judgeEvaluation(request, evaluation, expected);
+    if (evaluation.kind !== "apply") return;
     const put = expected.kind === "apply" ? expected.put : undefined;
-    if (put !== undefined) this.#judge.victims(put, found.records.slice(0, -1));
-    for (const record of found.records) this.#apply(record);
+    if (put !== undefined) this.#judge.victims(put, evaluation.records.slice(0, -1));
+    for (const record of evaluation.records) this.#apply(record);
     if (put !== undefined) this.#judge.room(put.namespace);
   }
 

@@ -25,9 +25,9 @@ export class Judge {
 
   /** A store holds at least the living items, and at most those and the dead. */
   bytes({ namespace, name, bytes }: NamespaceStats): void {
-    const known = this.#model.bytesOf(namespace);
-    check(`${name} holds its living`, bytes >= known.alive);
-    check(`${name} holds nothing else but the dead`, bytes <= known.alive + known.dead);
+    const modelBytes = this.#model.bytesOf(namespace);
+    check(`${name} holds its living`, bytes >= modelBytes.alive);
+    check(`${name} holds nothing else but the dead`, bytes <= modelBytes.alive + modelBytes.dead);
   }
 
   /** Where nothing may be evicted, dead items that are not yet freed may stand in the way. */
@@ -100,32 +100,32 @@ export class Judge {
 /** Compares an evaluation with what the rules ask for, but for the victims. */
 export function judgeEvaluation(
   request: MutationRequest,
-  found: Evaluation,
+  evaluation: Evaluation,
   expected: Expected,
 ): void {
   const isIdentified = "identity" in request && request.identity !== undefined;
   if (expected.kind === "answer" && expected.status !== "REPEATED" && isIdentified) {
     // Remembered for whoever may send it again, by a record of its own.
-    same("what is done", found.kind, "apply");
-    if (found.kind !== "apply") return;
-    same("the record's kind", found.records.map((record) => record.kind).join(), "outcome");
-    same("the status", found.outcome.status, expected.status);
-    same("the version", found.outcome.value, expected.version);
+    same("what is done", evaluation.kind, "apply");
+    if (evaluation.kind !== "apply") return;
+    same("the record's kind", evaluation.records.map((record) => record.kind).join(), "outcome");
+    same("the status", evaluation.outcome.status, expected.status);
+    same("the version", evaluation.outcome.value, expected.version);
     return;
   }
-  same("what is done", found.kind, expected.kind);
-  if (found.kind === "refuse" && expected.kind === "refuse") {
-    same("the code", found.code, expected.code);
-  } else if (found.kind === "answer" && expected.kind === "answer") {
-    same("the status", found.status, expected.status);
-    same("the version", found.version, expected.version);
-  } else if (found.kind === "apply" && expected.kind === "apply") {
+  same("what is done", evaluation.kind, expected.kind);
+  if (evaluation.kind === "refuse" && expected.kind === "refuse") {
+    same("the code", evaluation.code, expected.code);
+  } else if (evaluation.kind === "answer" && expected.kind === "answer") {
+    same("the status", evaluation.status, expected.status);
+    same("the version", evaluation.version, expected.version);
+  } else if (evaluation.kind === "apply" && expected.kind === "apply") {
     // Whether a namespace has nothing but dead items is not known.
-    if (request.kind !== "invalidate") same("existed", found.existed, expected.existed);
-    same("insync", found.insync, expected.insync);
-    same("the status", found.outcome.status, expected.outcome.status);
-    same("the result", found.outcome.value, expected.outcome.value);
-    same("the expiry", found.outcome.expiresAt, expected.outcome.expiresAt);
+    if (request.kind !== "invalidate") same("existed", evaluation.existed, expected.existed);
+    same("insync", evaluation.insync, expected.insync);
+    same("the status", evaluation.outcome.status, expected.outcome.status);
+    same("the result", evaluation.outcome.value, expected.outcome.value);
+    same("the expiry", evaluation.outcome.expiresAt, expected.outcome.expiresAt);
   }
 }
 
