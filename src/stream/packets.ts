@@ -35,7 +35,7 @@ export class PacketReader {
     this.#take = take;
   }
 
-  /** Hands on all packets that these bytes complete. Returns what is wrong with them, if anything. */
+  /** Hands on all packets that these bytes complete. Returns their fault, if they have one. */
   read(chunk: Buffer): "foreign" | "too-large" | undefined {
     let at = 0;
     for (; this.#prefaceBytes < preface.length && at < chunk.length; at++) {
@@ -62,7 +62,7 @@ export class PacketReader {
     return undefined;
   }
 
-  /** Hands on one packet, or keeps its beginning. Returns how far it read; undefined = too large. */
+  /** Hands on one packet, or keeps its beginning. Returns where it stopped, unless too large. */
   #readPacket(bytes: Buffer, start: number): number | undefined {
     const left = bytes.length - start;
     const length = left < headerBytes ? 0 : bytes.readUInt32BE(start + 1);

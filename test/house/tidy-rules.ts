@@ -20,7 +20,7 @@ type Rule = (file: HouseFile) => Finding[];
 
 /** Folders below src/ by floor; a new folder is a decision, so it is added here on purpose. */
 export const floors = {
-  ground: ["base", "wire", "gen", "tls"],
+  ground: ["base", "wire", "gen", "stream", "tls"],
   cores: ["model", "compat", "raft", "control", "replication", "cache", "changes", "resp", "ports"],
   drivers: ["driver", "service"],
   world: ["platform", "server", "sdk", "adapters", "origin", "console"],

@@ -32,7 +32,7 @@ async function addressOf(server: Server): Promise<string> {
   return `127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-/** Passes HTTP/2 on to the node, and frames unless `meetFrames` takes them. Notes what it passed. */
+/** Passes HTTP/2 on to the node, and frames unless `meetFrames` takes them. Notes the carriers. */
 async function gateway(meetFrames?: (socket: Socket) => void) {
   const passed: string[] = [];
   const server = createServer((inner) => {

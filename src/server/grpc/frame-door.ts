@@ -26,7 +26,7 @@ export type FrameDoorOptions = {
 const openingBytesMax = 8 * 1024;
 const openingMsMax = 10_000;
 
-/** An application may block its event loop for seconds, and is the first to ping when it is idle. */
+/** An application may block its event loop for seconds, and pings first when it is idle. */
 const patience: Patience = { pingTicks: 5, silentTicksMax: 8 };
 
 export class FrameDoor {

@@ -67,6 +67,17 @@ type StreamCall = ServerDuplexStream<Buffer, Buffer>;
 /** Above our own limit, so that oversized requests get our error instead of the carrier's. */
 const receivedBytesMax = 4 * limits.messageBytesMax;
 
+const serverOptions = {
+  "grpc.max_receive_message_length": receivedBytesMax,
+  "grpc.max_send_message_length": -1,
+  "grpc.max_concurrent_streams": 65_536,
+  "grpc.keepalive_time_ms": 5000,
+  "grpc.keepalive_timeout_ms": 2000,
+} as const;
+
+const sessionMethod = withFrames(cacheServiceDefinition.session);
+const exchangeMethod = withFrames(peerServiceDefinition.exchange);
+
 /** Milliseconds that open calls have to finish when the server stops. */
 const drainMs = 1000;
 
@@ -92,13 +103,7 @@ export class GrpcServer {
     this.#subscribers = new SubscribeStreams(context, options.cache.invalidations.subscriptions);
     this.#origins = new OriginStreams(context, options.origins);
     this.#imports = new ImportStreams(context, options.imports);
-    this.#server = new Server({
-      "grpc.max_receive_message_length": receivedBytesMax,
-      "grpc.max_send_message_length": -1,
-      "grpc.max_concurrent_streams": 65_536,
-      "grpc.keepalive_time_ms": 5000,
-      "grpc.keepalive_timeout_ms": 2000,
-    });
+    this.#server = new Server(serverOptions);
     const server = behind(this.#server, context.guard);
     const invalidations = meteredInvalidations(
       options.cache.invalidations,
@@ -109,8 +114,6 @@ export class GrpcServer {
     const serveSession: StreamHandler = (stream, caller) => this.#sessions.accept(stream, caller);
     const servePeer: StreamHandler = (stream, caller) =>
       transport.accept(stream, provenNode(caller));
-    const sessionMethod = withFrames(cacheServiceDefinition.session);
-    const exchange = withFrames(peerServiceDefinition.exchange);
     server.addService(tolerant({ ...cacheServiceDefinition, session: sessionMethod }), {
       ...cacheHandlers(context, single),
       session: (call: StreamCall) => serveSession(acceptCall(call), callerOf(call)),
@@ -135,26 +138,19 @@ export class GrpcServer {
       ...this.#origins.handlers,
       import: this.#imports.accept,
     });
-    server.addService(
-      { exchange },
-      {
-        exchange: (call: StreamCall) => {
-          openWindow(call);
-          servePeer(acceptCall(call), callerOf(call));
-        },
-      },
-    );
+    const exchange = (call: StreamCall): void => {
+      openWindow(call);
+      servePeer(acceptCall(call), callerOf(call));
+    };
+    server.addService({ exchange: exchangeMethod }, { exchange });
     this.health = new HealthService(server);
     addReflection(server);
     const handlers = new Map([
       [sessionMethod.path, serveSession],
-      [exchange.path, servePeer],
+      [exchangeMethod.path, servePeer],
     ]);
-    this.#frames = new FrameDoor({
-      guard: context.guard,
-      handlers,
-      frameBytesMax: receivedBytesMax,
-    });
+    const { guard } = context;
+    this.#frames = new FrameDoor({ guard, handlers, frameBytesMax: receivedBytesMax });
     // Connections are secure before gRPC sees them, so it needs no credentials of its own.
     const injector = this.#server.createConnectionInjector(ServerCredentials.createInsecure());
     this.#port = new SharedPort({
