@@ -60,7 +60,7 @@ const leaderWaitShare = 0.5;
 const lossReportMs = 60_000;
 
 type TickListener = {
-  readonly hear: (now: Instant) => void;
+  readonly hear: (now: Instant, lateMs: Duration) => void;
   readonly isWaiting: (() => boolean) | undefined;
 };
 
@@ -373,9 +373,9 @@ export class NodeDriver {
 
   /**
    * Adds a listener for every tick. Ticks come every 25 ms, or about every 100 while nothing
-   * happens and no listener is waiting.
+   * happens and no listener is waiting. The listener hears how late the tick is.
    */
-  onTick(hear: (now: Instant) => void, isWaiting?: () => boolean): void {
+  onTick(hear: TickListener["hear"], isWaiting?: () => boolean): void {
     this.#tickListeners.push({ hear, isWaiting });
   }
 
@@ -431,7 +431,7 @@ export class NodeDriver {
     this.#process?.shards.tick(now, lateMs);
     this.#process?.ages.tick(now);
     this.#process?.regions.tick(now, lateMs);
-    for (const { hear } of this.#tickListeners) hear(now);
+    for (const { hear } of this.#tickListeners) hear(now, lateMs);
     this.#scheduled = isScheduled;
     if (!isScheduled) this.#settle();
     this.#planTick(now);

@@ -423,6 +423,8 @@ export class ShardTable {
   /** Whether this process is so busy that callers notice. Moves then have to wait. */
   #isStrained(lateMs: Duration): boolean {
     let strained = lateMs > lateTickMs;
+    // Nobody waits at a copy that rests.
+    if (this.isAtRest) return strained;
     for (const driver of this.#drivers.values()) if (driver.isSlow()) strained = true;
     return strained;
   }

@@ -102,6 +102,9 @@ export class PeerLink {
   isFar: boolean;
   /** Bytes sent to the peer so far, compressed as they were. */
   sentBytes = 0;
+  /** What the metrics do not show yet: counting each frame there is slow. */
+  #countedBytes = 0;
+  #uncountedFrames = 0;
   readonly #compression = new FrameCompression();
   /** Whether a frame is being compressed. Later ones must not overtake it. */
   #isCompressing = false;
@@ -179,6 +182,17 @@ export class PeerLink {
     if (this.#state !== "waiting") return;
     clearTimeout(this.#timer);
     this.#connect();
+  }
+
+  /** Adds what was sent since the last call to the metrics. */
+  measure(): void {
+    if (this.#uncountedFrames === 0) return;
+    const { metrics } = this.#options;
+    const bytes = this.sentBytes - this.#countedBytes;
+    metrics.count("holdfast_peer_sent_bytes_total", bytes, this.#labels);
+    metrics.count("holdfast_peer_sent_frames_total", this.#uncountedFrames, this.#labels);
+    this.#countedBytes = this.sentBytes;
+    this.#uncountedFrames = 0;
   }
 
   /** Ends the connection for good. */
@@ -360,10 +374,8 @@ export class PeerLink {
   }
 
   #write(stream: FrameStream, frame: Buffer): void {
-    const bytes = frame.length;
-    this.sentBytes += bytes;
-    this.#options.metrics.count("holdfast_peer_sent_bytes_total", bytes, this.#labels);
-    this.#options.metrics.count("holdfast_peer_sent_frames_total", 1, this.#labels);
+    this.sentBytes += frame.length;
+    this.#uncountedFrames++;
     stream.write(frame, () => {
       if (this.#stream !== stream) return;
       this.#framesInFlight--;

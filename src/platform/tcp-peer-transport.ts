@@ -1,6 +1,6 @@
-// Implements the port `PeerTransport` with streams of PeerFrames. Each peer gets two outgoing streams, so
-// that small messages do not wait behind large transfers. Peers open their own streams to this
-// node.
+// Implements the port `PeerTransport` with streams of PeerFrames. Each peer gets two outgoing
+// streams, so that small messages do not wait behind large transfers. Peers open their own streams
+// to this node.
 
 import { status } from "@grpc/grpc-js";
 import type { cache } from "../gen/messages.js";
@@ -150,6 +150,14 @@ export class TcpPeerTransport implements PeerTransport {
       if (obstacle === undefined) continue;
       this.#incoming.delete(name);
       refuse(stream, obstacle);
+    }
+  }
+
+  /** Brings the metrics of sent frames up to date. Call it before they are read. */
+  measure(): void {
+    for (const { control, bulk } of this.#peers.values()) {
+      control.measure();
+      bulk.measure();
     }
   }
 

@@ -198,7 +198,7 @@ async function compose(
     imports: { gate: data.imports, redis },
   });
   const shown = consoleOf({ node, backend, meter, guard, isSecure: tls !== undefined });
-  const counted = { metrics, meter, syncs, byNamespace: config.namespaceMetrics };
+  const counted = { transport, metrics, meter, syncs, byNamespace: config.namespaceMetrics };
   const { flushes } = origins;
   const commands = commandDoorOf(node, grpc, { redis, guard, bounds });
   const http = httpServer(node, { cache, flushes, guard, ...counted, console: shown, commands });
@@ -297,7 +297,9 @@ function httpServer(
     console,
     commands,
     byNamespace,
+    transport,
   }: {
+    readonly transport: Pick<TcpPeerTransport, "measure">;
     readonly commands: CommandDoor;
     readonly byNamespace: boolean;
     readonly flushes: Flushes;
@@ -326,6 +328,7 @@ function httpServer(
     metrics: async (seen) => {
       await measureNode(node, { cache, metrics, byNamespace });
       measureFlushes(flushes, metrics);
+      transport.measure();
       cluster.measure(metrics);
       requests.measure(metrics);
       return metrics.page(seen);
