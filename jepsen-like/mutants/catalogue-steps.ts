@@ -75,6 +75,13 @@ export const stepMutants: readonly Mutant[] = [
     test: "test/driver/shard-waits.test.ts",
   },
   {
+    name: "gone-caller-is-sent-on",
+    rule: "§16 a caller that leaves during a failover takes nothing from the next primary",
+    at: "who-left-is-not-sent-on",
+    change: dropped,
+    test: "test/service/parked-requests.test.ts",
+  },
+  {
     name: "scan-reveals-unacked",
     rule: "§9 a scan reveals only keys whose in-sync writes are acknowledged",
     at: "scan-waits-for-copies",

@@ -264,6 +264,11 @@ export class CacheService {
       this.#giveUp(ongoing, "DEADLINE_EXCEEDED", "the deadline passed");
       return;
     }
+    // ⚑ who-left-is-not-sent-on
+    if (ongoing.options.caller?.hasLeft === true) {
+      this.#giveUp(ongoing, "DEADLINE_EXCEEDED", "the caller has left");
+      return;
+    }
     const map = this.#node.map();
     const shard = shardOf(map, ongoing.request);
     if (shard === undefined) {

@@ -1,7 +1,10 @@
 // Clients of Redis Cluster on real processes: what was answered is still there after the loss of a
 // node and after a restart of all, and steps stay whole.
+import { setTimeout as delay } from "node:timers/promises";
 import { Cluster, Redis } from "ioredis";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { utf8 } from "../../src/base/bytes.js";
+import { slotOf } from "../../src/model/slot.js";
 import { endOf, type Said } from "../built-programs.js";
 import { eventually } from "../eventually.js";
 import { RealCluster } from "./real-cluster.js";
@@ -114,17 +117,53 @@ it("answers over one node's port for the keys of another that dies or restarts",
     expect(error).toMatch(/^(CLUSTERDOWN|INDETERMINATE|TIMEOUT|TRYAGAIN) /);
 });
 
+it("serves those who wait in their order, after a failover and a hand-over", async () => {
+  const proxyOf = (node: string) => new Redis(cluster.redisPort(node, "proxy"), "127.0.0.1");
+  const shards = (await cluster.client.admin.shards()).map(({ record }) => record);
+  const isAtN2 = (key: string): boolean => {
+    const slot = slotOf(utf8(key));
+    const home = shards.find(({ slots }) => slots.lo <= slot && slot <= slots.hi);
+    return home?.primary?.node === "n2";
+  };
+  const key = Array.from({ length: 100 }, (_, at) => `queue:${at}`).find(isAtN2) ?? "";
+  const [pusher, gone] = [proxyOf("n1"), proxyOf("n3")];
+  const takers = ["n3", "n1", "n3"].map(proxyOf);
+  const taken: Promise<unknown>[] = [];
+  for (const taker of [gone, ...takers]) {
+    const other = taker.duplicate();
+    const before = /blocked_clients:(\d+)/.exec(await other.info("clients"))?.[1];
+    taken.push(taker.blpop(key, 0).catch((error: Error) => error.message));
+    await eventually(async () => {
+      expect(await other.info("clients")).toContain(`blocked_clients:${Number(before) + 1}\r`);
+    });
+    // Nodes tell each other in whole milliseconds how long a client has waited, and not at once.
+    await delay(500);
+    other.disconnect();
+  }
+  cluster.signal("n2", "SIGKILL");
+  gone.disconnect();
+  await eventually(() => pusher.llen(key));
+  cluster.restart("n2");
+  await cluster.untilWhole();
+  await pusher.rpush(key, "a", "b", "c", "d");
+  expect(await Promise.all(taken.slice(1))).toEqual(["a", "b", "c"].map((one) => [key, one]));
+  expect(await pusher.lrange(key, 0, -1)).toEqual(["d"]);
+  for (const one of [pusher, ...takers]) one.disconnect();
+});
+
 it("tells over any node's proxy port who follows what on the others", async () => {
   const [one, other] = ["n1", "n2"].map((node) => new Redis(cluster.redisPort(node, "proxy")));
   if (one === undefined || other === undefined) throw new Error("no clients");
   const [follower, matcher] = [one.duplicate(), other.duplicate()];
   await follower.subscribe("news");
+  await follower.ssubscribe("part");
   await matcher.psubscribe("ne*");
   for (const client of [one, other]) {
     await eventually(async () => {
       expect(await client.pubsub("NUMSUB", "news", "none")).toEqual(["news", 1, "none", 0]);
     });
     expect(await client.pubsub("CHANNELS", "n*")).toEqual(["news"]);
+    expect(await client.pubsub("SHARDNUMSUB", "part")).toEqual(["part", 1]);
     expect(await client.pubsub("NUMPAT")).toBe(1);
     const lines = String(await client.client("LIST"))
       .trim()

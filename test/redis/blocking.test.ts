@@ -1,4 +1,5 @@
 // Clients that wait for elements: who gets them, and who does not.
+import { connect } from "node:net";
 import type { Redis } from "ioredis";
 import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
 import { eventually } from "../eventually.js";
@@ -81,4 +82,21 @@ it("lets a client wait for members of sorted sets, and for some time only", asyn
   await redis.zadd("z", 1, "a", 2, "b");
   expect(await found).toEqual(["z", "b", "2"]);
   expect(await client.zrange("z", 0, -1)).toEqual(["a"]);
+});
+
+it("takes the shortest time for a time, and not for none", async () => {
+  expect(await door.client().bzpopmin("z", 0.0001)).toBeNull();
+});
+
+it("notices that a client has left, whatever it sent behind its wait", async () => {
+  const socket = connect(door.proxy, "127.0.0.1").setNoDelay();
+  socket.write("BRPOP q 0\r\n");
+  for (let sent = 0; sent < 3; sent++) {
+    await waiting(1);
+    socket.write("PING\r\n");
+  }
+  socket.end();
+  await waiting(0);
+  await redis.lpush("q", "x");
+  expect(await redis.llen("q")).toBe(1);
 });

@@ -13,7 +13,8 @@ const [self, other] = [nodeId("n1"), nodeId("n2")];
 
 /** Two nodes, of which the other one leads everything. */
 async function stand() {
-  const state = { now: instant(0) as Instant, isConnected: true };
+  const state = { now: instant(0) as Instant, isConnected: true, isFrozen: false };
+  const unanswered: ((outcome: unknown) => void)[] = [];
   const primary = { node: other, incarnation: incarnation(2) };
   const slots = { lo: slot(0), hi: slot(16_383) };
   const shards = [{ id: shardId(0), slots, primary, inSync: [primary] } as unknown as Shard];
@@ -21,14 +22,15 @@ async function stand() {
   const nodes = new Map([self, other].map((id) => [id, node(id)]));
   const control = { ...initialControlState, shards, nodes, mapVersion: mapVersion(1) };
   const map = () => shardMapOf(control as never);
-  const answer = { address: "127.0.0.1:7552", receivers: 0 };
+  const answer = { address: "127.0.0.1:7552", receivers: 1 };
   const peers = new Peers({
     self,
     map,
     calls: {
       serve: () => undefined,
       call: (_question: unknown, hear: (outcome: unknown) => void) => {
-        hear({ kind: "answered", answer });
+        if (state.isFrozen) unanswered.push(hear);
+        else hear({ kind: "answered", answer });
       },
     } as never,
     clock: { now: () => state.now, wall: () => 0 },
@@ -39,7 +41,8 @@ async function stand() {
     rows: () => [],
   });
   await peers.known();
-  return { state, peers, view: new ClusterView({ self, map, peers, isServed: () => true }) };
+  const view = new ClusterView({ self, map, peers, isServed: () => true });
+  return { state, peers, view, unanswered };
 }
 
 it("keeps clients away from a node that was just lost, until it must be alive", async () => {
@@ -59,4 +62,19 @@ it("keeps clients away from a node that was just lost, until it must be alive", 
   peers.tick(state.now);
   state.isConnected = false;
   expect(peers.addressOf(other)).toBeUndefined();
+});
+
+it("waits once for a node that has frozen, and again when it answers", async () => {
+  const { state, peers, unanswered } = await stand();
+  const bytes = Uint8Array.of(1);
+  const message = { kind: "publish", channel: bytes, message: bytes, isSharded: false } as const;
+  state.isFrozen = true;
+  const first = peers.tell(message);
+  unanswered.pop()?.({ kind: "timed-out" });
+  expect(await first).toBe(0);
+  expect(await peers.tell(message)).toBe(0);
+  expect(unanswered, "it is still sent").toHaveLength(1);
+  state.isFrozen = false;
+  peers.tick(instant(5000));
+  expect(await peers.tell(message)).toBe(1);
 });

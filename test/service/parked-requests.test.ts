@@ -23,6 +23,7 @@ import type { PeerMessage } from "../../src/ports/peer-transport.js";
 import { CacheService } from "../../src/service/cache-service.js";
 import type { DataNode } from "../../src/service/data-node.js";
 import { forwardAnswer } from "../../src/service/forward.js";
+import { Caller } from "../../src/service/ongoing.js";
 
 const owner = { node: nodeId("n2"), incarnation: incarnation(2) };
 const shard: Shard = {
@@ -92,9 +93,9 @@ function stand() {
     },
   };
   const service = new CacheService(node as unknown as DataNode, { read: () => undefined });
-  const get = (key: string): void => {
+  const get = (key: string, caller?: Caller): void => {
     const request = { kind: "get", namespace: "n", key: utf8(key), readMode: undefined } as const;
-    const options = { deadline: instant(5000), mayForward: true, epoch: 0 };
+    const options = { deadline: instant(5000), mayForward: true, epoch: 0, caller };
     service.execute(request, options, (executed) => answered.push(executed));
   };
   const ticks = async (count: number): Promise<void> => {
@@ -118,4 +119,17 @@ it("asks a lost owner once a tick for all that wait, and lets all go on once it 
   line.isUp = true;
   await ticks(4);
   expect(answered).toHaveLength(1000);
+});
+
+it("sends the owner nothing of a caller that left while there was none", async () => {
+  const { line, answered, get, ticks } = stand();
+  const caller = new Caller();
+  get("k", caller);
+  await ticks(2);
+  caller.leave();
+  line.isUp = true;
+  line.calls = 0;
+  await ticks(4);
+  expect(line.calls).toBe(0);
+  expect(answered).toHaveLength(1);
 });

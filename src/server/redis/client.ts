@@ -100,6 +100,8 @@ export type ClientCommand = Described & {
   readonly isOpen?: boolean;
   /** Whether it works while a client of the second version of the protocol is subscribed. */
   readonly isForSubscribers?: boolean;
+  /** Whether later requests may begin while only its reply is missing. */
+  readonly isOvertaken?: boolean;
   /** Whether it takes effect at once, even inside a transaction. */
   readonly isImmediate?: boolean;
 };

@@ -87,6 +87,11 @@ export class Peers {
   readonly #addresses = new Map<NodeId, { readonly of: Incarnation; readonly address: string }>();
   /** Since when there has been no connection to a node. */
   readonly #lostAt = new Map<NodeId, Instant>();
+  /**
+   * Nodes whose connection stands, but that let a question time out. Nobody waits for them until
+   * they answer again: a machine without power would hold up every message.
+   */
+  readonly #silent = new Set<NodeId>();
   #askedAt: Instant = longAgo;
   /** A map of whose nodes all have told their address. */
   #known: ShardMap | undefined;
@@ -128,8 +133,9 @@ export class Peers {
   tick(now: Instant): void {
     for (const node of this.#addresses.keys()) this.#isMissed(node);
     const map = this.#options.map();
-    if (map === this.#known || now < this.#askedAt + roundMs) return;
-    const unknown = this.#unknown();
+    const isSettled = map === this.#known && this.#silent.size === 0;
+    if (isSettled || now < this.#askedAt + roundMs) return;
+    const unknown = [...new Set([...this.#unknown(), ...this.#silent])];
     if (unknown.length === 0) {
       this.#known = map;
       return;
@@ -146,14 +152,21 @@ export class Peers {
 
   /** Tells all other nodes. Resolves with the number of receivers there. */
   tell(what: DoorQuestion): Promise<number> {
-    return this.#ask(what, this.#others());
+    const others = this.#others();
+    if (this.#silent.size === 0) return this.#ask(what, others);
+    // They get it all the same, in case they are only slow.
+    void this.#ask(what, [...this.#silent], 1);
+    return this.#ask(
+      what,
+      others.filter((node) => !this.#silent.has(node)),
+    );
   }
 
   /** The rows of this node and of all others that answer, with the sum for each name. */
   async rows(question: RowsQuestion): Promise<DoorRows> {
     const { calls, clock, clusterVersion, rows } = this.#options;
     const all = [...rows(question)];
-    const others = this.#others();
+    const others = this.#others().filter((node) => !this.#silent.has(node));
     if (others.length > 0 && clusterVersion() >= rowsVersion) {
       const asked = {
         method: "door-rows",
@@ -192,7 +205,7 @@ export class Peers {
   }
 
   #ask(what: DoorQuestion, nodes: readonly NodeId[], waitMs = answerMs): Promise<number> {
-    const { calls, clock, clusterVersion, map } = this.#options;
+    const { calls, clock, clusterVersion, map, isConnected } = this.#options;
     if (nodes.length === 0 || clusterVersion() < versionNeeded) return Promise.resolve(0);
     const asked = {
       method: "door",
@@ -205,10 +218,17 @@ export class Peers {
       askNodes(calls, nodes, asked, {
         take: (from, answer) => {
           receivers += answer.receivers;
+          this.#silent.delete(from);
           const of = map().nodes.get(from)?.incarnation;
           if (of !== undefined) this.#addresses.set(from, { of, address: answer.address });
         },
-        done: () => resolve(receivers),
+        done: (silent) => {
+          for (const node of waitMs === answerMs ? silent : []) {
+            if (isConnected(node)) this.#silent.add(node);
+            else this.#silent.delete(node);
+          }
+          resolve(receivers);
+        },
       });
     });
   }

@@ -69,6 +69,10 @@ export type SharedParts = {
 const pieceBytes = 256 * 1024;
 /** Bytes of running requests and their replies, above which no further request begins. */
 const owedBytesMax = 8 * 1024 * 1024;
+/** Chunks that are read ahead from a client that waits. */
+const lateChunksMax = 16;
+/** Replies that may be due before a command that others may overtake holds them up, too. */
+const overtakenMax = 256;
 /** Requests between two looks at the clock. */
 const requestsPerLook = 8;
 /** Milliseconds that a client has to take its last replies, and then to hang up. */
@@ -208,16 +212,13 @@ export class Session implements Client, Holder {
   }
 
   unblock(withError: boolean): boolean {
-    return this.#waits.end(withError);
+    return this.#waits.end(withError ? "error" : "timeout");
   }
 
   end(): void {
     this.#isEnding = true;
-    if (this.#waits.end()) {
-      // It asks another node again, and would take an early reply for the end of its time.
-      this.#send();
-      this.#due.clear();
-    }
+    // The connection stays until the primary has let go: an element may be on its way.
+    this.#waits.end("silence");
     this.#wake();
   }
 
@@ -243,7 +244,7 @@ export class Session implements Client, Holder {
   closed(): void {
     this.#isEnding = true;
     this.#hasEnded = true;
-    this.#waits.end();
+    this.#waits.end("silence");
     this.#due.clear();
     this.#late.length = 0;
     this.#options.memory.note(this, 0);
@@ -258,6 +259,8 @@ export class Session implements Client, Holder {
     // nothing else arrives.
     if (this.#isStopped) {
       this.#late.push(chunk);
+      // Only a socket that is read tells that its client has left.
+      if (this.isWaiting && this.#late.length < lateChunksMax) return;
       this.#isPaused = true;
       this.#socket.pause();
       return;
@@ -449,6 +452,10 @@ export class Session implements Client, Holder {
     this.#kept = this.#keptBytes();
     if (!(reply instanceof Promise)) {
       if (reply !== undefined) this.#answer(reply);
+      return true;
+    }
+    if (command.isOvertaken === true && this.#due.length < overtakenMax) {
+      this.#await(reply, () => undefined);
       return true;
     }
     this.#isBlocked = true;

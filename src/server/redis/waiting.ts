@@ -3,7 +3,7 @@
 
 import { emptyBytes } from "../../base/bytes.js";
 import { type ClientId, clientId } from "../../model/ids.js";
-import { errorReply, type Reply } from "../../resp/reply.js";
+import { type ErrorReply, errorReply, isError, type Reply } from "../../resp/reply.js";
 import { Caller } from "../../service/ongoing.js";
 import type { ItemCommand } from "./command.js";
 import { lastIdsIn } from "./commands/stream-reads.js";
@@ -14,7 +14,13 @@ import { bytesOf, textOf, type Words } from "./words.js";
 /** Milliseconds until a primary is asked anew. */
 const turnMs = 30_000;
 const timedOut: Reply = { kind: "no-list" };
-const unblocked = errorReply("UNBLOCKED client unblocked via CLIENT UNBLOCK");
+/** What a client is told whose wait is ended, unless it has just found something. */
+const endings = {
+  timeout: timedOut,
+  error: errorReply("UNBLOCKED client unblocked via CLIENT UNBLOCK"),
+  // It asks another node again, and would take an early reply for the end of its time.
+  silence: { kind: "encoded", bytes: emptyBytes },
+} satisfies Record<string, Reply>;
 
 /** The requests of one client that wait, one after the other. */
 export class Waits {
@@ -33,9 +39,9 @@ export class Waits {
   }
 
   /** Ends the present one. Returns false if there is none. */
-  end(withError = false): boolean {
+  end(how: keyof typeof endings): boolean {
     if (this.#present === undefined) return false;
-    this.#present.reply = withError ? unblocked : timedOut;
+    this.#present.reply = endings[how];
     this.#present.caller.leave();
     return true;
   }
@@ -52,6 +58,7 @@ export class Waits {
     const begun = performance.now();
     try {
       const words = await withLastIds(data, client, asked);
+      if ("kind" in words) return words;
       for (;;) {
         const waitedMs = Math.floor(performance.now() - begun);
         const left = ms === 0 ? turnMs : Math.min(turnMs, ms - waitedMs);
@@ -79,7 +86,7 @@ async function withLastIds(
   data: Data,
   client: DataClient,
   { command, words }: { readonly command: ItemCommand; readonly words: Words },
-): Promise<Words> {
+): Promise<Words | ErrorReply> {
   const places = command.name === "xread" ? lastIdsIn(words) : new Map<number, number>();
   const last = itemCommand("xrevrange");
   if (places.size === 0 || last === undefined) return words;
@@ -87,7 +94,10 @@ async function withLastIds(
   for (const [key, from] of places) {
     const asked = [last.name, words[key] ?? emptyBytes, "+", "-", "COUNT", "1"];
     const question = asked.map((word) => (typeof word === "string" ? bytesOf(word) : word));
-    const reply = encodedIn(await data.run(client, last, question)) ?? emptyBytes;
+    const answer = await data.run(client, last, question);
+    // Taking the stream for empty would give the client all its old entries.
+    if (isError(answer)) return answer;
+    const reply = encodedIn(answer) ?? emptyBytes;
     // The entry is a list that begins with its id.
     const found = /^\*1\r\n\*2\r\n\$\d+\r\n(\d+-\d+)\r/.exec(textOf(reply.subarray(0, 64)));
     fixed[from] = bytesOf(found?.[1] ?? "0-0");

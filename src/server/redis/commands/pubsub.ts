@@ -67,8 +67,7 @@ async function pubsub({ kind: door, services }: Client, words: Words): Promise<R
   const names = isCount ? words.slice(2) : [];
   if (isCount && names.length === 0) return [];
   const { pubsub: hub } = services;
-  const isOwn = door === "cluster" || kind === "shard";
-  const rows = isOwn ? hub.rows(kind, names) : await hub.rowsEverywhere(kind, names);
+  const rows = door === "cluster" ? hub.rows(kind, names) : await hub.rowsEverywhere(kind, names);
   if (name === "NUMPAT") return rows.length;
   if (isCount) return rows.flatMap((row): Reply[] => [row.name, row.count]);
   const [, , pattern] = words;
@@ -77,6 +76,8 @@ async function pubsub({ kind: door, services }: Client, words: Words): Promise<R
     .filter((one) => pattern === undefined || matchesGlob(pattern, one));
 }
 
+// Messages leave in their order. Only the number of receivers has to be awaited.
+const sends = { writes: true, isOvertaken: true } as const;
 const parts = { channels: -2, shardchannels: -2, numsub: -2, shardnumsub: -2, numpat: 2 };
 
 export const pubsubCommands = clientCommands("pubsub", {
@@ -89,9 +90,9 @@ export const pubsubCommands = clientCommands("pubsub", {
   publish: [
     3,
     "Sends a message to the subscribers of all nodes.",
-    { writes: true, serve: publish(false) },
+    { ...sends, serve: publish(false) },
   ],
-  spublish: [3, "Sends a message on a sharded channel.", { writes: true, serve: publish(true) }],
+  spublish: [3, "Sends a message on a sharded channel.", { ...sends, serve: publish(true) }],
   pubsub: [
     -2,
     "Tells what subscribers follow; on the cluster port those of this node.",
