@@ -162,7 +162,7 @@ export type PageChange = ValueOf<typeof pageChange>;
 
 const group = struct({
   namespace,
-  changes: sized(list(change), 0, limits.stepChangesMax),
+  changes: sized(list(change), 0, limits.longStepChangesMax),
   /** Whether the step is acknowledged only when all in-sync copies have it. */
   insync: flag,
   dedupe: optional(dedupe),

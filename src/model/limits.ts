@@ -51,6 +51,8 @@ export const limits = {
   nodesMax: 1024,
   /** Items that one step may change: they are one record. */
   stepChangesMax: 4096,
+  /** The same in a namespace with one slot: a job queue removes six keys for each of its jobs. */
+  longStepChangesMax: 65_536,
   /** Pages of large collections that one step may change besides. */
   stepPagesMax: 16_384,
   /** Bytes of keys and values that one step may write: its record must fit into one message. */

@@ -93,6 +93,8 @@ export type StepItems = PlainItems & {
    * again later; otherwise its result is the answer.
    */
   wait(wait: StepWait): void;
+  /** Lets the step use `limits.longStepChangesMax` keys, although that holds its node longer. */
+  allowManyKeys(): void;
   /** Whether it runs again after a wait. */
   readonly hasWaited: boolean;
 };

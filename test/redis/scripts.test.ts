@@ -3,13 +3,14 @@
 import { describe, expect, it } from "vitest";
 import { fromUtf8 } from "../../src/base/bytes.js";
 import { someOf } from "../../src/server/redis/collections.js";
+import { ScriptBudget } from "../../src/server/redis/scripts/budget.js";
 import { checkScript, runScript } from "../../src/server/redis/scripts/run-script.js";
 import { SmallMembers } from "../../src/server/redis/small-collections.js";
 
 let last = 0;
 const run = (text: string) => {
   const source = Buffer.from(text);
-  const world = { call: () => null, sha1: () => "" };
+  const world = { call: () => null, budget: new ScriptBudget() };
   return runScript({ source, sha: `${++last}`, keys: [], args: [] }, world);
 };
 
@@ -41,6 +42,10 @@ describe("a script", () => {
       "string.format = nil",
       "cjson.encode_sparse_array(true) cjson.encode_number_precision(3)",
       "rawset(_G, 'tostring', nil)",
+      "tostring = nil",
+      "rawset(cjson, 'encode', nil)",
+      "table.insert(string, 'x') string.format = string[1]",
+      "setmetatable(_G, nil)",
     ]) {
       try {
         run(text);
@@ -54,11 +59,15 @@ describe("a script", () => {
     }
   });
 
+  it("tells keys of a table apart whose bytes have the same digits", () => {
+    expect(run("local t = {} t['\\1\\35'] = 1 t['\\18\\3'] = 2 return t['\\1\\35']")).toBe(1);
+  });
+
   it("is compiled again when others took its place", () => {
     const text = (at: number) => Buffer.from(`return ${at} -- ${"x".repeat(10_000)}`);
     for (let at = 0; at < 300; at++) checkScript(text(at), `kept-${at}`);
     for (const at of [0, 150, 299]) {
-      const world = { call: () => null, sha1: () => "" };
+      const world = { call: () => null, budget: new ScriptBudget() };
       const script = { source: text(at), sha: `kept-${at}`, keys: [], args: [] };
       expect(runScript(script, world)).toBe(at);
     }

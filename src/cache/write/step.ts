@@ -136,6 +136,7 @@ class StepView implements StepItems {
   readonly #slot: Slot;
   readonly #drafts = new Map<string, Draft>();
   #bytes = 0;
+  #keysMax: number = limits.stepChangesMax;
   /** How many items were given new pages. */
   #paged = 0;
 
@@ -177,7 +178,8 @@ class StepView implements StepItems {
       const text = `value has ${value.length} bytes; at most ${limits.valueBytesMax} are allowed`;
       throw new CacheError("ITEM_TOO_LARGE", text);
     }
-    this.#count(key.length + value.length);
+    // A value that the step replaces again is not in its record.
+    this.#count(value.length - (draft.change === "set" ? (draft.item?.value.length ?? 0) : 0));
     const isKept = ttl === "keep" && draft.item !== undefined;
     const expires = isKept
       ? (draft.item?.expiresAt ?? (0 as ShardTime))
@@ -211,6 +213,11 @@ class StepView implements StepItems {
     draft.item = { ...draft.item, expiresAt: this.#expiryOf(draft, ttl) };
     draft.change ??= "touch";
     return true;
+  }
+
+  allowManyKeys(): void {
+    // Older nodes would not read its record.
+    if (this.hasPages) this.#keysMax = limits.longStepChangesMax;
   }
 
   wait(wait: StepWait): void {
@@ -285,9 +292,9 @@ class StepView implements StepItems {
     if (this.#decision.state.dirty.has(this.#decision.namespace.id, key)) {
       throw new CacheError("ORIGIN_BUSY", stillDirty);
     }
-    if (this.#drafts.size <= limits.stepChangesMax) return draft;
-    const text = `a step uses at most ${limits.stepChangesMax} keys`;
-    throw new CacheError("INVALID_ARGUMENT", text);
+    if (draft.change === undefined) this.#count(key.length);
+    if (this.#drafts.size <= this.#keysMax) return draft;
+    throw new CacheError("INVALID_ARGUMENT", `a step uses at most ${this.#keysMax} keys`);
   }
 
   #draftOf(key: Uint8Array): Draft {

@@ -5,7 +5,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { emptyBytes, fromUtf8 } from "../../base/bytes.js";
 import { after } from "../../base/time.js";
 import type { Executed } from "../../driver/shard-call.js";
-import { CacheError, errorTable } from "../../model/cache-error.js";
+import { CacheError, type ErrorCode, errorTable } from "../../model/cache-error.js";
 import { needsVersion } from "../../model/cluster-version.js";
 import {
   type DataReply,
@@ -69,6 +69,7 @@ export type DataOptions = {
   readonly processName: string;
   readonly map: () => ShardMap;
   readonly clusterVersion: () => number;
+  readonly leaseMs: () => number;
   /** The cluster port of another node; see {@link Peers.addressOf}. */
   readonly addressOf: (node: NodeId) => string | undefined;
   /** Grows whenever a write here has to wait for room, and so for its effect. */
@@ -99,13 +100,15 @@ export type StepHow = {
 
 export type StepAnswer =
   | { readonly isAborted: boolean; readonly replies: readonly Reply[] }
-  | ErrorReply;
+  | (ErrorReply & { readonly code?: ErrorCode });
 
 const versionNeeded = 2;
 /** The cluster version from which on collections may be so large that they are read in parts. */
 const partsSince = 3;
 /** Bytes of a step, with its envelope: it must fit into a message to another node. */
 const callBytesMax = limits.messageBytesMax - 128 * 1024;
+/** Milliseconds of the longest script: its request must still be answered in time. */
+const longScriptMsMax = limits.defaultDeadlineMs / 2;
 /** Slots that one request asks in one turn. */
 export const slotsAtOnce = 256;
 
@@ -240,7 +243,8 @@ export class Data {
       return errorOf(needsVersion("this command", { needed: versionNeeded, present }));
     }
     const isKept = keeps || (!isRead && tracker?.isNoLoop === true);
-    const call = encodeCall({ version, watched, isKept, work, tag }, present);
+    const longMs = tag === undefined ? 0 : this.#longScriptMs();
+    const call = encodeCall({ version, watched, isKept, work, tag, longMs }, present);
     const readMode = isForCopies ? client.readMode : "linearizable";
     const { waitMs = 0, waitedMs = 0, identity, caller } = turn ?? {};
     // A read may be repeated without it, and need not be remembered.
@@ -249,7 +253,8 @@ export class Data {
     const writeConcern = client.isImporter ? ("insync" as const) : undefined;
     const rest = { isRead, writeConcern, identity: own, readMode, waitMs, waitedMs };
     if (call.length > callBytesMax) {
-      return errorReply(`ERR a request on one slot has at most ${callBytesMax} bytes`);
+      const text = `ERR a request on one slot has at most ${callBytesMax} bytes`;
+      return { code: "ITEM_TOO_LARGE", ...errorReply(text) };
     }
     const { tracking, publish } = this.options;
     const answered =
@@ -261,7 +266,8 @@ export class Data {
     const answer = await this.ask(request, client.past, hear, caller);
     if (answer instanceof CacheError || answer.kind !== "step") {
       answered?.();
-      return answer instanceof CacheError ? errorOf(answer) : errorReply("ERR unexpected answer");
+      if (answer instanceof CacheError) return { code: answer.code, ...errorOf(answer) };
+      return errorReply("ERR unexpected answer");
     }
     const { isAborted, replies, isChanged, seen, elsewhere, messages } = decodeResult(
       answer.result,
@@ -280,6 +286,14 @@ export class Data {
     }
     for (const { channel, message } of messages) publish(channel, message);
     return { isAborted, replies: replies.map((bytes) => ({ kind: "encoded", bytes })) };
+  }
+
+  /**
+   * Job queues move a thousand jobs in one script, and are stuck for good if it is refused. So
+   * their databases get all the time that a node can stand still without losing its lease.
+   */
+  #longScriptMs(): number {
+    return Math.min(longScriptMsMax, Math.floor(this.options.leaseMs() / 2));
   }
 
   /** Sends a request to the shard that it belongs to. */

@@ -242,6 +242,7 @@ export class RedisDoors {
       cache,
       databases,
       imports,
+      leaseMs: () => node.state.settings.leaseMs,
       processName: `wait-${bootId}`,
       slots,
       tracking,

@@ -1,6 +1,5 @@
 // The steps that the Redis door asks of a shard's primary, and the program that runs them there.
 
-import { createHash } from "node:crypto";
 import { emptyBytes } from "../../base/bytes.js";
 import {
   bytes,
@@ -29,9 +28,10 @@ import { encodeReplies, type RespVersion } from "../../resp/reply-writer.js";
 import { keysOf, malformed } from "./command.js";
 import { itemCommand } from "./item-commands.js";
 import { Items, type SeenKey } from "./items.js";
+import { ScriptBudget } from "./scripts/budget.js";
 import { runScript } from "./scripts/run-script.js";
 import { headOf } from "./scripts/shebang.js";
-import { CommandError, crossSlot, textOf, type Words, wrongArity } from "./words.js";
+import { CommandError, crossSlot, integerOf, textOf, type Words, wrongArity } from "./words.js";
 
 const words = list(bytes);
 /** A key, and how it was when the client began to watch it. */
@@ -65,9 +65,16 @@ const stepCall = struct({
     marks: struct({ keys: words }),
     /** A read of many elements, from one of them on; −1 = all at once. Since cluster version 3. */
     part: struct({ from: signed, command: words }),
+    /**
+     * Commands among which some are EVALSHA or EVALSHA_RO, and the scripts that these name. If one
+     * of those fails, nothing has an effect. Since cluster version 3.
+     */
+    mixed: struct({ commands: list(words), scripts: list(struct({ source: bytes, sha: text() })) }),
   }),
   /** What stands before the keys of stored items, where all are in one slot; empty = nothing. */
   tag: laterBytes,
+  /** Milliseconds that its scripts have, if they may run long; see {@link ScriptBudget}. */
+  longMs: lackable(since(3, counter(), 0), 0),
 });
 export type StepCall = ValueOf<typeof stepCall>;
 const call = message(stepCall);
@@ -131,8 +138,9 @@ type Refusal = (name: string) => string;
  */
 export function redisSteps(wall: () => number, refusal: Refusal): StepProgram {
   return (payload, stepItems) => {
-    const { version, watched: marks, work, isKept, tag = emptyBytes } = decodeCall(payload);
+    const { version, watched: marks, work, isKept, tag = emptyBytes, longMs } = decodeCall(payload);
     const isTogether = tag.length > 0;
+    if (isTogether) stepItems.allowManyKeys();
     const view = isTogether ? behindTag(stepItems, tag) : stepItems;
     const items = new Items(view, wall(), { isWatched: isKept, isTogether });
     const isAborted = marks.some(({ key, mark }) => markOf(items.item(key)) !== mark);
@@ -140,7 +148,7 @@ export function redisSteps(wall: () => number, refusal: Refusal): StepProgram {
     let replies: Reply[] = [];
     let elsewhere: Uint8Array | undefined;
     try {
-      if (!isAborted) replies = repliesOf(items, work, { messages, refusal });
+      if (!isAborted) replies = repliesOf(items, work, { messages, refusal, longMs });
     } catch (error) {
       if (!(error instanceof ElsewhereError)) throw error;
       elsewhere = error.key;
@@ -156,11 +164,19 @@ export function redisSteps(wall: () => number, refusal: Refusal): StepProgram {
   };
 }
 
+/** What the scripts of a step share. */
+type ScriptContext = {
+  readonly messages: Message[];
+  readonly refusal: Refusal;
+  readonly budget: ScriptBudget;
+};
+
 function repliesOf(
   items: Items,
   work: StepCall["work"],
-  script: Parameters<typeof runWhole>[2],
+  { longMs, messages, refusal }: Omit<ScriptContext, "budget"> & Pick<StepCall, "longMs">,
 ): Reply[] {
+  const forScripts = () => ({ messages, refusal, budget: new ScriptBudget(longMs) });
   switch (work.kind) {
     case "commands":
       return work.commands.map((one) => run(items, one));
@@ -174,8 +190,28 @@ function repliesOf(
       return [reply, `${total}`, `${count}`, markOf(items.item(key))];
     }
     case "script":
-      return [runWhole(items, work, script)];
+      return [runWhole(items, work, forScripts())];
+    case "mixed":
+      return runMixed(items, work, forScripts());
   }
+}
+
+function runMixed(
+  items: Items,
+  { commands, scripts }: Extract<StepCall["work"], { kind: "mixed" }>,
+  context: ScriptContext,
+): Reply[] {
+  return commands.map((one) => {
+    const [name = emptyBytes, hash = emptyBytes, count, ...rest] = one;
+    const script = textOf(name).toLowerCase().startsWith("evalsha")
+      ? scripts.find(({ sha }) => sha === textOf(hash))
+      : undefined;
+    if (script === undefined) return run(items, one);
+    const keys = rest.splice(0, integerOf(count));
+    const isRead = textOf(name).toLowerCase() === "evalsha_ro";
+    const home = keys[0] ?? emptyBytes;
+    return runWhole(items, { kind: "script", ...script, keys, args: rest, isRead, home }, context);
+  });
 }
 
 /**
@@ -223,17 +259,16 @@ function ownReply(
 function runWhole(
   items: Items,
   work: Extract<StepCall["work"], { kind: "script" }>,
-  { messages, refusal }: { readonly messages: Message[]; readonly refusal: Refusal },
+  { messages, refusal, budget }: ScriptContext,
 ): Reply {
   const home = slotOf(work.home);
   const isElsewhere = (key: Uint8Array) => !items.isTogether && slotOf(key) !== home;
   // Otherwise the first command with keys tells where the script belongs.
   let isPlaced = work.home.length > 0;
-  const sha1 = (part: Uint8Array) => createHash("sha1").update(part).digest("hex");
   try {
     const isRead = work.isRead || headOf(work.source).isRead;
     return runScript(work, {
-      sha1,
+      budget,
       call: (one) => {
         const name = textOf(one[0] ?? new Uint8Array(0)).toLowerCase();
         const own = ownReply(name, one, { items, messages });
@@ -279,6 +314,7 @@ function behindTag(items: StepItems, tag: Uint8Array): StepItems {
     expire: (key, ttl) => items.expire(behind(tag, key), ttl),
     pages: (key) => items.pages(behind(tag, key)),
     newPages: () => items.newPages(),
+    allowManyKeys: () => items.allowManyKeys(),
     wait: ({ keys, line }) => items.wait({ keys: keys.map((key) => behind(tag, key)), line }),
   };
 }

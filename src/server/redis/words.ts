@@ -1,5 +1,7 @@
 // The words of a request: text, numbers, and the errors that clients know.
 
+import { byteText } from "../../base/bytes.js";
+
 /** The words of a request; the first is the command's name. */
 export type Words = readonly Uint8Array[];
 
@@ -13,8 +15,13 @@ export const syntaxError = "ERR syntax error";
 export const crossSlot =
   "CROSSSLOT Keys in request don't hash to the same slot; give them a common {tag}";
 
+/** V8 keeps longer texts in pieces when they are joined. */
+const shortMax = 12;
+
 /** The bytes as text with one character for each, so that different bytes stay different. */
 export function textOf(word: Uint8Array): string {
+  // Names of commands and numbers are done before a Buffer would be made.
+  if (word.length <= shortMax) return byteText(word);
   return Buffer.from(word.buffer, word.byteOffset, word.length).toString("latin1");
 }
 

@@ -3,9 +3,19 @@
 import { emptyBytes, utf8 } from "../../../base/bytes.js";
 import { limits } from "../../../model/limits.js";
 import { type ErrorReply, errorReply, ok, type Reply } from "../../../resp/reply.js";
-import { type Client, clientCommands } from "../client.js";
+import { type Client, clientCommands, type Transaction } from "../client.js";
+import type { Described } from "../command.js";
 import { isForUpstash } from "../scripts/shebang.js";
-import { CommandError, crossSlot, integerOf, textOf, upper, type Words } from "../words.js";
+import type { StepCall } from "../steps.js";
+import {
+  bytesOf,
+  CommandError,
+  crossSlot,
+  integerOf,
+  textOf,
+  upper,
+  type Words,
+} from "../words.js";
 
 const none = emptyBytes;
 const get = utf8("GET");
@@ -20,12 +30,17 @@ function sourceIn(word: Uint8Array = none): Uint8Array {
   throw new CommandError(`ERR a script has at most ${limits.respScriptBytesMax} bytes`);
 }
 
-async function run(
-  client: Client,
-  words: Words,
-  { source, isRead }: { readonly source: Uint8Array | undefined; readonly isRead: boolean },
-): Promise<Reply> {
-  if (source === undefined) return errorReply(noScript);
+/** The script that a request names; undefined = this node does not know it. */
+function scriptIn({ services: { scripts } }: Client, [name = none, word = none]: Words) {
+  const isHash = upper(name).startsWith("EVALSHA");
+  const sha = isHash ? textOf(word).toLowerCase() : scripts.keep(sourceIn(word));
+  const source = isHash ? scripts.get(sha) : word;
+  return source && { source, sha };
+}
+
+async function run(client: Client, words: Words, isRead: boolean): Promise<Reply> {
+  const named = scriptIn(client, words);
+  if (named === undefined) return errorReply(noScript);
   const count = integerOf(words[2]);
   if (count < 0) return errorReply("ERR Number of keys can't be negative");
   if (count > words.length - 3) {
@@ -33,15 +48,14 @@ async function run(
   }
   const keys = words.slice(3, 3 + count);
   const args = words.slice(3 + count);
-  const { data, scripts } = client.services;
+  const { data } = client.services;
   const [key = none] = keys;
   const slotOfKey = data.options.slots.slotsOf(client.namespace);
   const others = keys.filter((one) => slotOfKey(one) !== slotOfKey(key));
-  const borrowed = others.length === 0 ? [] : await borrow(client, source, others);
+  const borrowed = others.length === 0 ? [] : await borrow(client, named.source, others);
   if (borrowed === undefined) return errorReply(crossSlot);
   if (!Array.isArray(borrowed)) return borrowed;
-  const sha = scripts.keep(source);
-  const work = { kind: "script", source, sha, keys, args, isRead, home: key, borrowed } as const;
+  const work = { kind: "script", ...named, keys, args, isRead, home: key, borrowed } as const;
   const answer = await data.step(client, key, { work, isRead, keeps: data.keepsNext(client) });
   return "kind" in answer ? answer : (answer.replies[0] ?? null);
 }
@@ -73,13 +87,40 @@ async function borrow(
   return borrowed;
 }
 
-const bySource = (isRead: boolean) => (client: Client, words: Words) =>
-  run(client, words, { source: sourceIn(words[1]), isRead });
+const writing = (client: Client, words: Words) => run(client, words, false);
+const reading = (client: Client, words: Words) => run(client, words, true);
 
-const byHash = (isRead: boolean) => (client: Client, words: Words) => {
-  const sha = textOf(words[1] ?? none).toLowerCase();
-  return run(client, words, { source: client.services.scripts.get(sha), isRead });
-};
+/** Whether the command runs a script. */
+export function isScript({ group, keys }: Described): boolean {
+  return group === "scripting" && keys !== undefined;
+}
+
+/**
+ * Commands on items and scripts as the work of one step; undefined = a request names a script that
+ * this node does not know or take.
+ */
+export function mixedWork(
+  client: Client,
+  queued: Transaction["queued"],
+): StepCall["work"] | undefined {
+  const sources = new Map<string, Uint8Array>();
+  const commands: Words[] = [];
+  for (const { command, words } of queued) {
+    if (!isScript(command)) {
+      commands.push(words);
+      continue;
+    }
+    const [, word = none, count = none] = words;
+    const isTaken = word.length <= limits.respScriptBytesMax && /^[1-9]\d*$/.test(textOf(count));
+    const named = isTaken ? scriptIn(client, words) : undefined;
+    if (named === undefined) return undefined;
+    sources.set(named.sha, named.source);
+    const name = command.writes === true ? "evalsha" : "evalsha_ro";
+    commands.push([bytesOf(name), bytesOf(named.sha), ...words.slice(2)]);
+  }
+  const scripts = [...sources].map(([sha, source]) => ({ sha, source }));
+  return { kind: "mixed", commands, scripts };
+}
 
 async function script(client: Client, words: Words): Promise<Reply> {
   const { scripts } = client.services;
@@ -105,13 +146,9 @@ const parts = { load: 3, exists: -3, flush: -2, kill: 2 };
 const counted = { keys: { count: 2 } } as const;
 
 export const scriptingCommands = clientCommands("scripting", {
-  eval: [-3, "Runs a script.", { ...counted, writes: true, serve: bySource(false) }],
-  evalsha: [-3, "Runs a script by its hash.", { ...counted, writes: true, serve: byHash(false) }],
-  eval_ro: [-3, "Runs a script that only reads.", { ...counted, serve: bySource(true) }],
-  evalsha_ro: [
-    -3,
-    "Runs a script that only reads, by its hash.",
-    { ...counted, serve: byHash(true) },
-  ],
+  eval: [-3, "Runs a script.", { ...counted, writes: true, serve: writing }],
+  evalsha: [-3, "Runs a script by its hash.", { ...counted, writes: true, serve: writing }],
+  eval_ro: [-3, "Runs a script that only reads.", { ...counted, serve: reading }],
+  evalsha_ro: [-3, "Runs a script that only reads, by its hash.", { ...counted, serve: reading }],
   script: [-2, "Keeps, finds and forgets scripts.", { parts, serve: script }],
 });

@@ -1,5 +1,5 @@
-// Transactions. Commands on keys of one slot run as one step. Over the proxy port, keys may be in
-// several slots: then each slot is a step of its own.
+// Transactions. Commands and scripts on keys of one slot run as one step. Over the proxy port, keys
+// may be in several slots: then each slot is a step of its own.
 
 import { emptyBytes } from "../../../base/bytes.js";
 import type { Slot } from "../../../model/ids.js";
@@ -16,6 +16,7 @@ import {
 import { type ItemCommand, keysOf } from "../command.js";
 import { commandsOf, encodedText } from "../data.js";
 import { CommandError, textOf, type Words } from "../words.js";
+import { isScript, mixedWork } from "./scripting.js";
 
 type Queued = Transaction["queued"][number];
 type Part = { readonly key: Uint8Array; readonly places: number[]; readonly commands: Words[] };
@@ -23,6 +24,11 @@ type Part = { readonly key: Uint8Array; readonly places: number[]; readonly comm
 const execAborted = "EXECABORT Transaction discarded because of previous errors.";
 const apart =
   "CROSSSLOT Watched keys and the transaction's must be in one slot; give them a common {tag}";
+
+/** Scripts of a transaction that run as one step. More would hold their node for too long. */
+const scriptsTogetherMax = 256;
+/** The cluster version from which on a step may have several scripts. */
+const mixedSince = 3;
 
 type SlotOf = (key: Uint8Array) => Slot;
 
@@ -99,6 +105,49 @@ function areTogether(client: Client, runs: readonly Run[]): boolean {
   return watched.every((one) => one.namespace === namespace && slotOf(one.key) === slots[0]);
 }
 
+/**
+ * Runs a transaction with scripts as one step, so that nobody sees half a flow of jobs, even if a
+ * node dies. undefined = nothing has happened, and each script needs a step of its own: they are in
+ * several slots, or too much for one step, or one fails and must not undo the others.
+ */
+async function execWithScripts(
+  client: Client,
+  queued: Transaction["queued"],
+  watched: readonly WatchedKey[],
+): Promise<Reply | undefined> {
+  const { namespace, tracker, services } = client;
+  const scripts = queued.filter(({ command }) => isScript(command)).length;
+  if (scripts > scriptsTogetherMax || tracker !== undefined) return undefined;
+  if (services.data.options.clusterVersion() < mixedSince) return undefined;
+  const slotOf = slotsFor(client);
+  const onItems = queued.filter(({ command }) => !isIndependent(command));
+  const [key] = onItems.flatMap(({ command, words }) => keysOf(command, words));
+  if (key === undefined) return undefined;
+  const isHome = (one: Queued): boolean =>
+    (isScript(one.command) || !isClientCommand(one.command)) &&
+    slotFor(one, slotOf) === slotOf(key);
+  const isWatchedHome = (one: WatchedKey): boolean =>
+    one.namespace === namespace && slotOf(one.key) === slotOf(key);
+  const work = onItems.every(isHome) && watched.every(isWatchedHome) && mixedWork(client, onItems);
+  if (!work) return undefined;
+  const isRead = onItems.every(({ command }) => command.writes !== true);
+  const denied = client.denial(isRead ? "read" : "write", namespace);
+  const answer = denied ?? (await services.data.step(client, key, { work, isRead, watched }));
+  if ("kind" in answer) {
+    const code = "code" in answer ? answer.code : undefined;
+    const isTooMuch = code === "INVALID_ARGUMENT" || code === "ITEM_TOO_LARGE";
+    return isTooMuch && watched.length === 0 ? undefined : answer;
+  }
+  if (answer.isAborted) return { kind: "no-list" };
+  const replies: Reply[] = [];
+  let next = 0;
+  for (const one of queued) {
+    const isLater = isIndependent(one.command);
+    replies.push(isLater ? await alone(client, one) : (answer.replies[next++] ?? null));
+  }
+  return replies;
+}
+
 async function exec(client: Client): Promise<Reply> {
   const { transaction, watched } = client;
   const runs = runsOf(transaction?.queued ?? [], slotsFor(client));
@@ -108,6 +157,11 @@ async function exec(client: Client): Promise<Reply> {
   if (transaction === undefined) return errorReply("ERR EXEC without MULTI");
   if (transaction.failed) return errorReply(execAborted);
   const { queued } = transaction;
+  // Nothing is awaited for the usual transaction, which takes effect in the turn of its EXEC.
+  if (queued.some(({ command }) => isScript(command))) {
+    const whole = await execWithScripts(client, queued, watched);
+    if (whole !== undefined) return whole;
+  }
   const hasItems = queued.some(({ command }) => !isClientCommand(command));
   if (client.kind === "cluster" && hasItems && !isTogether) return errorReply(apart);
   if (watched.length > 0 && !isTogether) {

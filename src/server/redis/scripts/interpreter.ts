@@ -4,6 +4,8 @@
 
 import { createRequire } from "node:module";
 import { fromUtf8, utf8 } from "../../../base/bytes.js";
+import { textOf } from "../words.js";
+import type { ScriptBudget } from "./budget.js";
 
 /** A state of the interpreter; its content is the interpreter's own. */
 export type LuaState = { readonly brand: "lua" };
@@ -48,6 +50,7 @@ type Lua = {
   lua_setupvalue(state: LuaState, index: number, upvalue: number): void;
   lua_toboolean(state: LuaState, index: number): boolean;
   lua_tonumber(state: LuaState, index: number): number;
+  lua_topointer(state: LuaState, index: number): object;
   lua_tostring(state: LuaState, index: number): Uint8Array | null;
   lua_touserdata(state: LuaState, index: number): unknown;
   lua_type(state: LuaState, index: number): number;
@@ -75,40 +78,32 @@ type Joining = {
 type Strings = {
   luaS_bless(state: LuaState, text: Uint8Array): object;
   luaS_new(state: LuaState, text: Uint8Array): object;
+  /** By what a table knows the string as a key. */
+  luaS_hash(bytes: Uint8Array): string;
+  luaS_hashlongstr(text: { hash: string | null; getstr(): Uint8Array }): string;
 };
+/** How calls cut and fill the stack. */
+type Calls = { adjust_top(state: { top: number; stack: unknown[] }, top: number): void };
 
-/** Bytes of strings that a script may make. */
-const bytesMax = 32 * 1024 * 1024;
-/** Instructions of a script: some ten milliseconds, in which its node does nothing else. */
-const instructionsMax = 250_000;
-/** They are counted in portions of this size. */
+/** How an instruction fails. */
+type Errors = { luaG_runerror(state: LuaState, text: Uint8Array): never };
+/** How every assignment reaches a table. */
+type Tables = { luaH_setfrom(state: LuaState, table: object, key: Value, value: Value): void };
+
+/** Instructions are counted in portions of this size. */
 const portion = 100;
 /** Bytes of strings that count as one instruction. */
 const bytesPerInstruction = 256;
-/** Milliseconds of processor time, for scripts whose single instructions take long. */
-const processorMsMax = 500;
 /** Elements that the library `table` reads or writes in the time of one instruction. */
 const elementsPerInstruction = 4;
 
-/** A script has used up what it may. */
-export class ScriptLimitError extends Error {
-  override readonly name = "ScriptLimitError";
-}
-
-const tooManyBytes = `the script makes more than ${bytesMax} bytes of strings`;
-const tooManyInstructions = `the script takes more than ${instructionsMax} instructions`;
-const tooLong = `the script takes more than ${processorMsMax} ms`;
-
-let bytesLeft = Number.POSITIVE_INFINITY;
-let instructionsLeft = Number.POSITIVE_INFINITY;
-
-function limitError(): ScriptLimitError {
-  return new ScriptLimitError(bytesLeft < 0 ? tooManyBytes : tooManyInstructions);
-}
+/** Of the script that runs now. */
+let budget: ScriptBudget | undefined;
+/** Tables that all scripts share, and none may change. */
+const sealed = new WeakSet<object>();
 
 function spend(bytes: number): void {
-  bytesLeft -= bytes;
-  if (bytesLeft < 0) throw new ScriptLimitError(tooManyBytes);
+  budget?.spendBytes(bytes);
   spendText(bytes);
 }
 
@@ -119,12 +114,12 @@ export function spendText(bytes: number): void {
 
 /** Counts what a library does within one instruction, as so many. */
 export function spendSteps(instructions: number): void {
-  instructionsLeft -= instructions;
-  if (instructionsLeft < 0) throw new ScriptLimitError(tooManyInstructions);
+  budget?.spendInstructions(instructions);
 }
 
 /** A number as scripts write it: with 14 digits, as by "%.14g" in C. */
 export function numberText(value: number, precision = 14): string {
+  if (Number.isInteger(value) && Math.abs(value) < 10 ** precision) return String(value);
   if (!Number.isFinite(value)) return Number.isNaN(value) ? "nan" : value > 0 ? "inf" : "-inf";
   const [digits = "", power = "0"] = value.toExponential(precision - 1).split("e");
   const exponent = Number(power);
@@ -155,6 +150,12 @@ function load(): { readonly lua: Lua; readonly lauxlib: Auxiliary; readonly lual
   strings.luaS_new = function copied(state, text) {
     return strings.luaS_bless(state, text.slice());
   };
+  // Its own drops the leading zero of each byte, so that "\1\35" and "\18\3" are the same key.
+  strings.luaS_hash = (bytes) => `|${textOf(bytes)}`;
+  strings.luaS_hashlongstr = (text) => {
+    text.hash ??= strings.luaS_hash(text.getstr());
+    return text.hash;
+  };
   // The library `table` moves all elements behind a place within one instruction.
   const elements = require("fengari/src/lapi.js") as Elements;
   const { lua_geti: read, lua_seti: write } = elements;
@@ -177,6 +178,20 @@ function load(): { readonly lua: Lua; readonly lauxlib: Auxiliary; readonly lual
     spendText(elements.lua_rawlen(buffer.L, -1));
     addValue(buffer);
   };
+  const tables = require("fengari/src/ltable.js") as Tables;
+  const { luaH_setfrom: assign } = tables;
+  const { luaG_runerror: raise } = require("fengari/src/ldebug.js") as Errors;
+  tables.luaH_setfrom = (state, table, key, value) => {
+    if (sealed.has(table)) raise(state, utf8("Attempt to modify a readonly table"));
+    assign(state, table, key, value);
+  };
+  // Its own deletes elements of an array, which takes V8 longer than the call that needs it.
+  const calls = require("fengari/src/ldo.js") as Calls;
+  const { adjust_top: fill } = calls;
+  calls.adjust_top = (state, top) => {
+    if (state.top < top) fill(state, top);
+    while (state.top > top) state.stack[--state.top] = undefined;
+  };
   const loaded = require("fengari");
   const objects = require("fengari/src/lobject.js") as Objects;
   const { luaO_str2num: parse } = objects;
@@ -197,42 +212,38 @@ type LuaLibraries = {
 
 export const { lua, lauxlib, lualib } = load();
 
+/** Whether the table at an index of the stack refuses every change, even by `rawset`. */
+export function setSealed(state: LuaState, index: number, isSealed: boolean): void {
+  const table = lua.lua_topointer(state, index);
+  if (isSealed) sealed.add(table);
+  else sealed.delete(table);
+}
+
 /**
- * Runs something that calls Lua, within the limits.
+ * Runs something that calls Lua, within a budget.
  * @throws {ScriptLimitError} when it needed more
  */
-export function limited<T>(state: LuaState, run: () => T): T {
-  instructionsLeft = instructionsMax;
-  let exceeded: ScriptLimitError | undefined;
-  bytesLeft = bytesMax;
-  const begun = { at: performance.now(), usage: process.cpuUsage() };
+export function limited<T>(state: LuaState, given: ScriptBudget, run: () => T): T {
   const count = (): void => {
-    instructionsLeft -= portion;
-    const isLong = hasUsed(begun);
-    if (instructionsLeft > 0 && bytesLeft >= 0 && !isLong) return;
-    exceeded ??= isLong ? new ScriptLimitError(tooLong) : limitError();
-    // A script may catch errors, so that from now on each of its instructions fails.
-    lua.lua_sethook(state, count, lua.LUA_MASKCOUNT, 1);
-    throw exceeded;
+    try {
+      given.spendInstructions(portion);
+      given.checkTime();
+    } catch (error) {
+      // A script may catch errors, so that from now on each of its instructions fails.
+      lua.lua_sethook(state, count, lua.LUA_MASKCOUNT, 1);
+      throw error;
+    }
   };
+  budget = given;
   lua.lua_sethook(state, count, lua.LUA_MASKCOUNT, portion);
   try {
     const result = run();
-    if (bytesLeft < 0 || instructionsLeft < 0) exceeded ??= limitError();
-    if (exceeded !== undefined) throw exceeded;
+    if (given.exceeded !== undefined) throw given.exceeded;
     return result;
   } finally {
     lua.lua_sethook(state, null, 0, 0);
-    bytesLeft = Number.POSITIVE_INFINITY;
-    instructionsLeft = Number.POSITIVE_INFINITY;
+    budget = undefined;
   }
-}
-
-/** Whether a script has used its processor time. Others may have had the processor meanwhile. */
-function hasUsed(begun: { readonly at: number; readonly usage: NodeJS.CpuUsage }): boolean {
-  if (performance.now() - begun.at <= processorMsMax) return false;
-  const { user, system } = process.cpuUsage(begun.usage);
-  return (user + system) / 1000 > processorMsMax;
 }
 
 const instructionsPerValue = 4;

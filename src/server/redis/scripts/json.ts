@@ -201,49 +201,54 @@ function given(state: LuaState, index: number, present: number, [least, most]: [
   );
 }
 
-/** The functions for one script: what it sets concerns no other. */
-export function jsonFunctions(): Readonly<Record<string, (state: LuaState) => number>> {
-  const settings = usual();
-  const setting =
-    (name: "encodeDepthMax" | "decodeDepthMax" | "precision", most: number) =>
-    (state: LuaState): number => {
-      settings[name] = given(state, 1, settings[name], [1, most]);
-      lua.lua_pushnumber(state, settings[name]);
-      return 1;
-    };
-  return {
-    decode(state) {
-      const text = lua.lua_tostring(state, 1) ?? emptyBytes;
-      let value: Json;
-      try {
-        value = parsed(text);
-      } catch {
-        return failAtLine(state, "Expected value but found invalid token");
-      }
-      push(state, value, settings.decodeDepthMax);
-      return 1;
-    },
-    encode(state) {
-      if (lua.lua_gettop(state) !== 1) {
-        return failAtLine(state, "bad argument #1 to 'encode' (expected 1 argument)");
-      }
-      const writer = new Writer(256);
-      write(state, 1, { writer, settings, depth: 0 });
-      lua.lua_pushstring(state, writer.finish());
-      return 1;
-    },
-    encode_max_depth: setting("encodeDepthMax", depthMost),
-    decode_max_depth: setting("decodeDepthMax", depthMost),
-    encode_number_precision: setting("precision", 16),
-    encode_sparse_array(state) {
-      const { sparse } = settings;
-      if (lua.lua_gettop(state) > 0) sparse.isConverted = lua.lua_toboolean(state, 1);
-      sparse.ratio = given(state, 2, sparse.ratio, [0, 2 ** 31]);
-      sparse.safe = given(state, 3, sparse.safe, [0, 2 ** 31]);
-      lua.lua_pushboolean(state, sparse.isConverted);
-      lua.lua_pushnumber(state, sparse.ratio);
-      lua.lua_pushnumber(state, sparse.safe);
-      return 3;
-    },
-  };
+/** Those of the script that runs now. */
+let settings = usual();
+
+/** Forgets what the last script has set. */
+export function resetJson(): void {
+  settings = usual();
 }
+
+const setting =
+  (name: "encodeDepthMax" | "decodeDepthMax" | "precision", most: number) =>
+  (state: LuaState): number => {
+    settings[name] = given(state, 1, settings[name], [1, most]);
+    lua.lua_pushnumber(state, settings[name]);
+    return 1;
+  };
+
+export const jsonFunctions: Readonly<Record<string, (state: LuaState) => number>> = {
+  decode(state) {
+    const text = lua.lua_tostring(state, 1) ?? emptyBytes;
+    let value: Json;
+    try {
+      value = parsed(text);
+    } catch {
+      return failAtLine(state, "Expected value but found invalid token");
+    }
+    push(state, value, settings.decodeDepthMax);
+    return 1;
+  },
+  encode(state) {
+    if (lua.lua_gettop(state) !== 1) {
+      return failAtLine(state, "bad argument #1 to 'encode' (expected 1 argument)");
+    }
+    const writer = new Writer(256);
+    write(state, 1, { writer, settings, depth: 0 });
+    lua.lua_pushstring(state, writer.finish());
+    return 1;
+  },
+  encode_max_depth: setting("encodeDepthMax", depthMost),
+  decode_max_depth: setting("decodeDepthMax", depthMost),
+  encode_number_precision: setting("precision", 16),
+  encode_sparse_array(state) {
+    const { sparse } = settings;
+    if (lua.lua_gettop(state) > 0) sparse.isConverted = lua.lua_toboolean(state, 1);
+    sparse.ratio = given(state, 2, sparse.ratio, [0, 2 ** 31]);
+    sparse.safe = given(state, 3, sparse.safe, [0, 2 ** 31]);
+    lua.lua_pushboolean(state, sparse.isConverted);
+    lua.lua_pushnumber(state, sparse.ratio);
+    lua.lua_pushnumber(state, sparse.safe);
+    return 3;
+  },
+};

@@ -1,11 +1,12 @@
-// The environment of a script: the libraries that Redis offers, as in Lua 5.1, fresh for every
-// run. No script can change what another one finds.
+// The environment of scripts: the libraries that Redis offers, as in Lua 5.1. All scripts share it,
+// since making it takes longer than most of them run. As in Redis, none can change it.
 
 /**
- * Lua code that returns a function: of `redis`, `KEYS`, `ARGV` and more libraries by name, to an
- * environment.
+ * Lua code that is given libraries by name and `setSealed(table, isSealed)`. It returns a function
+ * from `KEYS` and `ARGV` to the environment of the next script.
  */
 export const prelude = `
+local libraries, setSealed = ...
 local base = { assert = assert, error = error, ipairs = ipairs, next = next, pairs = pairs,
   pcall = pcall, rawequal = rawequal, rawget = rawget, rawset = rawset, rawlen = rawlen,
   select = select, getmetatable = getmetatable, setmetatable = setmetatable,
@@ -45,30 +46,33 @@ local function whole(name, ...)
   return format(text, table.unpack(values, 1, select("#", ...)))
 end
 
-return function(redis, keys, arguments, libraries)
+local env = copy(libraries, base)
+env.string = copy(string, { gfind = string.gmatch })
+env.string.format = whole
+env.table = copy(table, { getn = function(list) return #list end })
+env.math = copy(math, { pow = function(x, y) return x ^ y end, mod = math.fmod })
+env.math.floor = function(x) return floor(x) + 0.0 end
+env.math.ceil = function(x) return ceil(x) + 0.0 end
+env.loadstring = function(text, name) return load(text, name, "t", env) end
+for _, library in pairs(env) do
+  if type(library) == "table" then setSealed(setmetatable(library, frozen), true) end
+end
+env._G = env
+setmetatable(env, {
+  __metatable = false,
+  __index = function(_, name)
+    error("Script attempted to access nonexistent global variable '" .. tostring(name) .. "'", 2)
+  end,
+  __newindex = frozen.__newindex,
+})
+
+return function(keys, arguments)
   -- Each script begins with the same random numbers, whatever others asked for.
   math.randomseed(0)
-  local env = copy(base, { redis = redis, KEYS = keys, ARGV = arguments })
-  copy(libraries, env)
-  env.string = copy(string, { format = whole, gfind = string.gmatch })
-  env.string.format = whole
-  env.table = copy(table, { getn = function(list) return #list end })
-  env.math = copy(math, { pow = function(x, y) return x ^ y end, mod = math.fmod })
-  env.math.floor = function(x) return floor(x) + 0.0 end
-  env.math.ceil = function(x) return ceil(x) + 0.0 end
-  env.loadstring = function(text, name) return load(text, name, "t", env) end
-  for _, library in pairs(env) do
-    if type(library) == "table" and library ~= keys and library ~= arguments then
-      setmetatable(library, frozen)
-    end
-  end
-  env._G = env
-  return setmetatable(env, {
-    __metatable = false,
-    __index = function(_, name)
-      error("Script attempted to access nonexistent global variable '" .. tostring(name) .. "'", 2)
-    end,
-    __newindex = frozen.__newindex,
-  })
+  setSealed(env, false)
+  rawset(env, "KEYS", keys)
+  rawset(env, "ARGV", arguments)
+  setSealed(env, true)
+  return env
 end
 `;

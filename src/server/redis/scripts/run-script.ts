@@ -1,20 +1,14 @@
 // Runs a script of Redis. Its commands are given by the caller; what it returns becomes a reply.
 
+import { createHash } from "node:crypto";
 import { utf8 } from "../../../base/bytes.js";
 import { errorReply, isError, type Reply } from "../../../resp/reply.js";
 import { redisVersion } from "../version.js";
 import { CommandError, type Words } from "../words.js";
 import { bitFunctions } from "./bit-library.js";
-import {
-  failLua,
-  type LuaState,
-  lauxlib,
-  limited,
-  lua,
-  lualib,
-  ScriptLimitError,
-} from "./interpreter.js";
-import { jsonFunctions, jsonNull } from "./json.js";
+import { type ScriptBudget, ScriptLimitError } from "./budget.js";
+import { failLua, type LuaState, lauxlib, limited, lua, lualib, setSealed } from "./interpreter.js";
+import { jsonFunctions, jsonNull, resetJson } from "./json.js";
 import { packFunctions } from "./message-pack.js";
 import { prelude } from "./prelude.js";
 import { headOf } from "./shebang.js";
@@ -33,8 +27,13 @@ export type Script = {
 export type ScriptWorld = {
   /** Runs a command. Errors are replies; what it throws ends the script and undoes it. */
   readonly call: (words: Words) => Reply;
-  readonly sha1: (text: Uint8Array) => string;
+  readonly budget: ScriptBudget;
 };
+
+/** What the library `redis` works on while a script runs. */
+type Run = ScriptMode & Pick<ScriptWorld, "call">;
+const noRun: Run = { version: 2, call: () => null };
+let run = noRun;
 
 /** Compiled scripts that are kept, and the bytes of their sources together. */
 const compiledMax = 256;
@@ -59,7 +58,12 @@ class Interpreter {
     lua.lua_pop(state, 1);
     const source = utf8(prelude);
     lauxlib.luaL_loadbuffer(state, source, source.length, utf8("@prelude"));
-    lua.lua_call(state, 0, 1);
+    pushLibraries(state);
+    lua.lua_pushjsfunction(state, (at) => {
+      setSealed(at, 1, lua.lua_toboolean(at, 2));
+      return 0;
+    });
+    lua.lua_call(state, 2, 1);
     lua.lua_newtable(state);
   }
 
@@ -120,7 +124,6 @@ export function checkScript(source: Uint8Array, sha: string): void {
 export function runScript(script: Script, world: ScriptWorld): Reply {
   interpreter ??= new Interpreter();
   const { state } = interpreter;
-  const mode: ScriptMode = { version: 2 };
   let fatal: unknown;
   const call = (words: Words): Reply => {
     if (fatal !== undefined) return errorReply("ERR the script has failed");
@@ -131,27 +134,18 @@ export function runScript(script: Script, world: ScriptWorld): Reply {
       return errorReply("ERR the script has failed");
     }
   };
+  run = { version: 2, call };
+  resetJson();
   try {
     interpreter.compile(script);
-    const reply = limited(state, () => {
+    const reply = limited(state, world.budget, () => {
       lua.lua_pushvalue(state, 1);
-      pushRedis(state, call, { sha1: world.sha1, mode });
       pushTable(state, script.keys);
       pushTable(state, script.args);
-      lua.lua_newtable(state);
-      for (const [name, functions] of Object.entries({ ...libraries, cjson: jsonFunctions() })) {
-        lua.lua_newtable(state);
-        setFunctions(state, functions);
-        if (name === "cjson") {
-          lua.lua_pushlightuserdata(state, jsonNull);
-          lua.lua_setfield(state, -2, utf8("null"));
-        }
-        lua.lua_setfield(state, -2, utf8(name));
-      }
-      lua.lua_call(state, 4, 1);
+      lua.lua_call(state, 2, 1);
       lua.lua_setupvalue(state, -2, 1);
       const isDone = lua.lua_pcall(state, 0, 1, 0) === lua.LUA_OK;
-      return isDone ? replyAt(state, -1, mode) : failureAt(state, script.sha);
+      return isDone ? replyAt(state, -1, run) : failureAt(state, script.sha);
     });
     if (fatal !== undefined) throw fatal;
     if (reply instanceof CommandError) throw reply;
@@ -163,17 +157,33 @@ export function runScript(script: Script, world: ScriptWorld): Reply {
     if (!(error instanceof ScriptLimitError)) throw error;
     throw new CommandError(`ERR ${error.message}, and has had no effect`);
   } finally {
+    run = noRun;
     if (interpreter !== undefined) lua.lua_settop(state, 2);
   }
 }
 
-type Call = (words: Words) => Reply;
-
 const libraries = {
   bit: bitFunctions,
+  cjson: jsonFunctions,
   cmsgpack: packFunctions,
   struct: structFunctions,
 };
+
+/** Pushes a table with the libraries that Lua itself lacks. */
+function pushLibraries(state: LuaState): void {
+  lua.lua_newtable(state);
+  pushRedis(state);
+  lua.lua_setfield(state, -2, utf8("redis"));
+  for (const [name, functions] of Object.entries(libraries)) {
+    lua.lua_newtable(state);
+    setFunctions(state, functions);
+    if (name === "cjson") {
+      lua.lua_pushlightuserdata(state, jsonNull);
+      lua.lua_setfield(state, -2, utf8("null"));
+    }
+    lua.lua_setfield(state, -2, utf8(name));
+  }
+}
 
 /** The error of a script: what it raised, or a message of Lua. */
 function failureAt(state: LuaState, sha: string): CommandError {
@@ -205,20 +215,16 @@ const numbers = {
   REDIS_VERSION_NUM: (major << 16) | (minor << 8) | patch,
 };
 
-function pushRedis(
-  state: LuaState,
-  call: Call,
-  { sha1, mode }: { readonly sha1: ScriptWorld["sha1"]; readonly mode: ScriptMode },
-): void {
-  const run = (raises: boolean) => (at: LuaState) => {
+function pushRedis(state: LuaState): void {
+  const command = (raises: boolean) => (at: LuaState) => {
     const words = argumentsOf(at);
     const reply =
       words === undefined
         ? errorReply("ERR Lua redis lib command arguments must be strings or integers")
         : words.length === 0
           ? errorReply("ERR Please specify at least one argument for this redis lib call")
-          : call(words);
-    pushReply(at, reply, mode);
+          : run.call(words);
+    pushReply(at, reply, run);
     return raises && isError(reply) ? lua.lua_error(at) : 1;
   };
   const tagged = (name: "ok" | "err") => (at: LuaState) => {
@@ -228,13 +234,13 @@ function pushRedis(
     const text = textAt(at, 1);
     const isBare = name === "err" && !/^-?[A-Z][A-Z0-9_]* /.test(text);
     const full = isBare ? `ERR ${text}` : text;
-    pushReply(at, { kind: name === "ok" ? "status" : "error", text: full }, mode);
+    pushReply(at, { kind: name === "ok" ? "status" : "error", text: full }, run);
     return 1;
   };
   lua.lua_newtable(state);
   setFunctions(state, {
-    call: run(true),
-    pcall: run(false),
+    call: command(true),
+    pcall: command(false),
     status_reply: tagged("ok"),
     error_reply: tagged("err"),
     log: (at) => {
@@ -244,7 +250,7 @@ function pushRedis(
     setresp: (at) => {
       const version = lua.lua_gettop(at) === 1 ? lua.lua_tonumber(at, 1) : 0;
       if (version !== 2 && version !== 3) return failLua(at, "RESP version must be 2 or 3.");
-      mode.version = version;
+      run.version = version;
       return 0;
     },
     set_repl: (at) => {
@@ -259,7 +265,8 @@ function pushRedis(
     },
     sha1hex: (at) => {
       if (lua.lua_gettop(at) !== 1) return failLua(at, "wrong number of arguments");
-      lua.lua_pushstring(at, utf8(sha1(lua.lua_tostring(at, 1) ?? new Uint8Array(0))));
+      const hash = createHash("sha1").update(lua.lua_tostring(at, 1) ?? "");
+      lua.lua_pushstring(at, utf8(hash.digest("hex")));
       return 1;
     },
   });
