@@ -1,0 +1,27 @@
+// The real programs that must work on Holdfast as they do on Redis, and the database that they get.
+
+import type { CacheClient } from "../../src/sdk/index.js";
+import { bull, bullmq } from "./bull-programs.js";
+import { processPrograms } from "./process-programs.js";
+import type { Program } from "./program.js";
+import { socketPrograms } from "./socket-programs.js";
+
+export const allPrograms: readonly Program[] = [
+  bullmq,
+  bull,
+  ...processPrograms,
+  ...socketPrograms,
+];
+
+export const queueDatabase = 1;
+
+/** The same as `cachectl namespace create jobs --queue redis_db=1`. */
+export async function createQueueDatabase({ admin }: CacheClient): Promise<void> {
+  await admin.createNamespace("jobs", {
+    one_slot: "true",
+    eviction: "none",
+    write_concern: "insync",
+    trusted_outage: "none",
+    redis_db: `${queueDatabase}`,
+  });
+}

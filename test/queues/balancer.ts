@@ -1,0 +1,54 @@
+// A load balancer in front of the proxy ports, as deployments have one: each connection goes to the
+// next node that takes it, and ends when that node ends it.
+
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer, type Socket } from "node:net";
+
+export class Balancer implements AsyncDisposable {
+  /** The ports on loopback that get new connections. */
+  ports: readonly number[];
+  readonly #server = createServer({ noDelay: true }, (client) => void this.#join(client));
+  readonly #clients = new Set<Socket>();
+  #turn = 0;
+
+  private constructor(ports: readonly number[]) {
+    this.ports = ports;
+  }
+
+  static async start(ports: readonly number[]): Promise<Balancer> {
+    const balancer = new Balancer(ports);
+    await once(balancer.#server.listen(0, "127.0.0.1"), "listening");
+    return balancer;
+  }
+
+  get port(): number {
+    return (this.#server.address() as AddressInfo).port;
+  }
+
+  async #join(client: Socket): Promise<void> {
+    this.#clients.add(client);
+    client.on("error", () => undefined).once("close", () => this.#clients.delete(client));
+    const first = this.#turn++ % this.ports.length;
+    for (const port of [...this.ports.slice(first), ...this.ports.slice(0, first)]) {
+      const node = connect({ host: "127.0.0.1", port, noDelay: true });
+      try {
+        await once(node, "connect");
+      } catch {
+        continue;
+      }
+      node.on("error", () => client.destroy());
+      if (client.destroyed) node.destroy();
+      client
+        .once("close", () => node.destroy())
+        .pipe(node)
+        .pipe(client);
+      return;
+    }
+    client.destroy();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    for (const client of this.#clients) client.destroy();
+    await once(this.#server.close(), "close");
+  }
+}

@@ -1,0 +1,130 @@
+// BullMQ and Bull, with everything that applications let them do: jobs that wait, come first, are
+// tried again, repeat, and need other jobs. Both promise to do each job at least once.
+
+import assert from "node:assert/strict";
+import Bull from "bull";
+import { FlowProducer, type JobsOptions, Queue, QueueEvents, Worker } from "bullmq";
+import { until } from "../eventually.js";
+import type { Program } from "./program.js";
+
+const concurrency = 4;
+/** A job whose reply was lost with a connection is found again sooner than by default. */
+const stalling = { lockDuration: 10_000, stalledInterval: 2000, maxStalledCount: 100 };
+const repeatMs = 500;
+
+type Task = { readonly job: number };
+
+/** Some jobs wait, some come first, and some fail at first. */
+function optionsOf(job: number) {
+  const kinds = [{}, { delay: 300 }, { priority: 1 + (job % 3) }, { attempts: 3, backoff: 100 }];
+  return { jobId: `job-${job}`, ...kinds[job % kinds.length] } satisfies JobsOptions;
+}
+
+/** For what may be repeated: a busy machine has failovers that nobody asked for. */
+function persistently<T>(act: () => Promise<T>): Promise<T> {
+  return act().catch(act).catch(act);
+}
+
+/** Bull also calls a job failed that is done, if its reply to that is the error of a failover. */
+function reasonsOf(jobs: readonly { readonly failedReason?: string }[]): string[] {
+  return jobs
+    .map(({ failedReason = "" }) => failedReason)
+    .filter((reason) => !/^(CLUSTERDOWN|INDETERMINATE|TIMEOUT|TRYAGAIN) /.test(reason));
+}
+
+function failAtFirst({ job }: Task, attemptsMade: number): void {
+  if ("attempts" in optionsOf(job) && attemptsMade === 0) throw new Error("the first try fails");
+}
+
+export const bullmq: Program = {
+  name: "BullMQ",
+  perCut: { lost: 0, repeated: concurrency },
+  async start(connection, reports) {
+    const name = "orders";
+    const queue = new Queue<Task>(name, { connection });
+    const flows = new FlowProducer({ connection });
+    const events = new QueueEvents(name, { connection, lastEventId: "0" });
+    const added = new Set<string>();
+    const completed = new Set<string>();
+    const wrongFlows: number[] = [];
+    let repeats = 0;
+    events.on("completed", ({ jobId }) => completed.add(jobId));
+    const worker = new Worker<Task>(
+      name,
+      async (task) => {
+        if (task.name === "repeated") return ++repeats;
+        if (task.name === "child") return 1;
+        if (task.name === "parent") {
+          const children = Object.keys(await task.getChildrenValues());
+          if (children.length !== 2) wrongFlows.push(task.data.job);
+        } else failAtFirst(task.data, task.attemptsMade);
+        reports.done(task.data.job);
+        return 0;
+      },
+      { connection, concurrency, ...stalling },
+    );
+    const parts = [worker, events, flows, queue] as const;
+    for (const part of parts as readonly NodeJS.EventEmitter[]) {
+      part.on("error", (error: Error) => reports.error(error.message));
+    }
+    await persistently(() => {
+      return queue.upsertJobScheduler("clock", { every: repeatMs }, { name: "repeated" });
+    });
+    return {
+      async add(job) {
+        const opts = { jobId: `job-${job}` };
+        if (job % 5 === 0) {
+          const children = ["a", "b"].map((part) => {
+            return { name: "child", queueName: name, opts: { jobId: `${part}-${job}` } };
+          });
+          await flows.add({ name: "parent", queueName: name, data: { job }, opts, children });
+        } else await queue.add("plain", { job }, optionsOf(job));
+        added.add(opts.jobId);
+      },
+      async verify() {
+        const before = repeats;
+        await until("the repeated job comes again", () => repeats > before);
+        await until("each job has its event", () => [...added].every((id) => completed.has(id)));
+        assert.deepEqual(wrongFlows, [], "parents that ran without all their children");
+        assert.deepEqual(reasonsOf(await queue.getFailed()), []);
+        assert.equal(await queue.getWorkersCount(), 1, "workers");
+      },
+      async [Symbol.asyncDispose]() {
+        await Promise.all(parts.map((part) => part.close()));
+      },
+    };
+  },
+};
+
+export const bull: Program = {
+  name: "Bull",
+  perCut: { lost: 0, repeated: concurrency },
+  async start(address, reports) {
+    const redis = { ...address, maxRetriesPerRequest: null, enableReadyCheck: false };
+    const queue = new Bull<Task>("mails", { redis, settings: stalling });
+    let [repeats, events] = [0, 0];
+    queue.on("error", (error) => reports.error(error.message));
+    queue.on("global:completed", () => events++);
+    void queue.process("*", concurrency, async (task) => {
+      if (task.name === "repeated") repeats++;
+      else {
+        failAtFirst(task.data, task.attemptsMade);
+        reports.done(task.data.job);
+      }
+    });
+    await persistently(() => queue.add("repeated", { job: 0 }, { repeat: { every: repeatMs } }));
+    return {
+      async add(job) {
+        await queue.addBulk([{ name: "plain", data: { job }, opts: optionsOf(job) }]);
+      },
+      async verify() {
+        const before = { repeats, events };
+        await until("the repeated job comes again, with its event", () => {
+          return repeats > before.repeats && events > before.events;
+        });
+        assert.deepEqual(reasonsOf(await queue.getFailed()), []);
+      },
+      [Symbol.asyncDispose]: () => queue.close(),
+    };
+  },
+};

@@ -1,0 +1,79 @@
+// Gives a program jobs all the time, and keeps account of what became of them, stage by stage.
+
+import { setTimeout as delay } from "node:timers/promises";
+import type { Program, RedisAddress, RunningProgram } from "./program.js";
+
+/** What became of the jobs of one stage. */
+export type Account = {
+  added: number;
+  /** The program could not say whether it has them. */
+  unsure: number;
+  /** How often a job was done once more. */
+  repeated: number;
+  /** Jobs that were added, and are not done. */
+  readonly open: Set<number>;
+  readonly errors: string[];
+};
+
+function emptyAccount(): Account {
+  return { added: 0, unsure: 0, repeated: 0, open: new Set(), errors: [] };
+}
+
+export class JobLedger implements AsyncDisposable {
+  readonly program: Program;
+  #account = emptyAccount();
+  /** By the number of the job. */
+  readonly #jobs: { readonly account: Account; isDone: boolean }[] = [];
+  readonly #running: Promise<RunningProgram>;
+
+  constructor(program: Program, address: RedisAddress) {
+    this.program = program;
+    this.#running = program.start(address, {
+      done: (job) => this.#done(job),
+      error: (text) => this.#account.errors.push(text),
+    });
+  }
+
+  /** Begins the account of a stage. Jobs count for the stage in which they were added. */
+  beginStage(): Account {
+    this.#account = emptyAccount();
+    return this.#account;
+  }
+
+  /** Adds one job after the other, for as long as `goesOn` says. */
+  async produce(pauseMs: number, goesOn: () => boolean): Promise<void> {
+    const running = await this.#running;
+    const account = this.#account;
+    while (goesOn()) {
+      const entry = { account, isDone: false };
+      const job = this.#jobs.push(entry) - 1;
+      try {
+        await running.add(job);
+        account.added++;
+        if (!entry.isDone) account.open.add(job);
+      } catch (error) {
+        account.unsure++;
+        account.errors.push(String(error));
+      }
+      // A busy machine gets fewer.
+      await delay(pauseMs * (1 + Math.min(account.open.size, 20)));
+    }
+  }
+
+  /** See {@link RunningProgram.verify}. */
+  async verify(): Promise<void> {
+    await (await this.#running).verify?.();
+  }
+
+  #done(job: number): void {
+    const entry = this.#jobs[job];
+    if (entry === undefined) throw new Error(`${this.program.name} did job ${job}, which is none`);
+    if (entry.isDone) entry.account.repeated++;
+    entry.isDone = true;
+    entry.account.open.delete(job);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await (await this.#running)[Symbol.asyncDispose]();
+  }
+}

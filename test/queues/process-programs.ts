@@ -1,0 +1,109 @@
+// Celery, RQ and Sidekiq, as Debian has them: a worker, and a producer that reads a job's number
+// from each line and answers "added N" or "unsure N". Workers write "done N".
+
+import { type ChildProcessWithoutNullStreams, spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { createInterface } from "node:readline";
+import { fileURLToPath } from "node:url";
+import type { Program } from "./program.js";
+
+type CommandLine = readonly [program: string, ...words: string[]];
+type Processes = Pick<Program, "name" | "perCut" | "bearsRestarts"> & {
+  /** Debian's package, and a command that fails without it. */
+  readonly needs: readonly [name: string, check: CommandLine];
+  readonly worker: CommandLine;
+  readonly producer: CommandLine;
+};
+
+const python = "/usr/bin/python3";
+const folder = fileURLToPath(new URL("apps", import.meta.url));
+
+function processProgram({ needs, worker, producer, ...described }: Processes): Program {
+  return {
+    ...described,
+    missing() {
+      const [name, [program, ...words]] = needs;
+      return spawnSync(program, words).status === 0 ? undefined : name;
+    },
+    async start({ host, port, db }, reports) {
+      const url = `redis://${host}:${port}/${db}`;
+      const env = { ...process.env, REDIS_URL: url, PYTHONDONTWRITEBYTECODE: "1" };
+      const adding = new Map<number, (isAdded: boolean) => void>();
+      const hear = (line: string): void => {
+        const [, word, job] = /^(done|added|unsure) (\d+)$/.exec(line) ?? [];
+        if (word === "done") reports.done(Number(job));
+        else if (word !== undefined) adding.get(Number(job))?.(word === "added");
+        else if (/^\S.*error/i.test(line)) reports.error(line);
+      };
+      let isEnding = false;
+      const launch = ([program, ...words]: CommandLine): ChildProcessWithoutNullStreams => {
+        const child = spawn(program, words, { cwd: folder, env, detached: true });
+        // Workers have processes of their own, and none of them notices that this one is gone.
+        const endGroup = (): void => {
+          process.off("exit", endGroup);
+          try {
+            if (child.pid !== undefined) process.kill(-child.pid, "SIGKILL");
+          } catch {
+            // All have ended.
+          }
+        };
+        process.on("exit", endGroup);
+        child.stdin.on("error", (error) => reports.error(error.message));
+        child.once("exit", endGroup);
+        for (const input of [child.stdout, child.stderr])
+          createInterface({ input }).on("line", hear);
+        return child;
+      };
+      // RQ's worker ends when a connection does at the wrong moment, and expects a supervisor.
+      const supervised = (): ChildProcessWithoutNullStreams =>
+        launch(worker).once("exit", () => {
+          if (isEnding) return;
+          reports.error("the worker has ended, and was started again");
+          children.worker = supervised();
+        });
+      const children = { worker: supervised(), producer: launch(producer) };
+      return {
+        add: (job) =>
+          new Promise((resolve, reject) => {
+            adding.set(job, (isAdded) => (isAdded ? resolve() : reject(new Error("unsure"))));
+            children.producer.stdin.write(`${job}\n`);
+          }),
+        async [Symbol.asyncDispose]() {
+          isEnding = true;
+          const running = Object.values(children).filter((child) => child.exitCode === null);
+          for (const child of running) child.kill("SIGKILL");
+          await Promise.all(running.map((child) => once(child, "exit")));
+        },
+      };
+    },
+  };
+}
+
+/**
+ * All three take a job out of its list before they note that they have it, so each connection that
+ * fetches may lose one. Producers repeat what was unanswered.
+ */
+export const processPrograms: readonly Program[] = [
+  processProgram({
+    name: "Celery",
+    perCut: { lost: 1, repeated: 2 },
+    needs: ["python3-celery", [python, "-c", "import celery, redis"]],
+    worker: [python, "celery_app.py", "worker"],
+    producer: [python, "celery_app.py", "producer"],
+  }),
+  processProgram({
+    name: "RQ",
+    perCut: { lost: 1, repeated: 1 },
+    needs: ["python3-rq", [python, "-c", "import rq"]],
+    worker: [python, "rq_app.py", "worker"],
+    producer: [python, "rq_app.py", "producer"],
+  }),
+  processProgram({
+    name: "Sidekiq",
+    perCut: { lost: 2, repeated: 1 },
+    bearsRestarts: true,
+    needs: ["ruby-sidekiq", ["ruby", "-e", "require 'sidekiq'"]],
+    worker: ["sidekiq", "--require", "./sidekiq_app.rb", "--concurrency", "2"],
+    producer: ["ruby", "sidekiq_app.rb"],
+  }),
+];

@@ -1,0 +1,126 @@
+// What users of job queues report of Redis and of its look-alikes, apart from failovers: scripts
+// that move a whole backlog at once, scripts in transactions, and scripts that a server has forgotten.
+import Bull from "bull";
+import { FlowProducer, Queue, Worker } from "bullmq";
+import type { Redis } from "ioredis";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { connect } from "../../src/sdk/index.js";
+import { eventually } from "../eventually.js";
+import { type OneDoor, startOneDoor } from "../redis/one-door.js";
+import { allPrograms, createQueueDatabase, queueDatabase } from "./all-programs.js";
+import { JobLedger } from "./job-ledger.js";
+import type { RedisAddress } from "./program.js";
+
+let door: OneDoor;
+let redis: Redis;
+let connection: RedisAddress;
+beforeAll(async () => {
+  door = await startOneDoor();
+  await using sdk = await connect({ endpoints: [door.endpoint], shared: false });
+  await createQueueDatabase(sdk);
+  connection = { host: "127.0.0.1", port: door.proxy, db: queueDatabase };
+  redis = door.client({ db: queueDatabase });
+});
+afterAll(() => door[Symbol.asyncDispose]());
+
+describe.concurrent("each program", () => {
+  for (const program of allPrograms) {
+    // It blocks this process, so it comes before the node starts.
+    const missing = program.missing?.();
+    it(`does every job once: ${program.name}`, async ({ expect, skip }) => {
+      if (missing !== undefined) skip(`${missing} is not installed`);
+      await using ledger = new JobLedger(program, connection);
+      const account = ledger.beginStage();
+      await ledger.produce(1, () => account.added < 12);
+      await eventually(() => expect([...account.open], account.errors.join("\n")).toEqual([]));
+      await ledger.verify();
+    });
+  }
+});
+
+describe("a backlog", () => {
+  it("is promoted and removed by one script each, although a job has six keys", async () => {
+    const queue = new Queue("backlog", { connection });
+    const worker = new Worker("backlog", null, { connection, autorun: false });
+    try {
+      const job = { name: "late", data: {}, opts: { delay: 1 } };
+      await queue.addBulk(Array.from({ length: 800 }, () => job));
+      await eventually(async () => expect(await worker.getNextJob("token")).toBeDefined());
+      await eventually(async () => expect(await queue.getDelayedCount()).toBe(0));
+      await queue.obliterate({ force: true });
+      expect(await redis.keys("bull:backlog:[0-9]*")).toEqual([]);
+    } finally {
+      await Promise.all([worker.close(true), queue.close()]);
+    }
+  });
+
+  it("may take more instructions than scripts of other databases", async () => {
+    const script = "local sum = 0 for i = 1, 150000 do sum = sum + 1 end return sum";
+    expect(await redis.eval(script, 0)).toBe(150_000);
+    await expect(door.client().eval(script, 0)).rejects.toThrow("250000 instructions");
+    await expect(redis.eval("while true do end", 0)).rejects.toThrow("has had no effect");
+  });
+});
+
+describe("scripts in a transaction", () => {
+  const push = "return redis.call('RPUSH', KEYS[1], ARGV[1])";
+
+  it("are one step, so that a waiting worker sees all their jobs or none", async () => {
+    const taken = door.client({ db: queueDatabase }).call("BLMPOP", 0, 1, "l", "LEFT", "COUNT", 9);
+    await eventually(async () => expect(await redis.info()).toContain("blocked_clients:1\r"));
+    const transaction = redis.multi().eval(push, 1, "l", "a").ping().rpush("l", "b");
+    const replies = await transaction.eval(push, 1, "l", "c").exec();
+    expect(replies?.map(([, reply]) => reply)).toEqual([1, "PONG", 2, 3]);
+    expect(await taken).toEqual(["l", ["a", "b", "c"]]);
+  });
+
+  it("do not undo each other when one fails, or is unknown", async () => {
+    for (const wrong of [
+      ["eval", "error('no')"],
+      ["evalsha", "0".repeat(40)],
+    ] as const) {
+      const commands = [
+        ["eval", push, 1, "m", "a"],
+        [...wrong, 1, "m"],
+        ["del", "m"],
+      ];
+      const replies = await redis.multi(commands).exec();
+      expect(replies?.map(([error, reply]) => (error ? "error" : reply))).toEqual([1, "error", 1]);
+    }
+  });
+
+  it("heed the keys that their client watches", async () => {
+    await redis.watch("w");
+    expect(await redis.multi().eval(push, 1, "n", "a").exec()).toEqual([[null, 1]]);
+    await redis.watch("w");
+    await door.client({ db: queueDatabase }).set("w", "changed");
+    expect(await redis.multi().eval(push, 1, "n", "b").exec()).toBeNull();
+    expect(await redis.llen("n")).toBe(1);
+  });
+
+  it("add a flow, and a bulk that is too long for one step", async () => {
+    const flows = new FlowProducer({ connection });
+    const bulk = new Bull("bulk", { redis: connection });
+    try {
+      const child = { name: "child", queueName: "parts" };
+      const flow = await flows.add({ name: "all", queueName: "whole", children: [child, child] });
+      expect(await flow.job.getState()).toBe("waiting-children");
+      await bulk.addBulk(Array.from({ length: 300 }, () => ({ data: {} })));
+      expect(await bulk.getWaitingCount()).toBe(300);
+    } finally {
+      await Promise.all([flows.close(), bulk.close()]);
+    }
+  });
+});
+
+it("lets BullMQ go on when its scripts were forgotten", async () => {
+  const queue = new Queue("forgetful", { connection });
+  try {
+    await queue.add("before", {});
+    await redis.script("FLUSH");
+    await queue.add("after", {});
+    expect(await queue.getWaitingCount()).toBe(2);
+  } finally {
+    await queue.close();
+  }
+});

@@ -1,0 +1,138 @@
+// npm run check:queues: real programs keep running while nodes of a real cluster are killed and
+// restarted. None may lose a job, or do one twice, where it would not on Redis.
+
+import { setTimeout as delay } from "node:timers/promises";
+import { namespaceId } from "../../src/model/ids.js";
+import { homeSlotOf } from "../../src/model/one-slot.js";
+import { BenchCluster } from "../bench/cluster.js";
+import { type BenchResult, type BenchWish, runBench, say } from "../bench/command-line.js";
+import { until } from "../eventually.js";
+import { allPrograms, createQueueDatabase, queueDatabase } from "./all-programs.js";
+import { Balancer } from "./balancer.js";
+import { type Account, JobLedger } from "./job-ledger.js";
+import type { Program } from "./program.js";
+
+const nodes = ["n1", "n2", "n3"];
+const pauseMs = 150;
+/** Milliseconds of work before and after a fault. */
+const calmMs = 2000;
+/** Milliseconds without a finished job after which the open ones count as lost. */
+const patienceMs = 30_000;
+
+type Stage = {
+  readonly name: string;
+  /** How often it ends the programs' connections. */
+  readonly cuts: number;
+  /** Whether nodes are asked to stop, and not killed. */
+  readonly isPlanned?: boolean;
+  readonly run: () => Promise<unknown>;
+};
+
+type Row = { readonly stage: Stage; readonly program: Program; readonly account: Account };
+
+const flagOf = ({ name }: Program): string => name.toLowerCase().replace(/^socket\.io, /, "");
+
+async function check({ basePort, only }: BenchWish): Promise<BenchResult> {
+  const programs = allPrograms.filter((program) => only?.has(flagOf(program)) ?? true);
+  const missing = programs.flatMap((program) => program.missing?.() ?? []);
+  if (missing.length > 0) throw new Error(`install ${missing.join(", ")}, or choose with --only`);
+  await using cluster = await BenchCluster.start({ nodes: nodes.length, basePort, shards: 4 });
+  await createQueueDatabase(cluster.client);
+  const portOf = (node: string): number => basePort + 50 + nodes.indexOf(node);
+  const primary = await primaryOf(cluster);
+  const bystander = nodes.find((node) => node !== primary) ?? primary;
+  await using balancer = await Balancer.start([portOf(bystander)]);
+  const address = { host: "127.0.0.1", port: balancer.port, db: queueDatabase };
+  const ledgers = programs.map((program) => new JobLedger(program, address));
+  const restart = async (node: string, how: "kill" | "terminate"): Promise<void> => {
+    const program = cluster.program(node);
+    program[how]();
+    await program.ended();
+    if (how === "kill") await delay(calmMs);
+    program.start();
+    await cluster.untilWhole();
+  };
+  const restartAll = async (how: "kill" | "terminate"): Promise<void> => {
+    balancer.ports = nodes.map(portOf);
+    for (const node of nodes) await restart(node, how);
+  };
+  const stages: Stage[] = [
+    { name: "no fault", cuts: 0, run: () => Promise.resolve() },
+    { name: "kill -9 of the primary", cuts: 0, run: () => restart(primary, "kill") },
+    {
+      name: "rolling restart",
+      cuts: nodes.length,
+      isPlanned: true,
+      run: () => restartAll("terminate"),
+    },
+    { name: "kill -9 of each node", cuts: nodes.length, run: () => restartAll("kill") },
+    { name: "no fault any more", cuts: 0, run: () => Promise.resolve() },
+  ];
+  const rows: Row[] = [];
+  try {
+    for (const stage of stages) rows.push(...(await runStage(stage, ledgers)));
+    const text = rows.map(lineOf).join("\n");
+    if (rows.some(isBroken)) throw new Error(`a promise was broken:\n${text}`);
+    for (const ledger of ledgers) await ledger.verify();
+    return { versions: {}, text, record: { rows: rows.map(recordOf) } };
+  } finally {
+    await Promise.all(ledgers.map((ledger) => ledger[Symbol.asyncDispose]()));
+  }
+}
+
+/** The node that leads the one shard of the queues. */
+async function primaryOf({ client }: BenchCluster): Promise<string> {
+  // The id of a namespace is the version of its first config.
+  const slot = homeSlotOf(namespaceId((await client.admin.namespace("jobs")).configVersion));
+  const records = (await client.admin.shards()).map(({ record }) => record);
+  const home = records.find(({ slots }) => slots.lo <= slot && slot <= slots.hi);
+  if (home?.primary === undefined) throw new Error(`slot ${slot} has no primary`);
+  return home.primary.node;
+}
+
+async function runStage(stage: Stage, ledgers: readonly JobLedger[]): Promise<Row[]> {
+  say(stage.name);
+  const rows = ledgers.map((one) => ({ stage, program: one.program, account: one.beginStage() }));
+  let isOver = false;
+  const producing = ledgers.map((ledger) => ledger.produce(pauseMs, () => !isOver));
+  for (const { program, account } of rows) {
+    await until(`${program.name} does jobs`, () => account.added - account.open.size >= 3);
+  }
+  await stage.run();
+  await delay(calmMs);
+  isOver = true;
+  await Promise.all(producing);
+  const open = (): number => rows.reduce((sum, { account }) => sum + account.open.size, 0);
+  for (let [before, since] = [open(), performance.now()]; open() > 0; await delay(100)) {
+    if (open() < before) [before, since] = [open(), performance.now()];
+    if (performance.now() - since > patienceMs) break;
+  }
+  for (const row of rows) {
+    for (const error of new Set(row.account.errors)) say(`  ${row.program.name}: ${error}`);
+    say(lineOf(row));
+  }
+  return rows;
+}
+
+function isBroken({ stage: { cuts, isPlanned }, program, account }: Row): boolean {
+  if (account.repeated > cuts * program.perCut.repeated) return true;
+  if (cuts > 0 && program.isSubscriber === true) return false;
+  if (isPlanned === true && program.bearsRestarts === true) return account.open.size > 0;
+  return account.open.size > cuts * program.perCut.lost;
+}
+
+function recordOf({ stage, program, account }: Row) {
+  const { added, unsure, repeated, open, errors } = account;
+  const counts = { added, unsure, lost: open.size, repeated, errors: errors.length };
+  return { stage: stage.name, program: program.name, ...counts };
+}
+
+function lineOf(row: Row): string {
+  const { stage, program, ...counts } = recordOf(row);
+  const cells = Object.entries(counts).map(([name, count]) => `${`${count}`.padStart(5)} ${name}`);
+  return `${stage.padEnd(24)}${program.padEnd(20)}${cells.join("")}${isBroken(row) ? "  ✗" : ""}`;
+}
+
+// Socket.IO does not await what it publishes. Such a message then counts as lost.
+process.on("unhandledRejection", (error) => say(`unhandled: ${String(error)}`));
+runBench("check:queues", check, allPrograms.map(flagOf));
