@@ -9,8 +9,8 @@ import type { Program } from "./program.js";
 
 const concurrency = 4;
 /** A job whose reply was lost with a connection is found again sooner than by default. */
-const stalling = { lockDuration: 10_000, stalledInterval: 2000, maxStalledCount: 100 };
-const repeatMs = 500;
+const stalling = { lockDuration: 15_000, stalledInterval: 5000, maxStalledCount: 100 };
+const repeatMs = 2000;
 
 type Task = { readonly job: number };
 

@@ -56,7 +56,7 @@ export class JobLedger implements AsyncDisposable {
         account.errors.push(String(error));
       }
       // A busy machine gets fewer.
-      await delay(pauseMs * (1 + Math.min(account.open.size, 20)));
+      await delay(pauseMs * 2 ** Math.min(account.open.size, 7));
     }
   }
 

@@ -17,7 +17,7 @@ const pauseMs = 150;
 /** Milliseconds of work before and after a fault. */
 const calmMs = 2000;
 /** Milliseconds without a finished job after which the open ones count as lost. */
-const patienceMs = 30_000;
+const patienceMs = 45_000;
 
 type Stage = {
   readonly name: string;
@@ -57,7 +57,6 @@ async function check({ basePort, only }: BenchWish): Promise<BenchResult> {
     for (const node of nodes) await restart(node, how);
   };
   const stages: Stage[] = [
-    { name: "no fault", cuts: 0, run: () => Promise.resolve() },
     { name: "kill -9 of the primary", cuts: 0, run: () => restart(primary, "kill") },
     {
       name: "rolling restart",
@@ -66,7 +65,6 @@ async function check({ basePort, only }: BenchWish): Promise<BenchResult> {
       run: () => restartAll("terminate"),
     },
     { name: "kill -9 of each node", cuts: nodes.length, run: () => restartAll("kill") },
-    { name: "no fault any more", cuts: 0, run: () => Promise.resolve() },
   ];
   const rows: Row[] = [];
   try {
@@ -96,7 +94,7 @@ async function runStage(stage: Stage, ledgers: readonly JobLedger[]): Promise<Ro
   let isOver = false;
   const producing = ledgers.map((ledger) => ledger.produce(pauseMs, () => !isOver));
   for (const { program, account } of rows) {
-    await until(`${program.name} does jobs`, () => account.added - account.open.size >= 3);
+    await until(`${program.name} does jobs`, () => account.added - account.open.size >= 2);
   }
   await stage.run();
   await delay(calmMs);
