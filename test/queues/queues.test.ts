@@ -124,3 +124,8 @@ it("lets BullMQ go on when its scripts were forgotten", async () => {
     await queue.close();
   }
 });
+
+it("tells queues that their database evicts nothing", async () => {
+  expect(await redis.info("memory")).toContain("maxmemory_policy:noeviction\r");
+  expect(await door.client().info("memory")).toContain("maxmemory_policy:allkeys-lfu\r");
+});

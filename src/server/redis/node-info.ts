@@ -52,8 +52,13 @@ export class NodeInfo {
    * The sections that were asked for; without names, all that Redis tells by default.
    * @param items items of the whole cluster by namespace, for clients that take it for one server;
    * undefined = the client came by the cluster port, and asks each node
+   * @param ofDatabase fields that are otherwise in the client's database
    */
-  text(names: readonly string[], items: ReadonlyMap<string, number> | undefined): string {
+  text(
+    names: readonly string[],
+    items: ReadonlyMap<string, number> | undefined,
+    ofDatabase: Readonly<Record<string, string>> = {},
+  ): string {
     const wanted = new Set(names.map((name) => name.toLowerCase()));
     const isAll = ["all", "default", "everything"].some((name) => wanted.has(name));
     const sections = Object.entries(this.#sections(items)).filter(
@@ -61,7 +66,9 @@ export class NodeInfo {
     );
     return sections
       .map(([name, fields]) => {
-        const lines = Object.entries(fields).map(([field, value]) => `${field}:${value}\r\n`);
+        const lines = Object.entries(fields).map(([field, value]) => {
+          return `${field}:${ofDatabase[field] ?? value}\r\n`;
+        });
         return `# ${name}\r\n${lines.join("")}`;
       })
       .join("\r\n");

@@ -217,7 +217,9 @@ export const serverCommands = clientCommands("server", {
       serve: async (client, words) => {
         const { info, keyspace } = client.services;
         const items = client.kind === "cluster" ? undefined : await keyspace.sizes();
-        return { kind: "text", text: info.text(words.slice(1).map(textOf), items) };
+        // Job queues warn of any other policy.
+        const own = keyspace.evicts(client.namespace) ? {} : { maxmemory_policy: "noeviction" };
+        return { kind: "text", text: info.text(words.slice(1).map(textOf), items, own) };
       },
     },
   ],
