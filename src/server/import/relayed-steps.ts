@@ -44,6 +44,7 @@ function questionOf(step: RelayedStep): RelayQuestion {
   if (work.kind === "marks") return work;
   const rest = { kind: "commands", version, key, watched, written, isRead: step.isRead } as const;
   if (work.kind === "commands") return { ...rest, commands: work.commands };
+  if (work.kind === "mixed") throw new Error("unreachable: scripts are relayed one by one");
   if (work.kind === "part") return { ...rest, commands: [work.command] };
   const { source, keys, args, isRead } = work;
   const head = [utf8(isRead ? "EVAL_RO" : "EVAL"), source, utf8(String(keys.length))];

@@ -118,7 +118,8 @@ async function execWithScripts(
   const { namespace, tracker, services } = client;
   const scripts = queued.filter(({ command }) => isScript(command)).length;
   if (scripts > scriptsTogetherMax || tracker !== undefined) return undefined;
-  if (services.data.options.clusterVersion() < mixedSince) return undefined;
+  const { clusterVersion, imports } = services.data.options;
+  if (clusterVersion() < mixedSince || imports.relays(namespace)) return undefined;
   const slotOf = slotsFor(client);
   const onItems = queued.filter(({ command }) => !isIndependent(command));
   const [key] = onItems.flatMap(({ command, words }) => keysOf(command, words));
