@@ -26,7 +26,7 @@ function persistently<T>(act: () => Promise<T>): Promise<T> {
 }
 
 /** Bull also calls a job failed that is done, if its reply to that is the error of a failover. */
-function reasonsOf(jobs: readonly { readonly failedReason?: string }[]): string[] {
+function reasonsOf(jobs: readonly { readonly failedReason?: string | undefined }[]): string[] {
   return jobs
     .map(({ failedReason = "" }) => failedReason)
     .filter((reason) => !/^(CLUSTERDOWN|INDETERMINATE|TIMEOUT|TRYAGAIN) /.test(reason));
