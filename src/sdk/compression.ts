@@ -1,0 +1,160 @@
+// A codec that compresses the large values of another one. A compressed value has a head that no
+// text begins with, so values that were written without it stay readable:
+//
+//   0 the mark F5 48 46 5A   4 the algorithm   5 the length when unpacked (u32, little-endian)
+
+import * as zlib from "node:zlib";
+import { CacheError } from "../model/cache-error.js";
+import type { Codec } from "./codec.js";
+
+/** `zstd` needs Node.js 22.15 in every process that reads or writes the values. */
+export type CompressionAlgorithm = "brotli" | "deflate" | "zstd";
+
+export type CompressionOptions = {
+  /** For writing; all are read. Default: `brotli`. */
+  readonly algorithm?: CompressionAlgorithm | undefined;
+  /**
+   * Smaller values are stored as they are. Default: 1024. With `Infinity` nothing is compressed but
+   * everything is read: deploy that first while other processes have no such codec yet.
+   */
+  readonly minBytes?: number | undefined;
+  /** The largest value when unpacked. A larger one is neither written nor read. Default: 64 MiB. */
+  readonly maxBytes?: number | undefined;
+};
+
+type Method = {
+  /** Its number in the head. */
+  readonly id: number;
+  readonly pack: (plain: Uint8Array) => Uint8Array;
+  readonly unpack: (packed: Uint8Array, bounds: { maxOutputLength: number }) => Uint8Array;
+};
+
+/** Newer versions of Node.js have these. */
+type Zstd = { zstdCompressSync?: Method["pack"]; zstdDecompressSync?: Method["unpack"] };
+
+/** No UTF-8 has the byte F5. */
+const mark = [0xf5, 0x48, 0x46, 0x5a];
+const headBytes = mark.length + 5;
+/** Instead of an algorithm: a value that is not compressed, but happens to begin with the mark. */
+const verbatim = 0;
+/** Compression must save this part. Nodes round sizes up by as much. */
+const savedPartMin = 1 / 8;
+const usual = { minBytes: 1024, maxBytes: 64 * 2 ** 20 };
+
+// The levels are fast ones, since the application waits: brotli's default takes 100 times as long.
+const methods: Readonly<Record<CompressionAlgorithm, Method>> = {
+  brotli: {
+    id: 1,
+    pack: (plain) => {
+      const { BROTLI_PARAM_QUALITY: quality, BROTLI_PARAM_SIZE_HINT: size } = zlib.constants;
+      return zlib.brotliCompressSync(plain, { params: { [quality]: 2, [size]: plain.length } });
+    },
+    unpack: (packed, bounds) => zlib.brotliDecompressSync(packed, bounds),
+  },
+  deflate: {
+    id: 2,
+    pack: (plain) => zlib.deflateSync(plain, { level: 3 }),
+    unpack: (packed, bounds) => zlib.inflateSync(packed, bounds),
+  },
+  zstd: {
+    id: 3,
+    pack: (plain) => zstd("zstdCompressSync")(plain),
+    unpack: (packed, bounds) => zstd("zstdDecompressSync")(packed, bounds),
+  },
+};
+
+/**
+ * The codec with compression of the values that are large enough and shrink by an eighth or more.
+ * Create it once: the near cache tells codecs apart by identity.
+ * @throws {CacheError} INVALID_ARGUMENT for a wrong option, and for `zstd` where Node.js lacks it
+ */
+export function compressed<Value>(
+  codec: Codec<Value>,
+  options: CompressionOptions = {},
+): Codec<Value> {
+  const { algorithm = "brotli", minBytes = usual.minBytes, maxBytes = usual.maxBytes } = options;
+  if (typeof codec?.encode !== "function")
+    throw invalid("compressed needs a codec, such as json()");
+  if (!Object.hasOwn(methods, algorithm)) {
+    throw invalid(`algorithm is brotli, deflate or zstd, not ${String(algorithm)}`);
+  }
+  if (typeof minBytes !== "number" || !(minBytes >= 0))
+    throw invalid("minBytes is a number from 0");
+  if (!Number.isInteger(maxBytes) || maxBytes < 1 || maxBytes >= 2 ** 31) {
+    throw invalid("maxBytes is a whole number from 1 to below 2 GiB");
+  }
+  if (algorithm === "zstd") zstd("zstdCompressSync");
+  const method = methods[algorithm];
+  return {
+    encode(value) {
+      const plain = codec.encode(value);
+      // The caller says what is wrong with anything else.
+      if (!ArrayBuffer.isView(plain) || plain.BYTES_PER_ELEMENT !== 1) return plain;
+      if (plain.length > maxBytes) {
+        const text = `the value has ${plain.length} bytes; the codec's maxBytes is ${maxBytes}`;
+        throw new CacheError("ITEM_TOO_LARGE", text);
+      }
+      const packed = plain.length >= minBytes ? method.pack(plain) : plain;
+      if (headBytes + packed.length <= plain.length * (1 - savedPartMin)) {
+        return withHead(packed, { id: method.id, length: plain.length });
+      }
+      return isMarked(plain, 0, plain.length)
+        ? withHead(plain, { id: verbatim, length: plain.length })
+        : plain;
+    },
+    decode: (stored) =>
+      codec.decode(isMarked(stored, 0, stored.length) ? unpacked(stored, maxBytes) : stored),
+    decodeRange(frame, from, to) {
+      if (isMarked(frame, from, to))
+        return codec.decode(unpacked(frame.subarray(from, to), maxBytes));
+      if (codec.decodeRange !== undefined) return codec.decodeRange(frame, from, to);
+      return codec.decode(new Uint8Array(frame.subarray(from, to)));
+    },
+  };
+}
+
+function isMarked(bytes: Uint8Array, from: number, to: number): boolean {
+  return to - from >= headBytes && mark.every((byte, at) => bytes[from + at] === byte);
+}
+
+function withHead(body: Uint8Array, head: { id: number; length: number }): Uint8Array {
+  const stored = new Uint8Array(headBytes + body.length);
+  stored.set([...mark, head.id]);
+  new DataView(stored.buffer).setUint32(mark.length + 1, head.length, true);
+  stored.set(body, headBytes);
+  return stored;
+}
+
+/** The result has memory of its own. @throws {Error} naming what is wrong with the value */
+function unpacked(stored: Uint8Array, maxBytes: number): Uint8Array {
+  const id = stored[mark.length];
+  const length = new DataView(stored.buffer, stored.byteOffset).getUint32(mark.length + 1, true);
+  const body = stored.subarray(headBytes);
+  if (length > maxBytes)
+    throw new Error(`unpacked it has ${length} bytes; maxBytes is ${maxBytes}`);
+  const method = Object.values(methods).find((one) => one.id === id);
+  if (method === undefined && id !== verbatim) {
+    throw new Error(`it was compressed by algorithm ${id}, which this client does not know`);
+  }
+  let plain: Uint8Array;
+  try {
+    // The head may lie, so it is also the bound.
+    plain = method?.unpack(body, { maxOutputLength: Math.max(1, length) }) ?? body;
+  } catch (cause) {
+    if (cause instanceof CacheError) throw new Error(cause.message, { cause });
+    throw new Error("it is compressed, but damaged", { cause });
+  }
+  if (plain.length !== length) throw new Error("it is compressed, but damaged");
+  return new Uint8Array(plain);
+}
+
+/** Looked up by name, so that bundlers do not miss an export that older versions lack. */
+function zstd<Name extends keyof Zstd>(name: Name): NonNullable<Zstd[Name]> {
+  const method = (zlib as Zstd)[name];
+  if (method !== undefined) return method;
+  throw invalid(`zstd needs Node.js 22.15 or newer, and this is ${process.version}; use brotli`);
+}
+
+function invalid(text: string): CacheError {
+  return new CacheError("INVALID_ARGUMENT", text);
+}
