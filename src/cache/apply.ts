@@ -24,6 +24,7 @@ import type {
   TouchRecord,
 } from "../model/data-record.js";
 import type { NamespaceId, Sequence, ShardTime } from "../model/ids.js";
+import { neverFresh } from "./expirations.js";
 import type { LoadLeases } from "./load-leases.js";
 import type { Namespace } from "./namespace.js";
 import type { NewItem } from "./node-memory.js";
@@ -32,7 +33,6 @@ import { pagesWritten } from "./page-edits.js";
 import { positionOf } from "./position.js";
 import type { ShardState } from "./shard-state.js";
 import { SoftStamps } from "./soft-stamps.js";
-import { neverFresh } from "./stale.js";
 import { dirtyContent, dirtyRowOf } from "./write/behind.js";
 
 export type ApplyContext = {
@@ -281,6 +281,7 @@ function applyDelete(state: ShardState, record: DeleteRecord, sequence: Sequence
   else if (item !== none) state.take(item, false);
   const position = positionOf(record.namespace, record.key);
   state.keyStamps.raise(position, sequence);
+  state.used(record.namespace)?.sampler?.deleted(position);
   state.leases.end(position);
 }
 
@@ -300,6 +301,7 @@ function applySoftenKey(state: ShardState, record: SoftenKeyRecord, context: App
   }
   const position = positionOf(record.namespace, record.key);
   state.keyStamps.raise(position, context.sequence);
+  state.used(record.namespace)?.sampler?.deleted(position);
   state.leases.end(position);
 }
 

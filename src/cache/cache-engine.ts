@@ -72,6 +72,7 @@ export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine
       return memory.budgets.crowded.size > 0;
     },
     endCrowding: () => memory.budgets.settle(),
+    curves: memory.samplers,
     past: () => past.all(),
     bytesUsed: () => memory.bytes,
     bytesHeld: () => memory.heldBytes,

@@ -4,6 +4,12 @@
 
 import type { Sequence, ShardTime } from "../model/ids.js";
 
+/**
+ * The expiry of a negative entry. It is before every real expiry, since a shard's time begins at 1.
+ * So no read hits the entry, and its grace tells how long it is valid.
+ */
+export const neverFresh = 1 as ShardTime;
+
 /** The most records remembered until they are acknowledged. Later ones replace the last. */
 const pendingMax = 64;
 

@@ -6,7 +6,7 @@
 //   0 colder   1 hotter                        the policy's neighbours
 //   2 version, low half                        3 expires, low half
 //   4 owner 18 | key length 7 | expires high 7
-//   5 value length 9 | epoch 6 | stamp back 7 | policy's mark 8 | two flags
+//   5 value length 9 | epoch 6 | stamp back 6 | read 1 | policy's mark 8 | two flags
 //
 // "epoch" is a code for the version's high half (epoch-codes.ts), and "stamp back" the difference
 // from the stamp to the version. If one of them does not fit, the extras have both. A key length of
@@ -67,7 +67,8 @@ export const ownersMax = 2 ** (32 - ownerShift) - 1;
 const valueShift = 23;
 const epochShift = 17;
 const epochMask = 2 ** 6 - 1;
-const backShift = 10;
+const backShift = 11;
+const readBit = 1 << 10;
 const markShift = 2;
 const markMask = 0xff << markShift;
 const insyncBit = 2;
@@ -286,6 +287,15 @@ export class ItemLayout implements ItemAccess {
     const words = this.#words[item >>> regionShift]!;
     const at = ((item & slotMask) << 1) + 5;
     words[at] = (words[at]! & ~markMask) | (mark << markShift);
+  }
+
+  /** Whether this copy has answered a read of the item since it was written. */
+  wasRead(item: Handle): boolean {
+    return (this.#word(item, 5) & readBit) !== 0;
+  }
+
+  noteRead(item: Handle): void {
+    this.#words[item >>> regionShift]![((item & slotMask) << 1) + 5]! |= readBit;
   }
 
   version(item: Handle): Sequence {

@@ -4,7 +4,7 @@
 import { assert } from "../base/assert.js";
 import type { ValueOf } from "../base/shape.js";
 import type { namespaceSettings } from "../model/data-record.js";
-import type { NamespaceId, Sequence } from "../model/ids.js";
+import type { NamespaceId, Sequence, ShardTime } from "../model/ids.js";
 import type { StoredConfig } from "../model/namespace-config.js";
 import {
   countNames,
@@ -13,9 +13,11 @@ import {
   noCounts,
 } from "../model/namespace-stats.js";
 import type { ResolvedNamespace } from "../model/shard-store.js";
+import type { CurveSampler } from "./curve/curve-sampler.js";
 import type { ItemLayout } from "./item-layout.js";
+import { LargeSizes } from "./large-sizes.js";
 import type { NodeMemory } from "./node-memory.js";
-import type { Handle } from "./order/item-access.js";
+import { type Handle, none } from "./order/item-access.js";
 import { LiveOrder } from "./order/live-order.js";
 import { seedOf } from "./position.js";
 import { type Amount, Budget, shardBytesMax, shareOf } from "./shared-budget.js";
@@ -63,6 +65,7 @@ export class Namespace {
   items = 0;
   /** Σ footprint. */
   bytes = 0;
+  readonly large = new LargeSizes();
   /** Counters since the copy was opened. Present contents are counted separately. */
   readonly counts: { -readonly [name in keyof NamespaceCounts]: number } = { ...noCounts };
   /** The recent duration of loads in ms, as far as this copy was the primary; 0 = unknown. */
@@ -162,6 +165,32 @@ export class Namespace {
     const stamp = this.#items.stamp(item);
     if (stamp >= soft.newest) return undefined;
     return soft.of(stamp, this.#items.isTagged(item) ? this.#items.tags(item) : []);
+  }
+
+  /** Whether an invalidation has affected values with this stamp and these tags. */
+  isOutdated(stamp: number, tags: readonly string[]): boolean {
+    const isKilled = stamp < this.stamps.newest && this.stamps.tooLateFor(stamp, tags) !== 0;
+    return isKilled || this.soft.of(stamp, tags) !== undefined;
+  }
+
+  /** Finds out what another size would bring, as long as this copy leads the shard. */
+  get sampler(): CurveSampler | undefined {
+    const { budget } = this;
+    if (budget.sampler !== undefined || !budget.isCommon || !this.evicts) return budget.sampler;
+    return this.#memory.samplers.attach(budget, this.#settings);
+  }
+
+  /** Counts a read that has found a live item, and tells the policy. */
+  countHit(item: Handle, position: number, now: ShardTime): void {
+    this.order.hit(item);
+    this.counts.hits++;
+    this.#items.noteRead(item);
+    this.sampler?.read(this, position, item, now);
+  }
+
+  countMiss(position: number, now: ShardTime): void {
+    this.counts.misses++;
+    this.sampler?.read(this, position, none, now);
   }
 
   /** The largest footprint that an item may have here, or one with pages. */

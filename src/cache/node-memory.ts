@@ -3,6 +3,7 @@
 
 import { assert } from "../base/assert.js";
 import type { NamespaceId, Sequence } from "../model/ids.js";
+import { CurveSamplers } from "./curve/curve-samplers.js";
 import type { PositionIndex } from "./index/position-index.js";
 import type { ItemContent } from "./item-extras.js";
 import { ItemLayout, ownersMax } from "./item-layout.js";
@@ -76,6 +77,7 @@ export class NodeMemory {
   copies = 0;
   readonly tags = new TagNames();
   readonly budgets = new CommonBudgets();
+  readonly samplers: CurveSamplers;
   readonly #arena: Arena;
   readonly #arenaBytesMax: number;
   /** The present limit for `bytes`. */
@@ -103,6 +105,7 @@ export class NodeMemory {
     this.#arenaBytesMax = options.bytesMax ?? Number.POSITIVE_INFINITY;
     this.#bytesMax = this.#arenaBytesMax * itemsPart;
     this.layout = new ItemLayout(this.#arena);
+    this.samplers = new CurveSamplers(this.layout);
   }
 
   /** The memory held for items and tags, free space included. */

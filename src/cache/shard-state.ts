@@ -74,6 +74,8 @@ export class ShardState {
   counts = true;
   /** Whether this copy leads the shard, so that its items count in the node's common budgets. */
   leads = false;
+  /** The last record before it began to lead. Another copy answered the reads until then. */
+  ledSince = 0 as Sequence;
   /** The items still to be divided after a split of this shard, or of the one it came from. */
   splitItems: UndividedItems | undefined = undefined;
   /** By the number that marks a namespace's items. */
@@ -215,10 +217,12 @@ export class ShardState {
       if (this.isPage(namespace, item)) return;
       if (this.asked) namespace.order.insert(item);
       else namespace.order.adopt(item, 1);
+      namespace.sampler?.written(namespace, position, item, writtenAt);
     } else {
       const item = this.#replace(namespace, present, key, position, fields, version);
       if (this.isPage(namespace, item)) return;
       namespace.order.hit(item);
+      namespace.sampler?.written(namespace, position, item, writtenAt);
     }
     this.asked = false;
   }
@@ -242,8 +246,10 @@ export class ShardState {
 
   touch(namespace: Namespace, item: Handle, expiresAt: ShardTime): void {
     this.items.setExpiresAt(item, expiresAt);
-    this.index.expiresAt(this.items.keyHash(item), item, this.items.endsAt(item));
+    const position = this.items.keyHash(item);
+    this.index.expiresAt(position, item, this.items.endsAt(item));
     namespace.order.hit(item);
+    namespace.sampler?.touched(position, expiresAt);
   }
 
   /** Removes an item. `evicted` tells the policy that it made room. */
@@ -505,11 +511,12 @@ export class ShardState {
       this.pages.entered(namespace, this.items.key(item), leftAt);
       return;
     }
-    this.#account(namespace, 1, this.items.bytes(item));
+    this.#account(namespace, position, 0, this.items.bytes(item));
   }
 
   #leave(namespace: Namespace, item: Handle, evicted: boolean): void {
-    this.index.remove(this.items.keyHash(item), item);
+    const position = this.items.keyHash(item);
+    this.index.remove(position, item);
     if (this.isPage(namespace, item)) {
       this.pages.left(this.items.key(item));
       return;
@@ -517,7 +524,7 @@ export class ShardState {
     const pages = this.#pagesOf(item);
     if (pages !== undefined) this.pages.release(pages, this.items.key(item), this.last);
     namespace.order.remove(item, evicted);
-    this.#account(namespace, -1, -this.items.bytes(item));
+    this.#account(namespace, position, this.items.bytes(item), 0);
   }
 
   #pagesOf(item: Handle): PagesOf | undefined {
@@ -561,12 +568,15 @@ export class ShardState {
     }
     const grown = items.bytes(item) - before;
     if (grown !== 0) namespace.order.grew(item, grown);
-    this.#account(namespace, 0, grown);
+    this.#account(namespace, position, before, before + grown);
     return item;
   }
 
-  #account(namespace: Namespace, items: number, bytes: number): void {
-    namespace.grow(items, bytes);
+  /** An item has another footprint. 0 = it was not there, or is gone. */
+  #account(namespace: Namespace, position: number, before: number, after: number): void {
+    const bytes = after - before;
+    namespace.grow(Math.sign(after) - Math.sign(before), bytes);
+    namespace.large.change(position, before, after);
     this.memory.bytes += bytes;
     if (bytes > 0) this.suspect(namespace);
   }

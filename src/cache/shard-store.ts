@@ -10,6 +10,7 @@ import type {
   SetRecord,
 } from "../model/data-record.js";
 import type { NamespaceId, Sequence, ShardId, ShardTime } from "../model/ids.js";
+import type { SampledItem, Steps } from "../model/item-sample.js";
 import type { NamespaceStats } from "../model/namespace-stats.js";
 import { isPageKey } from "../model/page-key.js";
 import { type PlainSet, PlainSetRecord } from "../model/plain-set.js";
@@ -28,6 +29,7 @@ import {
   type MutationRequest,
   type ReadResult,
   type ResolvedNamespace,
+  type SampleWish,
   type ShardStore,
   type WalkChunk,
   walkEnd,
@@ -43,6 +45,7 @@ import type { NodeMemory } from "./node-memory.js";
 import { type Handle, none } from "./order/item-access.js";
 import type { PastCounts } from "./past-counts.js";
 import { positionOf } from "./position.js";
+import { sampleItems } from "./sample-items.js";
 import { ShardState } from "./shard-state.js";
 import { SplitItems } from "./split-items.js";
 import { isRefreshDue, refreshLoadsMax, staleness } from "./stale.js";
@@ -110,18 +113,19 @@ export class CacheShardStore implements ShardStore {
     if (item === none || !this.#state.isLive(namespace, item, now)) {
       // ⚑ miss-waits-for-copies
       out.reveals = this.#state.revealedByMiss(namespace, position, item);
-      namespace.counts.misses++;
+      namespace.countMiss(position, now);
       return false;
     }
-    namespace.order.hit(item);
-    namespace.counts.hits++;
+    namespace.countHit(item, position, now);
     this.#fill(out, item);
     return true;
   }
 
   uncount(id: NamespaceId, isHit: boolean): void {
     const namespace = this.#state.namespace(id);
-    if (namespace !== undefined) namespace.counts[isHit ? "hits" : "misses"]--;
+    if (namespace === undefined) return;
+    namespace.counts[isHit ? "hits" : "misses"]--;
+    namespace.sampler?.uncount(isHit);
   }
 
   tagsOf(name: KeyName): readonly string[] {
@@ -144,6 +148,12 @@ export class CacheShardStore implements ShardStore {
     namespace.counts.misses--;
     namespace.counts[found]++;
     namespace.order.hit(item);
+    this.#state.items.noteRead(item);
+    // A stale value is loaded again, so it stays a miss for the curve.
+    if (found === "negative") {
+      namespace.sampler?.uncount(false);
+      namespace.sampler?.read(namespace, this.#state.items.keyHash(item), item, now);
+    }
     this.#fill(out, item);
     return found;
   }
@@ -327,6 +337,19 @@ export class CacheShardStore implements ShardStore {
     return keysFrom(this.#state, namespace, from, query, now);
   }
 
+  *sample(wish: SampleWish): Steps<ReadonlyMap<NamespaceId, readonly SampledItem[]>> {
+    const state = this.#state;
+    const steps = sampleItems(state, wish);
+    // After a split or a full catch-up, this state no longer knows which tags were invalidated. It
+    // would mark killed items as survivors.
+    while (this.#state === state && state.leads) {
+      const step = steps.next();
+      if (step.done === true) return step.value;
+      yield;
+    }
+    return new Map();
+  }
+
   copyOf(name: KeyName): ItemCopy | undefined {
     const item = this.#find(name);
     if (item === none || this.#state.isDead(this.#state.ownerOf(item), item)) return undefined;
@@ -367,6 +390,7 @@ export class CacheShardStore implements ShardStore {
     this.#state.counts = leads;
     if (leads === this.#state.leads) return;
     this.#state.leads = leads;
+    this.#state.ledSince = this.#state.last;
     this.#state.chooseBudgets();
   }
 
@@ -413,6 +437,7 @@ export class CacheShardStore implements ShardStore {
       store.#state.dirty = left.dirty.within(slots);
       store.#state.counts = left.counts;
       store.#state.leads = left.leads;
+      store.#state.ledSince = left.ledSince;
       store.#sweeper.restart();
     }
     // The new owners decide about the undivided items.

@@ -4,6 +4,7 @@
 import type { NamespaceId } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import type { ResolvedNamespace } from "../model/shard-store.js";
+import type { CurveSampler } from "./curve/curve-sampler.js";
 import { sizeClassOf } from "./footprint.js";
 
 /** A shard may have this many times its share, since its copies stand on other nodes. */
@@ -38,6 +39,8 @@ export class Budget {
   wanted = nothing;
   /** Bytes to free although the budget is not full, because the node has no memory left. */
   shortBy = 0;
+  /** Finds out what another size would bring. Only common budgets have one. */
+  sampler: CurveSampler | undefined = undefined;
   /** How many shards use it. */
   #shards = 0;
 

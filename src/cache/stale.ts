@@ -3,15 +3,10 @@
 
 import { mix32 } from "../base/hash.js";
 import type { ShardTime } from "../model/ids.js";
+import { neverFresh } from "./expirations.js";
 import type { Namespace } from "./namespace.js";
 import { type Handle, none } from "./order/item-access.js";
 import type { ShardState } from "./shard-state.js";
-
-/**
- * The expiry of a negative entry. It is before every real expiry, since a shard's time begins at 1.
- * So no read hits the entry, and its grace tells how long it is valid.
- */
-export const neverFresh = 1 as ShardTime;
 
 /** The use of an item that no read hits, at this time. */
 export function staleness(

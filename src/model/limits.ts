@@ -196,6 +196,18 @@ export const limits = {
   meteredRequestsMax: 2048,
   /** Namespaces whose last hour a node remembers: the busiest at each moment. */
   trafficNamespacesMax: 64,
+  /** Namespaces whose hit ratios at other sizes a node simulates. */
+  curvesMax: 64,
+  /** The keys that their largest miniature caches aim at together. */
+  curveKeysMax: 64_000,
+  /** Requests that a node simulates in a second. One of the policy `adaptive` counts as six. */
+  curveWorkPerSecond: 1800,
+  /** Bytes of a key in a sample of items, and of the key of a large item, which people look up. */
+  sampledKeyBytesMax: 256,
+  namedKeyBytesMax: 2 * kib,
+  /** Namespaces in one sample of a node's items, and the largest items that are named of each. */
+  sampledNamespacesMax: 64,
+  largestItemsMax: 10,
   /** The most events that a rate limit lets pass within its period. */
   limitMax: 1_000_000_000,
   /** Callers that wait for one lock. Each change of the lock writes their names anew. */

@@ -25,6 +25,8 @@ import type {
   TouchRequest,
 } from "./data-request.js";
 import type { NamespaceId, Sequence, ShardId, ShardTime } from "./ids.js";
+import type { SampledItem, SampleQuota, Steps } from "./item-sample.js";
+import type { CurveCounts } from "./miss-curve.js";
 import type { NamespaceConfig } from "./namespace-config.js";
 import type { NamespaceStats } from "./namespace-stats.js";
 import type { PlainSet } from "./plain-set.js";
@@ -156,6 +158,14 @@ export type FoundKeys = {
   readonly to: number;
   /** As in {@link ReadResult}, for the items that were found. */
   readonly reveals: Sequence;
+};
+
+/** Which items a sample of a shard has. */
+export type SampleWish = {
+  readonly quotas: ReadonlyMap<NamespaceId, SampleQuota>;
+  /** The most items to look at. A namespace with few of them gets less than its quota. */
+  readonly looksMax: number;
+  readonly now: ShardTime;
 };
 
 /** An item that its origin does not have yet. */
@@ -304,6 +314,11 @@ export type ShardStore = {
   walkAll(from: number, maxBytes: number): WalkChunk;
   /** The keys of live items from position `from` on. Never splits a position. */
   keys(namespace: NamespaceId, from: number, query: KeyQuery, now: ShardTime): FoundKeys;
+  /**
+   * A sample of each namespace's items, which stands for all of them. It counts as no use. Empty
+   * unless this copy leads the same shard from the first step to the last.
+   */
+  sample(wish: SampleWish): Steps<ReadonlyMap<NamespaceId, readonly SampledItem[]>>;
   /** The present item under each name, or undefined. */
   copyOf(name: KeyName): ItemCopy | undefined;
   /**
@@ -366,6 +381,15 @@ export type ShardStore = {
 /** A new shard and the slots that it takes over. */
 export type StorePart = { readonly shard: ShardId; readonly slots: SlotRange };
 
+/** Finds out what the namespaces of the shards that a node leads would miss at other sizes. */
+export type CurveObserver = {
+  /** So many milliseconds have passed. Call it once a second; the first call starts it. */
+  pass(ms: number): void;
+  counts(): ReadonlyMap<NamespaceId, CurveCounts>;
+  /** About how much memory that takes. */
+  readonly tableBytes: number;
+};
+
 /** All shard stores of a node, and the memory they share. */
 export type CacheEngine = {
   /** Opens an empty store for a shard that has none here. */
@@ -380,6 +404,7 @@ export type CacheEngine = {
   fork(shard: ShardId, kept: SlotRange, parts: readonly StorePart[]): readonly ShardStore[];
   /** Follows the rules of this cluster version from now on; before the first call, the newest. */
   speak(version: ClusterVersion): void;
+  readonly curves: CurveObserver;
   /** The counters of copies that were dropped or emptied. */
   past(): readonly { readonly shard: ShardId; readonly stats: readonly NamespaceStats[] }[];
   /** Σ memory of all items here, in bytes. */

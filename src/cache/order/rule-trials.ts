@@ -84,6 +84,8 @@ export class RuleTrials {
   best = 0;
   /** Orders that share the trials. Their loads are about equal, since keys are spread by hash. */
   members: number;
+  /** In a miniature cache, the number of real keys that each key stands for. */
+  weight = 1;
   /** Rises regularly, to detect orders that are no longer used. */
   round = 1;
   #roundRequests = 0;
@@ -190,7 +192,8 @@ export class RuleTrials {
   }
 
   get seeAll(): boolean {
-    return this.#rate === 1;
+    // A miniature of a large cache follows one rule, as that one does.
+    return this.#rate === 1 && this.#items * (this.weight - 1) <= sampledKeys * 2;
   }
 
   /** The hash of one of the last {@link departuresKept} keys that left a shadow. */
@@ -216,8 +219,9 @@ export class RuleTrials {
       return rule === this.#favoured ? weight * favouredWeight : weight;
     });
     this.#heaviest = each.indexOf(Math.max(...each));
-    for (let set = 0; set < voterSets; set++) {
-      this.#weights[set] = each.reduce((sum, one, i) => ((set >>> i) & 1 ? sum + one : sum), 0);
+    for (let set = 1; set < voterSets; set++) {
+      const last = 31 - Math.clz32(set);
+      this.#weights[set] = this.#weights[set ^ (1 << last)]! + each[last]!;
     }
     return this.#weights;
   }

@@ -2,16 +2,17 @@
 // rule would do on a sample of the keys. Source: Waldspurger et al., "Cache Modeling and
 // Optimization using Miniature Simulations" (ATC 2017). Hot path: bench:hit-ratio.
 
+import type { EvictionOrder } from "./eviction-order.js";
 import { type Handle, type ItemAccess, none } from "./item-access.js";
 import type { SegmentedOrder } from "./segmented-order.js";
 
 const entriesMin = 32;
-/** The most keys of a shadow, however small their items. */
-const keysMax = 8192;
+/** The most keys of a shadow by default, however small their items. */
+const usualKeysMax = 8192;
 /** The size of an entry in the arrays below. */
 const entryBytes = 2 + 2 + 2 + 2 + 1 + 4 + 4;
 
-export class ShadowCache implements ItemAccess {
+export class ShadowCache<Order extends EvictionOrder = SegmentedOrder> implements ItemAccess {
   #colder = new Uint16Array(entriesMin);
   #hotter = new Uint16Array(entriesMin);
   #chain = new Uint16Array(entriesMin);
@@ -24,11 +25,20 @@ export class ShadowCache implements ItemAccess {
   /** The number of entries ever used. Entry 0 stands for none. */
   #fresh = 1;
   #bytes = 0;
-  readonly order: SegmentedOrder;
-  readonly #evicted: (hash: number) => void;
+  readonly order: Order;
+  readonly #evicted: (hash: number, key: Handle) => void;
+  readonly #keysMax: number;
 
-  /** @param evicted called with every evicted key */
-  constructor(order: (keys: ItemAccess) => SegmentedOrder, evicted: (hash: number) => void) {
+  /**
+   * @param evicted called with every evicted key
+   * @param keysMax below 65,536
+   */
+  constructor(
+    order: (keys: ItemAccess) => Order,
+    evicted: (hash: number, key: Handle) => void,
+    keysMax = usualKeysMax,
+  ) {
+    this.#keysMax = keysMax;
     this.order = order(this);
     this.#evicted = evicted;
   }
@@ -42,8 +52,8 @@ export class ShadowCache implements ItemAccess {
   }
 
   /** Handles a request for a key with an item of this size. Returns whether the key was there. */
-  request(hash: number, bytes: number, capacity: number): boolean {
-    const found = this.#find(hash);
+  request(hash: number, bytes: number, capacity: number, keysMax = this.#keysMax): boolean {
+    const found = this.find(hash);
     if (found !== none) {
       const grown = bytes - this.bytes(found);
       if (grown !== 0) {
@@ -54,23 +64,30 @@ export class ShadowCache implements ItemAccess {
       this.order.hit(found);
       return true;
     }
-    this.#makeRoom(capacity - bytes);
+    this.#makeRoom(capacity - bytes, Math.min(keysMax, this.#keysMax));
     this.order.insert(this.#add(hash, bytes));
     return false;
   }
 
   /** Adds a key that the real cache already holds. It ranks behind earlier ones. */
   seed(hash: number, bytes: number): void {
-    if (this.size < keysMax && !this.has(hash)) this.order.seed(this.#add(hash, bytes), 1);
+    if (this.size < this.#keysMax && !this.has(hash)) this.order.seed(this.#add(hash, bytes), 1);
+  }
+
+  /** The key with this hash; {@link none} without one. */
+  find(hash: number): Handle {
+    let item = this.#index[this.#bucket(hash)]!;
+    while (item !== none && this.#hashes[item] !== hash) item = this.#chain[item]!;
+    return item;
   }
 
   has(hash: number): boolean {
-    return this.#find(hash) !== none;
+    return this.find(hash) !== none;
   }
 
   /** The key's item was removed from the real cache, but not evicted. */
   forget(hash: number): void {
-    const found = this.#find(hash);
+    const found = this.find(hash);
     if (found !== none) this.#drop(found, false);
   }
 
@@ -78,7 +95,7 @@ export class ShadowCache implements ItemAccess {
   retain(stays: (hash: number) => boolean): void {
     for (let item = 1; item < this.#fresh; item++) {
       const hash = this.#hashes[item]!;
-      if (this.#find(hash) === item && !stays(hash)) this.#drop(item, false);
+      if (this.find(hash) === item && !stays(hash)) this.#drop(item, false);
     }
   }
 
@@ -118,7 +135,7 @@ export class ShadowCache implements ItemAccess {
     this.order.checkInvariants();
   }
 
-  #makeRoom(most: number): void {
+  #makeRoom(most: number, keysMax: number): void {
     while (this.order.size > 0 && (this.#bytes > most || this.order.size >= keysMax)) {
       let victim = none;
       this.order.visit((item) => {
@@ -127,18 +144,12 @@ export class ShadowCache implements ItemAccess {
       });
       const hash = this.#hashes[victim]!;
       this.#drop(victim, true);
-      this.#evicted(hash);
+      this.#evicted(hash, victim);
     }
   }
 
   #bucket(hash: number): number {
     return (hash ^ (hash >>> 16)) & (this.#index.length - 1);
-  }
-
-  #find(hash: number): Handle {
-    let item = this.#index[this.#bucket(hash)]!;
-    while (item !== none && this.#hashes[item] !== hash) item = this.#chain[item]!;
-    return item;
   }
 
   #add(hash: number, bytes: number): Handle {

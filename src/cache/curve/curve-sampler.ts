@@ -1,0 +1,323 @@
+// Finds out what a namespace would miss at other sizes. A sample of its keys, chosen by their hash,
+// runs through miniature caches that are smaller by the same factor. Sources: Waldspurger et al.,
+// "Efficient MRC Construction with SHARDS" (FAST 2015) and "Cache Modeling and Optimization using
+// Miniature Simulations" (ATC 2017). Hot path: bench:curve.
+
+import type { ShardTime } from "../../model/ids.js";
+import { type CurveCounts, curveScales } from "../../model/miss-curve.js";
+import type { ResolvedNamespace } from "../../model/shard-store.js";
+import { neverFresh } from "../expirations.js";
+import type { ItemLayout } from "../item-layout.js";
+import { type Handle, none } from "../order/item-access.js";
+import { type Lifetime, MiniatureCache } from "./miniature-cache.js";
+import { SamplingPace } from "./sampling-pace.js";
+
+type Amount = { readonly bytes: number; readonly items: number };
+
+/** The part of a budget that decides how large the miniatures are. */
+export type SampledBudget = {
+  readonly share: Amount;
+  readonly held: Amount;
+  readonly isUnused: boolean;
+  sampler: CurveSampler | undefined;
+};
+
+/** A namespace in one of the shards that this node leads. */
+export type SampledShard = {
+  readonly owner: number;
+  readonly settings: ResolvedNamespace;
+  isOutdated(stamp: number, tags: readonly string[]): boolean;
+};
+
+/** The most keys of a miniature. It aims at half as many, since the sizes of items change. */
+export const miniatureKeysMax = 32_000;
+
+const largestScale = Math.max(...curveScales);
+/** Makes the sample independent of the index, which uses the hash's first bits. */
+const sampleFactor = 0x9e3779b1;
+/** No sample is made so small, to save time, that the present size has fewer keys. */
+const keysMin = 256;
+/** An adaptive order runs five rules beside its own. */
+const adaptiveWork = 6;
+/** Counts are those of the last one to two such periods. */
+const periodMs = 30 * 60_000;
+/** The tags of an item that its miniatures keep. */
+const tagsKept = 4;
+/** Slots for the keys that have missed and are probably being loaded. */
+const loadSlots = 1024;
+/** A key that was hit this often in a row within this many simulated requests is just counted. */
+const streakMax = 4;
+const streakSlots = 64;
+
+/** Counts of one period of time. */
+class Period {
+  ms = 0;
+  reads = 0;
+  misses = 0;
+  /** Reads outside of pauses, and those of them whose keys are sampled. */
+  watchedReads = 0;
+  sampledReads = 0;
+  readonly simulatedMisses = new Float64Array(curveScales.length);
+}
+
+export class CurveSampler {
+  readonly budget: SampledBudget;
+  /** The keys that its largest miniature should have at most. */
+  keysWanted: number;
+  readonly pace = new SamplingPace();
+  /** A power of two: one key of so many is sampled. */
+  #weight = 1;
+  #simulated = 0;
+  readonly #items: ItemLayout;
+  #settings: ResolvedNamespace;
+  #miniatures: readonly MiniatureCache[];
+  #threshold = 2 ** 32;
+  #period = new Period();
+  #periodBefore = new Period();
+  /** The last read: −1 if it was not sampled, else a bit for each miniature that missed it. */
+  #lastMissed = -1;
+  readonly #loading = new Uint32Array(loadSlots);
+  readonly #streakHashes = new Uint32Array(streakSlots);
+  readonly #streaks = new Uint8Array(streakSlots);
+  /** The shards that had requests lately, with their time then, to tell which items are dead. */
+  readonly #shards = new Map<number, { shard: SampledShard; now: ShardTime }>();
+  readonly #isSwept = (lifetime: Lifetime): boolean => {
+    const seen = this.#shards.get(lifetime.owner);
+    return seen !== undefined && !isAlive(lifetime, seen.shard, seen.now);
+  };
+
+  constructor(parts: {
+    readonly budget: SampledBudget;
+    readonly settings: ResolvedNamespace;
+    readonly items: ItemLayout;
+    readonly keysWanted: number;
+  }) {
+    this.budget = parts.budget;
+    this.keysWanted = parts.keysWanted;
+    this.#items = parts.items;
+    this.#settings = parts.settings;
+    this.#miniatures = this.#emptyMiniatures();
+  }
+
+  get settings(): ResolvedNamespace {
+    return this.#settings;
+  }
+
+  /** About how much memory it takes. */
+  get tableBytes(): number {
+    return this.#miniatures.reduce((sum, one) => sum + one.tableBytes, this.#loading.byteLength);
+  }
+
+  /** A key was read. `item` is {@link none} if the real cache missed it. */
+  read(shard: SampledShard, hash: number, item: Handle, now: ShardTime): void {
+    const period = this.#period;
+    period.reads++;
+    if (item === none) period.misses++;
+    this.#lastMissed = -1;
+    if (this.pace.isPaused) return;
+    period.watchedReads++;
+    if (this.#isSampled(hash)) this.#simulateRead(shard, hash, item, now);
+  }
+
+  /** The last read is going to be repeated, so it does not count. */
+  uncount(isHit: boolean): void {
+    const period = this.#period;
+    period.reads--;
+    if (!isHit) period.misses--;
+    if (!this.pace.isPaused) period.watchedReads--;
+    if (this.#lastMissed >= 0) this.#count(this.#lastMissed, -1);
+    this.#lastMissed = -1;
+  }
+
+  written(shard: SampledShard, hash: number, item: Handle, now: ShardTime): void {
+    if (this.pace.isPaused || !this.#isSampled(hash)) return;
+    const slot = hash % loadSlots;
+    const isLoad = this.#loading[slot] === hash;
+    // A load is paid for with its read.
+    if (isLoad) this.#loading[slot] = 0;
+    else if (!this.#begin(shard, hash, now)) return;
+    const lifetime = this.#lifetimeOf(shard, item);
+    const written = { hash, bytes: this.#items.bytes(item), lifetime };
+    for (const [scale, miniature] of this.#miniatures.entries()) {
+      // A cache that had the item would not have been sent it again.
+      if (isLoad && isAlive(miniature.lifetimeOf(hash), shard, now)) continue;
+      miniature.sweep(this.#isSwept);
+      miniature.write(written, this.#capacityAt(scale));
+    }
+  }
+
+  touched(hash: number, expiresAt: ShardTime): void {
+    if (!this.#isSampled(hash)) return;
+    for (const miniature of this.#miniatures) miniature.touch(hash, expiresAt);
+  }
+
+  /** A key was deleted, whether the real cache had it or not. */
+  deleted(hash: number): void {
+    if (!this.#isSampled(hash)) return;
+    for (const miniature of this.#miniatures) miniature.forget(hash);
+  }
+
+  /** So many milliseconds have passed. */
+  pass(ms: number): void {
+    // With slack, so that a size at the border does not change the sample back and forth.
+    const weight = Math.max(this.pace.weightMin, this.#weightFor(0.75 * this.keysWanted));
+    if (weight < this.#weight) this.#resample(weight);
+    // It must not keep the state of a shard that has left.
+    this.#shards.clear();
+    this.#period.ms += ms;
+    if (this.#period.ms < periodMs) return;
+    this.#periodBefore = this.#period;
+    this.#period = new Period();
+  }
+
+  counts(): CurveCounts {
+    const sum = (of: (period: Period) => number) => of(this.#period) + of(this.#periodBefore);
+    const readsPerWatched =
+      sum(({ reads }) => reads) /
+      Math.max(
+        1,
+        sum((one) => one.watchedReads),
+      );
+    return {
+      maxBytes: this.#settings.config.maxBytes,
+      observedMs: sum(({ ms }) => ms),
+      reads: sum(({ reads }) => reads),
+      misses: sum(({ misses }) => misses),
+      sampledReads: sum(({ sampledReads }) => sampledReads),
+      simulatedMisses: curveScales.map(
+        (_, scale) => readsPerWatched * sum((one) => one.simulatedMisses[scale]!),
+      ),
+    };
+  }
+
+  #isSampled(hash: number): boolean {
+    return Math.imul(hash, sampleFactor) >>> 0 < this.#threshold;
+  }
+
+  /** The items that fit at this scale. */
+  #itemsAt(scale: number): number {
+    const { share, held } = this.budget;
+    const fitting = held.bytes > 0 ? (scale * share.bytes * held.items) / held.bytes : 0;
+    return this.#settings.config.maxItems > 0 ? Math.min(fitting, share.items) : fitting;
+  }
+
+  /** The least weight with which the largest miniature has at most so many keys. */
+  #weightFor(keys: number): number {
+    return 2 ** Math.max(0, Math.ceil(Math.log2(this.#itemsAt(largestScale) / keys)));
+  }
+
+  #resample(weight: number): void {
+    const grows = weight < this.#weight;
+    this.#weight = weight;
+    this.#threshold = 2 ** 32 / weight;
+    for (const miniature of this.#miniatures) {
+      miniature.resample(weight, (hash) => this.#isSampled(hash));
+      if (grows) miniature.isFilling = true;
+    }
+  }
+
+  #simulateRead(shard: SampledShard, hash: number, item: Handle, now: ShardTime): void {
+    const slot = hash % streakSlots;
+    const streak = item !== none && this.#streakHashes[slot] === hash ? this.#streaks[slot]! : 0;
+    let missed = 0;
+    // A hot key in the sample would take most of the time, and change nothing.
+    if (streak < streakMax || this.#weight === 1) {
+      if (!this.#begin(shard, hash, now)) return;
+      missed = this.#readMiniatures(shard, hash, item, now);
+      this.#streakHashes[slot] = hash;
+      this.#streaks[slot] = missed === 0 && item !== none ? Math.min(streak + 1, streakMax) : 0;
+    }
+    if (item === none) this.#loading[hash % loadSlots] = hash;
+    this.#lastMissed = missed;
+    this.#count(missed, 1);
+  }
+
+  /** Returns a bit for each miniature that missed. */
+  #readMiniatures(shard: SampledShard, hash: number, item: Handle, now: ShardTime): number {
+    let missed = 0;
+    let lifetime: Lifetime | undefined;
+    for (let scale = 0; scale < curveScales.length; scale++) {
+      const miniature = this.#miniatures[scale]!;
+      const kept = miniature.lifetimeOf(hash);
+      if (isAlive(kept, shard, now)) {
+        miniature.hit(hash);
+        continue;
+      }
+      if (item === none || kept !== undefined || !miniature.isFilling) missed |= 1 << scale;
+      // If the real cache has missed, too, the application is going to write the item.
+      if (item === none) continue;
+      lifetime ??= this.#lifetimeOf(shard, item);
+      const bytes = this.#items.bytes(item);
+      miniature.write({ hash, bytes, lifetime }, this.#capacityAt(scale));
+    }
+    return missed;
+  }
+
+  #count(missed: number, sign: 1 | -1): void {
+    const period = this.#period;
+    period.sampledReads += sign;
+    for (let scale = 0; missed >>> scale !== 0; scale++) {
+      if ((missed >>> scale) & 1) period.simulatedMisses[scale]! += sign * this.#weight;
+    }
+  }
+
+  /** Follows the namespace's changes before a request. Returns whether its key is still sampled. */
+  #begin(shard: SampledShard, hash: number, now: ShardTime): boolean {
+    if (shard.settings.version > this.#settings.version) this.#configure(shard.settings);
+    if (++this.#simulated % streakSlots === 0) this.#streaks.fill(0);
+    const seen = this.#shards.get(shard.owner);
+    if (seen?.shard === shard) seen.now = now;
+    else this.#shards.set(shard.owner, { shard, now });
+    const work = this.#settings.config.eviction === "adaptive" ? adaptiveWork : 1;
+    this.pace.spend(work, this.#weight, this.#itemsAt(1) / this.#weight >= 2 * keysMin);
+    const weight = Math.max(this.pace.weightMin, this.#weightFor(this.keysWanted));
+    if (weight > this.#weight) this.#resample(weight);
+    return this.#isSampled(hash);
+  }
+
+  #configure(settings: ResolvedNamespace): void {
+    const [before, { eviction, maxBytes, maxItems }] = [this.#settings.config, settings.config];
+    this.#settings = settings;
+    if (eviction !== before.eviction) {
+      this.#miniatures = this.#emptyMiniatures();
+      this.#resample(this.#weight);
+    } else if (maxBytes === before.maxBytes && maxItems === before.maxItems) return;
+    // What was counted says nothing about this namespace any more.
+    this.#period = new Period();
+    this.#periodBefore = new Period();
+  }
+
+  #emptyMiniatures(): readonly MiniatureCache[] {
+    const { eviction } = this.#settings.config;
+    return curveScales.map(() => new MiniatureCache(eviction, miniatureKeysMax));
+  }
+
+  /** More memory does not raise `max_items`. */
+  #capacityAt(scale: number): Amount {
+    const { share } = this.budget;
+    const items =
+      this.#settings.config.maxItems > 0 ? share.items / this.#weight : Number.POSITIVE_INFINITY;
+    const bytes = (share.bytes * curveScales[scale]!) / this.#weight;
+    return { bytes, items: Math.min(items, 2 * this.keysWanted) };
+  }
+
+  #lifetimeOf({ owner }: SampledShard, item: Handle): Lifetime {
+    const items = this.#items;
+    const expiresAt = items.expiresAt(item);
+    return {
+      owner,
+      stamp: items.stamp(item),
+      // The knowledge that the origin has no such item saves loads, too.
+      expiresAt: expiresAt === neverFresh ? items.endsAt(item) : expiresAt,
+      tags: items.isTagged(item) ? items.tags(item).slice(0, tagsKept) : noTags,
+    };
+  }
+}
+
+const noTags: readonly string[] = [];
+
+function isAlive(lifetime: Lifetime | undefined, shard: SampledShard, now: ShardTime): boolean {
+  if (lifetime === undefined) return false;
+  const { expiresAt, stamp, tags } = lifetime;
+  return (expiresAt === 0 || expiresAt > now) && !shard.isOutdated(stamp, tags);
+}

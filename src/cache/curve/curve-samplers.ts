@@ -1,0 +1,72 @@
+// The curve samplers of a node. Together they keep to a bound of memory and one of processor time,
+// however many namespaces and requests there are: their samples become smaller instead.
+
+import type { NamespaceId } from "../../model/ids.js";
+import { limits } from "../../model/limits.js";
+import type { CurveCounts } from "../../model/miss-curve.js";
+import type { CurveObserver, ResolvedNamespace } from "../../model/shard-store.js";
+import type { ItemLayout } from "../item-layout.js";
+import { CurveSampler, miniatureKeysMax, type SampledBudget } from "./curve-sampler.js";
+
+/** If samplers are scarce, a namespace with less than this part of its budget needs none. */
+const filledPart = 1 / 4;
+
+export class CurveSamplers implements CurveObserver {
+  readonly #items: ItemLayout;
+  readonly #samplers = new Set<CurveSampler>();
+  #isStarted = false;
+
+  constructor(items: ItemLayout) {
+    this.#items = items;
+  }
+
+  /** Gives a common budget a sampler, if it needs one and there is room for it. */
+  attach(budget: SampledBudget, settings: ResolvedNamespace): CurveSampler | undefined {
+    const { size } = this.#samplers;
+    if (!this.#isStarted || size >= limits.curvesMax) return undefined;
+    if (size >= limits.curvesMax / 2 && isNearlyEmpty(budget)) return undefined;
+    const keysWanted = keysOfEach(size + 1);
+    budget.sampler = new CurveSampler({ budget, settings, items: this.#items, keysWanted });
+    this.#samplers.add(budget.sampler);
+    for (const sampler of this.#samplers) sampler.keysWanted = keysWanted;
+    return budget.sampler;
+  }
+
+  pass(ms: number): void {
+    this.#isStarted = true;
+    const isScarce = this.#samplers.size >= limits.curvesMax;
+    for (const sampler of this.#samplers) {
+      const { budget, settings } = sampler;
+      const isOver = budget.isUnused || settings.config.eviction === "none";
+      if (isOver || (isScarce && isNearlyEmpty(budget))) this.#detach(sampler);
+    }
+    const hungry = [...this.#samplers].filter(({ pace }) => pace.isHungry).length;
+    const work = (limits.curveWorkPerSecond * ms) / 1000 / Math.max(1, hungry);
+    for (const sampler of this.#samplers) {
+      sampler.keysWanted = keysOfEach(this.#samplers.size);
+      sampler.pace.earn(ms, work);
+      sampler.pass(ms);
+    }
+  }
+
+  counts(): ReadonlyMap<NamespaceId, CurveCounts> {
+    return new Map([...this.#samplers].map((one) => [one.settings.id, one.counts()]));
+  }
+
+  get tableBytes(): number {
+    return [...this.#samplers].reduce((sum, { tableBytes }) => sum + tableBytes, 0);
+  }
+
+  #detach(sampler: CurveSampler): void {
+    sampler.budget.sampler = undefined;
+    this.#samplers.delete(sampler);
+  }
+}
+
+function keysOfEach(samplers: number): number {
+  return Math.min(miniatureKeysMax / 2, Math.floor(limits.curveKeysMax / samplers));
+}
+
+function isNearlyEmpty({ held, share }: SampledBudget): boolean {
+  return held.bytes < share.bytes * filledPart;
+}

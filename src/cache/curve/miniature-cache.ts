@@ -1,0 +1,111 @@
+// A namespace at another size, in miniature: its policy on a sample of its keys. Its items expire
+// and are invalidated on their own, since a larger cache would have loaded them at other times.
+
+import type { ShardTime } from "../../model/ids.js";
+import type { EvictionPolicy } from "../../model/namespace-config.js";
+import { createOrder } from "../order/create-order.js";
+import type { PolicyOrder } from "../order/eviction-order.js";
+import { type Handle, none } from "../order/item-access.js";
+import { RuleTrials } from "../order/rule-trials.js";
+import { ShadowCache } from "../order/shadow-cache.js";
+
+/** What decides how long an item lives. Times and stamps are those of its shard. */
+export type Lifetime = {
+  /** The number that marks the shard's items of this namespace. */
+  readonly owner: number;
+  readonly stamp: number;
+  /** 0 = never. */
+  readonly expiresAt: ShardTime;
+  readonly tags: readonly string[];
+};
+
+/** Items that are checked with each write, so that dead ones leave about as soon as real ones. */
+const sweptAtOnce = 8;
+
+export class MiniatureCache {
+  readonly #keys: ShadowCache<PolicyOrder>;
+  readonly #trials: RuleTrials | undefined;
+  /** By the handles of the keys. */
+  readonly #lifetimes: (Lifetime | undefined)[] = [undefined];
+  #swept: Handle = none;
+  /**
+   * Whether it has evicted nothing since it began or grew. It may then lack a key only because it
+   * was not there when that was written.
+   */
+  isFilling = true;
+
+  constructor(policy: EvictionPolicy, keysMax: number) {
+    const trials = policy === "adaptive" ? new RuleTrials(1) : undefined;
+    this.#trials = trials;
+    const evicted = (_hash: number, key: Handle): void => {
+      this.isFilling = false;
+      this.#lifetimes[key] = undefined;
+    };
+    this.#keys = new ShadowCache(
+      (keys) => createOrder(policy, keys, () => trials ?? new RuleTrials()),
+      evicted,
+      keysMax,
+    );
+  }
+
+  /** About how much memory it takes. */
+  get tableBytes(): number {
+    return this.#keys.tableBytes + 8 * this.#lifetimes.length;
+  }
+
+  /** The lifetime of the item with this hash, dead or alive; undefined without one. */
+  lifetimeOf(hash: number): Lifetime | undefined {
+    return this.#lifetimes[this.#keys.find(hash)];
+  }
+
+  /** Tells the policy that an item which is here was used. */
+  hit(hash: number): void {
+    this.#keys.order.hit(this.#keys.find(hash));
+  }
+
+  /** Writes an item, and evicts what exceeds the capacity. */
+  write(
+    item: { readonly hash: number; readonly bytes: number; readonly lifetime: Lifetime },
+    capacity: { readonly bytes: number; readonly items: number },
+  ): void {
+    const { hash, bytes, lifetime } = item;
+    if (bytes > capacity.bytes) {
+      this.forget(hash);
+      return;
+    }
+    const keys = this.#keys;
+    keys.request(hash, bytes, capacity.bytes, capacity.items);
+    this.#lifetimes[keys.find(hash)] = lifetime;
+  }
+
+  /** Gives an item another expiry, if it is here. */
+  touch(hash: number, expiresAt: ShardTime): void {
+    const key = this.#keys.find(hash);
+    const lifetime = this.#lifetimes[key];
+    if (lifetime !== undefined) this.#lifetimes[key] = { ...lifetime, expiresAt };
+  }
+
+  forget(hash: number): void {
+    this.#lifetimes[this.#keys.find(hash)] = undefined;
+    this.#keys.forget(hash);
+  }
+
+  /** Checks the next few items, and removes the dead ones. */
+  sweep(isDead: (lifetime: Lifetime) => boolean): void {
+    const lifetimes = this.#lifetimes;
+    for (let step = 0; step < sweptAtOnce; step++) {
+      this.#swept = this.#swept + 1 < lifetimes.length ? this.#swept + 1 : none;
+      const lifetime = lifetimes[this.#swept];
+      if (lifetime !== undefined && isDead(lifetime)) this.forget(this.#keys.keyHash(this.#swept));
+    }
+  }
+
+  /** Each key stands for this many from now on. Removes those that are no longer sampled. */
+  resample(weight: number, isSampled: (hash: number) => boolean): void {
+    if (this.#trials !== undefined) this.#trials.weight = weight;
+    for (let key = 1; key < this.#lifetimes.length; key++) {
+      const hash = this.#keys.keyHash(key);
+      if (this.#lifetimes[key] !== undefined && !isSampled(hash)) this.forget(hash);
+    }
+  }
+}

@@ -1,0 +1,53 @@
+// Keeps one curve sampler to its share of the node's time. When requests are too many, the sample
+// becomes smaller. When it is as small as it may be, the sampler pauses instead, and then simulates
+// a stretch of requests without gaps: single requests that are left out would distort the curve.
+
+import { limits } from "../../model/limits.js";
+
+/** The work that may be saved up, which is also the length of a stretch between two pauses. */
+const creditMax = 8 * limits.curveWorkPerSecond;
+/** What a sampler gets after its sample was halved, to find out whether that is enough. */
+const creditOnTrial = limits.curveWorkPerSecond / 2;
+/** A sample doubles after it has needed less than a third of its share for this long. */
+const calmMs = 20_000;
+
+export class SamplingPace {
+  /** To save time, at most one key of so many is sampled. A power of two. */
+  weightMin = 1;
+  isPaused = false;
+  #credit = creditMax;
+  #spent = 0;
+  #calmForMs = 0;
+
+  /** Whether it can use more time. */
+  get isHungry(): boolean {
+    return this.#credit < creditMax;
+  }
+
+  /**
+   * Accounts for some work.
+   * @param weight the present one
+   * @param mayShrink whether half of the sample would still be enough
+   */
+  spend(work: number, weight: number, mayShrink: boolean): void {
+    this.#spent += work;
+    this.#credit -= work;
+    if (this.#credit >= 0) return;
+    if (mayShrink) {
+      this.weightMin = 2 * weight;
+      this.#credit = creditOnTrial;
+    } else this.isPaused = true;
+  }
+
+  /** So many milliseconds have passed, for which it gets this much work. */
+  earn(ms: number, work: number): void {
+    const isCalm = !this.isPaused && this.#spent < work / 3;
+    this.#calmForMs = isCalm ? this.#calmForMs + ms : 0;
+    this.#spent = 0;
+    this.#credit = Math.min(creditMax, this.#credit + work);
+    if (!this.isHungry) this.isPaused = false;
+    if (this.#calmForMs < calmMs) return;
+    this.#calmForMs = 0;
+    this.weightMin = Math.max(1, this.weightMin / 2);
+  }
+}

@@ -1,0 +1,23 @@
+// The sizes of a namespace's large items in one shard, so that the largest are found without a walk
+// over all items. It takes a few bytes for each 16 KiB.
+
+import { largeItemBytes } from "../model/item-sample.js";
+
+export class LargeSizes {
+  /** Footprints by position. Of two items at one position, the one written last counts. */
+  readonly sizes = new Map<number, number>();
+  /** Σ of them. */
+  bytes = 0;
+
+  /** An item has another footprint. 0 = it was not there, or is gone. */
+  change(position: number, before: number, after: number): void {
+    if (before < largeItemBytes && after < largeItemBytes) return;
+    this.bytes -= this.sizes.get(position) ?? 0;
+    if (after < largeItemBytes) {
+      this.sizes.delete(position);
+      return;
+    }
+    this.sizes.set(position, after);
+    this.bytes += after;
+  }
+}

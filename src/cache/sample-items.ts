@@ -1,0 +1,191 @@
+// Takes a sample of a shard's items. Positions are hashes, so the first items of a walk are a
+// random sample. Large items are sampled apart, since a few of them may fill most of the memory.
+
+import type { NamespaceId, ShardTime } from "../model/ids.js";
+import {
+  largeItemBytes,
+  type SampledItem,
+  type SampleQuota,
+  type Steps,
+} from "../model/item-sample.js";
+import { limits } from "../model/limits.js";
+import { type SampleWish, walkEnd } from "../model/shard-store.js";
+import type { Namespace } from "./namespace.js";
+import { type Handle, none } from "./order/item-access.js";
+import type { ShardState } from "./shard-state.js";
+import { staleness } from "./stale.js";
+
+/** The items of one step: those that are described, and those that are only looked at. */
+const describedPerStep = 128;
+const lookedPerStep = 4096;
+/** Up to this many items, a namespace is found by its order. A walk would mostly meet others. */
+const fewItems = 1024;
+
+type Stratum = { readonly namespace: Namespace; readonly quota: number; items: SampledItem[] };
+
+/** See {@link ShardStore.sample}. */
+export function* sampleItems(
+  state: ShardState,
+  { quotas, looksMax, now }: SampleWish,
+): Steps<Map<NamespaceId, SampledItem[]>> {
+  const samples = new Map<NamespaceId, SampledItem[]>();
+  const walked = new Map<Namespace, Stratum>();
+  const strata: Stratum[] = [];
+  for (const [id, quota] of quotas) {
+    const namespace = state.used(id);
+    if (namespace === undefined || namespace.items === 0) continue;
+    const stratum = { namespace, quota: quota.small, items: [] };
+    strata.push(stratum);
+    if (namespace.items > fewItems) walked.set(namespace, stratum);
+    else yield* takeAt(state, stratum, evenlyOf(state, namespace, quota.small), now);
+    samples.set(id, yield* sampleLarge(state, namespace, quota, now));
+  }
+  yield* walk(state, walked, looksMax, now);
+  for (const { namespace, items } of strata) {
+    const total = {
+      items: namespace.heldItems() - namespace.large.sizes.size,
+      bytes: namespace.heldBytes() - namespace.large.bytes,
+    };
+    samples.set(namespace.id, [...(samples.get(namespace.id) ?? []), ...weighted(items, total)]);
+    yield;
+  }
+  return samples;
+}
+
+function* walk(
+  state: ShardState,
+  open: Map<Namespace, Stratum>,
+  looksMax: number,
+  now: ShardTime,
+): Steps<void> {
+  const range: Handle[] = [];
+  for (let from = 0, looked = 0; from < walkEnd && looked < looksMax && open.size > 0; ) {
+    from = state.index.range(from, range, describedPerStep);
+    looked += Math.max(1, range.length);
+    for (const item of range) {
+      const stratum = open.get(state.ownerOf(item));
+      if (stratum === undefined || state.isPage(stratum.namespace, item)) continue;
+      if (state.items.bytes(item) >= largeItemBytes) continue;
+      stratum.items.push(describe(state, stratum.namespace, item, now));
+      if (stratum.items.length >= stratum.quota) open.delete(stratum.namespace);
+    }
+    yield;
+  }
+}
+
+/** The positions of about `count` small items, evenly from the first to be evicted to the last. */
+function evenlyOf(state: ShardState, namespace: Namespace, count: number): number[] {
+  const small: Handle[] = [];
+  namespace.order.visit((item) => {
+    if (state.items.bytes(item) < largeItemBytes) small.push(item);
+    return true;
+  });
+  const stride = Math.max(1, small.length / count);
+  const positions: number[] = [];
+  // Every shard begins elsewhere, or a single item of each would always be of the same age.
+  for (let at = (stride * (state.last % 97)) / 97; at < small.length; at += stride) {
+    positions.push(state.items.position(small[Math.floor(at)]!));
+  }
+  return positions;
+}
+
+/** Describes the items at these positions that are still there. */
+function* takeAt(
+  state: ShardState,
+  { namespace, items }: Omit<Stratum, "quota">,
+  positions: readonly number[],
+  now: ShardTime,
+): Steps<void> {
+  for (const [at, position] of positions.entries()) {
+    if (at % describedPerStep === 0) yield;
+    let item = state.index.seek(position);
+    const isWanted = () =>
+      state.ownerOf(item) === namespace &&
+      !state.isPage(namespace, item) &&
+      state.items.position(item) === position;
+    while (item !== none && !isWanted()) item = state.index.next();
+    if (item !== none) items.push(describe(state, namespace, item, now));
+  }
+}
+
+/** The largest items, each for itself, and a sample of the other large ones. */
+function* sampleLarge(
+  state: ShardState,
+  namespace: Namespace,
+  quota: SampleQuota,
+  now: ShardTime,
+): Steps<SampledItem[]> {
+  const { sizes } = namespace.large;
+  const count = sizes.size;
+  const threshold = (walkEnd * quota.large) / count;
+  const largest: { readonly position: number; readonly size: number }[] = [];
+  const drawn: number[] = [];
+  let looked = 0;
+  for (const [position, size] of sizes) {
+    if (position < threshold || looked === quota.largest) drawn.push(position);
+    if (largest.length < quota.largest || size > (largest.at(-1)?.size ?? 0)) {
+      largest.push({ position, size });
+      largest.sort((a, b) => b.size - a.size).splice(quota.largest);
+    }
+    // Writes may add items as fast as they are looked at.
+    if (++looked >= count) break;
+    if (looked % lookedPerStep === 0) yield;
+  }
+  const top = new Set(largest.map(({ position }) => position));
+  const [named, others]: [SampledItem[], SampledItem[]] = [[], []];
+  yield* takeAt(state, { namespace, items: named }, [...top], now);
+  const rest = drawn.filter((position) => !top.has(position));
+  yield* takeAt(state, { namespace, items: others }, rest, now);
+  const total = { items: sizes.size, bytes: namespace.large.bytes };
+  if (others.length === 0) return weighted(named, total);
+  total.items -= named.length;
+  for (const { size } of named) total.bytes -= size;
+  return [...named, ...weighted(others, total)];
+}
+
+/** Lets the items of a sample stand for so many items and bytes together. */
+function weighted(
+  sample: readonly SampledItem[],
+  total: { readonly items: number; readonly bytes: number },
+): SampledItem[] {
+  const items = Math.max(0, total.items) / sample.length;
+  const factor = Math.max(0, total.bytes) / sample.reduce((sum, { size }) => sum + size, 0);
+  return sample.map((item) => ({ ...item, items, bytes: item.size * factor }));
+}
+
+function describe(
+  state: ShardState,
+  namespace: Namespace,
+  item: Handle,
+  now: ShardTime,
+): SampledItem {
+  const { items } = state;
+  const key = items.key(item);
+  const size = items.bytes(item);
+  const endsAt = items.endsAt(item);
+  const keyMax = size < largeItemBytes ? limits.sampledKeyBytesMax : limits.namedKeyBytesMax;
+  return {
+    key: key.length > keyMax ? key.slice(0, keyMax) : key,
+    keyLength: key.length,
+    tags: items.tags(item),
+    size,
+    items: 1,
+    bytes: size,
+    ageMs: Math.max(0, Math.round(now - state.writtenAt(item))),
+    ttlMs: endsAt === 0 ? 0 : Math.max(1, Math.round(endsAt - now)),
+    use: useOf(state, namespace, item, now),
+  };
+}
+
+function useOf(
+  state: ShardState,
+  namespace: Namespace,
+  item: Handle,
+  now: ShardTime,
+): SampledItem["use"] {
+  const isUseful =
+    state.isLive(namespace, item, now) || staleness(state, namespace, item, now) !== "miss";
+  if (!isUseful) return "dead";
+  if (state.items.wasRead(item)) return "read";
+  return state.items.version(item) > state.ledSince ? "unread" : "unobserved";
+}

@@ -1,0 +1,72 @@
+// The reads that a namespace would miss with less or more memory: what nodes count, and the
+// estimate that follows from it.
+
+import { counter, double, list, struct, type ValueOf } from "../base/shape.js";
+
+/** The sizes that are simulated, as multiples of the present one. */
+export const curveScales: readonly number[] = [0.5, 1, 1.5, 2, 4];
+
+/** The index of the present size in {@link curveScales}. */
+export const presentScale = 1;
+
+/** With fewer simulated reads, chance would decide the curve. */
+export const sampledReadsMin = 1000;
+
+/** What one node has counted for the shards of a namespace that it leads. */
+export const curveCounts = struct({
+  /** The `max_bytes` that was in force, and for how many milliseconds it has counted. */
+  maxBytes: counter(),
+  observedMs: double(),
+  /** All reads, and those that the real cache missed. */
+  reads: double(),
+  misses: double(),
+  /** The reads of sampled keys. */
+  sampledReads: double(),
+  /** For each scale, the misses of its miniature cache, extrapolated to all keys. */
+  simulatedMisses: list(double()),
+});
+export type CurveCounts = ValueOf<typeof curveCounts>;
+
+/** A namespace's misses at each of {@link curveScales}. */
+export type MissCurve = {
+  /** The shortest time for which a node has counted, in milliseconds. */
+  readonly observedMs: number;
+  readonly sampledReads: number;
+  readonly readsPerSecond: number;
+  readonly missesPerSecond: readonly number[];
+};
+
+/** Adds up the counts of several nodes. undefined = there are none. */
+export function missCurveOf(nodes: readonly CurveCounts[]): MissCurve | undefined {
+  const counted = nodes.filter(({ observedMs }) => observedMs > 0);
+  if (counted.length === 0) return undefined;
+  const perSecond = (count: (node: CurveCounts) => number): number =>
+    counted.reduce((sum, node) => sum + (count(node) * 1000) / node.observedMs, 0);
+  return {
+    observedMs: Math.min(...counted.map(({ observedMs }) => observedMs)),
+    sampledReads: counted.reduce((sum, { sampledReads }) => sum + sampledReads, 0),
+    readsPerSecond: perSecond(({ reads }) => reads),
+    missesPerSecond: curveScales.map((_, scale) => perSecond((node) => missesAt(node, scale))),
+  };
+}
+
+/**
+ * The real misses, changed as those of the miniature caches change. A sample may have more or fewer
+ * popular keys than its share, but that error is in all miniatures alike, and cancels out. Fewer
+ * misses are a part of the real ones, so that none is saved that did not happen.
+ */
+function missesAt({ reads, misses, simulatedMisses }: CurveCounts, scale: number): number {
+  const present = simulatedMisses[presentScale] ?? 0;
+  const other = simulatedMisses[scale] ?? 0;
+  if (other < present) return (misses * other) / present;
+  return Math.min(reads, misses + other - present);
+}
+
+/** The misses a second at any scale from a half on, between the simulated ones on a line. */
+export function missesPerSecondAt({ missesPerSecond }: MissCurve, scale: number): number {
+  const upper = curveScales.findIndex((one) => one >= scale);
+  if (upper <= 0) return missesPerSecond.at(upper) ?? 0;
+  const [from = 0, to = 0] = curveScales.slice(upper - 1);
+  const [before = 0, after = 0] = missesPerSecond.slice(upper - 1);
+  return before + ((after - before) * (scale - from)) / (to - from);
+}

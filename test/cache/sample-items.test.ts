@@ -1,0 +1,96 @@
+// Samples of a shard's items: they stand for all, never lack the largest, and bear any change.
+import { expect, it } from "vitest";
+import { fromUtf8 } from "../../src/base/bytes.js";
+import { sequence, shardId, shardTime, slot } from "../../src/model/ids.js";
+import type { SampledItem } from "../../src/model/item-sample.js";
+import { LedShards, ledNamespace } from "./led-shards.js";
+import { deleteRequest, setRequest } from "./requests.js";
+
+const config = { maxBytes: 2 ** 28, eviction: "lru" } as const;
+
+function sampleOf(node: LedShards, between: () => void = () => undefined): readonly SampledItem[] {
+  const quotas = new Map([[ledNamespace, { small: 1000, large: 20, largest: 3 }]]);
+  const steps = node.shards[0]?.store.sample({ quotas, looksMax: 1e6, now: shardTime(node.now) });
+  for (let step = steps?.next(); step !== undefined; step = steps?.next()) {
+    if (step.done) return step.value.get(ledNamespace) ?? [];
+    between();
+  }
+  return [];
+}
+
+const sum = (items: readonly SampledItem[], field: "items" | "bytes") =>
+  items.reduce((total, item) => total + item[field], 0);
+
+it("adds up to the totals, and has the few large items among many small ones", () => {
+  const node = new LedShards({ config, curves: false });
+  for (let at = 0; at < 8000; at++) node.send(setRequest(`${at % 4 ? "a" : "b"}:${at}`, "value"));
+  for (let at = 0; at < 100; at++) {
+    node.send(setRequest(`large:${at}`, new Uint8Array(20_000 + (at < 4 ? 100_000 * at : 0))));
+  }
+  node.send(deleteRequest("large:3"));
+  node.send(setRequest("large:2", "now small"));
+  const sample = sampleOf(node);
+  const stats = node.shards[0]?.store.stats()[0];
+  expect(sample.length).toBeLessThan(1100);
+  expect(sum(sample, "bytes")).toBeCloseTo(stats?.bytes ?? 0, 2);
+  expect(sum(sample, "items")).toBeCloseTo(8099, 2);
+  const quarter = sample.filter(({ key }) => fromUtf8(key).startsWith("b:"));
+  expect(Math.abs(sum(quarter, "items") - 2000)).toBeLessThan(300);
+  const [largest] = sample.toSorted((a, b) => b.size - a.size);
+  expect([fromUtf8(largest?.key ?? new Uint8Array()), largest?.items]).toEqual(["large:1", 1]);
+});
+
+it("tells what was read since it was written, and what another primary may have answered", () => {
+  const node = new LedShards({ config, curves: false });
+  const store = node.shards[0]?.store;
+  node.send(setRequest("inherited", "v"));
+  store?.countFor(false);
+  store?.countFor(true);
+  for (const key of ["read", "unread", "rewritten"]) node.send(setRequest(key, "v"));
+  node.send(setRequest("expired", "v", { ttl: 10 }));
+  for (const key of ["read", "rewritten"]) node.read(key);
+  node.send(setRequest("rewritten", "w"));
+  node.wait(20);
+  const uses = () => Object.fromEntries(sampleOf(node).map((one) => [fromUtf8(one.key), one.use]));
+  const expected = { read: "read", unread: "unread", rewritten: "unread", expired: "dead" };
+  expect(uses()).toEqual({ inherited: "unobserved", ...expected });
+  // A sample is no read.
+  expect(uses()).toMatchObject(expected);
+});
+
+it("goes on while items are deleted, and ends when the store is emptied", () => {
+  const node = new LedShards({ config, curves: false });
+  const sizeOf = (at: number) => (at % 100 === 0 ? 20_000 : 10);
+  for (let at = 0; at < 3000; at++) node.send(setRequest(`k${at}`, new Uint8Array(sizeOf(at))));
+  let deleted = 0;
+  const sample = sampleOf(node, () => {
+    for (const end = deleted + 100; deleted < end; deleted++)
+      node.send(deleteRequest(`k${deleted}`));
+    while (node.engine.tidy());
+  });
+  expect(sample.every(({ key }) => /^k\d+$/.test(fromUtf8(key)))).toBe(true);
+  expect(deleted).toBeGreaterThan(500);
+  const emptied = sampleOf(node, () => {
+    node.shards[0]?.store.clear();
+    while (node.engine.tidy());
+  });
+  expect(emptied).toEqual([]);
+});
+
+it("revives no invalidated item when its shard is split between two steps", () => {
+  const node = new LedShards({ config, curves: false });
+  const keys = Array.from({ length: 50 }, (_, at) => `k${at}`);
+  for (const key of keys) node.send(setRequest(key, "v", { tags: ["t"] }));
+  const [shard] = node.shards;
+  if (shard === undefined) throw new Error("no shard");
+  const record = { kind: "invalidate-tag", namespace: ledNamespace, tag: "t" } as const;
+  shard.store.apply(sequence(++shard.last), record, shardTime(node.now));
+  let isSplit = false;
+  sampleOf(node, () => {
+    const part = { shard: shardId(1), slots: { lo: slot(16_383), hi: slot(16_383) } };
+    if (!isSplit) node.engine.fork(shardId(0), { lo: slot(0), hi: slot(16_382) }, [part]);
+    isSplit = true;
+  });
+  expect(isSplit).toBe(true);
+  expect(keys.filter((key) => node.read(key))).toEqual([]);
+});
