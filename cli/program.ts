@@ -14,6 +14,7 @@ import { addInvalidate } from "./commands/invalidate.js";
 import { addItemVerbs } from "./commands/item.js";
 import { addKeys } from "./commands/keys.js";
 import { addLosses } from "./commands/losses.js";
+import { addMemory } from "./commands/memory.js";
 import { addNamespace } from "./commands/namespace.js";
 import { addNode } from "./commands/node.js";
 import { addOperation } from "./commands/operation.js";
@@ -114,6 +115,7 @@ export function makeProgram(terminal: Terminal, register: RegisterVerb): Command
   addKeys(program, register);
   addInvalidate(program, register);
   addHotKeys(program, register);
+  addMemory(program, register);
   addHistory(program, register);
   addLosses(program, register);
   addRaft(program, register);

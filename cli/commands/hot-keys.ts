@@ -5,13 +5,12 @@ import type { HotKeyView } from "../../src/sdk/index.js";
 import type { Context } from "../context.js";
 import type { ExitCode } from "../exit-code.js";
 import { jsonBytes } from "../output/json.js";
+import { keyText } from "../output/key-text.js";
 import { durationText, sizeText, table } from "../output/table.js";
 import type { RegisterVerb } from "../verb.js";
 
 /** Milliseconds between two looks of --watch: nodes measure once a second. */
 const lookEveryMs = 1000;
-/** Longer keys are cut in tables. */
-const keyCharactersMax = 60;
 
 export function addHotKeys(program: Command, register: RegisterVerb): void {
   const hotKeys = program
@@ -71,7 +70,7 @@ function hotKeysTable(keys: readonly HotKeyView[]): string {
       { head: "CLIENTS" },
     ],
     keys.map((one) => [
-      keyText(one),
+      keyText(one.key),
       one.namespace,
       one.node,
       one.shard,
@@ -84,12 +83,4 @@ function hotKeysTable(keys: readonly HotKeyView[]): string {
       one.keptNear ? "keep it near" : "ask two nodes",
     ]),
   );
-}
-
-/** The key on one line. Control characters are escaped, since they could command the terminal. */
-function keyText(one: HotKeyView): string {
-  const { key, encoding } = keyFields(one);
-  const text = encoding === "utf8" ? JSON.stringify(key).slice(1, -1) : `base64:${key}`;
-  const safe = text.replace(/[\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g, "\ufffd");
-  return safe.length > keyCharactersMax ? `${safe.slice(0, keyCharactersMax)}…` : safe;
 }

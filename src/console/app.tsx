@@ -9,12 +9,14 @@ import { Confirm, PolicyForm, type Question } from "./confirm.js";
 import { Banner, Health, Scope, SignIn } from "./health.js";
 import { HotKeysPage } from "./hot-keys-page.js";
 import { Link, type LinkState } from "./link.js";
+import { MemoryPage } from "./memory-page.js";
 import { TrafficLog } from "./traffic-log.js";
 import { TrafficPage } from "./traffic-page.js";
 
 const pages = {
   cluster: "Cluster",
   traffic: "Traffic",
+  memory: "Memory",
   activity: "Activity",
   "hot-keys": "Hot keys",
 } as const;
@@ -43,6 +45,8 @@ const link = new Link({
     draw();
   },
 });
+
+const askMemory = link.memory.bind(link);
 
 function pageNow(): Page {
   const name = location.hash.slice(1);
@@ -139,6 +143,7 @@ function Content({
         />
       )}
       {page === "traffic" && <TrafficPage {...{ namespaces, traffic, onPolicy }} />}
+      {page === "memory" && <MemoryPage {...{ askMemory, ask, mayOperate }} />}
       {page === "activity" && <ActivityPage {...{ operations, events, losses }} />}
       {page === "hot-keys" && <HotKeysPage hotKeys={hotKeys} />}
     </>

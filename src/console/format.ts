@@ -32,6 +32,14 @@ export function latencyText(milliseconds: number | null): string {
   return milliseconds < 1000 ? `${brief(milliseconds)} ms` : `${brief(milliseconds / 1000)} s`;
 }
 
+/** `40 s`, `12 min`, `3.5 h`, `2 d`. */
+export function durationText(milliseconds: number): string {
+  const minutes = milliseconds / 60_000;
+  if (minutes < 1) return `${Math.ceil(milliseconds / 1000)} s`;
+  if (minutes < 60) return `${Math.round(minutes)} min`;
+  return minutes < 48 * 60 ? `${brief(minutes / 60)} h` : `${brief(minutes / (24 * 60))} d`;
+}
+
 export function shareText(share: number | null): string {
   if (share === null) return "–";
   return share > 0.99 && share < 1 ? `${(100 * share).toFixed(2)} %` : `${brief(100 * share)} %`;

@@ -1,7 +1,7 @@
 // The page's one connection: a stream from a node. When that node falls silent, the page says so
 // and goes on with another one.
 
-import type { Action, Done, Views } from "../server/console/view.js";
+import type { Action, Done, MemoryView, Views } from "../server/console/view.js";
 
 export type LinkState =
   | { readonly kind: "seeking"; readonly lost: string }
@@ -96,6 +96,22 @@ export class Link {
         }
         await pause(1000);
       }
+    }
+  }
+
+  /** Asks the present node what fills the memory. A string says why there is no answer. */
+  async memory(namespace: string, prefix: string): Promise<MemoryView | string> {
+    try {
+      const query = new URLSearchParams({ namespace, prefix });
+      const response = await fetch(`${this.#base}/console/memory?${query}`, {
+        headers: this.#credentials(),
+        credentials: "omit",
+        signal: AbortSignal.timeout(15_000),
+      });
+      const answer = (await response.json()) as MemoryView & Done;
+      return answer.error?.message ?? answer;
+    } catch {
+      return "The node has not answered. The page asks again in a moment.";
     }
   }
 

@@ -57,6 +57,7 @@ const methods = [
   "home-votes",
   "data-3",
   "end-wait",
+  "memory",
 ] as const;
 export type CallMethod = (typeof methods)[number];
 

@@ -1888,6 +1888,12 @@ export namespace cache {
              */
             import?: (string|null)|undefined;
 
+            /** "manual" or "auto". */
+            balance?: (string|null)|undefined;
+
+            /** NamespaceConfig balanceMinBytes. */
+            balanceMinBytes?: (number|null)|undefined;
+
             /**
              * Creates a new NamespaceConfig instance using the specified properties.
              * @param [properties] Properties to set
@@ -2021,6 +2027,12 @@ export namespace cache {
                  * Absent = an older node answered.
                  */
                 "import"?: (string|null);
+
+                /** "manual" or "auto". */
+                balance?: (string|null)|undefined;
+
+                /** NamespaceConfig balanceMinBytes */
+                balanceMinBytes?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -6727,6 +6739,914 @@ export namespace cache {
 
             /** Shape of a RevokeAccessRequest. */
             type $Shape = cache.v1.RevokeAccessRequest.$Properties;
+        }
+
+        /**
+         * Properties of a GetMemoryRequest.
+         * @deprecated Use cache.v1.GetMemoryRequest.$Properties instead.
+         */
+        interface IGetMemoryRequest extends cache.v1.GetMemoryRequest.$Properties {
+        }
+
+        /** Represents a GetMemoryRequest. */
+        class GetMemoryRequest {
+
+            /**
+             * Constructs a new GetMemoryRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.GetMemoryRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** A namespace; empty = all. */
+            name: string;
+
+            /** With a name: the contents are only those of the keys that begin so. At most 128 bytes. */
+            prefix: Uint8Array;
+
+            /**
+             * Creates a new GetMemoryRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns GetMemoryRequest instance
+             */
+            static create(properties: cache.v1.GetMemoryRequest.$Shape): cache.v1.GetMemoryRequest & cache.v1.GetMemoryRequest.$Shape;
+            static create(properties?: cache.v1.GetMemoryRequest.$Properties): cache.v1.GetMemoryRequest;
+
+            /**
+             * Encodes the specified GetMemoryRequest message. Does not implicitly {@link cache.v1.GetMemoryRequest.verify|verify} messages.
+             * @param message GetMemoryRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.GetMemoryRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a GetMemoryRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.GetMemoryRequest & cache.v1.GetMemoryRequest.$Shape} GetMemoryRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.GetMemoryRequest & cache.v1.GetMemoryRequest.$Shape;
+        }
+
+        namespace GetMemoryRequest {
+
+            /** Properties of a GetMemoryRequest. */
+            interface $Properties {
+
+                /** A namespace; empty = all. */
+                name?: (string|null)|undefined;
+
+                /** With a name: the contents are only those of the keys that begin so. At most 128 bytes. */
+                prefix?: (Uint8Array|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a GetMemoryRequest. */
+            type $Shape = cache.v1.GetMemoryRequest.$Properties;
+        }
+
+        /**
+         * Properties of a GetMemoryResponse.
+         * @deprecated Use cache.v1.GetMemoryResponse.$Properties instead.
+         */
+        interface IGetMemoryResponse extends cache.v1.GetMemoryResponse.$Properties {
+        }
+
+        /** Represents a GetMemoryResponse. */
+        class GetMemoryResponse {
+
+            /**
+             * Constructs a new GetMemoryResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.GetMemoryResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The fullest first. */
+            namespaces: cache.v1.NamespaceMemory[];
+
+            /** Moves that can all be made, the best first. */
+            advice: cache.v1.MemoryAdvice[];
+
+            /** GetMemoryResponse nodes. */
+            nodes: cache.v1.NodeMemoryUse[];
+
+            /** Nodes that did not answer: their shards are missing, and there is no advice. */
+            silentNodes: string[];
+
+            /** GetMemoryResponse asOf. */
+            asOf?: (cache.v1.AsOf|null)|undefined;
+
+            /**
+             * Creates a new GetMemoryResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns GetMemoryResponse instance
+             */
+            static create(properties: cache.v1.GetMemoryResponse.$Shape): cache.v1.GetMemoryResponse & cache.v1.GetMemoryResponse.$Shape;
+            static create(properties?: cache.v1.GetMemoryResponse.$Properties): cache.v1.GetMemoryResponse;
+
+            /**
+             * Encodes the specified GetMemoryResponse message. Does not implicitly {@link cache.v1.GetMemoryResponse.verify|verify} messages.
+             * @param message GetMemoryResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.GetMemoryResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a GetMemoryResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.GetMemoryResponse & cache.v1.GetMemoryResponse.$Shape} GetMemoryResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.GetMemoryResponse & cache.v1.GetMemoryResponse.$Shape;
+        }
+
+        namespace GetMemoryResponse {
+
+            /** Properties of a GetMemoryResponse. */
+            interface $Properties {
+
+                /** The fullest first. */
+                namespaces?: (cache.v1.NamespaceMemory.$Properties[]|null)|undefined;
+
+                /** Moves that can all be made, the best first. */
+                advice?: (cache.v1.MemoryAdvice.$Properties[]|null)|undefined;
+
+                /** GetMemoryResponse nodes */
+                nodes?: (cache.v1.NodeMemoryUse.$Properties[]|null)|undefined;
+
+                /** Nodes that did not answer: their shards are missing, and there is no advice. */
+                silentNodes?: (string[]|null)|undefined;
+
+                /** GetMemoryResponse asOf */
+                asOf?: (cache.v1.AsOf.$Properties|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a GetMemoryResponse. */
+            type $Shape = cache.v1.GetMemoryResponse.$Properties;
+        }
+
+        /**
+         * Properties of a NamespaceMemory.
+         * @deprecated Use cache.v1.NamespaceMemory.$Properties instead.
+         */
+        interface INamespaceMemory extends cache.v1.NamespaceMemory.$Properties {
+        }
+
+        /** Represents a NamespaceMemory. */
+        class NamespaceMemory {
+
+            /**
+             * Constructs a new NamespaceMemory.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.NamespaceMemory.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** NamespaceMemory namespace. */
+            namespace: string;
+
+            /** Exact, and of one copy. */
+            maxBytes: number;
+
+            /** NamespaceMemory items. */
+            items: number;
+
+            /** NamespaceMemory bytes. */
+            bytes: number;
+
+            /** Absent without items, and beyond the 64 largest namespaces unless it is asked for by name. */
+            contents?: (cache.v1.MemoryContents|null)|undefined;
+
+            /** At 0.5, 1, 1.5, 2 and 4 times max_bytes. Empty until enough was read, and if it never evicts. */
+            curve: cache.v1.CurvePoint[];
+
+            /** The time and the number of simulated reads that the curve rests on. */
+            observedMs: number;
+
+            /** NamespaceMemory sampledReads. */
+            sampledReads: number;
+
+            /**
+             * Creates a new NamespaceMemory instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns NamespaceMemory instance
+             */
+            static create(properties: cache.v1.NamespaceMemory.$Shape): cache.v1.NamespaceMemory & cache.v1.NamespaceMemory.$Shape;
+            static create(properties?: cache.v1.NamespaceMemory.$Properties): cache.v1.NamespaceMemory;
+
+            /**
+             * Encodes the specified NamespaceMemory message. Does not implicitly {@link cache.v1.NamespaceMemory.verify|verify} messages.
+             * @param message NamespaceMemory message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.NamespaceMemory.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a NamespaceMemory message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.NamespaceMemory & cache.v1.NamespaceMemory.$Shape} NamespaceMemory
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.NamespaceMemory & cache.v1.NamespaceMemory.$Shape;
+        }
+
+        namespace NamespaceMemory {
+
+            /** Properties of a NamespaceMemory. */
+            interface $Properties {
+
+                /** NamespaceMemory namespace */
+                namespace?: (string|null)|undefined;
+
+                /** Exact, and of one copy. */
+                maxBytes?: (number|null)|undefined;
+
+                /** NamespaceMemory items */
+                items?: (number|null)|undefined;
+
+                /** NamespaceMemory bytes */
+                bytes?: (number|null)|undefined;
+
+                /** Absent without items, and beyond the 64 largest namespaces unless it is asked for by name. */
+                contents?: (cache.v1.MemoryContents.$Properties|null)|undefined;
+
+                /** At 0.5, 1, 1.5, 2 and 4 times max_bytes. Empty until enough was read, and if it never evicts. */
+                curve?: (cache.v1.CurvePoint.$Properties[]|null)|undefined;
+
+                /** The time and the number of simulated reads that the curve rests on. */
+                observedMs?: (number|null)|undefined;
+
+                /** NamespaceMemory sampledReads */
+                sampledReads?: (number|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a NamespaceMemory. */
+            type $Shape = cache.v1.NamespaceMemory.$Properties;
+        }
+
+        /**
+         * Properties of a MemoryContents.
+         * @deprecated Use cache.v1.MemoryContents.$Properties instead.
+         */
+        interface IMemoryContents extends cache.v1.MemoryContents.$Properties {
+        }
+
+        /** Estimates from a sample of the items. */
+        class MemoryContents {
+
+            /**
+             * Constructs a new MemoryContents.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.MemoryContents.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** MemoryContents sampledItems. */
+            sampledItems: number;
+
+            /** MemoryContents live. */
+            live?: (cache.v1.ItemGroup|null)|undefined;
+
+            /** Expired or invalidated, and about to be freed. */
+            deadBytes: number;
+
+            /** MemoryContents ages. */
+            ages: cache.v1.ItemGroup[];
+
+            /** The largest first. These three are empty for users who may not read the namespace. */
+            prefixes: cache.v1.ItemGroup[];
+
+            /** MemoryContents tags. */
+            tags: cache.v1.ItemGroup[];
+
+            /** Complete for items of 16 KiB and more; smaller ones are those of the sample. */
+            largest: cache.v1.LargeItem[];
+
+            /**
+             * Creates a new MemoryContents instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns MemoryContents instance
+             */
+            static create(properties: cache.v1.MemoryContents.$Shape): cache.v1.MemoryContents & cache.v1.MemoryContents.$Shape;
+            static create(properties?: cache.v1.MemoryContents.$Properties): cache.v1.MemoryContents;
+
+            /**
+             * Encodes the specified MemoryContents message. Does not implicitly {@link cache.v1.MemoryContents.verify|verify} messages.
+             * @param message MemoryContents message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.MemoryContents.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a MemoryContents message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.MemoryContents & cache.v1.MemoryContents.$Shape} MemoryContents
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.MemoryContents & cache.v1.MemoryContents.$Shape;
+        }
+
+        namespace MemoryContents {
+
+            /** Properties of a MemoryContents. */
+            interface $Properties {
+
+                /** MemoryContents sampledItems */
+                sampledItems?: (number|null)|undefined;
+
+                /** MemoryContents live */
+                live?: (cache.v1.ItemGroup.$Properties|null)|undefined;
+
+                /** Expired or invalidated, and about to be freed. */
+                deadBytes?: (number|null)|undefined;
+
+                /** MemoryContents ages */
+                ages?: (cache.v1.ItemGroup.$Properties[]|null)|undefined;
+
+                /** The largest first. These three are empty for users who may not read the namespace. */
+                prefixes?: (cache.v1.ItemGroup.$Properties[]|null)|undefined;
+
+                /** MemoryContents tags */
+                tags?: (cache.v1.ItemGroup.$Properties[]|null)|undefined;
+
+                /** Complete for items of 16 KiB and more; smaller ones are those of the sample. */
+                largest?: (cache.v1.LargeItem.$Properties[]|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a MemoryContents. */
+            type $Shape = cache.v1.MemoryContents.$Properties;
+        }
+
+        /**
+         * Properties of an ItemGroup.
+         * @deprecated Use cache.v1.ItemGroup.$Properties instead.
+         */
+        interface IItemGroup extends cache.v1.ItemGroup.$Properties {
+        }
+
+        /** Represents an ItemGroup. */
+        class ItemGroup {
+
+            /**
+             * Constructs a new ItemGroup.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.ItemGroup.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ItemGroup items. */
+            items: number;
+
+            /** ItemGroup bytes. */
+            bytes: number;
+
+            /** Of items that were never read since they were written. */
+            unreadBytes: number;
+
+            /** Of those of which that is not known, since another node has led their shard meanwhile. */
+            unobservedBytes: number;
+
+            /** Of those that never expire. */
+            lastingBytes: number;
+
+            /** Of keys or tags, such as "user:*:cart". */
+            pattern: Uint8Array;
+
+            /** Of ages: written less than this ago, and in no earlier group; 0 = all older ones. */
+            belowMs: number;
+
+            /**
+             * Creates a new ItemGroup instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ItemGroup instance
+             */
+            static create(properties: cache.v1.ItemGroup.$Shape): cache.v1.ItemGroup & cache.v1.ItemGroup.$Shape;
+            static create(properties?: cache.v1.ItemGroup.$Properties): cache.v1.ItemGroup;
+
+            /**
+             * Encodes the specified ItemGroup message. Does not implicitly {@link cache.v1.ItemGroup.verify|verify} messages.
+             * @param message ItemGroup message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.ItemGroup.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an ItemGroup message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.ItemGroup & cache.v1.ItemGroup.$Shape} ItemGroup
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.ItemGroup & cache.v1.ItemGroup.$Shape;
+        }
+
+        namespace ItemGroup {
+
+            /** Properties of an ItemGroup. */
+            interface $Properties {
+
+                /** ItemGroup items */
+                items?: (number|null)|undefined;
+
+                /** ItemGroup bytes */
+                bytes?: (number|null)|undefined;
+
+                /** Of items that were never read since they were written. */
+                unreadBytes?: (number|null)|undefined;
+
+                /** Of those of which that is not known, since another node has led their shard meanwhile. */
+                unobservedBytes?: (number|null)|undefined;
+
+                /** Of those that never expire. */
+                lastingBytes?: (number|null)|undefined;
+
+                /** Of keys or tags, such as "user:*:cart". */
+                pattern?: (Uint8Array|null)|undefined;
+
+                /** Of ages: written less than this ago, and in no earlier group; 0 = all older ones. */
+                belowMs?: (number|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an ItemGroup. */
+            type $Shape = cache.v1.ItemGroup.$Properties;
+        }
+
+        /**
+         * Properties of a LargeItem.
+         * @deprecated Use cache.v1.LargeItem.$Properties instead.
+         */
+        interface ILargeItem extends cache.v1.LargeItem.$Properties {
+        }
+
+        /** Represents a LargeItem. */
+        class LargeItem {
+
+            /**
+             * Constructs a new LargeItem.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.LargeItem.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** Only the beginning, if it is shorter than key_length. */
+            key: Uint8Array;
+
+            /** LargeItem keyLength. */
+            keyLength: number;
+
+            /** LargeItem bytes. */
+            bytes: number;
+
+            /** LargeItem ageMs. */
+            ageMs: number;
+
+            /** Until it expires; 0 = never. */
+            ttlMs: number;
+
+            /** LargeItem unread. */
+            unread: boolean;
+
+            /**
+             * Creates a new LargeItem instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns LargeItem instance
+             */
+            static create(properties: cache.v1.LargeItem.$Shape): cache.v1.LargeItem & cache.v1.LargeItem.$Shape;
+            static create(properties?: cache.v1.LargeItem.$Properties): cache.v1.LargeItem;
+
+            /**
+             * Encodes the specified LargeItem message. Does not implicitly {@link cache.v1.LargeItem.verify|verify} messages.
+             * @param message LargeItem message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.LargeItem.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a LargeItem message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.LargeItem & cache.v1.LargeItem.$Shape} LargeItem
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.LargeItem & cache.v1.LargeItem.$Shape;
+        }
+
+        namespace LargeItem {
+
+            /** Properties of a LargeItem. */
+            interface $Properties {
+
+                /** Only the beginning, if it is shorter than key_length. */
+                key?: (Uint8Array|null)|undefined;
+
+                /** LargeItem keyLength */
+                keyLength?: (number|null)|undefined;
+
+                /** LargeItem bytes */
+                bytes?: (number|null)|undefined;
+
+                /** LargeItem ageMs */
+                ageMs?: (number|null)|undefined;
+
+                /** Until it expires; 0 = never. */
+                ttlMs?: (number|null)|undefined;
+
+                /** LargeItem unread */
+                unread?: (boolean|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a LargeItem. */
+            type $Shape = cache.v1.LargeItem.$Properties;
+        }
+
+        /**
+         * Properties of a CurvePoint.
+         * @deprecated Use cache.v1.CurvePoint.$Properties instead.
+         */
+        interface ICurvePoint extends cache.v1.CurvePoint.$Properties {
+        }
+
+        /** Represents a CurvePoint. */
+        class CurvePoint {
+
+            /**
+             * Constructs a new CurvePoint.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.CurvePoint.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** CurvePoint maxBytes. */
+            maxBytes: number;
+
+            /** CurvePoint hitRatio. */
+            hitRatio: number;
+
+            /** CurvePoint missesPerSecond. */
+            missesPerSecond: number;
+
+            /**
+             * Creates a new CurvePoint instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns CurvePoint instance
+             */
+            static create(properties: cache.v1.CurvePoint.$Shape): cache.v1.CurvePoint & cache.v1.CurvePoint.$Shape;
+            static create(properties?: cache.v1.CurvePoint.$Properties): cache.v1.CurvePoint;
+
+            /**
+             * Encodes the specified CurvePoint message. Does not implicitly {@link cache.v1.CurvePoint.verify|verify} messages.
+             * @param message CurvePoint message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.CurvePoint.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a CurvePoint message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.CurvePoint & cache.v1.CurvePoint.$Shape} CurvePoint
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.CurvePoint & cache.v1.CurvePoint.$Shape;
+        }
+
+        namespace CurvePoint {
+
+            /** Properties of a CurvePoint. */
+            interface $Properties {
+
+                /** CurvePoint maxBytes */
+                maxBytes?: (number|null)|undefined;
+
+                /** CurvePoint hitRatio */
+                hitRatio?: (number|null)|undefined;
+
+                /** CurvePoint missesPerSecond */
+                missesPerSecond?: (number|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a CurvePoint. */
+            type $Shape = cache.v1.CurvePoint.$Properties;
+        }
+
+        /**
+         * Properties of a MemoryAdvice.
+         * @deprecated Use cache.v1.MemoryAdvice.$Properties instead.
+         */
+        interface IMemoryAdvice extends cache.v1.MemoryAdvice.$Properties {
+        }
+
+        /** Represents a MemoryAdvice. */
+        class MemoryAdvice {
+
+            /**
+             * Constructs a new MemoryAdvice.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.MemoryAdvice.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** MemoryAdvice from. */
+            from: string;
+
+            /** MemoryAdvice to. */
+            to: string;
+
+            /** MemoryAdvice bytes. */
+            bytes: number;
+
+            /** Of both namespaces together, now and after the move. */
+            missesPerSecond: number;
+
+            /** MemoryAdvice missesPerSecondAfter. */
+            missesPerSecondAfter: number;
+
+            /**
+             * Creates a new MemoryAdvice instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns MemoryAdvice instance
+             */
+            static create(properties: cache.v1.MemoryAdvice.$Shape): cache.v1.MemoryAdvice & cache.v1.MemoryAdvice.$Shape;
+            static create(properties?: cache.v1.MemoryAdvice.$Properties): cache.v1.MemoryAdvice;
+
+            /**
+             * Encodes the specified MemoryAdvice message. Does not implicitly {@link cache.v1.MemoryAdvice.verify|verify} messages.
+             * @param message MemoryAdvice message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.MemoryAdvice.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a MemoryAdvice message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.MemoryAdvice & cache.v1.MemoryAdvice.$Shape} MemoryAdvice
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.MemoryAdvice & cache.v1.MemoryAdvice.$Shape;
+        }
+
+        namespace MemoryAdvice {
+
+            /** Properties of a MemoryAdvice. */
+            interface $Properties {
+
+                /** MemoryAdvice from */
+                from?: (string|null)|undefined;
+
+                /** MemoryAdvice to */
+                to?: (string|null)|undefined;
+
+                /** MemoryAdvice bytes */
+                bytes?: (number|null)|undefined;
+
+                /** Of both namespaces together, now and after the move. */
+                missesPerSecond?: (number|null)|undefined;
+
+                /** MemoryAdvice missesPerSecondAfter */
+                missesPerSecondAfter?: (number|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a MemoryAdvice. */
+            type $Shape = cache.v1.MemoryAdvice.$Properties;
+        }
+
+        /**
+         * Properties of a NodeMemoryUse.
+         * @deprecated Use cache.v1.NodeMemoryUse.$Properties instead.
+         */
+        interface INodeMemoryUse extends cache.v1.NodeMemoryUse.$Properties {
+        }
+
+        /** Represents a NodeMemoryUse. */
+        class NodeMemoryUse {
+
+            /**
+             * Constructs a new NodeMemoryUse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.NodeMemoryUse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** NodeMemoryUse node. */
+            node: string;
+
+            /** What it may use for items. */
+            memoryBytes: number;
+
+            /** Its items in all copies, and what it holds for them, free room included. */
+            usedBytes: number;
+
+            /** NodeMemoryUse heldBytes. */
+            heldBytes: number;
+
+            /**
+             * Creates a new NodeMemoryUse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns NodeMemoryUse instance
+             */
+            static create(properties: cache.v1.NodeMemoryUse.$Shape): cache.v1.NodeMemoryUse & cache.v1.NodeMemoryUse.$Shape;
+            static create(properties?: cache.v1.NodeMemoryUse.$Properties): cache.v1.NodeMemoryUse;
+
+            /**
+             * Encodes the specified NodeMemoryUse message. Does not implicitly {@link cache.v1.NodeMemoryUse.verify|verify} messages.
+             * @param message NodeMemoryUse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.NodeMemoryUse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a NodeMemoryUse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.NodeMemoryUse & cache.v1.NodeMemoryUse.$Shape} NodeMemoryUse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.NodeMemoryUse & cache.v1.NodeMemoryUse.$Shape;
+        }
+
+        namespace NodeMemoryUse {
+
+            /** Properties of a NodeMemoryUse. */
+            interface $Properties {
+
+                /** NodeMemoryUse node */
+                node?: (string|null)|undefined;
+
+                /** What it may use for items. */
+                memoryBytes?: (number|null)|undefined;
+
+                /** Its items in all copies, and what it holds for them, free room included. */
+                usedBytes?: (number|null)|undefined;
+
+                /** NodeMemoryUse heldBytes */
+                heldBytes?: (number|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a NodeMemoryUse. */
+            type $Shape = cache.v1.NodeMemoryUse.$Properties;
+        }
+
+        /**
+         * Properties of a MoveMemoryRequest.
+         * @deprecated Use cache.v1.MoveMemoryRequest.$Properties instead.
+         */
+        interface IMoveMemoryRequest extends cache.v1.MoveMemoryRequest.$Properties {
+        }
+
+        /** Represents a MoveMemoryRequest. */
+        class MoveMemoryRequest {
+
+            /**
+             * Constructs a new MoveMemoryRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.MoveMemoryRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** MoveMemoryRequest from. */
+            from: string;
+
+            /** MoveMemoryRequest to. */
+            to: string;
+
+            /** MoveMemoryRequest bytes. */
+            bytes: number;
+
+            /** MoveMemoryRequest requestId. */
+            requestId: string;
+
+            /** MoveMemoryRequest basisIndex. */
+            basisIndex: number;
+
+            /** MoveMemoryRequest dryRun. */
+            dryRun: boolean;
+
+            /**
+             * Creates a new MoveMemoryRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns MoveMemoryRequest instance
+             */
+            static create(properties: cache.v1.MoveMemoryRequest.$Shape): cache.v1.MoveMemoryRequest & cache.v1.MoveMemoryRequest.$Shape;
+            static create(properties?: cache.v1.MoveMemoryRequest.$Properties): cache.v1.MoveMemoryRequest;
+
+            /**
+             * Encodes the specified MoveMemoryRequest message. Does not implicitly {@link cache.v1.MoveMemoryRequest.verify|verify} messages.
+             * @param message MoveMemoryRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.MoveMemoryRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a MoveMemoryRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.MoveMemoryRequest & cache.v1.MoveMemoryRequest.$Shape} MoveMemoryRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.MoveMemoryRequest & cache.v1.MoveMemoryRequest.$Shape;
+        }
+
+        namespace MoveMemoryRequest {
+
+            /** Properties of a MoveMemoryRequest. */
+            interface $Properties {
+
+                /** MoveMemoryRequest from */
+                from?: (string|null)|undefined;
+
+                /** MoveMemoryRequest to */
+                to?: (string|null)|undefined;
+
+                /** MoveMemoryRequest bytes */
+                bytes?: (number|null)|undefined;
+
+                /** MoveMemoryRequest requestId */
+                requestId?: (string|null)|undefined;
+
+                /** MoveMemoryRequest basisIndex */
+                basisIndex?: (number|null)|undefined;
+
+                /** MoveMemoryRequest dryRun */
+                dryRun?: (boolean|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a MoveMemoryRequest. */
+            type $Shape = cache.v1.MoveMemoryRequest.$Properties;
         }
 
         /**

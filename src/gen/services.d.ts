@@ -45,6 +45,8 @@ export declare const adminServiceDefinition: {
   readonly listNamespaces: MethodDefinition<typeof cache.v1.ListNamespacesRequest, typeof cache.v1.ListNamespacesResponse, false, false>;
   readonly getNamespaceStats: MethodDefinition<typeof cache.v1.GetNamespaceStatsRequest, typeof cache.v1.GetNamespaceStatsResponse, false, false>;
   readonly listHotKeys: MethodDefinition<typeof cache.v1.ListHotKeysRequest, typeof cache.v1.ListHotKeysResponse, false, false>;
+  readonly getMemory: MethodDefinition<typeof cache.v1.GetMemoryRequest, typeof cache.v1.GetMemoryResponse, false, false>;
+  readonly moveMemory: MethodDefinition<typeof cache.v1.MoveMemoryRequest, typeof cache.v1.AdminChange, false, false>;
   readonly setNamespace: MethodDefinition<typeof cache.v1.SetNamespaceRequest, typeof cache.v1.AdminChange, false, false>;
   readonly flushNamespace: MethodDefinition<typeof cache.v1.FlushNamespaceRequest, typeof cache.v1.AdminChange, false, false>;
   readonly deleteNamespace: MethodDefinition<typeof cache.v1.DeleteNamespaceRequest, typeof cache.v1.AdminChange, false, false>;

@@ -260,6 +260,17 @@ const laterSettings = {
       help: "whether an old Redis still decides about the items; `cachectl import` sets it",
     },
   ),
+  balance: choice<"manual" | "auto">("balance", ["manual", "auto"], {
+    default: "manual",
+    since: 3,
+    help: "with auto, `max_bytes` moves among such namespaces to where it saves the most loads",
+  }),
+  balanceMinBytes: quantity("bytes", "balance_min_bytes", {
+    min: 1024,
+    default: 16 * mib,
+    since: 3,
+    help: "what `balance=auto` leaves it at least",
+  }),
 };
 
 const namespaceSettings = { ...firstSettings, ...laterSettings };

@@ -1,6 +1,18 @@
 // The public API of the TypeScript client. Anything not exported here may change at any time.
 
 export { CacheError, type ErrorCode, type Outcome } from "../model/cache-error.js";
+export type {
+  AgeGroup,
+  CurvePoint,
+  ItemGroup,
+  LargeItem,
+  MemoryAdvice,
+  MemoryContents,
+  MemoryReport,
+  NamespaceMemory,
+  NodeMemoryUse,
+  PatternGroup,
+} from "../model/memory-report.js";
 export type { ReadMode, WriteConcern } from "../model/namespace-config.js";
 export type { AdminClient, ChangeOptions } from "./admin/admin-client.js";
 export type { AdminOptions } from "./admin/admin-options.js";
@@ -18,6 +30,7 @@ export type {
   ShardStatus,
 } from "./admin/admin-view.js";
 export type { HotKeysReport, HotKeyView } from "./admin/hot-keys-view.js";
+export type { MemoryAdmin, MemoryOptions } from "./admin/memory-admin.js";
 export type {
   NamespaceStatsReport,
   NamespaceStatsView,
@@ -43,6 +56,7 @@ export type { SetResult } from "./call/operation.js";
 export type { TlsOptions, TokenSource } from "./call/secure-channel.js";
 export type { CallOptions } from "./call-options.js";
 export { bytes, type Codec, json, text } from "./codec.js";
+export { type CompressionAlgorithm, type CompressionOptions, compressed } from "./compression.js";
 export type { LeaderOptions, Leadership } from "./coordination/leader.js";
 export type { LimitOptions, LimitResult } from "./coordination/limit.js";
 export type { Held, LockOptions } from "./coordination/lock.js";

@@ -39,6 +39,8 @@ import { ClientConnection } from "../service/client-connection.js";
 import type { DataNode } from "../service/data-node.js";
 import { InvalidationService } from "../service/invalidation/invalidation.js";
 import { hasKeys, KeyScan } from "../service/key-scan.js";
+import { AutoBalance } from "../service/memory/auto-balance.js";
+import { MemoryReports } from "../service/memory/memory-reports.js";
 import { OneSlotCache } from "../service/one-slot-cache.js";
 import { OneSlots } from "../service/one-slots.js";
 import { Flushes } from "../service/origin/flushes.js";
@@ -437,6 +439,8 @@ function adminBackend(
 ): AdminBackend {
   const resharding = new Resharding({ node, admin });
   const hotKeys = new HotKeyReports({ node, admin });
+  const memory = new MemoryReports({ node, admin });
+  new AutoBalance({ node, admin, memory });
   new Relief({ node, admin, resharding, hotKeys });
   if (splitAbove !== undefined) new AutoSplit({ node, resharding, above: splitAbove });
   return {
@@ -445,6 +449,7 @@ function adminBackend(
     statistics: new NamespaceStatistics({ node, admin }),
     regions: new RegionStatistics(node),
     hotKeys,
+    memory,
     cluster: new ClusterAdmin({ node, admin }),
     users: new ChangesEverywhere({ node, admin }),
     self: node.self,

@@ -59,7 +59,7 @@ describe.skipIf(noBrowser !== undefined)("the console's page", () => {
   it("shows a hundred nodes on every page, also on a phone, and can be used with keys", async () => {
     const { url } = await serve(new SimulatedSource(100, 256));
     const { page, faults } = await open(url, 360);
-    for (const name of ["Cluster", "Traffic", "Activity", "Hot keys"]) {
+    for (const name of ["Cluster", "Traffic", "Memory", "Activity", "Hot keys"]) {
       await page.getByRole("link", { name, exact: true }).focus();
       await page.keyboard.press("Enter");
       await page.locator(`nav [aria-current=page]:text("${name}")`).waitFor();
@@ -98,6 +98,22 @@ describe.skipIf(noBrowser !== undefined)("the console's page", () => {
     expect(source.asked).toEqual([expect.objectContaining(wish), expect.objectContaining(wish)]);
     // The refusal's status is logged by the browser itself.
     expect(faults.filter((fault) => !fault.includes("409"))).toEqual([]);
+    await page.close();
+  });
+
+  it("shows what fills the memory, keys as text, and moves memory after asking", async () => {
+    const source = new SimulatedSource(3, 16);
+    const { url } = await serve(source);
+    const { page, faults } = await open(`${url}/#memory`, 360);
+    await page.getByRole("cell", { name: "<img src=x>:long" }).waitFor();
+    await page.getByText("95.0 %").waitFor();
+    expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(360);
+    await page.getByRole("button", { name: "Move…" }).click();
+    const dialog = page.getByRole("dialog", { name: "Move 200 MB from prices to sessions?" });
+    await dialog.getByRole("button", { name: "Move" }).click();
+    await dialog.waitFor({ state: "hidden" });
+    expect(source.asked).toMatchObject([{ kind: "move-memory", bytes: 200 * 2 ** 20 }]);
+    expect(faults).toEqual([]);
     await page.close();
   });
 

@@ -1,6 +1,7 @@
 // A cluster of any size that exists only for the console's page: every view is made up, but the
 // door, the stream and the page are the real ones.
 import type { CacheError } from "../../src/model/cache-error.js";
+import type { MemoryReport } from "../../src/model/memory-report.js";
 import { rangesOf } from "../../src/server/console/event-text.js";
 import type { ConsoleSource } from "../../src/server/console/source.js";
 import type {
@@ -81,6 +82,29 @@ export class SimulatedSource implements ConsoleSource {
   act(action: Action, _viewer: unknown, respond: (error: CacheError | undefined) => void): void {
     this.asked.push(action);
     respond(this.refusal);
+  }
+
+  memory(_question: unknown, respond: (report: MemoryReport) => void): void {
+    const group = { items: 9000, bytes: gib, unreadBytes: gib / 4, unobservedBytes: 0 };
+    const live = { ...group, lastingBytes: 0 };
+    const key = Buffer.from(`<img src=x>:${"long".repeat(40)}`);
+    const contents = {
+      ...{ sampledItems: 5000, live, deadBytes: 0, tags: [] },
+      ages: [{ belowMs: 60_000, ...live }],
+      prefixes: [{ pattern: Buffer.from("user:*:cart"), ...live }],
+      largest: [{ key, keyLength: key.length, bytes: 2 ** 20, ageMs: 5, ttlMs: 0, unread: true }],
+    };
+    const curve = [0.5, 1, 1.5, 2, 4].map((scale) => {
+      return { maxBytes: scale * gib, hitRatio: 1 - 0.2 / scale, missesPerSecond: 200 / scale };
+    });
+    const sizes = { maxBytes: gib, items: 9000, bytes: gib, observedMs: 1e6, sampledReads: 1e5 };
+    const move = { from: "prices", to: "sessions", bytes: 200 * 2 ** 20 };
+    respond({
+      namespaces: Object.keys(busy).map((namespace) => ({ namespace, contents, curve, ...sizes })),
+      advice: [{ ...move, missesPerSecond: 100, missesPerSecondAfter: 97 }],
+      nodes: [],
+      silentNodes: [],
+    });
   }
 
   views(): Partial<Views> & { readonly revision: number } {

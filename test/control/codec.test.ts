@@ -39,6 +39,8 @@ const config = fc.record({
   nearAllowed: fc.boolean(),
   originAdaptive: fc.boolean(),
   staleIfCutOff: fc.boolean(),
+  balance: fc.constantFrom("manual", "auto"),
+  oneSlot: fc.boolean(),
 });
 const items = <T>(fields: { [K in keyof T]: fc.Arbitrary<T[K]> }) =>
   fc.array(fc.record(fields), { maxLength: 4 });
@@ -153,6 +155,13 @@ const contents: { [K in Command["kind"]]: Record<string, fc.Arbitrary<unknown>> 
     expect: fc.record({ leaseMs: fc.double(), leaseWaitMs: fc.double(), leaseGoalMs: goal }),
   },
   "leave-regions-out": { regions: text, reason: text },
+  "move-memory": {
+    from: text,
+    to: text,
+    bytes: fc.nat(),
+    expectVersions: fc.array(fc.nat(), { maxLength: 2 }),
+    reason: text,
+  },
   "create-user": { name: text, grants },
   "delete-user": { name: text },
   "change-grants": { name: text, add: grants, remove: grants },

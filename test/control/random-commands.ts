@@ -48,6 +48,7 @@ const weights: Readonly<Record<Exclude<Command["kind"], "bootstrap">, number>> =
   "create-namespace": 1,
   "set-namespace": 1,
   "flush-namespace": 1,
+  "move-memory": 1,
   "delete-namespace": 2,
   effective: 1,
   "report-loss": 2,
@@ -371,6 +372,7 @@ class Resolver {
       | "create-namespace"
       | "set-namespace"
       | "flush-namespace"
+      | "move-memory"
       | "delete-namespace"
       | "effective",
   ): Command {
@@ -380,6 +382,10 @@ class Resolver {
     switch (kind) {
       case "set-namespace":
         return { kind, name, config, expectVersion: this.#pick([undefined, record?.version]) };
+      case "move-memory": {
+        const [to, bytes] = [this.#pick(namespaceNames), config.maxBytes >>> 4];
+        return { kind, from: name, to, bytes, expectVersions: [], reason: "" };
+      }
       case "effective": {
         const version = Math.max(0, (record?.version ?? 0) + this.#number(3) - 1);
         return { kind, items: [{ namespace: record?.id ?? (0 as never), version }] };

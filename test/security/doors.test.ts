@@ -18,6 +18,7 @@ import { connect } from "../../src/sdk/index.js";
 import { accessRuleOf } from "../../src/server/grpc/access-rules.js";
 import { pages } from "../../src/server/http/server.js";
 import { DialedStream } from "../../src/stream/dialed-stream.js";
+import { eventually } from "../eventually.js";
 import { Strangers } from "../fuzz/doors/strangers.js";
 import {
   Authority,
@@ -75,6 +76,7 @@ const doors: Readonly<Record<string, readonly string[]>> = {
   "see a namespace's settings and statistics": [
     "GetNamespace",
     "GetNamespaceStats",
+    "GetMemory",
     "WaitEffective",
   ],
   "change a namespace's settings, flush it": [
@@ -84,6 +86,7 @@ const doors: Readonly<Record<string, readonly string[]>> = {
     ...["SetNodeState", "FailoverShard", "MoveShard", "SplitShard", "Rebalance", "ChangeVoters"],
     ...["CancelOperation", "SetCluster", "UpgradeCluster", "ListHistory", "BackUpCluster"],
     "ReloadNode",
+    "MoveMemory",
   ],
   "users, roles and tokens": [
     ...["ListUsers", "CreateUser", "DeleteUser", "ChangeGrants", "AddToken", "RevokeAccess"],
@@ -242,6 +245,32 @@ it("commands over HTTP are allowed as everywhere else", async () => {
   const { token = "" } = callers.get("writer")?.shown ?? {};
   const inAddress = `/db/30/get/k?_token=${token}`;
   expect((await pageAs(node.httpAddress, authority.ca, inAddress, {})).text).toBe('{"result":"v"}');
+});
+
+it("a report on memory shows keys only to readers, and namespaces only to who sees them", async () => {
+  const { node, authority, admin } = secure;
+  await admin.namespace("orders").set("order:4711", utf8("1"), { tags: ["customer"] });
+  const ask = async (name: string, question: { namespace?: string; prefix?: string }) => {
+    const shown: Shown = callers.get(name)?.shown ?? {};
+    const tls = { ca: authority.ca };
+    await using client = await connect({ endpoints: [node.address], tls, token: shown.token });
+    const path = `/console/memory?${new URLSearchParams(question)}`;
+    const page = await pageAs(node.httpAddress, authority.ca, path, shown);
+    const report = await client.admin.memory.report(question).catch(() => undefined);
+    expect(page.status).toBe(report === undefined ? 403 : 200);
+    const orders = report?.namespaces.find(({ namespace }) => namespace === "orders");
+    const { prefixes = [], tags = [], largest = [] } = orders?.contents ?? {};
+    const showsKeys = prefixes.length + tags.length + largest.length > 0;
+    expect(page.text.includes("4711")).toBe(showsKeys);
+    if (report === undefined) return "refused";
+    expect(page.text.includes("orders")).toBe(orders !== undefined);
+    return showsKeys ? "keys" : orders === undefined ? "nothing" : "sizes";
+  };
+  const questions = [{}, { namespace: "orders" }, { namespace: "orders", prefix: "order" }];
+  const answers = (name: string) => Promise.all(questions.map((one) => ask(name, one)));
+  await eventually(async () => expect(await answers("reader")).toEqual(["keys", "keys", "keys"]));
+  expect(await answers("operator")).toEqual(["sizes", "sizes", "refused"]);
+  expect(await answers("other reader")).toEqual(["nothing", "refused", "refused"]);
 });
 
 describe("every gRPC method", () => {

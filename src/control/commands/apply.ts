@@ -16,6 +16,7 @@ import {
   applyTransfer,
 } from "./hand-over.js";
 import { applyReportLoss } from "./losses.js";
+import { applyMoveMemory } from "./move-memory.js";
 import { applyBeginDrain, applyBeginMoves, applyCancelOperation } from "./moves.js";
 import {
   applyCreateNamespace,
@@ -113,6 +114,8 @@ function applyKind(draft: Draft, command: Command): CommandResult {
       return applyCreateNamespace(draft, command);
     case "set-namespace":
       return applySetNamespace(draft, command);
+    case "move-memory":
+      return applyMoveMemory(draft, command);
     case "flush-namespace":
       return applyFlushNamespace(draft, command);
     case "delete-namespace":

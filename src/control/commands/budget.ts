@@ -25,7 +25,7 @@ const mib = 1024 * 1024;
 const automaticPart = 0.9;
 
 /** What such a namespace keeps at least, however much others reserve. */
-const automaticBytesMin = 16 * mib;
+export const automaticBytesMin = 16 * mib;
 
 /** The parts of the state that the budget depends on. */
 export type BudgetBasis = Pick<ControlState, "nodes" | "namespaces" | "settings">;

@@ -273,6 +273,18 @@ const command = union({
       reason,
     }),
   ),
+  /** Lowers `max_bytes` of one namespace and raises that of another. */
+  "move-memory": kindSince(
+    3,
+    struct({
+      from: text(),
+      to: text(),
+      bytes: counter(),
+      /** The versions of both on which it was decided; empty = any. */
+      expectVersions: list(counter()),
+      reason,
+    }),
+  ),
 });
 
 export type Command = ValueOf<typeof command>;
@@ -300,6 +312,7 @@ export type BeginDrain = Of<"begin-drain">;
 export type CancelOperation = Of<"cancel-operation">;
 export type CreateNamespace = Of<"create-namespace">;
 export type SetNamespace = Of<"set-namespace">;
+export type MoveMemory = Of<"move-memory">;
 export type FlushNamespace = Of<"flush-namespace">;
 export type DeleteNamespace = Of<"delete-namespace">;
 export type Effective = Of<"effective">;

@@ -32,6 +32,7 @@ export type HistoryKind =
   | "voters"
   | "namespace-create"
   | "namespace-set"
+  | "memory-move"
   | "namespace-flush"
   | "namespace-delete"
   | "user-create"
@@ -44,7 +45,13 @@ export type HistoryKind =
  * There may be hundreds of these rows, so they are removed first. A rebalance writes most of them.
  * Every shard of a failed node reports its loss, which the table of losses keeps anyway.
  */
-const routine: ReadonlySet<string> = new Set<HistoryKind>(["hand-over", "move", "install", "loss"]);
+const routine: ReadonlySet<string> = new Set<HistoryKind>([
+  "hand-over",
+  "move",
+  "install",
+  "loss",
+  "memory-move",
+]);
 
 /**
  * Appends rows to the history. Beyond the limit the oldest routine rows go first while they fill

@@ -41,6 +41,7 @@ import {
   shardStatusOf,
 } from "./admin-view.js";
 import { type HotKeysReport, hotKeyViewOf } from "./hot-keys-view.js";
+import { MemoryAdmin } from "./memory-admin.js";
 import {
   type NamespaceStatsReport,
   namespaceStatsViewOf,
@@ -61,7 +62,7 @@ import {
   originWorkerViewOf,
 } from "./origin-view.js";
 import { type RegionsView, regionsOf } from "./region-view.js";
-import { UserAdmin } from "./user-admin.js";
+import { type AdminCalls, UserAdmin } from "./user-admin.js";
 
 /** A node that answers, whom it takes for the leader, and the last entry that it has applied. */
 type Basis = {
@@ -109,14 +110,15 @@ export class AdminClient {
   #leader: string | undefined;
   /** Users, their roles and tokens. */
   readonly users: UserAdmin;
+  /** What fills the memory, and moves of it. */
+  readonly memory: MemoryAdmin;
 
   /** @internal */
   constructor(parts: AdminParts) {
     this.#parts = parts;
-    this.users = new UserAdmin({
-      ask: (method, request, options) => this.#ask(method, request, options),
-      change: (method, request, options) => this.#change(method, request, options),
-    });
+    const calls: AdminCalls = { ask: this.#ask.bind(this), change: this.#change.bind(this) };
+    this.users = new UserAdmin(calls);
+    this.memory = new MemoryAdmin(calls);
   }
 
   /** The cluster at a glance. Any node answers, even without a leader. */
@@ -529,6 +531,7 @@ export class AdminClient {
     method: UnaryMethod<Request, Reply>,
     request: Request,
     options: AdminOptions,
+    askOthersMs = hedgeMs,
   ): Promise<Reply> {
     checkArrival(method, request);
     const { pool, router, now, settings } = this.#parts;
@@ -537,7 +540,7 @@ export class AdminClient {
         callUnary(method, request, { pool, address, timeoutMs, signal }),
       {
         addresses: router.addresses,
-        hedgeMs,
+        hedgeMs: askOthersMs,
         timeoutMs: waitOf(options, settings),
         now,
         signal: options.signal,

@@ -35,11 +35,12 @@ export type UserView = {
 export type NewToken = { readonly id: string; readonly token: string };
 
 /** How the operators' client asks and changes. */
-export type UserAdminParts = {
+export type AdminCalls = {
   readonly ask: <Request extends object, Reply extends object>(
     method: UnaryMethod<Request, Reply>,
     request: Request,
     options: AdminOptions,
+    hedgeMs?: number,
   ) => Promise<Reply>;
   readonly change: <Request extends object>(
     method: UnaryMethod<Request, cache.v1.AdminChange>,
@@ -50,10 +51,10 @@ export type UserAdminParts = {
 
 /** Users of a cluster. All of it needs the role `admin` on `*`. */
 export class UserAdmin {
-  readonly #parts: UserAdminParts;
+  readonly #parts: AdminCalls;
 
   /** @internal Use `client.admin.users`. */
-  constructor(parts: UserAdminParts) {
+  constructor(parts: AdminCalls) {
     this.#parts = parts;
   }
 

@@ -6,6 +6,8 @@ import { limits } from "../../model/limits.js";
 import type { Viewer } from "./source.js";
 import type { Action } from "./view.js";
 
+const actionKinds = "fail-over, drain, undrain, move-memory and set-policy";
+
 /** @throws {CacheError} INVALID_ARGUMENT when it is too long or no action */
 export async function readAction(request: IncomingMessage): Promise<Action> {
   const parts: Buffer[] = [];
@@ -45,13 +47,15 @@ function actionOf(fields: Readonly<Record<string, unknown>>): Action {
     case "drain":
     case "undrain":
       return { requestId, kind, node: text("node") };
+    case "move-memory":
+      return { requestId, kind, from: text("from"), to: text("to"), bytes: whole("bytes") };
     case "set-policy": {
       const isTrial = fields["isTrial"] === true;
       const named = { namespace: text("namespace"), version: whole("version") };
       return { requestId, kind, ...named, config: textsOf(fields["config"]), isTrial };
     }
     default:
-      throw wrong(`"${kind}" is no action; known are fail-over, drain, undrain and set-policy`);
+      throw wrong(`"${kind}" is no action; known are ${actionKinds}`);
   }
 }
 

@@ -2,23 +2,27 @@
 // who may see and do that.
 
 import type { IncomingMessage, ServerResponse } from "node:http";
+import { utf8 } from "../../base/bytes.js";
 import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
+import { readBy, seenBy } from "../../model/memory-report.js";
 import { asCacheError } from "../grpc/error-status.js";
 import { callerOfRequest } from "../http/caller.js";
 import type { DoorGuard } from "../security/guard.js";
 import { demandAllowed, readAction } from "./actions.js";
 import { LivePage } from "./live-page.js";
+import { memoryView } from "./memory-view.js";
 import { pageFile, pagePaths } from "./page-files.js";
 import { connectionOf, pageHeaders, strangerOf, type Visit } from "./site.js";
 import type { ConsoleSource, Viewer } from "./source.js";
-import type { Done } from "./view.js";
+import type { Done, MemoryView } from "./view.js";
 
 const streamPath = "/console/stream";
 const actionPath = "/console/action";
+const memoryPath = "/console/memory";
 
 /** The paths that the console answers. */
-export const consolePaths: readonly string[] = [...pagePaths, streamPath, actionPath];
+export const consolePaths: readonly string[] = [...pagePaths, streamPath, actionPath, memoryPath];
 
 const statusOf: Readonly<Record<string, number>> = {
   INVALID_ARGUMENT: 400,
@@ -66,11 +70,12 @@ export class Console {
       return;
     }
     try {
-      if (method !== (path === streamPath ? "GET" : "POST")) {
+      if (method !== (path === actionPath ? "POST" : "GET")) {
         throw new CacheError("INVALID_ARGUMENT", `${method} is not for ${path}`);
       }
       const viewer = this.#viewerOf(request);
       if (path === streamPath) this.#stream(response, viewer);
+      else if (path === memoryPath) this.#memory(request, response, viewer());
       else await this.#act(request, response, viewer());
     } catch (error) {
       refuse(response, asCacheError(error));
@@ -114,6 +119,21 @@ export class Console {
     new LivePage(response, this.#source, viewer);
   }
 
+  #memory(request: IncomingMessage, response: ServerResponse, viewer: Viewer): void {
+    const query = new URLSearchParams(request.url?.slice(memoryPath.length));
+    const [namespace, prefix] = [query.get("namespace") ?? "", utf8(query.get("prefix") ?? "")];
+    // The sizes of prefixes would spell out keys.
+    const isAllowed = prefix.length > 0 ? viewer.reads(namespace) : viewer.sees(namespace);
+    if (namespace !== "" && !isAllowed) {
+      const text = `${viewer.name} may not see this; keys need the role reader on their namespace`;
+      throw new CacheError("PERMISSION_DENIED", text);
+    }
+    this.#source.memory({ namespace, prefix }, (report) => {
+      if (report instanceof CacheError) refuse(response, report);
+      else send(response, 200, memoryView(readBy(seenBy(report, viewer.sees), viewer.reads)));
+    });
+  }
+
   async #act(request: IncomingMessage, response: ServerResponse, viewer: Viewer): Promise<void> {
     // Forms of other sites cannot send this type.
     if (!/^application\/json\b/.test(request.headers["content-type"] ?? "")) {
@@ -154,7 +174,7 @@ function refuse(response: ServerResponse, { code, message }: CacheError): void {
   else send(response, statusOf[code] ?? 409, { error: { code, message } });
 }
 
-function send(response: ServerResponse, status: number, done: Done): void {
+function send(response: ServerResponse, status: number, done: Done | MemoryView): void {
   const type = { "content-type": "application/json", "cache-control": "no-store" };
   response.writeHead(status, type).end(JSON.stringify(done));
 }

@@ -94,6 +94,7 @@ const tellings: Readonly<Record<HistoryKind, Telling>> = {
   voters: ["cluster", ({ to }) => `These vote in the control plane: ${to.replaceAll(",", ", ")}.`],
   "namespace-create": ["policy", ({ to }) => `Namespace ${to} was created.`],
   "namespace-set": ["policy", (row) => `The policy of ${row.to} changed${because(row)}.`],
+  "memory-move": ["policy", (row) => `Memory moved from ${row.from} to ${row.to}${because(row)}.`],
   "namespace-flush": ["policy", ({ to }) => `All items of ${to} were dropped.`],
   "namespace-delete": ["policy", ({ from }) => `Namespace ${from} was deleted.`],
   "user-create": ["user", (row) => `User ${row.to} was created${because(row)}.`],

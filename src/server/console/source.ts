@@ -2,10 +2,12 @@
 
 import { after } from "../../base/time.js";
 import { CacheError } from "../../model/cache-error.js";
+import type { MemoryReport } from "../../model/memory-report.js";
 import type { Clock } from "../../ports/clock.js";
 import type { Changed, ChangeTerms } from "../../service/admin/admin-service.js";
 import type { ClusterWatch } from "../../service/admin/cluster-watch.js";
 import { refusalAsOf } from "../../service/admin/control-reader.js";
+import type { MemoryQuestion } from "../../service/memory/memory-reports.js";
 import { type AdminBackend, nodeStateCommand } from "../grpc/admin-handlers.js";
 import { nodeStateNumber } from "../grpc/topology-messages.js";
 import { consoleUrl, type Reached } from "./site.js";
@@ -46,6 +48,8 @@ export type ConsoleSource = {
    */
   views(viewer: Viewer, revision: number): Partial<Views> & { readonly revision: number };
   act(action: Action, viewer: Viewer, respond: (error: CacheError | undefined) => void): void;
+  /** The whole report, whoever looks. */
+  memory(question: MemoryQuestion, respond: (report: MemoryReport | CacheError) => void): void;
 };
 
 /** Milliseconds for an action. */
@@ -56,7 +60,7 @@ type Parts = {
   readonly isSecure: boolean;
   readonly clock: Clock;
   readonly watch: ClusterWatch;
-  readonly backend: Pick<AdminBackend, "admin" | "resharding" | "self" | "state">;
+  readonly backend: Pick<AdminBackend, "admin" | "memory" | "resharding" | "self" | "state">;
 };
 
 export class NodeConsole implements ConsoleSource {
@@ -109,6 +113,11 @@ export class NodeConsole implements ConsoleSource {
     this.#do(action, terms, (changed) => respond(changed.ok ? undefined : changed.error));
   }
 
+  memory(question: MemoryQuestion, respond: (report: MemoryReport | CacheError) => void): void {
+    const { backend, clock } = this.#parts;
+    backend.memory.ask(question, after(clock.now(), actionMs), respond);
+  }
+
   #do(action: Action, terms: ChangeTerms, respond: (changed: Changed) => void): void {
     const { admin, resharding } = this.#parts.backend;
     const reason = "asked for on the console";
@@ -130,6 +139,11 @@ export class NodeConsole implements ConsoleSource {
           }
         });
         return;
+      case "move-memory": {
+        const { kind, from, to, bytes } = action;
+        admin.change({ kind, from, to, bytes, expectVersions: [], reason }, terms, respond);
+        return;
+      }
       case "set-policy": {
         const { namespace: name, config, version: expectVersion } = action;
         const wish = { name, config, expectVersion };

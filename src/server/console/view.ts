@@ -131,6 +131,58 @@ export type HotKeyView = {
   readonly isKeptNear: boolean;
 };
 
+/** Some of a namespace's items. Parts are of their bytes; null = not known. */
+export type GroupView = {
+  readonly name: string;
+  readonly items: number;
+  readonly bytes: number;
+  readonly unreadPart: number | null;
+  readonly lastingPart: number | null;
+};
+
+export type NamespaceMemoryView = {
+  readonly name: string;
+  readonly maxBytes: number;
+  readonly items: number;
+  readonly bytes: number;
+  /** At a half, one, one and a half, two and four times its size; empty = not known. */
+  readonly curve: readonly {
+    readonly maxBytes: number;
+    readonly hitRatio: number;
+    readonly missesPerSecond: number;
+  }[];
+  readonly observedMs: number;
+  readonly contents: {
+    readonly sampledItems: number;
+    readonly live: GroupView;
+    readonly deadBytes: number;
+    readonly prefixes: readonly GroupView[];
+    readonly tags: readonly GroupView[];
+    readonly ages: readonly GroupView[];
+    readonly largest: readonly {
+      readonly key: string;
+      readonly bytes: number;
+      readonly ageMs: number;
+      /** 0 = it never expires. */
+      readonly ttlMs: number;
+      readonly unread: boolean;
+    }[];
+  } | null;
+};
+
+/** Not in the stream: a page asks for it while it shows it. */
+export type MemoryView = {
+  readonly namespaces: readonly NamespaceMemoryView[];
+  readonly advice: readonly {
+    readonly from: string;
+    readonly to: string;
+    readonly bytes: number;
+    /** Of the loads of both. */
+    readonly savedPart: number;
+  }[];
+  readonly silentNodes: readonly string[];
+};
+
 /** The events of the stream by name. Each replaces what came before, except for `traffic`. */
 export type Views = {
   readonly welcome: Welcome;
@@ -149,6 +201,12 @@ export type Views = {
 export type Action = { readonly requestId: string } & (
   | { readonly kind: "fail-over"; readonly shard: number; readonly to: string }
   | { readonly kind: "drain" | "undrain"; readonly node: string }
+  | {
+      readonly kind: "move-memory";
+      readonly from: string;
+      readonly to: string;
+      readonly bytes: number;
+    }
   | {
       readonly kind: "set-policy";
       readonly namespace: string;

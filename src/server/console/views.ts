@@ -233,7 +233,7 @@ export function hotKeyView(one: HotKeyReport): HotKeyView {
 }
 
 /** Keys are bytes. Those that are no text are shown in hexadecimal digits. */
-function keyText(key: Uint8Array): string {
+export function keyText(key: Uint8Array): string {
   try {
     return utf8.decode(key.subarray(0, 200));
   } catch {

@@ -3,6 +3,7 @@
 
 import type { Action, NamespaceView } from "../../model/access.js";
 import { CacheError } from "../../model/cache-error.js";
+import { type MemoryReport, readBy, seenBy } from "../../model/memory-report.js";
 
 /** The access that a caller needs for one request. */
 type Need = { readonly action: Action; readonly namespace?: string };
@@ -16,8 +17,8 @@ export type AccessRule =
       readonly needs: (request: never) => Need;
       /** Removes from the answer what the caller may not see. */
       readonly hides?: (response: never, seen: NamespaceView) => unknown;
-      /** Whether the answer shows items, not only settings and counters. */
-      readonly showsItems?: boolean;
+      /** The same for what shows items, which the caller must be allowed to read. */
+      readonly hidesItems?: (response: never, read: NamespaceView) => unknown;
     };
 
 type Named = { readonly name: string };
@@ -102,10 +103,18 @@ const admin: Readonly<Record<string, AccessRule>> = {
   GetNamespaceStats: list,
   ListHotKeys: {
     needs: () => ({ action: "see" }),
-    hides: (response: { readonly keys: readonly Spaced[] }, seen) => {
-      return { ...response, keys: response.keys.filter(({ namespace }) => seen.has(namespace)) };
+    hidesItems: (response: { readonly keys: readonly Spaced[] }, read) => {
+      return { ...response, keys: response.keys.filter(({ namespace }) => read.has(namespace)) };
     },
-    showsItems: true,
+  },
+  GetMemory: {
+    // The sizes of prefixes would spell out keys.
+    needs: ({ name, prefix }: Named & { readonly prefix: Uint8Array }) => {
+      if (name === "") return { action: "see" };
+      return { action: prefix.length > 0 ? "read" : "see", namespace: name };
+    },
+    hides: (report: MemoryReport, seen) => seenBy(report, (name) => seen.has(name)),
+    hidesItems: (report: MemoryReport, read) => readBy(report, (name) => read.has(name)),
   },
   CreateNamespace: settings("operate"),
   SetNamespace: settings("operate"),

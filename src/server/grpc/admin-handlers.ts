@@ -15,6 +15,7 @@ import type { HotKeyReports } from "../../service/admin/hot-key-reports.js";
 import type { NamespaceStatistics } from "../../service/admin/namespace-statistics.js";
 import type { RegionStatistics } from "../../service/admin/region-statistics.js";
 import type { Resharding } from "../../service/admin/resharding.js";
+import type { MemoryReports } from "../../service/memory/memory-reports.js";
 import type { ReloadReport } from "../reload.js";
 import { answerWith, type ChangeFields, changeHandler } from "./admin-change.js";
 import {
@@ -29,6 +30,7 @@ import {
 } from "./admin-messages.js";
 import { clusterHandlers } from "./cluster-handlers.js";
 import { hotKeysHandlers } from "./hot-keys-handlers.js";
+import { memoryHandlers } from "./memory-handlers.js";
 import { namespaceStatsHandlers } from "./namespace-stats-handlers.js";
 import { regionHandlers } from "./region-handlers.js";
 import { notYet, refusal } from "./request-fields.js";
@@ -53,6 +55,7 @@ export type AdminBackend = {
   readonly statistics: NamespaceStatistics;
   readonly regions: RegionStatistics;
   readonly hotKeys: HotKeyReports;
+  readonly memory: MemoryReports;
   readonly cluster: ClusterAdmin;
   readonly users: ChangesEverywhere;
   readonly self: string;
@@ -74,6 +77,7 @@ export function adminHandlers(
     ...reshardingHandlers(context, backend),
     ...namespaceStatsHandlers(context, backend),
     ...hotKeysHandlers(context, backend),
+    ...memoryHandlers(context, backend),
     ...clusterHandlers(context, backend),
     ...regionHandlers(context, backend),
     ...userHandlers(context, backend),

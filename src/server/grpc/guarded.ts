@@ -8,6 +8,7 @@ import type {
   UntypedServiceImplementation,
 } from "@grpc/grpc-js";
 import { assert } from "../../base/assert.js";
+import type { NamespaceView } from "../../model/access.js";
 import type { NodeId } from "../../model/ids.js";
 import { anybody, type Caller, type Credentials, type DoorGuard } from "../security/guard.js";
 import {
@@ -85,11 +86,8 @@ function behind(
       const caller = admitBy(guard, rule, () => credentialsOf(call as AnyCall), request);
       callers.set(call as object, caller);
       if (typeof rule === "object") {
-        const { hides, showsItems } = rule;
-        const seen = hides && guard.view(caller, showsItems ? "read" : "see");
-        if (hides !== undefined && seen !== undefined && send !== undefined) {
-          answer = hiding(send, (response) => hides(response as never, seen));
-        }
+        answer = hiding(answer, rule.hides, rule.hides && guard.view(caller, "see"));
+        answer = hiding(answer, rule.hidesItems, rule.hidesItems && guard.view(caller, "read"));
       }
     } catch (error) {
       const refusal = errorStatus(asCacheError(error));
@@ -117,10 +115,13 @@ function admitBy(
   return caller;
 }
 
+/** @param view the namespaces that the caller is left with; undefined = all */
 function hiding(
-  send: sendUnaryData<unknown>,
-  hide: (response: unknown) => unknown,
-): sendUnaryData<unknown> {
+  send: sendUnaryData<unknown> | undefined,
+  hide: ((response: never, view: NamespaceView) => unknown) | undefined,
+  view: NamespaceView | undefined,
+): sendUnaryData<unknown> | undefined {
+  if (send === undefined || hide === undefined || view === undefined) return send;
   return (error, response, ...more) => {
     if (error !== null || !response) {
       send(error, response, ...more);
@@ -128,7 +129,7 @@ function hiding(
     }
     let shown: unknown;
     try {
-      shown = hide(response);
+      shown = hide(response as never, view);
     } catch (refusal) {
       send(errorStatus(asCacheError(refusal)));
       return;

@@ -1,0 +1,78 @@
+// `cachectl memory`: what fills the memory, what more of it would bring, and moves of it.
+
+import type { Command } from "commander";
+import type { MemoryContents, MemoryReport, PatternGroup } from "../../src/sdk/index.js";
+import type { Context } from "../context.js";
+import { type ExitCode, UsageError } from "../exit-code.js";
+import { jsonBytes } from "../output/json.js";
+import { memoryText } from "../output/memory-text.js";
+import { bytesText } from "../output/table.js";
+import { type RegisterVerb, sizeOption } from "../verb.js";
+
+type MoveOptions = { from: string; to: string; size: number; dryRun?: boolean };
+
+export function addMemory(program: Command, register: RegisterVerb): void {
+  const memory = program
+    .command("memory")
+    .description("what fills the memory, and the hit ratios with less or more of it")
+    .option("--prefix <text>", "only the keys of --namespace that begin so");
+  register<{ prefix?: string }>(memory, (context, call) => show(context, call.options.prefix), {
+    namespace: true,
+  });
+  const move = memory
+    .command("move")
+    .description("gives a part of one namespace's max_bytes to another")
+    .requiredOption("--size <size>", "how much, such as 200mb", sizeOption)
+    .requiredOption("--from <namespace>", "the one that shrinks")
+    .requiredOption("--to <namespace>", "the one that grows")
+    .option("--dry-run", "check only");
+  register<MoveOptions>(move, (context, call) => moveMemory(context, call.options));
+}
+
+async function show(context: Context, prefix: string | undefined): Promise<ExitCode> {
+  const { timeout: timeoutMs } = context.options;
+  const namespace = prefix === undefined ? context.options.namespace : context.namespace;
+  const report = await context.ask("the nodes for samples", (admin, how) =>
+    admin.memory.report({ ...how, namespace, prefix, timeoutMs }),
+  );
+  return context.emit(recordOf(report), () => {
+    const text = memoryText(report, { isSingle: namespace !== undefined, prefix });
+    if (report.silentNodes.length === 0) return text;
+    const missing = `${report.silentNodes.join(", ")} did not answer: their shards are missing.`;
+    return `${context.colours.red(missing)}\n\n${text}`;
+  });
+}
+
+async function moveMemory(context: Context, options: MoveOptions): Promise<ExitCode> {
+  const { from, to, size: bytes, dryRun = false } = options;
+  if (bytes < 1024) throw new UsageError(`--size is at least 1kb; ${bytes} means bytes`);
+  const work = context.client.admin.memory.move({ from, to, bytes }, { dryRun });
+  const { index } = await context.change(`moving memory from ${from} to ${to}`, work);
+  return context.emit({ from, to, bytes, dryRun, index }, () => {
+    return `${dryRun ? "would move" : "moved"} ${bytesText(bytes)} from ${from} to ${to}`;
+  });
+}
+
+/** The report for programs, with keys and patterns as text or base64. */
+function recordOf(report: MemoryReport) {
+  const namespaces = report.namespaces.map(({ contents, ...one }) => {
+    return { ...one, contents: contents === undefined ? null : contentsRecord(contents) };
+  });
+  return { ...report, namespaces };
+}
+
+function contentsRecord(contents: MemoryContents) {
+  const groupRecord = (group: PatternGroup) => {
+    const { value, encoding } = jsonBytes(group.pattern);
+    return { ...group, pattern: value, encoding };
+  };
+  return {
+    ...contents,
+    prefixes: contents.prefixes.map(groupRecord),
+    tags: contents.tags.map(groupRecord),
+    largest: contents.largest.map((item) => {
+      const { value, encoding } = jsonBytes(item.key);
+      return { ...item, key: value, encoding };
+    }),
+  };
+}

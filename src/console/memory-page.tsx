@@ -1,0 +1,312 @@
+// What fills each namespace's memory, and what more of it would bring. Nodes take samples only
+// while this page is shown.
+
+import { useEffect, useState } from "preact/hooks";
+import type { GroupView, MemoryView, NamespaceMemoryView } from "../server/console/view.js";
+import type { Question } from "./confirm.js";
+import { bytesText, countText, durationText, plural, shareText } from "./format.js";
+
+/** Asks for the report. A namespace has a larger sample if it is named; a string is a refusal. */
+export type AskMemory = (namespace: string, prefix: string) => Promise<MemoryView | string>;
+
+const refreshMs = 15_000;
+/** More rows than anybody reads; the others are found by name. */
+const namespacesMax = 12;
+
+export function MemoryPage({
+  askMemory,
+  ask,
+  mayOperate,
+}: {
+  readonly askMemory: AskMemory;
+  readonly ask: (question: Question) => void;
+  readonly mayOperate: boolean;
+}) {
+  const [chosen, setChosen] = useState<string>();
+  const [prefix, setPrefix] = useState("");
+  const [wanted, setWanted] = useState("");
+  const all = useReport(askMemory, "", "");
+  const listed = typeof all === "object" ? all.namespaces : [];
+  const shown = listed.find(({ name }) => name === chosen) ?? listed[0];
+  const needsOwn = shown !== undefined && (prefix !== "" || (!shown.contents && shown.items > 0));
+  const own = useReport(askMemory, needsOwn ? shown.name : undefined, prefix);
+  if (typeof all !== "object") return <Waiting why={all} />;
+  const matching = listed.filter(({ name }) => name.includes(wanted));
+  const detail = !needsOwn ? shown : typeof own === "object" ? own.namespaces[0] : undefined;
+  const choose = (name: string): void => {
+    setChosen(name);
+    setPrefix("");
+  };
+  return (
+    <>
+      <section class="card" aria-labelledby="memory">
+        <h2 id="memory">Memory</h2>
+        {all.silentNodes.length > 0 && (
+          <p class="bad">{all.silentNodes.join(", ")} did not answer: their shards are missing.</p>
+        )}
+        {all.advice.map((advice) => (
+          <Advice key={advice.from} {...{ advice, ask, mayOperate }} />
+        ))}
+        {listed.length > namespacesMax && (
+          <input
+            class="search"
+            type="search"
+            placeholder={`Find one of ${listed.length} namespaces`}
+            aria-label="Find a namespace"
+            value={wanted}
+            onInput={(event) => setWanted(event.currentTarget.value)}
+          />
+        )}
+        <Namespaces namespaces={matching.slice(0, namespacesMax)} {...{ shown, choose }} />
+        {matching.length > namespacesMax && (
+          <p class="quiet">{plural(matching.length - namespacesMax, "smaller namespace")}.</p>
+        )}
+      </section>
+      {shown && (
+        <section class="card" aria-labelledby="contents">
+          <h2 id="contents">{shown.name}</h2>
+          <Curve namespace={shown} />
+          <h3>What fills it</h3>
+          <input
+            class="search"
+            type="search"
+            placeholder="Only keys that begin with…"
+            aria-label="Only keys that begin with"
+            key={shown.name}
+            defaultValue={prefix}
+            onChange={(event) => setPrefix(event.currentTarget.value)}
+          />
+          {detail ? <Contents namespace={detail} /> : <Waiting why={own} />}
+        </section>
+      )}
+    </>
+  );
+}
+
+/** The latest answer to a question, asked again and again; undefined until there is one. */
+function useReport(
+  askMemory: AskMemory,
+  namespace: string | undefined,
+  prefix: string,
+): MemoryView | string | undefined {
+  const [answer, setAnswer] = useState<MemoryView | string>();
+  useEffect(() => {
+    setAnswer(undefined);
+    if (namespace === undefined) return;
+    let isWanted = true;
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const look = async (): Promise<void> => {
+      const report = await askMemory(namespace, prefix);
+      if (!isWanted) return;
+      setAnswer(report);
+      timer = setTimeout(look, refreshMs);
+    };
+    void look();
+    return () => {
+      isWanted = false;
+      clearTimeout(timer);
+    };
+  }, [askMemory, namespace, prefix]);
+  return answer;
+}
+
+function Waiting({ why }: { readonly why: MemoryView | string | undefined }) {
+  return typeof why === "string" ? <p class="bad">{why}</p> : <p class="quiet">Taking samples…</p>;
+}
+
+function Advice({
+  advice: { from, to, bytes, savedPart },
+  ask,
+  mayOperate,
+}: {
+  readonly advice: MemoryView["advice"][number];
+  readonly ask: (question: Question) => void;
+  readonly mayOperate: boolean;
+}) {
+  const title = `Move ${bytesText(bytes)} from ${from} to ${to}`;
+  const text = `${from} evicts what no longer fits, and ${to} fills as its items are loaded.`;
+  const wish = { kind: "move-memory", from, to, bytes } as const;
+  return (
+    <p class="advice">
+      <span>
+        <strong>{title}:</strong> {shareText(savedPart)} fewer loads in the two.
+      </span>
+      {mayOperate && (
+        <button type="button" onClick={() => ask({ title: `${title}?`, text, verb: "Move", wish })}>
+          Move…
+        </button>
+      )}
+    </p>
+  );
+}
+
+function Namespaces({
+  namespaces,
+  shown,
+  choose,
+}: {
+  readonly namespaces: readonly NamespaceMemoryView[];
+  readonly shown: NamespaceMemoryView | undefined;
+  readonly choose: (name: string) => void;
+}) {
+  return (
+    <div class="table">
+      <table class="rows">
+        <thead>
+          <tr>
+            <th>Namespace</th>
+            <th>Used</th>
+            <th class="number">Items</th>
+            <th class="number">Never read</th>
+            <th class="number">Hit ratio</th>
+            <th class="number">With twice as much</th>
+          </tr>
+        </thead>
+        <tbody>
+          {namespaces.map(({ name, bytes, maxBytes, items, contents, curve }) => (
+            <tr key={name}>
+              <td class="choice">
+                <button
+                  type="button"
+                  aria-pressed={name === shown?.name}
+                  onClick={() => choose(name)}
+                >
+                  {name}
+                </button>
+              </td>
+              <td>
+                <meter min={0} max={maxBytes} value={bytes} />
+                {bytesText(bytes)} of {bytesText(maxBytes)}
+              </td>
+              <Figure name="Items" text={countText(items)} />
+              <Figure name="Never read" text={shareText(contents?.live.unreadPart ?? null)} />
+              <Figure name="Hit ratio" text={ratioText(curve[1]?.hitRatio)} />
+              <Figure name="With twice as much" text={ratioText(curve[3]?.hitRatio)} />
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
+  );
+}
+
+function Curve({ namespace }: { readonly namespace: NamespaceMemoryView }) {
+  const { curve, observedMs, maxBytes } = namespace;
+  if (curve.length === 0) {
+    return <p class="quiet">No curve: it never evicts, or too little was read so far.</p>;
+  }
+  return (
+    <>
+      <h3>Hit ratio at other sizes, over the last {durationText(observedMs)}</h3>
+      <ol class="curve">
+        {curve.map((point) => (
+          <li key={point.maxBytes} aria-current={point.maxBytes === maxBytes}>
+            <strong>{ratioText(point.hitRatio)}</strong>
+            <svg viewBox="0 0 1 1" preserveAspectRatio="none" aria-hidden="true">
+              <rect x={0} y={1 - point.hitRatio} width={1} height={point.hitRatio} />
+            </svg>
+            <span>{point.maxBytes === maxBytes ? "now" : bytesText(point.maxBytes)}</span>
+            <small>{countText(point.missesPerSecond)} misses/s</small>
+          </li>
+        ))}
+      </ol>
+    </>
+  );
+}
+
+function Contents({ namespace: { contents } }: { readonly namespace: NamespaceMemoryView }) {
+  if (contents === null || contents.sampledItems === 0) return <p class="quiet">No items.</p>;
+  const { live, prefixes, tags, ages, largest, sampledItems, deadBytes } = contents;
+  return (
+    <>
+      <p class="quiet">
+        {bytesText(live.bytes)}, estimated from {plural(sampledItems, "item")}.
+        {deadBytes > 0 && ` ${bytesText(deadBytes)} more have expired or were invalidated.`}
+      </p>
+      <Groups head="Keys" groups={prefixes} all={live} />
+      <Groups head="Tags" groups={tags} all={live} />
+      <Groups head="Written" groups={ages} all={live} />
+      {largest.length > 0 && (
+        <div class="table">
+          <table class="rows groups">
+            <thead>
+              <tr>
+                <th>Largest items (below 16 KB: of the sample)</th>
+                <th>Size</th>
+                <th class="number">Age</th>
+                <th class="number">Read</th>
+                <th class="number">Expires in</th>
+              </tr>
+            </thead>
+            <tbody>
+              {largest.map(({ key, bytes, ageMs, ttlMs, unread }) => (
+                <tr key={key}>
+                  <td>
+                    <code>{key}</code>
+                  </td>
+                  <td>{bytesText(bytes)}</td>
+                  <Figure name="Age" text={durationText(ageMs)} />
+                  <Figure name="Read" text={unread ? "never" : "–"} />
+                  <Figure name="Expires in" text={ttlMs === 0 ? "never" : durationText(ttlMs)} />
+                </tr>
+              ))}
+            </tbody>
+          </table>
+        </div>
+      )}
+    </>
+  );
+}
+
+function Groups({
+  head,
+  groups,
+  all,
+}: {
+  readonly head: string;
+  readonly groups: readonly GroupView[];
+  readonly all: GroupView;
+}) {
+  if (groups.length === 0) return null;
+  return (
+    <div class="table">
+      <table class="rows groups">
+        <thead>
+          <tr>
+            <th>{head}</th>
+            <th>Memory</th>
+            <th class="number">Items</th>
+            <th class="number">Never read</th>
+            <th class="number">No expiry</th>
+          </tr>
+        </thead>
+        <tbody>
+          {groups.map(({ name, bytes, items, unreadPart, lastingPart }) => (
+            <tr key={name}>
+              <td>{head === "Written" ? name : <code>{name}</code>}</td>
+              <td>
+                <meter min={0} max={all.bytes} value={bytes} />
+                {bytesText(bytes)}
+              </td>
+              <Figure name="Items" text={countText(items)} />
+              <Figure name="Never read" text={shareText(unreadPart)} />
+              <Figure name="No expiry" text={shareText(lastingPart)} />
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
+  );
+}
+
+function Figure({ name, text }: { readonly name: string; readonly text: string }) {
+  return (
+    <td class="number" data-name={name}>
+      {text}
+    </td>
+  );
+}
+
+function ratioText(ratio: number | undefined): string {
+  return ratio === undefined ? "–" : `${(100 * ratio).toFixed(1)} %`;
+}

@@ -1,0 +1,86 @@
+// Moves a part of one namespace's budget to another in one step, so that the sum never changes and
+// no third namespace can take it in between.
+
+import type { NamespaceConfig } from "../../model/namespace-config.js";
+import type { NamespaceRecord } from "../state/control-state.js";
+import type { Draft } from "../state/draft.js";
+import { automaticBytesMin, budgetRefusal } from "./budget.js";
+import type { CommandResult, MoveMemory } from "./command.js";
+import { done, refused } from "./outcome.js";
+
+/** The least `max_bytes` of any namespace. */
+const bytesMin = 1024;
+
+export function applyMoveMemory(draft: Draft, command: MoveMemory): CommandResult {
+  const { bytes, expectVersions, reason } = command;
+  const [from, to] = [draft.namespaces.get(command.from), draft.namespaces.get(command.to)];
+  if (from === undefined || to === undefined) {
+    const name = from === undefined ? command.from : command.to;
+    return refused(draft, "UNKNOWN_NAMESPACE", `no namespace is called "${name}"`);
+  }
+  if ([from, to].some(({ version }, at) => version !== (expectVersions[at] ?? version))) {
+    return refused(draft, "CONFLICT", `${from.name} or ${to.name} has changed meanwhile`);
+  }
+  const problem =
+    amountRefusal(from, to, bytes) ??
+    sizeRefusal(from, draft.namespaces) ??
+    sizeRefusal(to, draft.namespaces);
+  if (problem !== undefined) return refused(draft, "INVALID_ARGUMENT", problem);
+  for (const [namespace, more] of [
+    [from, -bytes],
+    [to, bytes],
+  ] as const) {
+    // A size that follows the nodes' memory changes by itself, when the other one has.
+    if (namespace.config.maxBytesPct > 0) continue;
+    const config = { ...namespace.config, maxBytes: namespace.config.maxBytes + more };
+    // Between two fixed sizes, nothing more is reserved.
+    const isReserved = from.config.maxBytesPct > 0;
+    const short = isReserved && budgetRefusal(draft, { namespace: namespace.name, config });
+    if (short) return refused(draft, short.code, short.message);
+    draft.putNamespace({ ...namespace, version: draft.index, config });
+  }
+  const why = reason === "" ? "" : `, ${reason}`;
+  draft.note({ kind: "memory-move", from: from.name, to: to.name, reason: `${bytes} bytes${why}` });
+  return done(draft);
+}
+
+/** What no move takes from a namespace: all that it has, if its items may be the only copy. */
+export function keptBytesOf(config: NamespaceConfig): number {
+  if (onlyCopySetting(config) !== undefined) return config.maxBytes;
+  return Math.max(config.maxBytesPct > 0 ? automaticBytesMin : bytesMin, config.maxItemBytes);
+}
+
+/** Why no move can change this namespace's size alone; undefined = one can. */
+export function sizeRefusal(
+  { name, config }: NamespaceRecord,
+  namespaces: ReadonlyMap<string, NamespaceRecord>,
+): string | undefined {
+  if (config.maxBytesPct === 0) return undefined;
+  const following = [...namespaces.values()].filter((one) => one.config.maxBytesPct > 0);
+  if (following.length === 1 && config.maxBytesPct === 100) return undefined;
+  return `${name} has a part of the nodes' memory, not a size: change its max_bytes_pct instead`;
+}
+
+/** The setting which says that there may be no other place that has the items. */
+function onlyCopySetting(config: NamespaceConfig): string | undefined {
+  if (config.eviction === "none") return "eviction=none";
+  if (config.writePolicy === "write_behind") return "write_policy=write_behind";
+  const hasOrigin = config.origin !== "none" || config.writePolicy !== "cache";
+  return config.writeConcern === "insync" && !hasOrigin ? "write_concern=insync" : undefined;
+}
+
+function amountRefusal(
+  { name, config }: NamespaceRecord,
+  to: NamespaceRecord,
+  bytes: number,
+): string | undefined {
+  if (name === to.name) return "memory moves between two different namespaces";
+  if (bytes === 0) return "a move needs a size above 0";
+  const setting = onlyCopySetting(config);
+  if (setting !== undefined) {
+    const instead = `to shrink it all the same, set its max_bytes`;
+    return `${name} has ${setting}, so its items may be the only copy; ${instead}`;
+  }
+  const spare = Math.max(0, config.maxBytes - keptBytesOf(config));
+  return bytes > spare ? `${name} can give at most ${spare} bytes, not ${bytes}` : undefined;
+}

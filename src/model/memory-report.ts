@@ -1,0 +1,140 @@
+// What fills the memory, and what more of it would bring, as nodes report it and clients show it.
+
+/** Some of a namespace's items. The figures are estimates, unless the sample had all items. */
+export type ItemGroup = {
+  readonly items: number;
+  readonly bytes: number;
+  /** Bytes of the items that were never read since they were written. */
+  readonly unreadBytes: number;
+  /** Bytes of those of which that is not known: another node has led their shard meanwhile. */
+  readonly unobservedBytes: number;
+  /** Bytes of those that never expire. */
+  readonly lastingBytes: number;
+};
+
+/** The items whose key, or one of whose tags, has a pattern such as `user:*:cart`. */
+export type PatternGroup = ItemGroup & { readonly pattern: Uint8Array };
+
+/** The items that were written less than `belowMs` ago, and are in no earlier group; 0 = older. */
+export type AgeGroup = ItemGroup & { readonly belowMs: number };
+
+export type LargeItem = {
+  /** Only the beginning, if it is shorter than `keyLength`. */
+  readonly key: Uint8Array;
+  readonly keyLength: number;
+  /** Its footprint, with all elements of a collection. */
+  readonly bytes: number;
+  readonly ageMs: number;
+  /** Until it expires; 0 = never. */
+  readonly ttlMs: number;
+  readonly unread: boolean;
+};
+
+/** What a namespace's memory holds, or that of the keys with a prefix. */
+export type MemoryContents = {
+  /** The items that were looked at. */
+  readonly sampledItems: number;
+  /** All live items. */
+  readonly live: ItemGroup;
+  /** Bytes of items that have expired or were invalidated, and are about to be freed. */
+  readonly deadBytes: number;
+  readonly ages: readonly AgeGroup[];
+  /**
+   * The largest first. These three are empty for users who may not read the namespace. An item is
+   * in one group of keys, but in one group for each of its tags.
+   */
+  readonly prefixes: readonly PatternGroup[];
+  readonly tags: readonly PatternGroup[];
+  /** Complete for items of 16 KiB and more. Smaller ones are those of the sample. */
+  readonly largest: readonly LargeItem[];
+};
+
+/** A namespace at one size. */
+export type CurvePoint = {
+  readonly maxBytes: number;
+  /** 0 to 1. */
+  readonly hitRatio: number;
+  readonly missesPerSecond: number;
+};
+
+export type NamespaceMemory = {
+  readonly namespace: string;
+  /** Exact, and of one copy. */
+  readonly maxBytes: number;
+  readonly items: number;
+  readonly bytes: number;
+  /** Absent without items, and beyond the 64 largest namespaces unless it is asked for by name. */
+  readonly contents?: MemoryContents | undefined;
+  /**
+   * At a half, one, one and a half, two and four times `maxBytes`. Empty until enough was read, and
+   * if it never evicts.
+   */
+  readonly curve: readonly CurvePoint[];
+  /** The time and the number of simulated reads that the curve rests on. */
+  readonly observedMs: number;
+  readonly sampledReads: number;
+};
+
+/** A move of memory that would save loads. */
+export type MemoryAdvice = {
+  readonly from: string;
+  readonly to: string;
+  readonly bytes: number;
+  /** The misses of both namespaces together, now and after the move. */
+  readonly missesPerSecond: number;
+  readonly missesPerSecondAfter: number;
+};
+
+export type NodeMemoryUse = {
+  readonly node: string;
+  /** What it may use for items. */
+  readonly memoryBytes: number;
+  /** Its items in all copies, and what it holds for them, free room included. */
+  readonly usedBytes: number;
+  readonly heldBytes: number;
+};
+
+export type MemoryReport = {
+  /** The fullest first. */
+  readonly namespaces: readonly NamespaceMemory[];
+  /** Moves that can all be made, the best first. */
+  readonly advice: readonly MemoryAdvice[];
+  readonly nodes: readonly NodeMemoryUse[];
+  /** Nodes that did not answer. Their shards are missing in all figures, and there is no advice. */
+  readonly silentNodes: readonly string[];
+};
+
+/** The part of a group's bytes that was never read, as far as that is known; else undefined. */
+export function unreadPartOf(group: ItemGroup): number | undefined {
+  const observed = group.bytes - group.unobservedBytes;
+  return observed > group.bytes / 2 ? Math.min(1, group.unreadBytes / observed) : undefined;
+}
+
+/** The part of the two namespaces' loads that a move saves. */
+export function savedPartOf(advice: MemoryAdvice): number {
+  return 1 - advice.missesPerSecondAfter / advice.missesPerSecond;
+}
+
+/** Without the namespaces that a user may not see. */
+export function seenBy<Report extends Pick<MemoryReport, "namespaces" | "advice">>(
+  report: Report,
+  sees: (namespace: string) => boolean,
+): Report {
+  return {
+    ...report,
+    namespaces: report.namespaces.filter(({ namespace }) => sees(namespace)),
+    advice: report.advice.filter(({ from, to }) => sees(from) && sees(to)),
+  };
+}
+
+/** Without keys and tags of the namespaces whose items a user may not read. */
+export function readBy<Report extends Pick<MemoryReport, "namespaces">>(
+  report: Report,
+  reads: (namespace: string) => boolean,
+): Report {
+  const namespaces = report.namespaces.map((one) => {
+    if (one.contents === undefined || reads(one.namespace)) return one;
+    return { ...one, contents: { ...one.contents, prefixes: [], tags: [], largest: [] } };
+  });
+  return { ...report, namespaces };
+}

@@ -1,0 +1,60 @@
+// The report on memory as the console's page shows it.
+
+import {
+  type ItemGroup,
+  type MemoryReport,
+  type NamespaceMemory,
+  savedPartOf,
+  unreadPartOf,
+} from "../../model/memory-report.js";
+import type { GroupView, MemoryView, NamespaceMemoryView } from "./view.js";
+import { keyText } from "./views.js";
+
+export function memoryView({ namespaces, advice, silentNodes }: MemoryReport): MemoryView {
+  return {
+    namespaces: namespaces.map(namespaceView),
+    advice: advice.map((one) => {
+      const { from, to, bytes } = one;
+      return { from, to, bytes, savedPart: savedPartOf(one) };
+    }),
+    silentNodes,
+  };
+}
+
+function namespaceView(memory: NamespaceMemory): NamespaceMemoryView {
+  const { namespace: name, maxBytes, items, bytes, curve, observedMs, contents } = memory;
+  const named = (one: ItemGroup & { readonly pattern: Uint8Array }) =>
+    groupView(keyText(one.pattern), one);
+  return {
+    ...{ name, maxBytes, items, bytes, curve, observedMs },
+    contents:
+      contents === undefined
+        ? null
+        : {
+            sampledItems: contents.sampledItems,
+            live: groupView("", contents.live),
+            deadBytes: contents.deadBytes,
+            prefixes: contents.prefixes.map(named),
+            tags: contents.tags.map(named),
+            ages: contents.ages
+              .filter((one) => one.bytes > 0)
+              .map((one) => groupView(ageText(one.belowMs), one)),
+            largest: contents.largest.map(({ key, bytes, ageMs, ttlMs, unread }) => {
+              return { key: keyText(key), bytes, ageMs, ttlMs, unread };
+            }),
+          },
+  };
+}
+
+function groupView(name: string, group: ItemGroup): GroupView {
+  const { items, bytes, lastingBytes } = group;
+  const lastingPart = bytes === 0 ? null : lastingBytes / bytes;
+  return { name, items, bytes, unreadPart: unreadPartOf(group) ?? null, lastingPart };
+}
+
+function ageText(belowMs: number): string {
+  const minutes = belowMs / 60_000;
+  if (minutes === 0) return "earlier";
+  if (minutes < 60) return `within ${minutes} min`;
+  return minutes <= 24 * 60 ? `within ${minutes / 60} h` : `within ${minutes / (24 * 60)} days`;
+}

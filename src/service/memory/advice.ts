@@ -1,0 +1,102 @@
+// Finds the moves of memory between namespaces that would save the most loads.
+
+import type { MemoryAdvice } from "../../model/memory-report.js";
+import { type MissCurve, missesPerSecondAt } from "../../model/miss-curve.js";
+
+/** A namespace, as far as moves of memory are concerned. */
+export type Contender = {
+  readonly name: string;
+  readonly maxBytes: number;
+  readonly bytes: number;
+  /** undefined = not known well enough. */
+  readonly curve: MissCurve | undefined;
+  /** The least that it must keep. `maxBytes` or more = it gives nothing. */
+  readonly keptBytes: number;
+};
+
+/** A move must save this part of the loads of both namespaces. */
+const savedPartMin = 0.01;
+/** The gain must rest on this many simulated reads, or it may be chance. */
+const gainedReadsMin = 30;
+/** The gain must be this many times the loss, so that the move back is far from paying. */
+const gainFactorMin = 1.5;
+/** A smaller move is preferred if it brings this part of what the best one does. */
+const nearlyAll = 0.95;
+/** Without a curve, a namespace keeps this many times what it holds. */
+const headroom = 1.5;
+/** The sizes that are tried, as parts of the most that can move. */
+const tries = 20;
+const adviceMax = 5;
+
+/** Moves that share no namespace, the best first. */
+export function adviceFor(
+  contenders: readonly Contender[],
+  isAllowed: (from: string, to: string) => boolean = () => true,
+): MemoryAdvice[] {
+  // Of the many namespaces without a curve, those with the most room are the best to take from.
+  const idle = contenders
+    .filter(({ curve }) => curve === undefined)
+    .sort((a, b) => spareBytesOf(b) - spareBytesOf(a));
+  const measured = contenders.filter(({ curve }) => curve !== undefined);
+  const receivers = measured.sort((a, b) => gainOf(b) - gainOf(a)).slice(0, 2 * adviceMax);
+  const moves = [...measured, ...idle.slice(0, adviceMax)]
+    .flatMap((from) =>
+      receivers.flatMap((to) =>
+        from !== to && isAllowed(from.name, to.name) ? (bestMove(from, to) ?? []) : [],
+      ),
+    )
+    .sort((a, b) => savedBy(b) - savedBy(a));
+  const involved = new Set<string>();
+  const advice: MemoryAdvice[] = [];
+  for (const move of moves) {
+    if (involved.has(move.from) || involved.has(move.to)) continue;
+    involved.add(move.from).add(move.to);
+    advice.push(move);
+  }
+  return advice.slice(0, adviceMax);
+}
+
+/** Rounds down to two digits of the unit in which people would write it. */
+export function roundBytes(bytes: number): number {
+  const unit = bytes >= 2 ** 20 ? 2 ** 20 : 2 ** 10;
+  const step = unit * 10 ** Math.max(0, Math.floor(Math.log10(bytes / unit)) - 1);
+  return Math.floor(bytes / step) * step;
+}
+
+function bestMove(from: Contender, to: Contender): MemoryAdvice | undefined {
+  const { curve } = to;
+  // The curve says nothing below a half, or beyond four times the size.
+  const most = Math.min(spareBytesOf(from), 3 * to.maxBytes);
+  if (curve === undefined || most <= 0) return undefined;
+  const missesPerSecond = missesOf(from, 0) + missesOf(to, 0);
+  const gainMin = (gainedReadsMin / curve.sampledReads) * curve.readsPerSecond;
+  const moves: MemoryAdvice[] = [];
+  for (let part = 1; part <= tries; part++) {
+    const bytes = roundBytes((most * part) / tries);
+    const gain = missesOf(to, 0) - missesOf(to, bytes);
+    const loss = Math.max(0, missesOf(from, -bytes) - missesOf(from, 0));
+    const pays = gain >= gainFactorMin * loss && gain - loss >= savedPartMin * missesPerSecond;
+    if (!pays || gain < gainMin) continue;
+    const missesPerSecondAfter = missesPerSecond - gain + loss;
+    moves.push({ from: from.name, to: to.name, bytes, missesPerSecond, missesPerSecondAfter });
+  }
+  const best = Math.max(...moves.map(savedBy));
+  return moves.find((move) => savedBy(move) >= nearlyAll * best);
+}
+
+function spareBytesOf({ maxBytes, bytes, curve, keptBytes }: Contender): number {
+  return maxBytes - Math.max(keptBytes, maxBytes / 2, curve === undefined ? headroom * bytes : 0);
+}
+
+/** Its misses a second with so many more bytes. */
+function missesOf({ curve, maxBytes }: Contender, moreBytes: number): number {
+  return curve === undefined ? 0 : missesPerSecondAt(curve, 1 + moreBytes / maxBytes);
+}
+
+function gainOf(contender: Contender): number {
+  return missesOf(contender, 0) - missesOf(contender, 3 * contender.maxBytes);
+}
+
+function savedBy({ missesPerSecond, missesPerSecondAfter }: MemoryAdvice): number {
+  return missesPerSecond - missesPerSecondAfter;
+}

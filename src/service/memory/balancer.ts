@@ -1,0 +1,52 @@
+// Decides when memory moves by itself between namespaces with `balance=auto`. It takes small steps,
+// each only after the last one was measured, and turns back ever more slowly.
+
+import { after, type Instant } from "../../base/time.js";
+import type { MemoryAdvice } from "../../model/memory-report.js";
+import { adviceFor, type Contender, roundBytes } from "./advice.js";
+
+/** Curves must have been counted for this long. They begin anew with every change of size. */
+export const settledMs = 5 * 60_000;
+/** One step takes at most this part from one namespace, and adds at most this part to the other. */
+const takenPartMax = 0.1;
+const addedPartMax = 0.5;
+/** How long memory does not move back. The time doubles whenever it has, up to the maximum. */
+const holdMsMin = 30 * 60_000;
+const holdMsMax = 7 * 24 * 60 * 60_000;
+
+export class Balancer {
+  /** The direction that the last look has advised. */
+  #advised: string | undefined;
+  /** By direction: until when it is closed, and for how long it was. */
+  readonly #holds = new Map<string, { readonly until: Instant; readonly ms: number }>();
+
+  /** The step to take now, with the figures of the whole move. Two looks in a row must agree. */
+  look(contenders: readonly Contender[], now: Instant): MemoryAdvice | undefined {
+    for (const [direction, { until }] of this.#holds) {
+      if (now > until + holdMsMax) this.#holds.delete(direction);
+    }
+    const settled = contenders.filter(({ curve }) => (curve?.observedMs ?? settledMs) >= settledMs);
+    const isOpen = (from: string, to: string): boolean =>
+      (this.#holds.get(directionOf(from, to))?.until ?? now) <= now;
+    const [move] = adviceFor(settled, isOpen);
+    const before = this.#advised;
+    this.#advised = move && directionOf(move.from, move.to);
+    if (move === undefined || before !== this.#advised) return undefined;
+    const sizeOf = (name: string) => settled.find((one) => one.name === name)?.maxBytes ?? 0;
+    const most = Math.min(takenPartMax * sizeOf(move.from), addedPartMax * sizeOf(move.to));
+    const bytes = roundBytes(Math.min(move.bytes, most));
+    return bytes > 0 ? { ...move, bytes } : undefined;
+  }
+
+  /** A step was taken. */
+  moved({ from, to }: MemoryAdvice, now: Instant): void {
+    const heldMs = this.#holds.get(directionOf(from, to))?.ms ?? 0;
+    const ms = Math.min(holdMsMax, Math.max(holdMsMin, 2 * heldMs));
+    this.#holds.set(directionOf(to, from), { until: after(now, ms), ms });
+    this.#advised = undefined;
+  }
+}
+
+function directionOf(from: string, to: string): string {
+  return `${from} ${to}`;
+}

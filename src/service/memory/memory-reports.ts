@@ -1,0 +1,283 @@
+// Collects the surveys of all nodes into a report on what fills the memory, and what more of it
+// would bring.
+
+import { DecodeError } from "../../base/binary.js";
+import { toHex } from "../../base/bytes.js";
+import { after, earlier, type Instant } from "../../base/time.js";
+import { keptBytesOf, sizeRefusal } from "../../control/commands/move-memory.js";
+import type { ControlState, NamespaceRecord } from "../../control/state/control-state.js";
+import type { NodeDriver } from "../../driver/node.js";
+import { CacheError } from "../../model/cache-error.js";
+import { needsVersion } from "../../model/cluster-version.js";
+import type { NamespaceId, NodeId } from "../../model/ids.js";
+import type { SampledItem, Steps } from "../../model/item-sample.js";
+import { limits } from "../../model/limits.js";
+import type { MemoryContents, MemoryReport, NamespaceMemory } from "../../model/memory-report.js";
+import {
+  type CurveCounts,
+  curveScales,
+  type MissCurve,
+  missCurveOf,
+  sampledReadsMin,
+} from "../../model/miss-curve.js";
+import type { AdminService } from "../admin/admin-service.js";
+import { askNodes } from "../admin/ask-nodes.js";
+import { refusalAsOf, type StateAge } from "../admin/control-reader.js";
+import { adviceFor, type Contender } from "./advice.js";
+import { contentsOf } from "./contents.js";
+import {
+  NodeSurvey,
+  type Survey,
+  type SurveyQuestion,
+  samplePart,
+  surveyAnswer,
+  surveyQuestion,
+} from "./node-survey.js";
+import { PacedWork } from "./paced-work.js";
+
+export type MemoryQuestion = {
+  /** Empty = all. */
+  readonly namespace: string;
+  /** Only the contents of the keys that begin so. It needs a namespace. */
+  readonly prefix: Uint8Array;
+};
+
+export type MemoryAnswer = MemoryReport & { readonly asOf: StateAge };
+
+type Surveys = { readonly byNode: ReadonlyMap<NodeId, Survey>; readonly silent: readonly NodeId[] };
+
+/** A namespace with the sums of all nodes. `curve` may rest on too few reads. */
+type Measured = {
+  readonly record: NamespaceRecord;
+  readonly items: number;
+  readonly bytes: number;
+  readonly curve: MissCurve | undefined;
+};
+
+type Contents = ReadonlyMap<NamespaceId, MemoryContents>;
+
+/** The items that all nodes sample together: a share of the memory is then right within a point. */
+const sampleSize = 10_000;
+/** Milliseconds that other nodes have to answer. */
+const answerMs = 10_000;
+/** The first cluster version in which all nodes can be asked. */
+const neededVersion = 3;
+
+export class MemoryReports {
+  readonly #node: NodeDriver;
+  readonly #admin: Pick<AdminService, "read">;
+  readonly #survey: NodeSurvey;
+  readonly #work: PacedWork<Contents>;
+
+  constructor(parts: { readonly node: NodeDriver; readonly admin: Pick<AdminService, "read"> }) {
+    this.#node = parts.node;
+    this.#admin = parts.admin;
+    this.#survey = new NodeSurvey(parts.node);
+    this.#work = new PacedWork(parts.node.options.ports);
+    parts.node.onStop(() => this.#work.stop());
+  }
+
+  /** Totals and curves are those of this moment. Contents may be up to a few minutes old. */
+  ask(
+    question: MemoryQuestion,
+    deadline: Instant,
+    respond: (answer: MemoryAnswer | CacheError) => void,
+  ): void {
+    this.#admin.read(deadline, (state, asOf) => {
+      const refusal = refusalOf(question, state);
+      if (refusal !== undefined) {
+        respond(refusalAsOf(refusal, asOf));
+        return;
+      }
+      const { namespace, prefix } = question;
+      const name = `${namespace} ${toHex(prefix)}`;
+      const recent = this.#work.recent(name);
+      const size = recent === undefined ? Math.ceil(sampleSize / state.nodes.size) : 0;
+      this.#askAll(state, { namespace, sampleSize: size }, deadline, (surveys) => {
+        const measured = measure(state, surveys);
+        const end = (contents: Contents | CacheError): void => {
+          if (contents instanceof CacheError) respond(contents);
+          else respond({ asOf, ...reportOf({ state, surveys, measured, contents, namespace }) });
+        };
+        const busy = [...surveys.byNode].find(([, { sample }]) => sample === undefined)?.[0];
+        if (recent !== undefined) end(recent);
+        else if (busy === undefined) this.#work.run(name, group(surveys, measured, prefix), end);
+        else {
+          const text = `${busy} was asked for samples too often; ask again in a few minutes`;
+          end(new CacheError("OVERLOADED", text));
+        }
+      });
+    });
+  }
+
+  /** The namespaces whose sizes may change. There are none unless all nodes answer. */
+  contenders(
+    deadline: Instant,
+    respond: (contenders: readonly Contender[], state: ControlState) => void,
+  ): void {
+    this.#admin.read(deadline, (state) => {
+      this.#askAll(state, { namespace: "", sampleSize: 0 }, deadline, (surveys) => {
+        respond(contendersOf(state, surveys, measure(state, surveys)), state);
+      });
+    });
+  }
+
+  #askAll(
+    state: ControlState,
+    question: SurveyQuestion,
+    deadline: Instant,
+    respond: (surveys: Surveys) => void,
+  ): void {
+    const { self, calls, options } = this.#node;
+    const leading = new Set(state.shards.map(({ primary }) => primary?.node));
+    // A node that is away and leads nothing would only keep everybody waiting.
+    const others = [...state.nodes.values()]
+      .filter(({ id, state }) => id !== self && (state === "ACTIVE" || leading.has(id)))
+      .map(({ id }) => id);
+    const now = options.ports.clock.now();
+    const call = {
+      method: "memory",
+      payload: surveyQuestion.encode(question),
+      deadline: earlier(after(now, (deadline - now) / 2), after(now, answerMs)),
+      decode: surveyAnswer.decode,
+    } as const;
+    const byNode = new Map<NodeId, Survey>();
+    let silent: readonly NodeId[] | undefined;
+    const end = (): void => {
+      if (silent !== undefined && byNode.has(self)) respond({ byNode, silent });
+    };
+    askNodes(calls, others, call, {
+      take: (from, survey) => byNode.set(from, survey),
+      done: (nodes) => {
+        silent = nodes;
+        end();
+      },
+    });
+    this.#survey.take(question, (survey) => {
+      byNode.set(self, survey);
+      end();
+    });
+  }
+}
+
+function refusalOf(question: MemoryQuestion, state: ControlState): CacheError | undefined {
+  const { namespace, prefix } = question;
+  if (state.clusterVersion < neededVersion) {
+    return needsVersion("memory", { needed: neededVersion, present: state.clusterVersion });
+  }
+  if (namespace !== "" && !state.namespaces.has(namespace)) {
+    return new CacheError("UNKNOWN_NAMESPACE", `no namespace "${namespace.slice(0, 200)}"`);
+  }
+  if (namespace === "" && prefix.length > 0) {
+    return new CacheError("INVALID_ARGUMENT", "a prefix needs a namespace");
+  }
+  if (prefix.length <= limits.sampledKeyBytesMax / 2) return undefined;
+  const text = `a prefix has at most ${limits.sampledKeyBytesMax / 2} bytes, not ${prefix.length}`;
+  return new CacheError("INVALID_ARGUMENT", text);
+}
+
+function measure(state: ControlState, { byNode }: Surveys): Measured[] {
+  const rows = new Map<NamespaceId, Survey["namespaces"][number][]>();
+  for (const { namespaces } of byNode.values()) {
+    for (const row of namespaces) rows.set(row.id, [...(rows.get(row.id) ?? []), row]);
+  }
+  return [...state.namespaces.values()].map((record) => {
+    const parts = rows.get(record.id) ?? [];
+    const counts = parts.map(({ curve }) => curve);
+    // The misses of one node say nothing about all, and those at another size nothing about this.
+    const isPresent = (one: CurveCounts | undefined): one is CurveCounts =>
+      one?.maxBytes === record.config.maxBytes;
+    return {
+      record,
+      items: parts.reduce((sum, { items }) => sum + items, 0),
+      bytes: parts.reduce((sum, { bytes }) => sum + bytes, 0),
+      curve: counts.every(isPresent) ? missCurveOf(counts) : undefined,
+    };
+  });
+}
+
+function reliable(curve: MissCurve | undefined): MissCurve | undefined {
+  return curve !== undefined && curve.sampledReads >= sampledReadsMin ? curve : undefined;
+}
+
+function contendersOf(
+  state: ControlState,
+  { silent }: Surveys,
+  measured: readonly Measured[],
+): Contender[] {
+  if (silent.length > 0) return [];
+  return measured
+    .filter(({ record }) => sizeRefusal(record, state.namespaces) === undefined)
+    .map(({ record: { name, config }, bytes, curve }) => {
+      const { maxBytes } = config;
+      return { name, maxBytes, bytes, curve: reliable(curve), keptBytes: keptBytesOf(config) };
+    });
+}
+
+function* group(
+  { byNode }: Surveys,
+  measured: readonly Measured[],
+  prefix: Uint8Array,
+): Steps<Contents> {
+  const samples = new Map<NamespaceId, SampledItem[]>();
+  for (const { sample = [] } of byNode.values()) {
+    for (const part of sample) {
+      yield;
+      try {
+        const { namespace, items } = samplePart.decode(part);
+        const all = samples.get(namespace) ?? [];
+        all.push(...items);
+        samples.set(namespace, all);
+      } catch (error) {
+        // The rest of the sample stands for a part that a peer has garbled.
+        if (!(error instanceof DecodeError)) throw error;
+      }
+    }
+  }
+  const contents = new Map<NamespaceId, MemoryContents>();
+  for (const { record, items, bytes } of measured) {
+    const sample = samples.get(record.id);
+    if (sample === undefined) continue;
+    contents.set(record.id, yield* contentsOf(sample, { items, bytes, prefix }));
+  }
+  return contents;
+}
+
+function reportOf(parts: {
+  readonly state: ControlState;
+  readonly surveys: Surveys;
+  readonly measured: readonly Measured[];
+  readonly contents: Contents;
+  readonly namespace: string;
+}): MemoryReport {
+  const { state, surveys, measured, contents, namespace } = parts;
+  const isWanted = (name: string): boolean => namespace === "" || name === namespace;
+  const nodes = [...surveys.byNode].map(([node, { usedBytes, heldBytes }]) => {
+    return { node, usedBytes, heldBytes, memoryBytes: state.nodes.get(node)?.memoryBytes ?? 0 };
+  });
+  return {
+    namespaces: measured
+      .filter(({ record }) => isWanted(record.name))
+      .sort((a, b) => b.bytes - a.bytes)
+      .map((one) => memoryOf(one, one.items === 0 ? undefined : contents.get(one.record.id))),
+    advice: adviceFor(
+      contendersOf(state, surveys, measured),
+      (from, to) => isWanted(from) || isWanted(to),
+    ),
+    nodes: nodes.sort((a, b) => (a.node < b.node ? -1 : 1)),
+    silentNodes: surveys.silent,
+  };
+}
+
+function memoryOf(measured: Measured, contents: MemoryContents | undefined): NamespaceMemory {
+  const { record, items, bytes } = measured;
+  const { maxBytes } = record.config;
+  const { observedMs = 0, sampledReads = 0, readsPerSecond = 0 } = measured.curve ?? {};
+  const curve = (reliable(measured.curve)?.missesPerSecond ?? []).map((missesPerSecond, at) => ({
+    maxBytes: Math.round(maxBytes * (curveScales[at] ?? 0)),
+    hitRatio: 1 - missesPerSecond / readsPerSecond,
+    missesPerSecond,
+  }));
+  const basis = { observedMs: Math.round(observedMs), sampledReads: Math.max(0, sampledReads) };
+  return { namespace: record.name, maxBytes, items, bytes, contents, curve, ...basis };
+}

@@ -1,0 +1,85 @@
+// Finds the patterns of keys or tags, such as `user:*:cart`, without being told how they are built.
+// Names are cut into words. Frequent words stay, and all others are taken for identifiers.
+
+/** The characters between words. */
+const separators = /([:/|._\-#=?&@,;{} ]+)/;
+/** Later words count as one. */
+const wordsMax = 12;
+/** The most words that stay, so that there are few patterns. */
+const vocabularyMax = 48;
+
+/** The part of the memory that a word needs to stay: first in a name, later, and with digits. */
+const partsMin = { first: 0.002, later: 0.02, numbered: 0.1 };
+
+type Usage = { bytes: number; names: number; isFirst: boolean };
+
+/** Count all names first, then ask for their patterns. A name has a character for each byte. */
+export class NamePatterns {
+  readonly #usages = new Map<string, Usage>();
+  #bytes = 0;
+  #vocabulary: ReadonlySet<string> | undefined;
+
+  /** A name that stands for so many bytes of memory. */
+  count(name: string, bytes: number): void {
+    this.#bytes += bytes;
+    const counted = new Set<string>();
+    for (const [at, word] of partsOf(name).entries()) {
+      if (at % 2 === 1 || word === "") continue;
+      const isFirst = counted.size === 0;
+      for (const form of [word, stemOf(word)]) {
+        if (form === undefined || counted.has(form)) continue;
+        counted.add(form);
+        const usage = this.#usages.get(form) ?? { bytes: 0, names: 0, isFirst };
+        usage.bytes += bytes;
+        usage.names++;
+        this.#usages.set(form, usage);
+      }
+    }
+  }
+
+  /** The name with one `*` for each run of words that are not frequent. */
+  patternOf(name: string): string {
+    this.#vocabulary ??= this.#frequentWords();
+    const vocabulary = this.#vocabulary;
+    const parts = partsOf(name);
+    let pattern = "";
+    for (let at = 0; at < parts.length; at += 2) {
+      const word = parts[at] ?? "";
+      const stem = stemOf(word) ?? "*";
+      const isKept = word === "" || vocabulary.has(word);
+      const shown = isKept ? word : vocabulary.has(stem) ? stem : "*";
+      const isSameRun = (shown === "*" || shown === "") && pattern.endsWith("*");
+      if (isSameRun) continue;
+      let separator = parts[at - 1] ?? "";
+      // Identifiers in base64url may begin or end with what looks like a separator.
+      if (pattern.endsWith("*")) separator = separator.replace(/^[-_]+(?=.)/, "");
+      if (shown === "*") separator = separator.replace(/(?<=.)[-_]+$/, "");
+      pattern += separator + shown;
+    }
+    return pattern;
+  }
+
+  #frequentWords(): ReadonlySet<string> {
+    const frequent: (readonly [word: string, bytes: number])[] = [];
+    for (const [word, { bytes, names, isFirst }] of this.#usages) {
+      if (names < 2) continue;
+      const part = /\d/.test(word) ? partsMin.numbered : partsMin[isFirst ? "first" : "later"];
+      if (bytes >= part * this.#bytes) frequent.push([word, bytes]);
+    }
+    frequent.sort((a, b) => b[1] - a[1]);
+    return new Set(frequent.slice(0, vocabularyMax).map(([word]) => word));
+  }
+}
+
+/** Words, with the separators between them. */
+function partsOf(name: string): string[] {
+  const parts = name.split(separators, 2 * wordsMax + 1);
+  if (parts.length > 2 * wordsMax) parts[2 * wordsMax] = "*";
+  return parts;
+}
+
+/** `user*` for `user42`. */
+function stemOf(word: string): string | undefined {
+  const stem = /^[A-Za-z]{3,}(?=\d+$)/.exec(word)?.[0];
+  return stem === undefined ? undefined : `${stem}*`;
+}

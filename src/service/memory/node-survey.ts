@@ -1,0 +1,173 @@
+// One node's part of a report on memory: totals and curves of the shards that it leads, and on
+// request a sample of their items.
+
+import {
+  bytes,
+  counter,
+  list,
+  message,
+  optional,
+  struct,
+  text,
+  type ValueOf,
+} from "../../base/shape.js";
+import type { Instant } from "../../base/time.js";
+import type { NodeDriver } from "../../driver/node.js";
+import type { ShardDriver } from "../../driver/shard-driver.js";
+import { CacheError } from "../../model/cache-error.js";
+import type { NamespaceId } from "../../model/ids.js";
+import { type SampleQuota, type Steps, sampledItem } from "../../model/item-sample.js";
+import { limits } from "../../model/limits.js";
+import { curveCounts } from "../../model/miss-curve.js";
+import { OneSlots } from "../one-slots.js";
+import { PacedWork } from "./paced-work.js";
+
+const question = struct({
+  /** About how many items to sample; 0 = none. */
+  sampleSize: counter(),
+  /** Whose; empty = those of the largest namespaces. */
+  namespace: text(),
+});
+export type SurveyQuestion = ValueOf<typeof question>;
+export const surveyQuestion = message(question);
+
+/** A sample travels in small parts, so that nobody has to encode or decode it at once. */
+export const samplePart = message(
+  struct({ namespace: counter<NamespaceId>(), items: list(sampledItem) }),
+);
+
+const survey = struct({
+  usedBytes: counter(),
+  heldBytes: counter(),
+  namespaces: list(
+    struct({
+      id: counter<NamespaceId>(),
+      items: counter(),
+      bytes: counter(),
+      curve: optional(curveCounts),
+    }),
+  ),
+  /** Parts of the sample. undefined = the node was asked too often. */
+  sample: optional(list(bytes)),
+});
+export type Survey = ValueOf<typeof survey>;
+export const surveyAnswer = message(survey);
+
+type Totals = { items: number; bytes: number };
+
+/** Milliseconds between two steps of the curves. */
+const passMs = 1000;
+const itemsPerPart = 128;
+/** A sample ends here, however long keys and tags are. */
+const sampleBytesMax = limits.messageBytesMax / 4;
+/** The items that may be looked at for each sampled one, to find those of small namespaces. */
+const looksPerItem = 32;
+
+export class NodeSurvey {
+  readonly #node: NodeDriver;
+  readonly #work: PacedWork<readonly Uint8Array[]>;
+  #passedAt: Instant;
+
+  constructor(node: NodeDriver) {
+    const { ports, engine } = node.options;
+    this.#node = node;
+    this.#work = new PacedWork(ports);
+    this.#passedAt = ports.clock.now();
+    engine.curves.pass(0);
+    node.onTick((now) => {
+      if (now - this.#passedAt < passMs) return;
+      engine.curves.pass(now - this.#passedAt);
+      this.#passedAt = now;
+      this.#work.expire();
+    });
+    node.onStop(() => this.#work.stop());
+    node.calls.serve("memory", ({ payload, reply }) => {
+      this.take(surveyQuestion.decode(payload), (answer) => reply(surveyAnswer.encode(answer)));
+    });
+  }
+
+  take(asked: SurveyQuestion, respond: (survey: Survey) => void): void {
+    if (asked.sampleSize === 0) {
+      respond(this.#surveyWith([]));
+      return;
+    }
+    this.#work.run(`${asked.sampleSize} ${asked.namespace}`, this.#sample(asked), (sample) => {
+      respond(this.#surveyWith(sample instanceof CacheError ? undefined : sample));
+    });
+  }
+
+  #surveyWith(sample: readonly Uint8Array[] | undefined): Survey {
+    const { engine } = this.#node.options;
+    const curves = engine.curves.counts();
+    const namespaces = [...this.#totals()].map(([id, totals]) => {
+      return { id, curve: curves.get(id), ...totals };
+    });
+    return { usedBytes: engine.bytesUsed(), heldBytes: engine.bytesHeld(), namespaces, sample };
+  }
+
+  #led(): ShardDriver[] {
+    return [...this.#node.copies()].filter(({ replica }) => replica.role() === "primary");
+  }
+
+  /** Of the namespaces that have items. */
+  #totals(): Map<NamespaceId, Totals> {
+    const totals = new Map<NamespaceId, Totals>();
+    for (const { store } of this.#led()) {
+      for (const { namespace, items, bytes } of store.stats()) {
+        if (items === 0) continue;
+        const sum = totals.get(namespace) ?? { items: 0, bytes: 0 };
+        totals.set(namespace, { items: sum.items + items, bytes: sum.bytes + bytes });
+      }
+    }
+    return totals;
+  }
+
+  /** The part of their items to sample. Half of the sample is divided evenly, half by memory. */
+  #samplingRates({ namespace, sampleSize }: SurveyQuestion): Map<NamespaceId, number> {
+    const wanted = this.#node.state.namespaces.get(namespace)?.id;
+    const largest = [...this.#totals()]
+      .filter(([id]) => namespace === "" || id === wanted)
+      .sort((a, b) => b[1].bytes - a[1].bytes)
+      .slice(0, limits.sampledNamespacesMax);
+    const all = largest.reduce((sum, [, { bytes }]) => sum + bytes, 0);
+    return new Map(
+      largest.map(([id, { items, bytes }]) => {
+        return [id, (sampleSize * (1 / largest.length + bytes / all)) / 2 / items];
+      }),
+    );
+  }
+
+  *#sample(asked: SurveyQuestion): Steps<readonly Uint8Array[]> {
+    const { state, options } = this.#node;
+    const rates = this.#samplingRates(asked);
+    const slots = new OneSlots(() => state.namespaces);
+    const led = this.#led();
+    const looksMax = (asked.sampleSize * looksPerItem) / led.length;
+    const parts: Uint8Array[] = [];
+    let partBytes = 0;
+    for (const { store, replica } of led) {
+      if (replica.role() !== "primary") continue;
+      const quotas = new Map<NamespaceId, SampleQuota>();
+      for (const { namespace, items } of store.stats()) {
+        const small = Math.ceil(items * (rates.get(namespace) ?? 0));
+        if (small === 0) continue;
+        quotas.set(namespace, { small, large: small, largest: limits.largestItemsMax });
+      }
+      const now = replica.shardTime(options.ports.clock.now());
+      for (const [namespace, sample] of yield* store.sample({ quotas, looksMax, now })) {
+        const name = store.configOf(namespace)?.name ?? "";
+        for (let at = 0; at < sample.length && partBytes < sampleBytesMax; at += itemsPerPart) {
+          const items = sample.slice(at, at + itemsPerPart).map((item) => {
+            const key = slots.shown(name, item.key);
+            return { ...item, key, keyLength: item.keyLength - (item.key.length - key.length) };
+          });
+          const part = samplePart.encode({ namespace, items });
+          parts.push(part);
+          partBytes += part.length;
+          yield;
+        }
+      }
+    }
+    return parts;
+  }
+}

@@ -1,0 +1,104 @@
+// Runs long work in slices between the node's requests, and keeps it to a small part of the node's
+// time, however often it is asked for: a result is reused for much longer than it took.
+
+import { after, type Duration, type Instant } from "../../base/time.js";
+import { CacheError } from "../../model/cache-error.js";
+import type { Steps } from "../../model/item-sample.js";
+import type { Clock } from "../../ports/clock.js";
+import type { Timers } from "../../ports/timers.js";
+
+/** Milliseconds of work at a time, and the pause after them. */
+const sliceMs = 2;
+const pauseMs = 1 as Duration;
+/** A result is reused for this many times as long as it took, but not longer than the maximum. */
+const reuseFactor = 300;
+const reuseMsMax = 120_000;
+/** The part of the time that different questions may take, and the milliseconds for a burst. */
+const timePart = 0.003;
+const burstMs = 5000;
+/** Results that are kept or under way, and callers that wait for one. */
+const jobsMax = 8;
+const waitersMax = 64;
+
+type Job<Result> = {
+  waiters: ((result: Result | CacheError) => void)[];
+  done?: { readonly result: Result; readonly until: Instant };
+};
+
+export class PacedWork<Result> {
+  readonly #clock: Clock;
+  readonly #timers: Timers;
+  readonly #jobs = new Map<string, Job<Result>>();
+  #creditMs = burstMs;
+  #creditAt: Instant;
+  #isStopped = false;
+
+  constructor({ clock, timers }: { readonly clock: Clock; readonly timers: Timers }) {
+    this.#clock = clock;
+    this.#timers = timers;
+    this.#creditAt = clock.now();
+  }
+
+  /** The result for a question, if it is recent enough. */
+  recent(question: string): Result | undefined {
+    this.expire();
+    return this.#jobs.get(question)?.done?.result;
+  }
+
+  /** Answers with a recent result, or that of the work. OVERLOADED after too many questions. */
+  run(question: string, work: Steps<Result>, respond: (result: Result | CacheError) => void): void {
+    this.expire();
+    const known = this.#jobs.get(question);
+    if (known?.done !== undefined) respond(known.done.result);
+    else if (known !== undefined && known.waiters.length < waitersMax) known.waiters.push(respond);
+    else if (known !== undefined || this.#creditMs <= 0 || !this.#makeRoom()) {
+      const text = "the memory was looked at too often just now; ask again in a few minutes";
+      respond(new CacheError("OVERLOADED", text));
+    } else {
+      const job = { waiters: [respond] };
+      this.#jobs.set(question, job);
+      this.#slice(job, work, 0);
+    }
+  }
+
+  /** Forgets the results that are too old. */
+  expire(): void {
+    const now = this.#clock.now();
+    this.#creditMs = Math.min(burstMs, this.#creditMs + (now - this.#creditAt) * timePart);
+    this.#creditAt = now;
+    for (const [question, { done }] of this.#jobs) {
+      if (done !== undefined && done.until <= now) this.#jobs.delete(question);
+    }
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+  }
+
+  #makeRoom(): boolean {
+    if (this.#jobs.size < jobsMax) return true;
+    const oldest = [...this.#jobs].find(([, { done }]) => done !== undefined);
+    return oldest !== undefined && this.#jobs.delete(oldest[0]);
+  }
+
+  #slice(job: Job<Result>, work: Steps<Result>, spentMs: number): void {
+    if (this.#isStopped) {
+      const error = new CacheError("OVERLOADED", "the node is stopping");
+      for (const respond of job.waiters.splice(0)) respond(error);
+      return;
+    }
+    const began = this.#clock.now();
+    let step = work.next();
+    while (step.done !== true && this.#clock.now() - began < sliceMs) step = work.next();
+    const now = this.#clock.now();
+    const totalMs = spentMs + (now - began);
+    this.#creditMs -= now - began;
+    if (step.done !== true) {
+      this.#timers.after(pauseMs, () => this.#slice(job, work, totalMs));
+      return;
+    }
+    const until = after(now, Math.min(reuseMsMax, totalMs * reuseFactor));
+    job.done = { result: step.value, until };
+    for (const respond of job.waiters.splice(0)) respond(step.value);
+  }
+}

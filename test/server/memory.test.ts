@@ -1,0 +1,134 @@
+// `cachectl memory` on a real node, in the situations that users of other caches have reported.
+import { Redis } from "ioredis";
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { Random } from "../../src/base/random.js";
+import { type CacheClient, compressed, connect, json, text } from "../../src/sdk/index.js";
+import { cachectl, cachectlJson } from "../cli/run-cachectl.js";
+import { eventually } from "../eventually.js";
+import { freePort, type OneNode, startOneNode } from "./one-node.js";
+
+let node: OneNode;
+let client: CacheClient;
+let redisPort: number;
+
+beforeAll(async () => {
+  redisPort = await freePort();
+  node = await startOneNode({ flags: { "redis-proxy": `127.0.0.1:${redisPort}` } });
+  client = await connect({ endpoints: [node.address] });
+});
+
+afterAll(async () => {
+  await client.close();
+  await node[Symbol.asyncDispose]();
+});
+
+const memory = (...words: string[]) => cachectl(["--endpoints", node.address, "memory", ...words]);
+const times = (count: number, work: (at: number) => Promise<unknown>) =>
+  Promise.all(Array.from({ length: count }, (_, at) => work(at)));
+
+async function create(name: string, config: Record<string, string>) {
+  const { index } = await client.admin.createNamespace(name, config);
+  await client.admin.waitEffective(name, index);
+  return client.namespace(name, { codec: text });
+}
+
+it("says of an empty cluster that it knows too little, and refuses what makes no sense", async () => {
+  expect((await memory()).out).toMatch(/^NAMESPACE.*\ndefault +0 .*Too few reads/s);
+  expect((await memory("-n", "nowhere")).err).toContain('no namespace "nowhere"');
+  expect((await memory("--prefix", "x".repeat(200))).err).toContain("at most 128 bytes");
+  expect((await memory("move", "--size=200", "--from=a", "--to=b")).err).toContain("means bytes");
+});
+
+it("groups keys and tags, tells what nobody reads, and names no key in metrics", async () => {
+  const shop = await create("shop", { max_bytes: "16mb" });
+  await times(200, (at) => shop.set(`user:${at}:cart`, "x".repeat(500), { ttl: "1h" }));
+  await times(100, (at) => shop.set(`page-${at}`, "x".repeat(2000), { tags: [`product:${at}`] }));
+  await times(200, (at) => shop.get(`user:${at}:cart`));
+  await shop.set("secret\u001b[2J", "x".repeat(50_000));
+  await shop.set(Uint8Array.of(0xac, 0xed, 0, 5), "x".repeat(40_000));
+  const { json: report } = await cachectlJson([
+    "--endpoints",
+    node.address,
+    "memory",
+    "-n",
+    "shop",
+  ]);
+  const pages = { items: 100, bytes: 231_200, unreadBytes: 231_200, lastingBytes: 231_200 };
+  expect(report).toMatchObject({
+    namespaces: [
+      {
+        ...{ namespace: "shop", items: 302, maxBytes: 2 ** 24 },
+        contents: {
+          prefixes: [
+            { pattern: "page-*", ...pages },
+            { pattern: "user:*:cart", items: 200, unreadBytes: 0, lastingBytes: 0 },
+            { pattern: "*", items: 2 },
+          ],
+          tags: [{ pattern: "product:*", ...pages }],
+        },
+      },
+    ],
+  });
+  const { out } = await memory();
+  expect(out).toMatch(/LARGEST.*\nsecret\\u001b\[2J +shop +52kb.*\nbase64:rO0ABQ== +shop/);
+  expect((await memory("-n", "shop", "--prefix", "user:1")).out).toContain("About 111 items");
+  const metrics = await (await fetch(`http://${node.httpAddress}/metrics`)).text();
+  expect(metrics).not.toMatch(/secret|page-|product/);
+});
+
+it("ranks a collection by the memory of all its elements, under the key that clients use", async () => {
+  const jobs = await create("jobs", { one_slot: "true", redis_db: "40" });
+  await jobs.set("long string", "x".repeat(100_000));
+  const redis = new Redis(redisPort, "127.0.0.1", { db: 40 });
+  const fields = Array.from({ length: 3000 }, (_, at) => [`field${at}`, "x".repeat(100)]);
+  await redis.hset("bull:mail:data", Object.fromEntries(fields));
+  redis.disconnect();
+  const [{ contents, bytes } = {}] = (await client.admin.memory.report({ namespace: "jobs" }))
+    .namespaces;
+  const keys = contents?.largest.map(({ key }) => Buffer.from(key).toString());
+  expect(keys).toEqual(["bull:mail:data", "long string"]);
+  expect(contents?.largest[0]?.bytes).toBeGreaterThan(300_000);
+  expect(contents?.live.bytes).toBe(bytes);
+});
+
+it("advises a move that saves loads, with the command that makes it", async () => {
+  const pages = await create("pages", { max_bytes: "1mb" });
+  const users = await create("users", { max_bytes: "64kb" });
+  const random = new Random(1);
+  const value = "x".repeat(460);
+  /** The part of the reads that had to load. */
+  const loads = async (): Promise<number> => {
+    let loaded = 0;
+    const load = () => (++loaded > 0 ? value : "");
+    for (let round = 0; round < 100; round++) {
+      await times(12, () => users.getOrLoad(`user:${Math.floor(random.float() * 400)}`, load));
+    }
+    return loaded / 1200;
+  };
+  await pages.set("home", value);
+  const before = await loads();
+  const [{ curve } = { curve: [] }] = (await client.admin.memory.report({ namespace: "users" }))
+    .namespaces;
+  expect(Math.abs(1 - before - (curve[1]?.hitRatio ?? 0))).toBeLessThan(0.05);
+  const { out } = await memory("-n", "users");
+  const command = /Move \d+kb from \w+ to users: \d+ % fewer loads.*\n +cachectl memory (.*)/.exec(
+    out,
+  );
+  expect((await memory(...(command?.[1] ?? out).split(" "))).out).toMatch(/^moved /);
+  await eventually(async () => expect(await loads()).toBeLessThan(before / 3));
+});
+
+it("stores compressed values beside older ones, and leaves counters countable", async () => {
+  await create("documents", {});
+  const document = { rows: Array.from({ length: 500 }, (_, id) => ({ id, state: "shipped" })) };
+  const plain = client.namespace("documents", { codec: json<unknown>() });
+  const small = client.namespace("documents", { codec: compressed(json<unknown>()) });
+  await plain.set("old", document);
+  expect(await small.getOrLoad("new", () => document)).toEqual(document);
+  expect([await small.get("old"), await small.get("new")]).toEqual([document, document]);
+  expect((await client.namespace("documents").get("new"))?.length).toBeLessThan(2000);
+  await expect(plain.get("new")).rejects.toThrow("the codec cannot read the value");
+  await small.set("count", 41);
+  await small.increment("count");
+  expect(await small.get("count")).toBe(42);
+});
