@@ -11,6 +11,8 @@ import { holdfastVersion, processorUsOfThreads } from "./machine.js";
 import { median, rounded } from "./samples.js";
 
 const connections = 50;
+/** A node that shares its cores with this load must not lose its lease by it. */
+const leaseMs = 10_000;
 /** Where a local cluster has the HTTP port of its first node, after the base port. */
 const httpOffset = 100;
 const emptyOffset = 190;
@@ -28,9 +30,9 @@ const emptyServer = `require("node:http").createServer((request, response) => {
 }).listen(Number(process.argv[1]), "127.0.0.1", () => console.log("ready"))`;
 
 async function bench({ basePort, quick }: BenchWish): Promise<BenchResult> {
-  const [rounds, requests] = quick ? [3, 10_000] : [7, 50_000];
+  const [rounds, requests] = quick ? [3, 3000] : [7, 50_000];
   say("starting one node, and an empty server");
-  await using cluster = await BenchCluster.start({ nodes: 1, basePort, leaseMs: 10_000 });
+  await using cluster = await BenchCluster.start({ nodes: 1, shards: 8, basePort, leaseMs });
   const empty = spawn(process.execPath, ["-e", emptyServer, `${basePort + emptyOffset}`]);
   process.once("exit", () => empty.kill());
   await once(empty.stdout, "data");
@@ -50,6 +52,7 @@ async function bench({ basePort, quick }: BenchWish): Promise<BenchResult> {
     }
     // The first round compiles the code.
     const [cpuUs, emptyCpuUs] = [rounded(median(node.slice(1))), rounded(median(peer.slice(1)))];
+    say(`${cpuUs} µs, and ${emptyCpuUs} µs at the empty server`);
     rows.push({ name, cpuUs, emptyCpuUs, perCoreSecond: Math.round(1e6 / cpuUs) });
   }
   empty.kill();
