@@ -5,7 +5,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { NodeId } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import { AdminClient } from "./admin/admin-client.js";
-import { ChannelPool, channelTo } from "./call/channel-pool.js";
+import { ChannelPool, type ChannelPoolParts, channelTo } from "./call/channel-pool.js";
 import { Detours } from "./call/detours.js";
 import { Isolation } from "./call/isolation.js";
 import { NodeHealth } from "./call/node-health.js";
@@ -57,6 +57,20 @@ const hotBytes = 4 * 1024 * 1024;
 const preparedMax = 32;
 /** Milliseconds over which all clients spread their connections to a new node. */
 const preparedWithinMs = 2000;
+
+/** How the pool connects. @throws {CacheError} INVALID_ARGUMENT when a file for TLS is unusable */
+function dialingOf({ proxy, security }: ClientSettings): Pick<ChannelPoolParts, "make" | "socket"> {
+  const secure = security && new SecureChannels(security);
+  const socket: ChannelPoolParts["socket"] = (address) => ({
+    tls: secure?.securityFor(address),
+    authorization: secure?.authorization(),
+  });
+  return {
+    make: (address, signal) => channelTo(address, { proxy, secure, signal }),
+    // Only gRPC knows the way through the environment's proxy.
+    socket: proxy ? undefined : socket,
+  };
+}
 
 function nearCacheOf(
   settings: NearSettings,
@@ -121,21 +135,13 @@ export class CacheClient implements AsyncDisposable {
   constructor(options: ConnectOptions = {}) {
     const settings = resolveOptions(options);
     this.#settings = settings;
-    const secure = settings.security && new SecureChannels(settings.security);
     const telemetry = settings.telemetry && new Telemetry(settings.telemetry);
     const pool = new ChannelPool({
       trace: telemetry && (() => telemetry.current?.trace),
       health: this.#health,
       now,
       isMember: (address) => this.#present.size === 0 || this.#present.has(address),
-      make: (address, signal) => channelTo(address, { proxy: settings.proxy, secure, signal }),
-      // Only gRPC knows the way through the environment's proxy.
-      socket: settings.proxy
-        ? undefined
-        : (address) => ({
-            tls: secure?.securityFor(address),
-            authorization: secure?.authorization(),
-          }),
+      ...dialingOf(settings),
     });
     this.#pool = pool;
     const router = new Router(settings.endpoints, this.#health, settings);
@@ -166,13 +172,8 @@ export class CacheClient implements AsyncDisposable {
     const isolation = new Isolation({ health: this.#health, now, nodes: router, answers });
     this.#isolation = isolation;
     const detours = new Detours({ now, answers });
-    const found = (region: string) => router.moveTo(region);
-    this.#measured = new MeasuredRegion({
-      pool,
-      now,
-      configured: settings.region,
-      onRegion: found,
-    });
+    const onRegion = (region: string) => router.moveTo(region);
+    this.#measured = new MeasuredRegion({ pool, now, configured: settings.region, onRegion });
     const shared = { pool, router, settings, now, sleep, outage };
     this.#parts = {
       router,
