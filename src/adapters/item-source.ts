@@ -27,16 +27,16 @@ const retryMs = 1000;
 /** One namespace of a {@link CacheSource}. */
 export class ItemSource<Value> {
   readonly #source: CacheSource;
-  readonly #place: ItemNamespace<Value>;
+  readonly #target: ItemNamespace<Value>;
   #connection: Promise<Connection<Value>> | undefined;
   /** Why the last attempt failed. While there is a reason, nobody waits for the next attempt. */
   #failure: unknown;
   #failedAt = Number.NEGATIVE_INFINITY;
 
   /** @throws {CacheError} INVALID_ARGUMENT when the source or the name cannot be one */
-  constructor(source: CacheSource, place: ItemNamespace<Value>) {
+  constructor(source: CacheSource, target: ItemNamespace<Value>) {
     this.#source = source;
-    this.#place = place;
+    this.#target = target;
     if (typeof source === "function") return;
     if (typeof source?.namespace !== "function") {
       const text =
@@ -83,7 +83,7 @@ export class ItemSource<Value> {
   }
 
   #begin(cache: Cache): Connection<Value> {
-    const { namespace, codec, isCreatedElsewhere } = this.#place;
+    const { namespace, codec, isCreatedElsewhere } = this.#target;
     const items = cache.namespace(namespace, { codec });
     if (namespace !== "default" && !isCreatedElsewhere) void this.#lookForNamespace(cache);
     return { cache, items };
@@ -91,7 +91,7 @@ export class ItemSource<Value> {
 
   /** Many frameworks keep the errors of their stores to themselves, and nothing would be stored. */
   async #lookForNamespace(cache: Cache): Promise<void> {
-    const { namespace, settings = "" } = this.#place;
+    const { namespace, settings = "" } = this.#target;
     const error: unknown = await cache
       .namespace(namespace)
       .get("?")

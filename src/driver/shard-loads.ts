@@ -20,7 +20,10 @@ import type { Replica } from "../replication/replica.js";
 import { changedHands, unknownNamespace } from "./refusals.js";
 import type { ShardCall } from "./shard-call.js";
 
-/** The callers on a node that wait for loads, or for something that their step can do, at most `limits.loadWaitersPerNodeMax`. */
+/**
+ * The callers on a node that wait for loads, or for something that their step can do, at most
+ * `limits.loadWaitersPerNodeMax`.
+ */
 export class LoadWaiters {
   #count = 0;
 

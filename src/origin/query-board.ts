@@ -50,7 +50,7 @@ export class QueryBoard {
   #written = { version: "", at: Number.NEGATIVE_INFINITY };
   #isWriting = false;
   /** Tables that applications may know; undefined = none were told yet. */
-  #known: Set<string> | undefined;
+  #listed: Set<string> | undefined;
   /** Others, with the transaction that was next when they were found. */
   readonly #new = new Map<string, bigint>();
   #position: LogPosition = 0n;
@@ -116,10 +116,10 @@ export class QueryBoard {
 
   async #tell(): Promise<void> {
     this.#isTelling = true;
-    for (let told = 0n; told < this.#position; ) {
-      told = this.#position;
+    for (let published = 0n; published < this.#position; ) {
+      published = this.#position;
       // It counts only while the board is valid, and is told again with the next change.
-      const value = positionText(told);
+      const value = positionText(published);
       await this.#items.set(positionKey(this.#id), value, { ttl: "1d" }).catch(() => undefined);
       await delay(positionMs);
     }
@@ -161,19 +161,19 @@ export class QueryBoard {
    * followed at first.
    */
   async #settledOf(names: readonly string[]): Promise<ReadonlySet<string>> {
-    this.#known ??= new Set(names);
-    const known = this.#known;
-    for (const name of known) if (!names.includes(name)) known.delete(name);
-    const others = names.filter((name) => !known.has(name));
-    if (others.length === 0) return known;
+    this.#listed ??= new Set(names);
+    const listed = this.#listed;
+    for (const name of listed) if (!names.includes(name)) listed.delete(name);
+    const others = names.filter((name) => !listed.has(name));
+    if (others.length === 0) return listed;
     const { oldest, next } = await this.#parts.database.snapshot();
     for (const name of others) {
       const since = this.#new.get(name) ?? next;
-      if (oldest >= since) known.add(name);
+      if (oldest >= since) listed.add(name);
       if (oldest >= since) this.#new.delete(name);
       else this.#new.set(name, since);
     }
-    return known;
+    return listed;
   }
 
   async #write(board: Board): Promise<void> {
@@ -196,7 +196,7 @@ function versionOf({ oid, columns, shape, labels }: TablePicture): string {
 
 /** Nothing, if a value of the key could look different in a query and in the log. */
 function keyOf({ key }: TablePicture): readonly (readonly [string, KeyKind])[] {
-  const known = key.filter(({ kind }) => kind !== null);
-  if (known.length < key.length) return [];
-  return known.map(({ name, kind }) => [name, kind as KeyKind]);
+  const typed = key.filter(({ kind }) => kind !== null);
+  if (typed.length < key.length) return [];
+  return typed.map(({ name, kind }) => [name, kind as KeyKind]);
 }

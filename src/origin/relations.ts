@@ -83,18 +83,16 @@ const kinds: Readonly<Record<string, string>> = {
 };
 
 export async function relationsOf(database: Database): Promise<readonly Relation[]> {
-  const found = await database.rows<RelationRow>(relations);
-  const byName = new Map(found.map((one) => [one.name, one]));
-  return found.map(
-    ({ name, kind, isPart, isSecured, guards, isGuardedByCalls, sources, calls }) => {
-      const trouble = isPart ? "is a part of another table: query that one" : kinds[kind];
-      const secured = isSecured
-        ? { guards: isGuardedByCalls ? ("any" as const) : guards, calls }
-        : {};
-      const view = kind === "v" ? { reads: sources, calls } : undefined;
-      return { name, trouble, view, changes: changesOf(name, byName), ...secured };
-    },
-  );
+  const rows = await database.rows<RelationRow>(relations);
+  const byName = new Map(rows.map((one) => [one.name, one]));
+  return rows.map(({ name, kind, isPart, isSecured, guards, isGuardedByCalls, sources, calls }) => {
+    const trouble = isPart ? "is a part of another table: query that one" : kinds[kind];
+    const secured = isSecured
+      ? { guards: isGuardedByCalls ? ("any" as const) : guards, calls }
+      : {};
+    const view = kind === "v" ? { reads: sources, calls } : undefined;
+    return { name, trouble, view, changes: changesOf(name, byName), ...secured };
+  });
 }
 
 /** The names of the database's own functions that a query may call, and that may write. */

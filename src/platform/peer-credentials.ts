@@ -19,8 +19,8 @@ export function securityFor(material: TlsMaterial, peer?: NodeId): DialSecurity 
     checkServerIdentity: (_host, { subjectaltname }) => {
       const named = certifiedNameOf(subjectaltname ?? "", 0);
       if (named?.kind === "node" && (peer === undefined || named.name === peer)) return undefined;
-      const found = named === undefined ? "no node" : `${named.kind} ${named.name}`;
-      return new Error(`its certificate names ${found}, not ${peer ?? "a node"}`);
+      const subject = named === undefined ? "no node" : `${named.kind} ${named.name}`;
+      return new Error(`its certificate names ${subject}, not ${peer ?? "a node"}`);
     },
   };
 }

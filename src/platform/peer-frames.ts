@@ -43,6 +43,6 @@ export function kindOf(number: number): PeerMessageKind | undefined {
 }
 
 export function laneOf(number: number | undefined): PeerLane | undefined {
-  const [lane] = Object.entries(laneNumbers).find(([, known]) => known === number) ?? [];
+  const [lane] = Object.entries(laneNumbers).find(([, laneNumber]) => laneNumber === number) ?? [];
   return lane as PeerLane | undefined;
 }

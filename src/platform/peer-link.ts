@@ -293,8 +293,8 @@ export class PeerLink {
     if (lane !== "control" || isShort || this.#isOneWayTold || !isHeard()) return;
     this.#isOneWayTold = true;
     const hint = "a firewall may be open in one direction only; nodes must reach each other";
-    const told = { ...this.#labels, address: this.#address, why, hint };
-    logger.warn("a peer reaches this node, which cannot reach it", told);
+    const fields = { ...this.#labels, address: this.#address, why, hint };
+    logger.warn("a peer reaches this node, which cannot reach it", fields);
   }
 
   #disconnect(): void {

@@ -145,9 +145,9 @@ export class CacheService {
   execute(request: DataRequest, options: ExecuteOptions, respond: Respond): void {
     const now = this.#node.clock.now();
     const { trace, past } = options;
-    const told = trace === undefined ? respond : this.#telling(trace, request, options, respond);
+    const answer = trace === undefined ? respond : this.#telling(trace, request, options, respond);
     if (past === undefined) {
-      this.#dispatch(ongoingOf(request, options, told, now), now);
+      this.#dispatch(ongoingOf(request, options, answer, now), now);
       return;
     }
     const namespace = this.#node.state.namespaces.get(request.namespace);
@@ -155,7 +155,7 @@ export class CacheService {
     const asked = past.inModeOf(namespace, request, slots);
     const noted = (executed: Executed): void => {
       if (executed.ok) past.answered(asked, executed.reply);
-      told(executed);
+      answer(executed);
     };
     this.#dispatch(ongoingOf(asked, options, noted, now), now);
   }

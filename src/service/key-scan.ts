@@ -104,8 +104,8 @@ export class KeyScan {
         respond(answer);
         return;
       }
-      const found = answer.found.map((one) => ({ ...one, key: one.key.subarray(tag.length) }));
-      respond({ ...answer, found });
+      const entries = answer.found.map((one) => ({ ...one, key: one.key.subarray(tag.length) }));
+      respond({ ...answer, found: entries });
     };
     new Page(this.#options, { request: asked, deadline, respond: shown }).goOn();
   }
@@ -141,7 +141,7 @@ class Page {
   readonly #call: Call;
   readonly #begun: Instant;
   readonly #looks: number;
-  readonly #found: ScanReply["found"][number][] = [];
+  readonly #entries: ScanReply["found"][number][] = [];
   /** Everything before this slot, and before this position in its shard, is in the answer. */
   #slot: number;
   #position: number;
@@ -178,14 +178,14 @@ class Page {
     const { request } = this.#call;
     const slot = this.#included(this.#slot);
     if (slot !== this.#slot) this.#move(slot, 0);
-    if (slot >= slotCount) return this.#end({ found: this.#found, cursor: 0 });
+    if (slot >= slotCount) return this.#end({ found: this.#entries, cursor: 0 });
     const reply = this.#replies.get(slot);
     const isLong =
       reply === undefined &&
       this.#looked >= request.count &&
       this.#options.clock.now() - this.#begun > scanMs;
-    if (this.#found.length >= request.count || isLong) {
-      return this.#end({ found: this.#found, cursor: slot * walkEnd + this.#position });
+    if (this.#entries.length >= request.count || isLong) {
+      return this.#end({ found: this.#entries, cursor: slot * walkEnd + this.#position });
     }
     if (reply !== undefined) return this.#take(reply);
     this.#askFrom(slot);
@@ -195,7 +195,7 @@ class Page {
   #take(reply: ScanReply | CacheError): boolean {
     this.#replies.delete(this.#slot);
     if (reply instanceof CacheError) return this.#end(reply);
-    for (const one of reply.found) this.#found.push(one);
+    for (const one of reply.found) this.#entries.push(one);
     this.#looked += this.#looks;
     if (reply.position < walkEnd) {
       this.#position = reply.position;
@@ -204,8 +204,8 @@ class Page {
     this.#ended++;
     this.#move(reply.slots.hi + 1, 0);
     // Shards behind the end of the page would be read in vain.
-    const missing = this.#call.request.count - this.#found.length;
-    const likely = Math.ceil((missing * this.#ended) / Math.max(1, this.#found.length));
+    const missing = this.#call.request.count - this.#entries.length;
+    const likely = Math.ceil((missing * this.#ended) / Math.max(1, this.#entries.length));
     this.#width = Math.max(1, Math.min(2 * this.#width, asksAtOnceMax, likely));
     return true;
   }
@@ -248,9 +248,9 @@ class Page {
 
   #ask(at: number, position: number): void {
     const { namespace, prefix, pattern, headBytes, past, readMode } = this.#call.request;
-    const place = { slot: slot(at), position, looks: this.#looks };
+    const range = { slot: slot(at), position, looks: this.#looks };
     const what = { namespace, prefix, pattern, headBytes, readMode };
-    const request = { kind: "scan", ...what, ...place } as const;
+    const request = { kind: "scan", ...what, ...range } as const;
     const options = { deadline: this.#call.deadline, mayForward: true, epoch: 0, past };
     this.#replies.set(at, undefined);
     this.#options.cache.execute(request, options, (executed) => {

@@ -105,7 +105,7 @@ describe("a lock", () => {
       ttlJitterPct: 0,
     } as const;
     let kept: unknown;
-    const told = (config: Partial<NamespaceConfig>): string => {
+    const outcomeOf = (config: Partial<NamespaceConfig>): string => {
       const items = {
         namespace: { name: "jobs", config: { ...right, ...config } },
         key: new Uint8Array(1),
@@ -123,13 +123,13 @@ describe("a lock", () => {
         return String(error);
       }
     };
-    expect(told({})).toContain('"fenceToken":78');
+    expect(outcomeOf({})).toContain('"fenceToken":78');
     const cure = "cachectl namespace set jobs eviction=none write_concern=insync min_in_sync=2";
-    expect(told({ eviction: "lru" })).toContain(`may evict a lock; run: ${cure}`);
-    expect(told({ writeConcern: "async" })).toContain("only one node has");
-    expect(told({ minInSync: 1 })).toContain(cure);
-    expect(told({ ttlMaxMs: 500 })).toContain("expire too early; run: cachectl namespace set");
-    expect(told({ ttlJitterPct: 50 })).toContain('"fenceToken":78');
+    expect(outcomeOf({ eviction: "lru" })).toContain(`may evict a lock; run: ${cure}`);
+    expect(outcomeOf({ writeConcern: "async" })).toContain("only one node has");
+    expect(outcomeOf({ minInSync: 1 })).toContain(cure);
+    expect(outcomeOf({ ttlMaxMs: 500 })).toContain("expire too early; run: cachectl namespace set");
+    expect(outcomeOf({ ttlJitterPct: 50 })).toContain('"fenceToken":78');
     expect(kept).toMatchObject({ ttl: 2 * wish.ttlMs });
   });
 });

@@ -62,20 +62,20 @@ afterAll(async () => {
 });
 
 async function follow(front: FrontOptions, more: Partial<PurgeOptions> = {}) {
-  const told: string[] = [];
+  const lines: string[] = [];
   const options = { cache: door.endpoint, purge: [front], again: 0, ...more };
   const worker = await PurgeWorker.start(options, {
-    onAll: (reason) => told.push(`all: ${reason}`),
-    onFailure: (_name, error) => told.push(`failed: ${String(error)}`),
-    onPurged: (_name, keys) => told.push(keys === undefined ? "purged all" : keys.join(" ")),
-    onTrouble: (node, error) => told.push(`${node}: ${String(error)}`),
+    onAll: (reason) => lines.push(`all: ${reason}`),
+    onFailure: (_name, error) => lines.push(`failed: ${String(error)}`),
+    onPurged: (_name, keys) => lines.push(keys === undefined ? "purged all" : keys.join(" ")),
+    onTrouble: (node, error) => lines.push(`${node}: ${String(error)}`),
   });
   workers.push(worker);
   await eventually(() => {
     const { shards, of } = worker.status().following;
     if (shards === 0 || shards < of) throw new Error("it does not follow all shards yet");
   });
-  return { worker, told };
+  return { worker, lines };
 }
 
 /** Starts a program that listens on a port, and waits until it answers there. */
@@ -206,8 +206,8 @@ describe("content delivery networks", () => {
     const { api, asked } = fastly;
     const state = join(folder, "fastly.json");
     const front = { fastly: "SERVICE", token: "secret", api, soft: true };
-    const { told, worker } = await follow(front, { state });
-    await eventually(() => expect(told).toContain("purged all"));
+    const { lines, worker } = await follow(front, { state });
+    await eventually(() => expect(lines).toContain("purged all"));
     expect(asked[0]).toMatchObject({
       path: "/service/SERVICE/purge_all",
       headers: { "fastly-key": "secret" },
@@ -220,15 +220,15 @@ describe("content delivery networks", () => {
       path: "/service/SERVICE/purge",
       headers: { "fastly-soft-purge": "1" },
     });
-    expect(told.some((line) => line.includes("HTTP 429"))).toBe(true);
+    expect(lines.some((line) => line.includes("HTTP 429"))).toBe(true);
     expect(worker.status().troubles.size).toBe(0);
     // A restart goes on from where it was.
     await worker.close();
     workers.length = 0;
     await cache.namespace("default").invalidateTags(["meanwhile"]);
     const next = await follow(front, { state });
-    await eventually(() => expect(next.told.join(" ")).toContain("meanwhile"));
-    expect(next.told).not.toContain("purged all");
+    await eventually(() => expect(next.lines.join(" ")).toContain("meanwhile"));
+    expect(next.lines).not.toContain("purged all");
   });
 
   it("names a refusing cache in the receipt, and keeps cached queries apart from it", async () => {
@@ -236,27 +236,27 @@ describe("content delivery networks", () => {
     await cache.admin.waitEffective("queries", index, { timeoutMs: 60_000 });
     const refusals: { status: number }[] = [];
     using cloudflare = await mock(refusals);
-    const { told } = await follow({ cloudflare: "ZONE", token: "secret", api: cloudflare.api });
-    await eventually(() => expect(told).toContain("purged all"));
+    const { lines } = await follow({ cloudflare: "ZONE", token: "secret", api: cloudflare.api });
+    await eventually(() => expect(lines).toContain("purged all"));
     refusals.push(...Array.from({ length: 1000 }, () => ({ status: 503 })));
     await cache.namespace("default").invalidateTags(["page"]);
-    await eventually(() => expect(told.join()).toContain("HTTP 503"));
+    await eventually(() => expect(lines.join()).toContain("HTTP 503"));
     const unconfirmed = cache.namespace("default").invalidateTags(["page"], { wait: "all" });
     await expect(unconfirmed).rejects.toThrow("near cache purge");
     // The workers of earlier tests are awaited for a moment after they have left.
     await eventually(() => cache.namespace("queries").invalidateTags(["row"], { wait: "all" }));
     refusals.length = 0;
     await cache.namespace("default").invalidateTags(["last"]);
-    await eventually(() => expect(told.join(" ")).toContain("last"));
-    expect(told.join(" ")).not.toContain("row");
+    await eventually(() => expect(lines.join(" ")).toContain("last"));
+    expect(lines.join(" ")).not.toContain("row");
   });
 
   it("asks Cloudflare in batches of 100 tags", async () => {
     using cloudflare = await mock();
     const { api, asked } = cloudflare;
     const front = { cloudflare: "ZONE", token: "secret", api, per_second: 100 };
-    const { told } = await follow(front);
-    await eventually(() => expect(told).toContain("purged all"));
+    const { lines } = await follow(front);
+    await eventually(() => expect(lines).toContain("purged all"));
     expect(asked[0]).toMatchObject({
       path: "/zones/ZONE/purge_cache",
       headers: { authorization: "Bearer secret" },

@@ -75,12 +75,12 @@ describe.skipIf(isMissing)("a worker for cached queries", () => {
     await postgres.sql(sql);
     const [end] = await postgres.sql<{ at: string }>("SELECT pg_current_wal_lsn() AS at");
     await eventually(async () => {
-      const told = await results().get(positionKey(id));
+      const published = await results().get(positionKey(id));
       const late = "SELECT $1::pg_lsn >= $2::pg_lsn AS done";
-      expect(await postgres.sql(late, [told ?? "0/0", end?.at])).toEqual([{ done: true }]);
+      expect(await postgres.sql(late, [published ?? "0/0", end?.at])).toEqual([{ done: true }]);
     });
-    const found = await results().getMany(Object.keys(tags));
-    return Object.keys(tags).filter((_key, at) => found[at] === undefined);
+    const values = await results().getMany(Object.keys(tags));
+    return Object.keys(tags).filter((_key, at) => values[at] === undefined);
   }
   const tagsOf = (table: string, ...rows: string[]) => ({
     any: [tableTag(id, table)],

@@ -1,5 +1,6 @@
 // What users of job queues report of Redis and of its look-alikes, apart from failovers: scripts
-// that move a whole backlog at once, scripts in transactions, and scripts that a server has forgotten.
+// that move a whole backlog at once, scripts in transactions, and scripts that a server has
+// forgotten.
 import Bull from "bull";
 import { FlowProducer, Queue, Worker } from "bullmq";
 import type { Redis } from "ioredis";

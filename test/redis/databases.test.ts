@@ -71,12 +71,12 @@ it("lists every key once while shards are split", async () => {
     const refused = written.filter((one) => one instanceof CacheError);
     expect(refused.map(String)).toEqual([]);
   });
-  const found: string[] = [];
+  const listed: string[] = [];
   for await (const key of items.keys({ prefix: "listed:", pageSize: 100 })) {
-    found.push(String(key));
-    if (found.length === 500) await client.admin.splitShard({ shard: 0 });
+    listed.push(String(key));
+    if (listed.length === 500) await client.admin.splitShard({ shard: 0 });
   }
-  expect(found.sort()).toEqual(keys.sort());
+  expect(listed.sort()).toEqual(keys.sort());
   const redis = door.client();
   const scanned: string[] = [];
   let cursor = "0";

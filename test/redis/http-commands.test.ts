@@ -46,14 +46,14 @@ describe("@upstash/redis", () => {
     expect(await redis.zrange("scores", 0, -1, { withScores: true })).toEqual(["a", 1.5, "b", 2]);
     await redis.rpush("list", "a", "b");
     expect(await redis.lrange("list", 0, -1)).toEqual(["a", "b"]);
-    const found: string[] = [];
+    const scanned: string[] = [];
     let cursor = "0";
     do {
       const [next, keys] = await redis.scan(cursor, { match: "ha*", count: 1000 });
-      found.push(...keys);
+      scanned.push(...keys);
       cursor = next;
     } while (cursor !== "0");
-    expect(found).toEqual(["hash"]);
+    expect(scanned).toEqual(["hash"]);
   });
 
   it("sends pipelines, by hand and by itself, and errors stay with their command", async () => {

@@ -67,10 +67,10 @@ export class DrizzleQueries {
       const isPlain = (withList?.length ?? 0) === 0 && isTable(table);
       return { reads: undefined, writes: isPlain ? [placeOf(table)] : undefined };
     }
-    const found = new TablesIn((sql) => this.#made.get(sql));
-    found.see(source);
-    if (found.isWriting) return { reads: undefined, writes: undefined };
-    return { reads: found.uses, gap: found.trouble, writes: undefined };
+    const collector = new TablesIn((sql) => this.#made.get(sql));
+    collector.see(source);
+    if (collector.isWriting) return { reads: undefined, writes: undefined };
+    return { reads: collector.uses, gap: collector.trouble, writes: undefined };
   }
 }
 
@@ -239,7 +239,7 @@ function textOf(sql: unknown): string {
 }
 
 /** Finds what must hold for all rows: `and(eq(a, 1), inArray(b, [2, 3]))`. */
-function collect(condition: unknown, found: Equalities): void {
+function collect(condition: unknown, equalities: Equalities): void {
   const parts = chunksOf(condition)?.filter((chunk) => wordOf(chunk) !== "") ?? [];
   const form = parts.map((chunk) => wordOf(chunk) ?? "?").join(" ");
   const [column, , value] = parts;
@@ -248,11 +248,12 @@ function collect(condition: unknown, found: Equalities): void {
     const { name, table } = column as { readonly name: string; readonly table: Fields };
     const values = (Array.isArray(value) ? value : [value]).map(paramOf);
     if (values.includes(unknownValue)) return;
-    const columns = found.get(`${table[nameOf]}`) ?? new Map<string, readonly unknown[]>();
-    found.set(`${table[nameOf]}`, columns.set(name, values));
+    const columns = equalities.get(`${table[nameOf]}`) ?? new Map<string, readonly unknown[]>();
+    equalities.set(`${table[nameOf]}`, columns.set(name, values));
     return;
   }
-  if (/^(?:\( \? \)|\?(?: and \?)*)$/.test(form)) for (const part of parts) collect(part, found);
+  if (/^(?:\( \? \)|\?(?: and \?)*)$/.test(form))
+    for (const part of parts) collect(part, equalities);
 }
 
 const unknownValue = Symbol("unknown");

@@ -38,8 +38,8 @@ export class FollowedTables {
       this.#lookedAt = Number.NEGATIVE_INFINITY;
     }
     if (now - this.#lookedAt > lookMs) this.#looking ??= this.#look(database);
-    if (now < this.#until || this.#looking === undefined) return this.#known(now);
-    return this.#looking.then(() => this.#known(performance.now()));
+    if (now < this.#until || this.#looking === undefined) return this.#boardAt(now);
+    return this.#looking.then(() => this.#boardAt(performance.now()));
   }
 
   /** The position in the database's log, as text; undefined = it is not known. */
@@ -48,7 +48,7 @@ export class FollowedTables {
     return (await items.get(positionKey(database))) as string | undefined;
   }
 
-  #known(now: number): KnownBoard | undefined {
+  #boardAt(now: number): KnownBoard | undefined {
     return this.#board && { ...this.#board, isOver: now >= this.#until };
   }
 
@@ -56,11 +56,11 @@ export class FollowedTables {
     const askedAt = performance.now();
     try {
       const items: NamespaceClient<unknown> = await this.#source.items();
-      const found: Lookup<unknown> = await items.lookup(boardKey(database), { timeoutMs: lookMs });
+      const lookup: Lookup<unknown> = await items.lookup(boardKey(database), { timeoutMs: lookMs });
       if (database !== this.#database) return;
-      if (found.status === "HIT") {
-        this.#board = found.value as QueryBoard;
-        this.#until = askedAt + (found.ttlMs ?? 0);
+      if (lookup.status === "HIT") {
+        this.#board = lookup.value as QueryBoard;
+        this.#until = askedAt + (lookup.ttlMs ?? 0);
       } else this.#until = 0;
     } catch {
       // The cache is away. What is known counts as long as the worker meant it to.

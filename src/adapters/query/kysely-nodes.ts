@@ -82,13 +82,13 @@ class TablesIn {
         this.#select(node);
         return;
       case "TableNode":
-        this.#uses.push(placeOf(node));
+        this.#uses.push(tableUseOf(node));
         return;
       case "RawNode":
         this.#raw(node);
         return;
       case "CommonTableExpressionNameNode":
-        this.#names.add(placeOf(node["table"] as Node).table);
+        this.#names.add(tableUseOf(node["table"] as Node).table);
         return;
       // Its table is one of the query's, maybe by another name.
       case "ReferenceNode":
@@ -134,7 +134,7 @@ class TablesIn {
         this.#see(source);
         continue;
       }
-      const place = placeOf(table);
+      const place = tableUseOf(table);
       const name = source.kind === "AliasNode" ? nameIn(source["alias"]) : place.table;
       // Without a table's name, a column may belong to any of several.
       const only =
@@ -179,7 +179,7 @@ function mayLoosen(value: unknown): boolean {
   return Object.values(value).some(mayLoosen);
 }
 
-function placeOf(table: Node): TableUse {
+function tableUseOf(table: Node): TableUse {
   const { schema, identifier } = table["table"] as { schema?: unknown; identifier?: unknown };
   return { schema: nameIn(schema), table: nameIn(identifier) ?? "" };
 }
@@ -190,11 +190,11 @@ function nameIn(identifier: unknown): string | undefined {
 }
 
 /** Finds what must hold for all rows: `a = 1 and b in (2, 3)`. */
-function collect(condition: Node, found: Equalities): void {
-  if (condition.kind === "ParensNode") collect(condition["node"] as Node, found);
+function collect(condition: Node, equalities: Equalities): void {
+  if (condition.kind === "ParensNode") collect(condition["node"] as Node, equalities);
   if (condition.kind === "AndNode") {
-    collect(condition["left"] as Node, found);
-    collect(condition["right"] as Node, found);
+    collect(condition["left"] as Node, equalities);
+    collect(condition["right"] as Node, equalities);
   }
   if (condition.kind !== "BinaryOperationNode") return;
   const { leftOperand: left, operator, rightOperand: right } = condition as Record<string, unknown>;
@@ -204,9 +204,9 @@ function collect(condition: Node, found: Equalities): void {
   const values = valuesOf((operator as Node)["operator"], right as Node);
   if (column === undefined || values === undefined) return;
   const place = reference["table"] as Node | undefined;
-  const table = place === undefined ? "" : placeOf(place).table;
-  const columns = found.get(table) ?? new Map<string, readonly unknown[]>();
-  found.set(table, columns.set(column, values));
+  const table = place === undefined ? "" : tableUseOf(place).table;
+  const columns = equalities.get(table) ?? new Map<string, readonly unknown[]>();
+  equalities.set(table, columns.set(column, values));
 }
 
 function valuesOf(operator: unknown, right: Node): readonly unknown[] | undefined {

@@ -48,19 +48,19 @@ export class PrismaTables {
 
   /** All tables that an operation may touch. @param args its arguments */
   of(model: string, operation: string, args: unknown): readonly TableUse[] {
-    const found = new Map<string, TableUse>();
+    const uses = new Map<string, TableUse>();
     const only = isRead(operation) ? this.#rowsOf(model, args) : undefined;
     // Relations in the arguments may lead back to the model, and to other rows of it.
-    this.#see(model, args, found, 0);
-    const own = this.#place(model);
-    if (found.has(nameOf(own))) return [...found.values()];
-    return [only === undefined ? own : { ...own, only }, ...found.values()];
+    this.#see(model, args, uses, 0);
+    const own = this.#tableOf(model);
+    if (uses.has(nameOf(own))) return [...uses.values()];
+    return [only === undefined ? own : { ...own, only }, ...uses.values()];
   }
 
-  #see(model: string, args: unknown, found: Map<string, TableUse>, depth: number): void {
+  #see(model: string, args: unknown, uses: Map<string, TableUse>, depth: number): void {
     if (typeof args !== "object" || args === null || isValue(args)) return;
     if (Array.isArray(args)) {
-      for (const one of args) this.#see(model, one, found, depth);
+      for (const one of args) this.#see(model, one, uses, depth);
       return;
     }
     const { fields = [] } = this.#models[model] ?? {};
@@ -68,25 +68,25 @@ export class PrismaTables {
       if (value === undefined || value === false) continue;
       const field = fields.find((one) => one.name === name);
       if (field?.kind === "object") {
-        this.#add(model, field, found);
-        this.#see(field.type, value, found, depth + 1);
+        this.#add(model, field, uses);
+        this.#see(field.type, value, uses, depth + 1);
       } else if (name === "_count" && value === true) {
         // Beside relations, it counts all of them.
         const relations = fields.filter(({ kind }) => kind === "object");
-        for (const one of depth === 0 ? [] : relations) this.#add(model, one, found);
-      } else this.#see(model, value, found, name === "include" || name === "select" ? 1 : depth);
+        for (const one of depth === 0 ? [] : relations) this.#add(model, one, uses);
+      } else this.#see(model, value, uses, name === "include" || name === "select" ? 1 : depth);
     }
   }
 
-  #add(model: string, { type, relationName }: Field, found: Map<string, TableUse>): void {
-    const places: TableUse[] = [this.#place(type)];
+  #add(model: string, { type, relationName }: Field, uses: Map<string, TableUse>): void {
+    const tables: TableUse[] = [this.#tableOf(type)];
     // Between two models that have lists of each other there may be a table without a model.
     const joined = { table: `_${relationName}`, isMaybe: true };
-    for (const one of [model, type]) places.push({ ...this.#place(one), ...joined });
-    for (const place of places) found.set(nameOf(place), place);
+    for (const one of [model, type]) tables.push({ ...this.#tableOf(one), ...joined });
+    for (const table of tables) uses.set(nameOf(table), table);
   }
 
-  #place(model: string): TableUse {
+  #tableOf(model: string): TableUse {
     const { dbName, schema } = this.#models[model] ?? {};
     return { schema: schema ?? this.#schemas.get(model) ?? this.#schema, table: dbName ?? model };
   }

@@ -46,7 +46,7 @@ export class QueryCache {
   readonly #followed: FollowedTables;
   readonly #log: OwnWritesParts;
   readonly #codec: ResultCodec;
-  readonly #told = new Set<string>();
+  readonly #warned = new Set<string>();
   readonly #unkeepable = new Map<string, string>();
   #items: NamespaceClient<Uint8Array> | undefined;
   #board: KnownBoard | undefined;
@@ -156,8 +156,8 @@ export class QueryCache {
     if (typeof facts === "string") return this.#warn(facts);
     this.#facts = facts;
     if (this.#hasEarlyWrites) this.wrote(undefined);
-    const known = this.#followed.get(facts.database);
-    const board = known instanceof Promise ? await known : known;
+    const existing = this.#followed.get(facts.database);
+    const board = existing instanceof Promise ? await existing : existing;
     if (board === undefined) return this.#warn("no worker follows the database for queries");
     this.#board = board;
     this.#items ??= await this.#source.items().catch(() => undefined);
@@ -252,8 +252,8 @@ export class QueryCache {
 
   /** Tells once of each reason: such queries always go to the database. */
   #warn(reason: string): string {
-    if (this.#told.has(reason) || this.#told.size >= toldMax) return reason;
-    this.#told.add(reason);
+    if (this.#warned.has(reason) || this.#warned.size >= toldMax) return reason;
+    this.#warned.add(reason);
     process.emitWarning(`a query is not cached: ${reason}`, "HoldfastWarning");
     return reason;
   }
@@ -274,8 +274,8 @@ export class QueryCache {
     const durationMs = performance.now() - begunAt;
     const tags = plan?.tags ?? [];
     const why = reason ?? tags.join(", ");
-    const told = { query: name, outcome, reason, tags, durationMs };
-    explain(`${outcome} ${durationMs.toFixed(2)} ms  ${name}  (${why})`, told);
+    const explanation = { query: name, outcome, reason, tags, durationMs };
+    explain(`${outcome} ${durationMs.toFixed(2)} ms  ${name}  (${why})`, explanation);
   }
 }
 

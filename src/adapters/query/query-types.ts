@@ -57,7 +57,7 @@ export type QueryCacheOptions = Pick<QueryOptions, "ttl" | "grace"> & {
    */
   readonly scope?: string | (() => string | undefined) | undefined;
   /** Hears a line for each query: what became of it, and why. For development. */
-  readonly explain?: ((line: string, told: Explained) => void) | undefined;
+  readonly explain?: ((line: string, explanation: Explained) => void) | undefined;
 };
 
 export type Explained = {

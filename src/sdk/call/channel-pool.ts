@@ -137,11 +137,14 @@ export class ChannelPool {
    */
   channel(address: string): Client {
     if (this.#closed) throw new CacheError("SHUTTING_DOWN", "this client is closed");
-    const known = this.#links.get(address);
-    if (known !== undefined && (known.retryAt === never || this.#parts.now() < known.retryAt)) {
-      return known.client;
+    const existing = this.#links.get(address);
+    if (
+      existing !== undefined &&
+      (existing.retryAt === never || this.#parts.now() < existing.retryAt)
+    ) {
+      return existing.client;
     }
-    return this.#open(address, known).client;
+    return this.#open(address, existing).client;
   }
 
   /**

@@ -269,8 +269,8 @@ export class NodeStream {
    * Whether the node is still working towards this attempt: it answers, but has answered nothing
    * that was written later. Asking another node would only make both busier.
    */
-  #isInLine({ ticket: place }: Attempt, now: number): boolean {
-    return place > this.#reached && now - this.#answeredAt < this.#progressMs;
+  #isInLine({ ticket }: Attempt, now: number): boolean {
+    return ticket > this.#reached && now - this.#answeredAt < this.#progressMs;
   }
 
   /** Milliseconds without progress after which a node is silent; more if it has much to read. */

@@ -133,9 +133,9 @@ export class SessionStream implements ReadSink {
     this.#endIfDone();
   }
 
-  hit(found: ReadResult, ttlMs: number, ageMs: number, hint: HotHint | undefined): void {
+  hit(item: ReadResult, ttlMs: number, ageMs: number, hint: HotHint | undefined): void {
     const hot = this.#takesHints ? hint : undefined;
-    writeHit(this.#out.results, this.#tag, found, ttlMs, ageMs, this.#near, hot);
+    writeHit(this.#out.results, this.#tag, item, ttlMs, ageMs, this.#near, hot);
   }
 
   miss(loadStamp: number): void {

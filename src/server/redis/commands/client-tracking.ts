@@ -107,16 +107,16 @@ async function begin(client: Client, wish: Wish): Promise<Reply> {
     caching: undefined,
     forget: (keys) => {
       const { redirect } = tracker;
-      const told = redirect === 0 ? client : clients.get(redirect);
-      if (told === undefined) {
+      const recipient = redirect === 0 ? client : clients.get(redirect);
+      if (recipient === undefined) {
         // The second version has no word for it.
         if (!isBroken && client.version === 3) {
           client.push({ kind: "push", items: ["tracking-redir-broken", redirect] });
           isBroken = true;
         }
-      } else if (told.version === 3) told.push(invalidation(keys));
-      else if (told.followed.channel.has(forgetChannel)) {
-        told.push(["message", forgetChannel, keys]);
+      } else if (recipient.version === 3) recipient.push(invalidation(keys));
+      else if (recipient.followed.channel.has(forgetChannel)) {
+        recipient.push(["message", forgetChannel, keys]);
       }
     },
   };

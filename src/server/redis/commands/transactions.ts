@@ -212,8 +212,8 @@ async function alone(client: Client, { command, words }: Queued): Promise<Reply>
   if (denied !== undefined) return denied;
   try {
     if (isClientCommand(command) && command.tells !== undefined) {
-      const told = command.tells(client, words);
-      return told.length === 1 ? (told[0] ?? null) : told;
+      const replies = command.tells(client, words);
+      return replies.length === 1 ? (replies[0] ?? null) : replies;
     }
     if (isClientCommand(command)) return (await command.serve(client, words)) ?? null;
     return await client.services.data.run(client, command satisfies ItemCommand, words);
@@ -226,13 +226,15 @@ async function alone(client: Client, { command, words }: Queued): Promise<Reply>
 async function watch(client: Client, [, ...keys]: Words): Promise<Reply> {
   if (client.transaction !== undefined) return errorReply("ERR WATCH inside MULTI is not allowed");
   const { watched, namespace, services } = client;
-  const known = new Set(watched.map((one) => (one.namespace === namespace ? textOf(one.key) : "")));
+  const watchedKeys = new Set(
+    watched.map((one) => (one.namespace === namespace ? textOf(one.key) : "")),
+  );
   const added = new Map<Slot, Map<string, Uint8Array>>();
   const slotOf = slotsFor(client);
   for (const key of keys) {
     const slot = slotOf(key);
     const together = added.get(slot) ?? new Map<string, Uint8Array>();
-    if (!known.has(textOf(key))) added.set(slot, together.set(textOf(key), key.slice()));
+    if (!watchedKeys.has(textOf(key))) added.set(slot, together.set(textOf(key), key.slice()));
   }
   for (const together of added.values()) {
     const fresh = [...together.values()];

@@ -70,9 +70,9 @@ class Interpreter {
   /** Pushes the script as a function. @throws {CommandError} when it is no Lua */
   compile({ source, sha }: Pick<Script, "source" | "sha">): void {
     const { state } = this;
-    const known = this.#compiled.get(sha);
-    if (known !== undefined) {
-      lua.lua_rawgeti(state, 2, known.place);
+    const cached = this.#compiled.get(sha);
+    if (cached !== undefined) {
+      lua.lua_rawgeti(state, 2, cached.place);
       return;
     }
     const { body } = headOf(source);
