@@ -157,38 +157,12 @@ async function compose(
   const disk = await diskOf(config, opened, syncs);
   const ports = { ...machinePorts, ...disk, transport, logger, metrics };
   const node = new NodeDriver({ ...nodeOptions(config, opened, ports, onFatal), process });
-  const slots = new OneSlots(() => node.state.namespaces);
-  const admin = new AdminService({
-    node,
-    pid: ownPid,
-    hasKeys: (...question) => hasKeys(keys, ...question),
-  });
-  const cache = new CacheService(dataNode(node), admin);
-  const invalidations = new InvalidationService(dataNode(node), cache);
+  const { slots, admin, cache, origins, backend, data, connect } = servicesOf(node, config);
   const guard = guardOf(tls, () => node.state.users, { logger, metrics });
-  const origins = originBackend(node, new OneSlotCache(cache, slots));
-  // Clients come this way. What other nodes forward has taken it already.
-  const front = new OriginCache({ ...origins, clock: systemClock }, () => node.state.namespaces);
-  node.onTick(() => front.tick());
-  const backend = adminBackend(node, admin, config.splitAbove);
-  const clusterVersion = () => node.state.clusterVersion;
-  const scans = { cache, slots, clock: systemClock, map: () => node.map(), clusterVersion };
-  const keys: KeyScan = new KeyScan(scans);
-  const data = importsOf(node, { cache: front, invalidations, keys, workers: origins.workers });
   const meter = new RequestMeter((namespace) => node.state.namespaces.has(namespace));
   const bounds = new ClientBounds(config.rates, systemClock);
-  const redis = redisDoors(config, {
-    ...data,
-    slots,
-    meter,
-    node,
-    guard,
-    bounds,
-    tls,
-    logger,
-    backend,
-  });
-  const connect = () => new ClientConnection(cache, slots);
+  const forClients = { meter, guard, bounds, tls, logger };
+  const redis = redisDoors(config, { ...data, ...forClients, slots, node, backend });
   const grpc = new GrpcServer({
     context: { clock: systemClock, logger, guard, bounds },
     transport,
@@ -249,6 +223,29 @@ function importsOf(
     invalidations: importedInvalidations(data.invalidations, gate),
     keys: importedKeys(data.keys, parts),
   };
+}
+
+/** The use cases of a node, for all its doors. */
+function servicesOf(node: NodeDriver, config: NodeConfig) {
+  const slots = new OneSlots(() => node.state.namespaces);
+  const admin = new AdminService({
+    node,
+    pid: ownPid,
+    hasKeys: (...question) => hasKeys(keys, ...question),
+  });
+  const cache = new CacheService(dataNode(node), admin);
+  const invalidations = new InvalidationService(dataNode(node), cache);
+  const origins = originBackend(node, new OneSlotCache(cache, slots));
+  // Clients come this way. What other nodes forward has taken it already.
+  const front = new OriginCache({ ...origins, clock: systemClock }, () => node.state.namespaces);
+  node.onTick(() => front.tick());
+  const backend = adminBackend(node, admin, config.splitAbove);
+  const clusterVersion = () => node.state.clusterVersion;
+  const scans = { cache, slots, clock: systemClock, map: () => node.map(), clusterVersion };
+  const keys: KeyScan = new KeyScan(scans);
+  const data = importsOf(node, { cache: front, invalidations, keys, workers: origins.workers });
+  const connect = () => new ClientConnection(cache, slots);
+  return { slots, admin, cache, origins, backend, data, connect };
 }
 
 function commandDoorOf(

@@ -156,28 +156,7 @@ function load(): { readonly lua: Lua; readonly lauxlib: Auxiliary; readonly lual
     text.hash ??= strings.luaS_hash(text.getstr());
     return text.hash;
   };
-  // The library `table` moves all elements behind a place within one instruction.
-  const elements = require("fengari/src/lapi.js") as Elements;
-  const { lua_geti: read, lua_seti: write } = elements;
-  elements.lua_geti = (state, index, at) => {
-    spendSteps(1 / elementsPerInstruction);
-    return read(state, index, at);
-  };
-  elements.lua_seti = (state, index, at) => {
-    spendSteps(1 / elementsPerInstruction);
-    write(state, index, at);
-  };
-  // It also joins them before the result counts as a string.
-  const joining = require("fengari/src/lauxlib.js") as Joining;
-  const { luaL_addlstring: addText, luaL_addvalue: addValue } = joining;
-  joining.luaL_addlstring = (buffer, text, length) => {
-    spendText(length);
-    addText(buffer, text, length);
-  };
-  joining.luaL_addvalue = (buffer) => {
-    spendText(elements.lua_rawlen(buffer.L, -1));
-    addValue(buffer);
-  };
+  meterTableLibrary(require);
   const tables = require("fengari/src/ltable.js") as Tables;
   const { luaH_setfrom: assign } = tables;
   const { luaG_runerror: raise } = require("fengari/src/ldebug.js") as Errors;
@@ -204,6 +183,31 @@ function load(): { readonly lua: Lua; readonly lauxlib: Auxiliary; readonly lual
   if (before === undefined) delete process.env["FENGARICONF"];
   else process.env["FENGARICONF"] = before;
   return loaded;
+}
+
+function meterTableLibrary(require: NodeJS.Require): void {
+  // The library `table` moves all elements behind a place within one instruction.
+  const elements = require("fengari/src/lapi.js") as Elements;
+  const { lua_geti: read, lua_seti: write } = elements;
+  elements.lua_geti = (state, index, at) => {
+    spendSteps(1 / elementsPerInstruction);
+    return read(state, index, at);
+  };
+  elements.lua_seti = (state, index, at) => {
+    spendSteps(1 / elementsPerInstruction);
+    write(state, index, at);
+  };
+  // It also joins them before the result counts as a string.
+  const joining = require("fengari/src/lauxlib.js") as Joining;
+  const { luaL_addlstring: addText, luaL_addvalue: addValue } = joining;
+  joining.luaL_addlstring = (buffer, text, length) => {
+    spendText(length);
+    addText(buffer, text, length);
+  };
+  joining.luaL_addvalue = (buffer) => {
+    spendText(elements.lua_rawlen(buffer.L, -1));
+    addValue(buffer);
+  };
 }
 
 type LuaLibraries = {
