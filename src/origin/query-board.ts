@@ -97,6 +97,8 @@ export class QueryBoard {
     try {
       const board = await this.#describe(catalogue);
       await this.#write(board);
+      // The last note of the position may have failed, or been lost, with no change after it.
+      if (!this.#isTelling) void this.#tell();
       const isWhole = this.#new.size === 0;
       this.#written = { version: isWhole ? catalogue.text : "", at: performance.now() };
       this.#parts.onWaiting(undefined);
@@ -118,7 +120,7 @@ export class QueryBoard {
     this.#isTelling = true;
     for (let published = 0n; published < this.#position; ) {
       published = this.#position;
-      // It counts only while the board is valid, and is told again with the next change.
+      // It counts only while the board is valid, and is told again with the next board.
       const value = positionText(published);
       await this.#items.set(positionKey(this.#id), value, { ttl: "1d" }).catch(() => undefined);
       await delay(positionMs);
