@@ -3,6 +3,9 @@ import { Redis } from "ioredis";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { Random } from "../../src/base/random.js";
 import { type CacheClient, compressed, connect, json, text } from "../../src/sdk/index.js";
+import { AdminService } from "../../src/service/admin/admin-service.js";
+import { AutoBalance } from "../../src/service/memory/auto-balance.js";
+import { MemoryReports } from "../../src/service/memory/memory-reports.js";
 import { cachectl, cachectlJson } from "../cli/run-cachectl.js";
 import { eventually } from "../eventually.js";
 import { freePort, type OneNode, startOneNode } from "./one-node.js";
@@ -116,6 +119,30 @@ it("advises a move that saves loads, with the command that makes it", async () =
   );
   expect((await memory(...(command?.[1] ?? out).split(" "))).out).toMatch(/^moved /);
   await eventually(async () => expect(await loads()).toBeLessThan(before / 3));
+});
+
+it("moves memory by itself in small steps, among those that allow it and have no only copy", async () => {
+  const balanced = { balance: "auto", balance_min_bytes: "1kb" };
+  await create("spare", { max_bytes: "200kb", ...balanced });
+  await create("queue", { max_bytes: "8mb", eviction: "none", ...balanced });
+  const hungry = await create("hungry", { max_bytes: "64kb", ...balanced });
+  const random = new Random(2);
+  for (let round = 0; round < 60; round++) {
+    await times(20, async () => {
+      const key = `k${Math.floor(random.float() * 300)}`;
+      if ((await hungry.get(key)) === undefined) await hungry.set(key, "x".repeat(460));
+    });
+  }
+  // Beside the node's own, which waits for minutes.
+  const { node: driver } = node.running;
+  const admin = new AdminService({ node: driver, pid: process.pid });
+  const reports = new MemoryReports({ node: driver, admin });
+  new AutoBalance({ node: driver, admin, memory: reports, lookMs: 100, settledMs: 100 });
+  const sizes = () =>
+    ["spare", "queue", "hungry"].map((name) => driver.state.namespaces.get(name)?.config.maxBytes);
+  await eventually(() => expect(sizes()).toEqual([180 * 1024, 2 ** 23, 84 * 1024]));
+  const row = { kind: "memory-move", from: "spare", to: "hungry" };
+  expect(driver.state.history).toContainEqual(expect.objectContaining(row));
 });
 
 it("stores compressed values beside older ones, and leaves counters countable", async () => {

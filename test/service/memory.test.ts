@@ -33,6 +33,13 @@ describe("patterns of names", () => {
   });
 });
 
+it("takes no word for frequent that only one large item has", () => {
+  const patterns = new NamePatterns();
+  for (let at = 2000; at < 2100; at++) patterns.count(`order:${at}`, 100);
+  patterns.count("export:2025", 900_000);
+  expect(patterns.patternOf("order:2025")).toBe("order:*");
+});
+
 /** A full namespace of which so many MiB are read evenly, 1000 times a second. */
 function contender(name: string, sizeMib: number, readMib: number, observedMs = 1e6): Contender {
   const missesPerSecond = curveScales.map((scale) => {

@@ -14,24 +14,28 @@ export type AutoBalanceParts = {
   readonly node: NodeDriver;
   readonly admin: Pick<AdminService, "change">;
   readonly memory: Pick<MemoryReports, "contenders">;
+  /** Milliseconds between two looks, and for which curves must have been counted. */
+  readonly lookMs?: number;
+  readonly settledMs?: number;
 };
 
 /** Milliseconds between two looks, and for each question or change. */
-const lookMs = 60_000;
+const usualLookMs = 60_000;
 const answerMs = 10_000;
 
 export class AutoBalance {
   readonly #parts: AutoBalanceParts;
-  readonly #balancer = new Balancer();
+  readonly #balancer: Balancer;
   #lookAt: Instant = longAgo;
 
   constructor(parts: AutoBalanceParts) {
     this.#parts = parts;
+    this.#balancer = new Balancer(parts.settledMs);
     parts.node.onTick((now) => this.#tick(now));
   }
 
   #tick(now: Instant): void {
-    const { node, memory } = this.#parts;
+    const { node, memory, lookMs = usualLookMs } = this.#parts;
     if (now < this.#lookAt) return;
     this.#lookAt = after(now, lookMs);
     const balanced = [...node.state.namespaces.values()].filter(

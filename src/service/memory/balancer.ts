@@ -6,7 +6,7 @@ import type { MemoryAdvice } from "../../model/memory-report.js";
 import { adviceFor, type Contender, roundBytes } from "./advice.js";
 
 /** Curves must have been counted for this long. They begin anew with every change of size. */
-export const settledMs = 5 * 60_000;
+const usualSettledMs = 5 * 60_000;
 /** One step takes at most this part from one namespace, and adds at most this part to the other. */
 const takenPartMax = 0.1;
 const addedPartMax = 0.5;
@@ -15,16 +15,22 @@ const holdMsMin = 30 * 60_000;
 const holdMsMax = 7 * 24 * 60 * 60_000;
 
 export class Balancer {
+  readonly #settledMs: number;
   /** The direction that the last look has advised. */
   #advised: string | undefined;
   /** By direction: until when it is closed, and for how long it was. */
   readonly #holds = new Map<string, { readonly until: Instant; readonly ms: number }>();
+
+  constructor(settledMs = usualSettledMs) {
+    this.#settledMs = settledMs;
+  }
 
   /** The step to take now, with the figures of the whole move. Two looks in a row must agree. */
   look(contenders: readonly Contender[], now: Instant): MemoryAdvice | undefined {
     for (const [direction, { until }] of this.#holds) {
       if (now > until + holdMsMax) this.#holds.delete(direction);
     }
+    const settledMs = this.#settledMs;
     const settled = contenders.filter(({ curve }) => (curve?.observedMs ?? settledMs) >= settledMs);
     const isOpen = (from: string, to: string): boolean =>
       (this.#holds.get(directionOf(from, to))?.until ?? now) <= now;

@@ -11,7 +11,8 @@ const vocabularyMax = 48;
 /** The part of the memory that a word needs to stay: first in a name, later, and with digits. */
 const partsMin = { first: 0.002, later: 0.02, numbered: 0.1 };
 
-type Usage = { bytes: number; names: number; isFirst: boolean };
+/** The bytes of all names with a word, and of the largest one. */
+type Usage = { bytes: number; largest: number; isFirst: boolean };
 
 /** Count all names first, then ask for their patterns. A name has a character for each byte. */
 export class NamePatterns {
@@ -29,9 +30,9 @@ export class NamePatterns {
       for (const form of [word, stemOf(word)]) {
         if (form === undefined || counted.has(form)) continue;
         counted.add(form);
-        const usage = this.#usages.get(form) ?? { bytes: 0, names: 0, isFirst };
+        const usage = this.#usages.get(form) ?? { bytes: 0, largest: 0, isFirst };
         usage.bytes += bytes;
-        usage.names++;
+        usage.largest = Math.max(usage.largest, bytes);
         this.#usages.set(form, usage);
       }
     }
@@ -61,10 +62,10 @@ export class NamePatterns {
 
   #frequentWords(): ReadonlySet<string> {
     const frequent: (readonly [word: string, bytes: number])[] = [];
-    for (const [word, { bytes, names, isFirst }] of this.#usages) {
-      if (names < 2) continue;
+    for (const [word, { bytes, largest, isFirst }] of this.#usages) {
       const part = /\d/.test(word) ? partsMin.numbered : partsMin[isFirst ? "first" : "later"];
-      if (bytes >= part * this.#bytes) frequent.push([word, bytes]);
+      // One large item does not make its words frequent.
+      if (bytes - largest >= part * this.#bytes) frequent.push([word, bytes]);
     }
     frequent.sort((a, b) => b[1] - a[1]);
     return new Set(frequent.slice(0, vocabularyMax).map(([word]) => word));
