@@ -104,7 +104,8 @@ describe.skipIf(noBrowser !== undefined)("the console's page", () => {
   it("shows what fills the memory, keys as text, and moves memory after asking", async () => {
     const source = new SimulatedSource(3, 16);
     const { url } = await serve(source);
-    const { page, faults } = await open(`${url}/#memory`, 360);
+    const { page, faults } = await open(url, 360);
+    await page.getByRole("link", { name: "Memory", exact: true }).click();
     await page.getByRole("cell", { name: "<img src=x>:long" }).waitFor();
     await page.getByText("95.0 %").waitFor();
     expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(360);
