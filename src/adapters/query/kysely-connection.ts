@@ -7,7 +7,7 @@ import type { QueryCacheOptions, TableUse } from "./query-types.js";
 import type { ValueClass } from "./result-codec.js";
 
 /** The parts of Kysely's interfaces that matter here, as versions 0.27 to 0.29 have them. */
-export type Compiled = {
+type Compiled = {
   readonly sql: string;
   readonly parameters: readonly unknown[];
   readonly query?: unknown;
