@@ -25,12 +25,12 @@ import type {
 } from "../model/data-record.js";
 import type { NamespaceId, Sequence, ShardTime } from "../model/ids.js";
 import { neverFresh } from "./expirations.js";
+import { hashOf } from "./key-hash.js";
 import type { LoadLeases } from "./load-leases.js";
 import type { Namespace } from "./namespace.js";
 import type { NewItem } from "./node-memory.js";
 import { type Handle, none } from "./order/item-access.js";
 import { pagesWritten } from "./page-edits.js";
-import { positionOf } from "./position.js";
 import type { ShardState } from "./shard-state.js";
 import { SoftStamps } from "./soft-stamps.js";
 import { dirtyContent, dirtyRowOf } from "./write/behind.js";
@@ -174,8 +174,8 @@ function applyLease(
   stamp: Sequence,
 ): void {
   if (record.kind === "leases-end") leases.clear();
-  else if (record.kind === "lease-end") leases.end(record.position);
-  else leases.give(record.position, { stamp, from: record.from, until: record.until });
+  else if (record.kind === "lease-end") leases.end(record.hash);
+  else leases.give(record.hash, { stamp, from: record.from, until: record.until });
 }
 
 function applyConfig(state: ShardState, record: ConfigRecord, sequence: Sequence): void {
@@ -234,7 +234,7 @@ function applySet(state: ShardState, record: SetRecord, context: ApplyContext): 
   const namespace = running(state, record.namespace, record.kind);
   // A load that is running comes too late now.
   // ⚑ set-ends-load
-  if (state.leases.size > 0) state.leases.end(positionOf(record.namespace, record.key));
+  if (state.leases.size > 0) state.leases.end(hashOf(record.namespace, record.key));
   state.put(namespace, record.key, record, context.sequence, context.now);
 }
 
@@ -253,10 +253,10 @@ function endLoads(
   { namespace, key }: Pick<DeleteRecord, "namespace" | "key">,
   sequence: Sequence,
 ): void {
-  const position = positionOf(namespace, key);
+  const hash = hashOf(namespace, key);
   // ⚑ dirty-refuses-late-values
-  state.keyStamps.raise(position, sequence);
-  state.leases.end(position);
+  state.keyStamps.raise(hash, sequence);
+  state.leases.end(hash);
 }
 
 function applyClean(state: ShardState, record: CleanRecord, sequence: Sequence): void {
@@ -279,10 +279,10 @@ function applyDelete(state: ShardState, record: DeleteRecord, sequence: Sequence
   // ⚑ dirty-survives-invalidation
   if (state.dirty.has(record.namespace, record.key)) state.dirty.kill(record.namespace, record.key);
   else if (item !== none) state.take(item, false);
-  const position = positionOf(record.namespace, record.key);
-  state.keyStamps.raise(position, sequence);
-  state.used(record.namespace)?.sampler?.deleted(position);
-  state.leases.end(position);
+  const hash = hashOf(record.namespace, record.key);
+  state.keyStamps.raise(hash, sequence);
+  state.used(record.namespace)?.sampler?.deleted(hash);
+  state.leases.end(hash);
 }
 
 /** The item expires now, and loads that began earlier come too late. */
@@ -299,10 +299,10 @@ function applySoftenKey(state: ShardState, record: SoftenKeyRecord, context: App
     if (expiresAt === neverFresh) state.take(item, false);
     else if (expiresAt === 0 || expiresAt > end) state.touch(state.ownerOf(item), item, end);
   }
-  const position = positionOf(record.namespace, record.key);
-  state.keyStamps.raise(position, context.sequence);
-  state.used(record.namespace)?.sampler?.deleted(position);
-  state.leases.end(position);
+  const hash = hashOf(record.namespace, record.key);
+  state.keyStamps.raise(hash, context.sequence);
+  state.used(record.namespace)?.sampler?.deleted(hash);
+  state.leases.end(hash);
 }
 
 function applyTouch(state: ShardState, record: TouchRecord, context: ApplyContext): void {

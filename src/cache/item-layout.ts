@@ -94,8 +94,8 @@ export class ItemLayout implements ItemAccess {
   /** By owner: the start value for the hashes of its keys. */
   #seeds = new Uint32Array(64);
   /** The last key that was looked up, so that its hash need not be computed again. */
-  #known: Handle = none;
-  #knownHash = 0;
+  #lastItem: Handle = none;
+  #lastHash = 0;
   /** The location of the last value; see {@link locate}. */
   source: Uint8Array = noBytes;
   start = 0;
@@ -204,7 +204,7 @@ export class ItemLayout implements ItemAccess {
 
   /** Frees the memory of an item that is no longer in any list or index. */
   free(item: Handle): void {
-    if (item === this.#known) this.#known = none;
+    if (item === this.#lastItem) this.#lastItem = none;
     this.#epochs.remove((this.#word(item, 5) >>> epochShift) & epochMask);
     if (this.#isLarge(item)) this.#large.free(item);
     this.#arena.free(item);
@@ -224,7 +224,7 @@ export class ItemLayout implements ItemAccess {
       this.#pieces.moved(to);
       return false;
     }
-    this.#known = none;
+    this.#lastItem = none;
     if (this.#isLarge(to)) this.#large.moved(to);
     return true;
   }
@@ -242,14 +242,14 @@ export class ItemLayout implements ItemAccess {
       this.#locateKey(item);
       if (!rangeEquals(this.source, this.start, this.length, key)) return false;
     }
-    this.#known = item;
-    this.#knownHash = hash;
+    this.#lastItem = item;
+    this.#lastHash = hash;
     return true;
   }
 
   /** The item that {@link matches} found last, if it has this hash; otherwise {@link none}. */
   foundLast(hash: number): Handle {
-    return hash === this.#knownHash ? this.#known : none;
+    return hash === this.#lastHash ? this.#lastItem : none;
   }
 
   owner(item: Handle): number {
@@ -390,12 +390,12 @@ export class ItemLayout implements ItemAccess {
     return plainFootprint(this.length + value);
   }
 
-  /** 32 bits of a hash of owner and key, which is also the item's position. */
+  /** 32 bits of a hash of owner and key. Cheap for the item that was looked up last. */
   keyHash(item: Handle): number {
-    return item === this.#known ? this.#knownHash : this.position(item);
+    return item === this.#lastItem ? this.#lastHash : this.computeHash(item);
   }
 
-  position(item: Handle): number {
+  computeHash(item: Handle): number {
     const at = (item & slotMask) << 1;
     const word = this.#words[item >>> regionShift]![at + 4]!;
     const length = (word >>> keyShift) & keyMask;

@@ -4,20 +4,20 @@
 import { largeItemBytes } from "../model/item-sample.js";
 
 export class LargeSizes {
-  /** Footprints by position. Of two items at one position, the one written last counts. */
+  /** Footprints by hash. Of two items at one hash, the one written last counts. */
   readonly sizes = new Map<number, number>();
   /** Σ of them. */
   bytes = 0;
 
   /** An item has another footprint. 0 = it was not there, or is gone. */
-  change(position: number, before: number, after: number): void {
+  change(hash: number, before: number, after: number): void {
     if (before < largeItemBytes && after < largeItemBytes) return;
-    this.bytes -= this.sizes.get(position) ?? 0;
+    this.bytes -= this.sizes.get(hash) ?? 0;
     if (after < largeItemBytes) {
-      this.sizes.delete(position);
+      this.sizes.delete(hash);
       return;
     }
-    this.sizes.set(position, after);
+    this.sizes.set(hash, after);
     this.bytes += after;
   }
 }

@@ -1,4 +1,4 @@
-// The load leases of one shard (PROTOCOL §C4), by the positions of their keys. Only records change
+// The load leases of one shard (PROTOCOL §C4), by the hashes of their keys. Only records change
 // them, so every copy has them, and they survive a clean hand-over.
 
 import { bits32, counter, double, list, pair, struct, type ValueOf } from "../base/shape.js";
@@ -15,12 +15,12 @@ const leaseRow = struct({
 });
 type LeaseRow = ValueOf<typeof leaseRow>;
 
-/** Leases with the positions of their keys, in the order in which they were given. */
+/** Leases with the hashes of their keys, in the order in which they were given. */
 export const leaseRows = list(pair(bits32, leaseRow));
 type LeaseRows = ValueOf<typeof leaseRows>;
 
 /**
- * The load leases of one shard. Keys with the same position share a lease: one waits for the other,
+ * The load leases of one shard. Keys with the same hash share a lease: one waits for the other,
  * and a write to one ends the lease of both.
  */
 export class LoadLeases {
@@ -31,15 +31,15 @@ export class LoadLeases {
   /** @param max the most leases. If there are more, the oldest is dropped */
   constructor(max: number, rows: LeaseRows = []) {
     this.#max = max;
-    for (const [position, row] of rows) this.give(position, row);
+    for (const [hash, row] of rows) this.give(hash, row);
   }
 
   get size(): number {
     return this.#rows.size;
   }
 
-  at(position: number): LeaseRow | undefined {
-    return this.#rows.get(position);
+  at(hash: number): LeaseRow | undefined {
+    return this.#rows.get(hash);
   }
 
   /** Whether another lease would replace one that is still valid. */
@@ -49,15 +49,15 @@ export class LoadLeases {
     return false;
   }
 
-  give(position: number, row: LeaseRow): void {
+  give(hash: number, row: LeaseRow): void {
     // Deleted first, so that the map stays in order.
-    this.#rows.delete(position);
+    this.#rows.delete(hash);
     if (this.#rows.size >= this.#max) this.#dropOldest();
-    this.#rows.set(position, row);
+    this.#rows.set(hash, row);
   }
 
-  end(position: number): void {
-    this.#rows.delete(position);
+  end(hash: number): void {
+    this.#rows.delete(hash);
   }
 
   clear(): void {
@@ -66,9 +66,9 @@ export class LoadLeases {
 
   /** Applies a TIME record: drops leases that expired long ago, so that dead callers leave none. */
   pass(now: ShardTime): void {
-    for (const [position, { until }] of this.#rows) {
+    for (const [hash, { until }] of this.#rows) {
       if (until + limits.loadLeaseMsMax > now) return;
-      this.#rows.delete(position);
+      this.#rows.delete(hash);
     }
   }
 
@@ -81,8 +81,8 @@ export class LoadLeases {
   }
 
   #dropOldest(): void {
-    for (const position of this.#rows.keys()) {
-      this.#rows.delete(position);
+    for (const hash of this.#rows.keys()) {
+      this.#rows.delete(hash);
       return;
     }
   }

@@ -15,11 +15,11 @@ import {
 import type { ResolvedNamespace } from "../model/shard-store.js";
 import type { CurveSampler } from "./curve/curve-sampler.js";
 import type { ItemLayout } from "./item-layout.js";
+import { seedOf } from "./key-hash.js";
 import { LargeSizes } from "./large-sizes.js";
 import type { NodeMemory } from "./node-memory.js";
 import { type Handle, none } from "./order/item-access.js";
 import { LiveOrder } from "./order/live-order.js";
-import { seedOf } from "./position.js";
 import { type Amount, Budget, shardBytesMax, shareOf } from "./shared-budget.js";
 import { type SoftMark, SoftStamps } from "./soft-stamps.js";
 import { InvalidationStamps } from "./stamps.js";
@@ -181,16 +181,16 @@ export class Namespace {
   }
 
   /** Counts a read that has found a live item, and tells the policy. */
-  countHit(item: Handle, position: number, now: ShardTime): void {
+  countHit(item: Handle, hash: number, now: ShardTime): void {
     this.order.hit(item);
     this.counts.hits++;
     this.#items.noteRead(item);
-    this.sampler?.read(this, position, item, now);
+    this.sampler?.read(this, hash, item, now);
   }
 
-  countMiss(position: number, now: ShardTime): void {
+  countMiss(hash: number, now: ShardTime): void {
     this.counts.misses++;
-    this.sampler?.read(this, position, none, now);
+    this.sampler?.read(this, hash, none, now);
   }
 
   /** The largest footprint that an item may have here, or one with pages. */

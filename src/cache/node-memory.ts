@@ -4,7 +4,7 @@
 import { assert } from "../base/assert.js";
 import type { NamespaceId, Sequence } from "../model/ids.js";
 import { CurveSamplers } from "./curve/curve-samplers.js";
-import type { PositionIndex } from "./index/position-index.js";
+import type { HashIndex } from "./index/hash-index.js";
 import type { ItemContent } from "./item-extras.js";
 import { ItemLayout, ownersMax } from "./item-layout.js";
 import { Arena, type ArenaOptions } from "./memory/arena.js";
@@ -22,7 +22,7 @@ class OutOfMemory extends Error {
 
 /** The index and order to update when an item moves in memory. */
 export type Owner = {
-  readonly index: PositionIndex;
+  readonly index: HashIndex;
   /** undefined for pages, and once the store is dropped, since its order is no longer needed. */
   order: EvictionOrder | undefined;
   readonly namespace: NamespaceId;
@@ -37,7 +37,7 @@ export type NewItem = {
 };
 
 /** Items of a dropped store, which are freed gradually. */
-type Remains = { readonly index: PositionIndex; readonly owners: readonly number[]; at: number };
+type Remains = { readonly index: HashIndex; readonly owners: readonly number[]; at: number };
 
 /** The part of memory for items. The rest allows for fragmentation (PROTOCOL §C2: 12 %). */
 const itemsPart = 1 / 1.12;
@@ -64,7 +64,7 @@ const slotsPerStep = 64;
 const slotsPerPush = 2048;
 /** After this many steps, memory is not checked again until everything is compacted. */
 const pushesMax = 512;
-/** One above the greatest position. */
+/** One above the greatest hash. */
 const end = 2 ** 32;
 
 export class NodeMemory {
@@ -96,7 +96,7 @@ export class NodeMemory {
     if (!this.layout.moved(from, to)) return;
     const owner = this.#owners[this.layout.owner(to)];
     assert(owner !== undefined, "an item that moves has an owner");
-    owner.index.moved(this.layout.position(to), from, to);
+    owner.index.moved(this.layout.computeHash(to), from, to);
     owner.order?.moved(from, to);
   };
 
@@ -217,7 +217,7 @@ export class NodeMemory {
   }
 
   /** Takes over all items of a dropped store. {@link tidy} frees them later. */
-  bury(index: PositionIndex, owners: readonly number[]): void {
+  bury(index: HashIndex, owners: readonly number[]): void {
     for (const number of owners) {
       const owner = this.#owners[number];
       if (owner?.order === undefined) continue;

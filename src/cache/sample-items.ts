@@ -1,4 +1,4 @@
-// Takes a sample of a shard's items. Positions are hashes, so the first items of a walk are a
+// Takes a sample of a shard's items. A walk goes by hash, so its first items are a
 // random sample. Large items are sampled apart, since a few of them may fill most of the memory.
 
 import type { NamespaceId, ShardTime } from "../model/ids.js";
@@ -73,7 +73,7 @@ function* walk(
   }
 }
 
-/** The positions of about `count` small items, evenly from the first to be evicted to the last. */
+/** The hashes of about `count` small items, evenly from the first to be evicted to the last. */
 function evenlyOf(state: ShardState, namespace: Namespace, count: number): number[] {
   const small: Handle[] = [];
   namespace.order.visit((item) => {
@@ -81,28 +81,28 @@ function evenlyOf(state: ShardState, namespace: Namespace, count: number): numbe
     return true;
   });
   const stride = Math.max(1, small.length / count);
-  const positions: number[] = [];
+  const hashes: number[] = [];
   // Every shard begins elsewhere, or a single item of each would always be of the same age.
   for (let at = (stride * (state.last % 97)) / 97; at < small.length; at += stride) {
-    positions.push(state.items.position(small[Math.floor(at)]!));
+    hashes.push(state.items.computeHash(small[Math.floor(at)]!));
   }
-  return positions;
+  return hashes;
 }
 
-/** Describes the items at these positions that are still there. */
+/** Describes the items at these hashes that are still there. */
 function* takeAt(
   state: ShardState,
   { namespace, items }: Omit<Stratum, "quota">,
-  positions: readonly number[],
+  hashes: readonly number[],
   now: ShardTime,
 ): Steps<void> {
-  for (const [at, position] of positions.entries()) {
+  for (const [at, hash] of hashes.entries()) {
     if (at % describedPerStep === 0) yield;
-    let item = state.index.seek(position);
+    let item = state.index.seek(hash);
     const isWanted = () =>
       state.ownerOf(item) === namespace &&
       !state.isPage(namespace, item) &&
-      state.items.position(item) === position;
+      state.items.computeHash(item) === hash;
     while (item !== none && !isWanted()) item = state.index.next();
     if (item !== none) items.push(describe(state, namespace, item, now));
   }
@@ -118,23 +118,23 @@ function* sampleLarge(
   const { sizes } = namespace.large;
   const count = sizes.size;
   const threshold = (walkEnd * quota.large) / count;
-  const largest: { readonly position: number; readonly size: number }[] = [];
+  const largest: { readonly hash: number; readonly size: number }[] = [];
   const drawn: number[] = [];
   let looked = 0;
-  for (const [position, size] of sizes) {
-    if (position < threshold || looked === quota.largest) drawn.push(position);
+  for (const [hash, size] of sizes) {
+    if (hash < threshold || looked === quota.largest) drawn.push(hash);
     if (largest.length < quota.largest || size > (largest.at(-1)?.size ?? 0)) {
-      largest.push({ position, size });
+      largest.push({ hash, size });
       largest.sort((a, b) => b.size - a.size).splice(quota.largest);
     }
     // Writes may add items as fast as they are looked at.
     if (++looked >= count) break;
     if (looked % lookedPerStep === 0) yield;
   }
-  const top = new Set(largest.map(({ position }) => position));
+  const top = new Set(largest.map(({ hash }) => hash));
   const [named, others]: [SampledItem[], SampledItem[]] = [[], []];
   yield* takeAt(state, { namespace, items: named }, [...top], now);
-  const rest = drawn.filter((position) => !top.has(position));
+  const rest = drawn.filter((hash) => !top.has(hash));
   yield* takeAt(state, { namespace, items: others }, rest, now);
   const total = { items: sizes.size, bytes: namespace.large.bytes };
   if (others.length === 0) return weighted(named, total);

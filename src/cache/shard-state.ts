@@ -12,7 +12,7 @@ import { walkEnd } from "../model/shard-store.js";
 import { DedupeTable } from "./dedupe.js";
 import { DirtyItems } from "./dirty-items.js";
 import { Expirations } from "./expirations.js";
-import { PositionIndex } from "./index/position-index.js";
+import { HashIndex } from "./index/hash-index.js";
 import type { ItemContent, ItemFields } from "./item-extras.js";
 import type { ItemLayout } from "./item-layout.js";
 import type { CacheLimits, CacheRules } from "./limits.js";
@@ -34,9 +34,9 @@ const commonBudgetsSince = 3;
 export type UndividedItems = {
   claim(
     child: ShardState,
-    name: { readonly namespace: NamespaceId; readonly key: Uint8Array; readonly position: number },
+    name: { readonly namespace: NamespaceId; readonly key: Uint8Array; readonly hash: number },
   ): Handle;
-  claimFrom(position: number): number;
+  claimFrom(hash: number): number;
   bringColdest(
     child: ShardState,
     id: NamespaceId,
@@ -51,7 +51,7 @@ export class ShardState {
   readonly rules: CacheRules;
   /** Reads and writes the items. */
   readonly items: ItemLayout;
-  index: PositionIndex;
+  index: HashIndex;
   expirations = new Expirations();
   readonly namespaces: NamespaceTable;
   keyStamps: KeyStamps;
@@ -88,7 +88,7 @@ export class ShardState {
     this.memory = memory;
     this.rules = rules;
     this.items = memory.layout;
-    this.index = new PositionIndex(this.items);
+    this.index = new HashIndex(this.items);
     this.keyStamps = new KeyStamps(limits.keyStampBuckets);
     this.tags = new TagStamps(memory.tags);
     this.namespaces = new NamespaceTable(this);
@@ -137,16 +137,16 @@ export class ShardState {
   }
 
   /** The item under a key, dead or alive; {@link none} without one. */
-  find(namespace: Namespace, key: Uint8Array, position = hash32(key, namespace.seed)): Handle {
+  find(namespace: Namespace, key: Uint8Array, hash = hash32(key, namespace.seed)): Handle {
     const { index, items } = this;
     const owner = isPageKey(key) ? namespace.pageOwner : namespace.owner;
     // Most writes look for the same item twice: when they are decided, and when they are applied.
-    const last = items.foundLast(position);
-    if (last !== none && items.matches(last, owner, key, position)) return last;
-    let item = index.seek(position);
-    while (item !== none && !items.matches(item, owner, key, position)) item = index.next();
+    const last = items.foundLast(hash);
+    if (last !== none && items.matches(last, owner, key, hash)) return last;
+    let item = index.seek(hash);
+    while (item !== none && !items.matches(item, owner, key, hash)) item = index.next();
     if (item !== none || this.splitItems === undefined) return item;
-    return this.splitItems.claim(this, { namespace: namespace.id, key, position });
+    return this.splitItems.claim(this, { namespace: namespace.id, key, hash });
   }
 
   /** Whether an item is neither invalidated, not even softly, nor expired. */
@@ -165,8 +165,8 @@ export class ShardState {
    * The greatest sequence that a miss reveals: a delete in the key's bucket, or the record that
    * killed the present item. Keys in the same bucket may wait unnecessarily, but never too little.
    */
-  revealedByMiss(namespace: Namespace, position: number, present: Handle): Sequence {
-    const deleted = this.keyStamps.at(position);
+  revealedByMiss(namespace: Namespace, hash: number, present: Handle): Sequence {
+    const deleted = this.keyStamps.at(hash);
     if (present === none) return deleted;
     const softened = namespace.softenedBy(present)?.sequence ?? 0;
     return Math.max(deleted, namespace.killOf(present), softened) as Sequence;
@@ -210,19 +210,19 @@ export class ShardState {
     writtenAt: ShardTime,
   ): void {
     this.writeTimes.note(version, writtenAt);
-    const position = hash32(key, namespace.seed);
-    const present = this.find(namespace, key, position);
+    const hash = hash32(key, namespace.seed);
+    const present = this.find(namespace, key, hash);
     if (present === none) {
-      const item = this.#add(namespace, key, position, fields, version);
+      const item = this.#add(namespace, key, hash, fields, version);
       if (this.isPage(namespace, item)) return;
       if (this.asked) namespace.order.insert(item);
       else namespace.order.adopt(item, 1);
-      namespace.sampler?.written(namespace, position, item, writtenAt);
+      namespace.sampler?.written(namespace, hash, item, writtenAt);
     } else {
-      const item = this.#replace(namespace, present, key, position, fields, version);
+      const item = this.#replace(namespace, present, key, hash, fields, version);
       if (this.isPage(namespace, item)) return;
       namespace.order.hit(item);
-      namespace.sampler?.written(namespace, position, item, writtenAt);
+      namespace.sampler?.written(namespace, hash, item, writtenAt);
     }
     this.asked = false;
   }
@@ -234,22 +234,22 @@ export class ShardState {
   seed(namespace: Namespace, key: Uint8Array, fields: ItemFields, frequency: number): void {
     const { version, writtenAt } = fields;
     this.writeTimes.note(version, writtenAt);
-    const position = hash32(key, namespace.seed);
-    const present = this.find(namespace, key, position);
+    const hash = hash32(key, namespace.seed);
+    const present = this.find(namespace, key, hash);
     if (present === none) {
-      const item = this.#add(namespace, key, position, fields, version);
+      const item = this.#add(namespace, key, hash, fields, version);
       if (!this.isPage(namespace, item)) namespace.order.seed(item, frequency);
     } else {
-      this.#replace(namespace, present, key, position, fields, version);
+      this.#replace(namespace, present, key, hash, fields, version);
     }
   }
 
   touch(namespace: Namespace, item: Handle, expiresAt: ShardTime): void {
     this.items.setExpiresAt(item, expiresAt);
-    const position = this.items.keyHash(item);
-    this.index.expiresAt(position, item, this.items.endsAt(item));
+    const hash = this.items.keyHash(item);
+    this.index.expiresAt(hash, item, this.items.endsAt(item));
     namespace.order.hit(item);
-    namespace.sampler?.touched(position, expiresAt);
+    namespace.sampler?.touched(hash, expiresAt);
   }
 
   /** Removes an item. `evicted` tells the policy that it made room. */
@@ -282,7 +282,7 @@ export class ShardState {
       this.take(item, false);
       return;
     }
-    const position = this.items.keyHash(item);
+    const hash = this.items.keyHash(item);
     const isPage = this.isPage(from, item);
     const frequency = isPage ? 0 : from.order.frequency(item);
     const leftAt = isPage ? this.pages.of(this.items.key(item))?.leftAt : undefined;
@@ -293,7 +293,7 @@ export class ShardState {
     to.writeTimes.note(version, this.writeTimes.at(version));
     this.#leave(from, item, false);
     this.items.setOwner(item, isPage ? namespace.pageOwner : namespace.owner);
-    to.#enter(namespace, item, position, leftAt);
+    to.#enter(namespace, item, hash, leftAt);
     if (pages !== undefined) to.pages.claim(namespace, pages, this.items.key(item));
     if (!isPage) namespace.order.seed(item, frequency);
   }
@@ -420,7 +420,7 @@ export class ShardState {
   clear(): void {
     for (const namespace of this.namespaces.values()) this.memory.bytes -= namespace.bytes;
     this.memory.bury(this.index, [...this.#byOwner.keys()]);
-    this.index = new PositionIndex(this.items);
+    this.index = new HashIndex(this.items);
     this.namespaces.clear();
     this.#byOwner.clear();
     this.pages.clear();
@@ -445,20 +445,20 @@ export class ShardState {
     return newest;
   }
 
-  /** A step of a walk over all items; see {@link PositionIndex.range}. */
+  /** A step of a walk over all items; see {@link HashIndex.range}. */
   range(from: number, out: Handle[], max?: number): number {
     const end = this.splitItems?.claimFrom(from) ?? walkEnd;
     const to = this.index.range(from, out, max);
     if (to <= end) return to;
     // Behind the claimed items, others may still be missing.
     for (let last = out.at(-1); last !== undefined; last = out.at(-1)) {
-      if (this.items.position(last) < end) break;
+      if (this.items.computeHash(last) < end) break;
       out.pop();
     }
     return end;
   }
 
-  /** All items, in the order of positions. Add and remove none meanwhile. */
+  /** All items, in the order of hashes. Add and remove none meanwhile. */
   *all(): Generator<Handle> {
     const range: Handle[] = [];
     for (let from = 0; from < walkEnd; ) {
@@ -490,7 +490,7 @@ export class ShardState {
   #add(
     namespace: Namespace,
     key: Uint8Array,
-    position: number,
+    hash: number,
     fields: ItemContent,
     version: Sequence,
   ): Handle {
@@ -499,24 +499,24 @@ export class ShardState {
     else this.own(namespace);
     const owner = isPage ? namespace.pageOwner : namespace.owner;
     const item = this.memory.create(owner, key, fields, version);
-    this.#enter(namespace, item, position);
+    this.#enter(namespace, item, hash);
     if (fields.pages !== undefined) this.pages.claim(namespace, fields.pages, key);
     return item;
   }
 
   /** @param leftAt see {@link PageGroups.entered} */
-  #enter(namespace: Namespace, item: Handle, position: number, leftAt?: Sequence): void {
-    this.index.add(position, item, this.items.endsAt(item));
+  #enter(namespace: Namespace, item: Handle, hash: number, leftAt?: Sequence): void {
+    this.index.add(hash, item, this.items.endsAt(item));
     if (this.isPage(namespace, item)) {
       this.pages.entered(namespace, this.items.key(item), leftAt);
       return;
     }
-    this.#account(namespace, position, 0, this.items.bytes(item));
+    this.#account(namespace, hash, 0, this.items.bytes(item));
   }
 
   #leave(namespace: Namespace, item: Handle, evicted: boolean): void {
-    const position = this.items.keyHash(item);
-    this.index.remove(position, item);
+    const hash = this.items.keyHash(item);
+    this.index.remove(hash, item);
     if (this.isPage(namespace, item)) {
       this.pages.left(this.items.key(item));
       return;
@@ -524,7 +524,7 @@ export class ShardState {
     const pages = this.#pagesOf(item);
     if (pages !== undefined) this.pages.release(pages, this.items.key(item), this.last);
     namespace.order.remove(item, evicted);
-    this.#account(namespace, position, this.items.bytes(item), 0);
+    this.#account(namespace, hash, this.items.bytes(item), 0);
   }
 
   #pagesOf(item: Handle): PagesOf | undefined {
@@ -537,7 +537,7 @@ export class ShardState {
     namespace: Namespace,
     present: Handle,
     key: Uint8Array,
-    position: number,
+    hash: number,
     fields: ItemContent,
     version: Sequence,
   ): Handle {
@@ -549,14 +549,14 @@ export class ShardState {
     const expires = end !== 0 || items.endsAt(present) !== 0;
     let item = present;
     if (items.overwrite(present, fields, version)) {
-      if (expires) index.expiresAt(position, item, end);
+      if (expires) index.expiresAt(hash, item, end);
     } else {
       item = this.memory.create(items.owner(present), key, fields, version);
       // Making room may have moved the old item.
-      const old = this.find(namespace, key, position);
+      const old = this.find(namespace, key, hash);
       items.inherit(old, item);
-      index.moved(position, old, item);
-      if (expires) index.expiresAt(position, item, end);
+      index.moved(hash, old, item);
+      if (expires) index.expiresAt(hash, item, end);
       if (!isPage) namespace.order.moved(old, item);
       items.free(old);
     }
@@ -568,15 +568,15 @@ export class ShardState {
     }
     const grown = items.bytes(item) - before;
     if (grown !== 0) namespace.order.grew(item, grown);
-    this.#account(namespace, position, before, before + grown);
+    this.#account(namespace, hash, before, before + grown);
     return item;
   }
 
   /** An item has another footprint. 0 = it was not there, or is gone. */
-  #account(namespace: Namespace, position: number, before: number, after: number): void {
+  #account(namespace: Namespace, hash: number, before: number, after: number): void {
     const bytes = after - before;
     namespace.grow(Math.sign(after) - Math.sign(before), bytes);
-    namespace.large.change(position, before, after);
+    namespace.large.change(hash, before, after);
     this.memory.bytes += bytes;
     if (bytes > 0) this.suspect(namespace);
   }

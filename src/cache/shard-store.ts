@@ -39,12 +39,12 @@ import type { Holding } from "./allowance.js";
 import { applyRecord } from "./apply.js";
 import { overflow } from "./budget.js";
 import { digestOf } from "./digest.js";
+import { hashOf } from "./key-hash.js";
 import type { CacheLimits, CacheRules } from "./limits.js";
 import type { Namespace } from "./namespace.js";
 import type { NodeMemory } from "./node-memory.js";
 import { type Handle, none } from "./order/item-access.js";
 import type { PastCounts } from "./past-counts.js";
-import { positionOf } from "./position.js";
 import { sampleItems } from "./sample-items.js";
 import { ShardState } from "./shard-state.js";
 import { SplitItems } from "./split-items.js";
@@ -108,15 +108,15 @@ export class CacheShardStore implements ShardStore {
       out.reveals = noSequence;
       return false;
     }
-    const position = hash32(key, namespace.seed);
-    const item = this.#state.find(namespace, key, position);
+    const hash = hash32(key, namespace.seed);
+    const item = this.#state.find(namespace, key, hash);
     if (item === none || !this.#state.isLive(namespace, item, now)) {
       // ⚑ miss-waits-for-copies
-      out.reveals = this.#state.revealedByMiss(namespace, position, item);
-      namespace.countMiss(position, now);
+      out.reveals = this.#state.revealedByMiss(namespace, hash, item);
+      namespace.countMiss(hash, now);
       return false;
     }
-    namespace.countHit(item, position, now);
+    namespace.countHit(item, hash, now);
     this.#fill(out, item);
     return true;
   }
@@ -164,8 +164,8 @@ export class CacheShardStore implements ShardStore {
 
   loadRight(name: KeyName, now: ShardTime, leaseMs: number): LoadRight {
     const { leases } = this.#state;
-    const position = positionOf(name.namespace, name.key);
-    const lease = leases.at(position);
+    const hash = hashOf(name.namespace, name.key);
+    const lease = leases.at(hash);
     // A lease from before an invalidation of the namespace could not be redeemed.
     const namespace = this.#state.namespace(name.namespace);
     const all = Math.max(namespace?.stamps.all ?? 0, namespace?.soft.all ?? 0);
@@ -173,12 +173,12 @@ export class CacheShardStore implements ShardStore {
     if (lease !== undefined && lease.until > now && lease.stamp >= all) return { kind: "taken" };
     if (lease === undefined && leases.isCrowded(now)) return { kind: "crowded" };
     const until = (now + leaseMs) as ShardTime;
-    return { kind: "free", record: { kind: "lease", position, from: now, until } };
+    return { kind: "free", record: { kind: "lease", hash, from: now, until } };
   }
 
   refreshDue(name: KeyName, now: ShardTime, expiresAt: ShardTime): boolean {
     const loadMs = this.#state.used(name.namespace)?.loadMs ?? 0;
-    return loadMs > 0 && isRefreshDue(this.positionOf(name), now, expiresAt, loadMs);
+    return loadMs > 0 && isRefreshDue(this.hashOf(name), now, expiresAt, loadMs);
   }
 
   mayBeRefreshed(id: NamespaceId, now: ShardTime, expiresAt: ShardTime): boolean {
@@ -261,16 +261,16 @@ export class CacheShardStore implements ShardStore {
     return this.#state.dirty.isFenced(id);
   }
 
-  positionOf(name: KeyName): number {
-    return positionOf(name.namespace, name.key);
+  hashOf(name: KeyName): number {
+    return hashOf(name.namespace, name.key);
   }
 
   hottest(max: number): readonly number[] {
     return hottestOf(this.#state, max);
   }
 
-  copiesAt(position: number): readonly ItemCopy[] {
-    return copiesAt(this.#state, position);
+  copiesAt(hash: number): readonly ItemCopy[] {
+    return copiesAt(this.#state, hash);
   }
 
   walk(from: number, maxBytes: number, other?: KnownRange): WalkChunk {
@@ -308,13 +308,13 @@ export class CacheShardStore implements ShardStore {
       : namesFrom(this.#aside, from, max);
   }
 
-  takeBack(position: number): boolean {
+  takeBack(hash: number): boolean {
     const aside = this.#aside;
     if (aside === undefined) return false;
     const found: Handle[] = [];
-    aside.range(position, found, 1);
+    aside.range(hash, found, 1);
     const [item] = found;
-    if (item === undefined || aside.items.position(item) !== position) return false;
+    if (item === undefined || aside.items.computeHash(item) !== hash) return false;
     // Only a namespace that is used here can own items.
     if (this.#state.namespace(aside.ownerOf(item).id) === undefined) return false;
     aside.give(item, this.#state);

@@ -40,17 +40,17 @@ export class SplitItems implements UndividedItems {
   /** Moves the item under a key to the child that asks for it; `none` if there is none. */
   claim(
     child: ShardState,
-    name: { readonly namespace: NamespaceId; readonly key: Uint8Array; readonly position: number },
+    name: { readonly namespace: NamespaceId; readonly key: Uint8Array; readonly hash: number },
   ): Handle {
     const namespace = this.#left.namespaces.get(name.namespace);
     if (namespace === undefined) return none;
-    const item = this.#left.find(namespace, name.key, name.position);
+    const item = this.#left.find(namespace, name.key, name.hash);
     return item !== none && this.#give(item) === child ? item : none;
   }
 
-  /** Moves the items from a position on, some 1,500 at most. Returns the next position. */
-  claimFrom(position: number): number {
-    const end = this.#left.index.range(position, this.#range);
+  /** Moves the items from a hash on, some 1,500 at most. Returns the next hash. */
+  claimFrom(hash: number): number {
+    const end = this.#left.index.range(hash, this.#range);
     for (const item of this.#range) this.#give(item);
     this.#range.length = 0;
     return end;

@@ -39,15 +39,15 @@ export const refreshLoadsMax = 32 * Math.LN2;
  * Whether to load a new value now, before the old one expires at `expiresAt`. The sooner that is
  * and the longer a load takes, the likelier. After Vattani et al., "Optimal Probabilistic Cache
  * Stampede Prevention" (XFetch, beta 1).
- * @param position of the key; together with the time, it determines the random draw
+ * @param hash of the key; together with the time, it determines the random draw
  */
 export function isRefreshDue(
-  position: number,
+  hash: number,
   now: ShardTime,
   expiresAt: ShardTime,
   loadMs: number,
 ): boolean {
   if (expiresAt === 0 || loadMs <= 0) return false;
-  const drawn = (mix32(position ^ mix32(now % 2 ** 32)) + 1) / 2 ** 32;
+  const drawn = (mix32(hash ^ mix32(now % 2 ** 32)) + 1) / 2 ** 32;
   return expiresAt - now <= -Math.log(drawn) * loadMs;
 }

@@ -155,14 +155,14 @@ export class KeyStamps {
     this.#buckets = buckets;
   }
 
-  /** The last delete in this position's bucket; 0 = none. */
-  at(position: number): Sequence {
-    return (this.#stamps?.[position % this.#buckets] ?? 0) as Sequence;
+  /** The last delete in this hash's bucket; 0 = none. */
+  at(hash: number): Sequence {
+    return (this.#stamps?.[hash % this.#buckets] ?? 0) as Sequence;
   }
 
-  raise(position: number, sequence: Sequence): void {
+  raise(hash: number, sequence: Sequence): void {
     this.#stamps ??= new Float64Array(this.#buckets);
-    const bucket = position % this.#buckets;
+    const bucket = hash % this.#buckets;
     if (sequence > this.#stamps[bucket]!) this.#stamps[bucket] = sequence;
   }
 

@@ -24,8 +24,8 @@ export class Sweeper {
   /** The value of `#acked` at the start of the present or last pass. */
   #ackedAtBegin = 0 as Sequence;
   #clearedTo = 0 as Sequence;
-  /** The position of the present pass; undefined between passes. */
-  #position: number | undefined = undefined;
+  /** The cursor of the present pass; undefined between passes. */
+  #cursor: number | undefined = undefined;
   /** Records that may have killed items, and that no pass has covered yet, ascending. */
   #kills: Sequence[] = [];
   #lastKill = 0 as Sequence;
@@ -41,7 +41,7 @@ export class Sweeper {
 
   /** No item is left here that an invalidation up to this sequence killed. */
   get clearedTo(): Sequence {
-    const isIdle = this.#position === undefined && this.#kills.length === 0;
+    const isIdle = this.#cursor === undefined && this.#kills.length === 0;
     // ⚑ freed-by-a-whole-pass
     return isIdle ? this.#acked : this.#clearedTo;
   }
@@ -82,7 +82,7 @@ export class Sweeper {
   restart(): void {
     this.#acked = 0 as Sequence;
     this.#clearedTo = 0 as Sequence;
-    this.#position = undefined;
+    this.#cursor = undefined;
     this.#kills = [];
     this.note(this.#state.newestKill());
   }
@@ -107,7 +107,7 @@ export class Sweeper {
     while (looked < max) {
       const from = this.#begin();
       if (from === undefined) break;
-      this.#position = this.#state.range(from, range, max - looked);
+      this.#cursor = this.#state.range(from, range, max - looked);
       looked += range.length;
       for (const item of range) {
         const namespace = this.#state.ownerOf(item);
@@ -116,26 +116,26 @@ export class Sweeper {
         this.#state.take(item, false);
         freed++;
       }
-      if (this.#position >= walkEnd) this.#end();
+      if (this.#cursor >= walkEnd) this.#end();
     }
     range.length = 0;
     return freed;
   }
 
-  /** The position where the pass continues or starts; undefined when no kill is acknowledged. */
+  /** The cursor where the pass continues or starts; undefined when no kill is acknowledged. */
   #begin(): number | undefined {
-    if (this.#position !== undefined) return this.#position;
+    if (this.#cursor !== undefined) return this.#cursor;
     const [first] = this.#kills;
     if (first === undefined || first > this.#acked) return undefined;
     this.#kills = this.#kills.filter((kill) => kill > this.#acked);
     if (this.#kills.length === 0 && this.#lastKill > this.#acked) this.#kills = [this.#lastKill];
-    this.#position = 0;
+    this.#cursor = 0;
     this.#ackedAtBegin = this.#acked;
     return 0;
   }
 
   #end(): void {
-    this.#position = undefined;
+    this.#cursor = undefined;
     this.#clearedTo = this.#ackedAtBegin;
     for (const namespace of [...this.#state.namespaces.values()]) this.#forgetWhenEmpty(namespace);
   }

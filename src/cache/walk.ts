@@ -1,5 +1,5 @@
-// A walk over a shard's items in the order of positions. It can be continued at any time, and is
-// correct under concurrent writes, because a position never changes.
+// A walk over a shard's items in the order of hashes. It can be continued at any time, and is
+// correct under concurrent writes, because a hash never changes.
 
 import { matchesGlob } from "../model/glob.js";
 import type { Sequence, ShardTime } from "../model/ids.js";
@@ -19,7 +19,7 @@ import type { ShardState } from "./shard-state.js";
 /** The bytes that an item counts for in a chunk, besides key and value. */
 const overheadBytes = 64;
 
-/** The most items in one chunk, except for further ones at the last position: well below 1 ms. */
+/** The most items in one chunk, except for further ones at the last hash: well below 1 ms. */
 const itemsMax = 512;
 
 const everything: KnownRange = { to: walkEnd, isKnown: () => false };
@@ -28,8 +28,8 @@ const everything: KnownRange = { to: walkEnd, isKnown: () => false };
 const deadMax = 1024;
 
 /**
- * The live items from position `from` on, until about `maxBytes` are reached. Has at least one
- * position, unless none is left, and never splits one. Includes expired items until a TIME record
+ * The live items from hash `from` on, until about `maxBytes` are reached. Has at least one
+ * hash, unless none is left, and never splits one. Includes expired items until a TIME record
  * kills them. If many items are dead, a chunk may be empty although the walk continues.
  * @param withDead also those that invalidations and time have killed, but that are not freed yet
  */
@@ -45,33 +45,33 @@ export function walkFrom(
   const range: Handle[] = [];
   let bytes = 0;
   let dead = 0;
-  /** The last position of the chunk, once it is full. */
+  /** The last hash of the chunk, once it is full. */
   let last: number | undefined;
   for (let to = from; to < end && last === undefined; ) {
     to = state.range(to, range);
     for (const item of range) {
-      const position = state.items.position(item);
-      if ((last !== undefined && position !== last) || position >= end) break;
+      const hash = state.items.computeHash(item);
+      if ((last !== undefined && hash !== last) || hash >= end) break;
       const namespace = state.ownerOf(item);
       if (withDead ? namespace.droppedAt !== 0 : state.isDead(namespace, item)) {
-        if (++dead >= deadMax) last = position;
+        if (++dead >= deadMax) last = hash;
         continue;
       }
-      if (isKnown(position, state.items.version(item), state.items.expiresAt(item))) {
-        skipped.push(position);
+      if (isKnown(hash, state.items.version(item), state.items.expiresAt(item))) {
+        skipped.push(hash);
         continue;
       }
       const copy = copyOf(state, item);
       copies.push(copy);
       bytes += copy.key.length + copy.value.length + overheadBytes;
-      if (bytes >= maxBytes || copies.length >= itemsMax) last = position;
+      if (bytes >= maxBytes || copies.length >= itemsMax) last = hash;
     }
   }
   const to = last === undefined ? end : last + 1;
   return { items: copies, known: skipped, to, done: to >= walkEnd };
 }
 
-/** Items from a position on, by their version and expiry. Two keys at one position are left out. */
+/** Items from a hash on, by their version and expiry. Two keys at one hash are left out. */
 export function namesFrom(
   state: ShardState,
   from: number,
@@ -84,20 +84,20 @@ export function namesFrom(
   while (to < walkEnd && kept.length < max) {
     to = state.range(to, range);
     for (const item of range) {
-      const position = state.items.position(item);
-      if (position === last) {
-        if (kept.at(-1)?.position === position) kept.pop();
+      const hash = state.items.computeHash(item);
+      if (hash === last) {
+        if (kept.at(-1)?.hash === hash) kept.pop();
       } else {
         const [version, expiresAt] = [state.items.version(item), state.items.expiresAt(item)];
-        kept.push({ position, version, expiresAt });
+        kept.push({ hash, version, expiresAt });
       }
-      last = position;
+      last = hash;
     }
   }
   return { items: kept, to };
 }
 
-/** The keys of a namespace's live items from a position on; see {@link KeyQuery}. */
+/** The keys of a namespace's live items from a hash on; see {@link KeyQuery}. */
 export function keysFrom(
   state: ShardState,
   namespace: Namespace,
@@ -154,32 +154,32 @@ export function copyOf(state: ShardState, item: Handle): ItemCopy {
   };
 }
 
-/** The live items at a position. Two keys rarely share one. */
-export function copiesAt(state: ShardState, position: number): ItemCopy[] {
+/** The live items at a hash. Two keys rarely share one. */
+export function copiesAt(state: ShardState, hash: number): ItemCopy[] {
   const handles: Handle[] = [];
-  state.range(position, handles, 1);
+  state.range(hash, handles, 1);
   return handles
-    .filter((item) => state.items.position(item) === position)
+    .filter((item) => state.items.computeHash(item) === hash)
     .filter((item) => !state.isDead(state.ownerOf(item), item))
     .map((item) => copyOf(state, item));
 }
 
 /**
- * Positions of about `max` items, the hottest of each namespace, in proportion to its items. Some
+ * Hashes of about `max` items, the hottest of each namespace, in proportion to its items. Some
  * may be dead or gone.
  */
 export function hottestOf(state: ShardState, max: number): number[] {
-  const positions = new Set<number>();
+  const hashes = new Set<number>();
   for (const namespace of state.namespaces.values()) {
     const share = Math.ceil((max * namespace.items) / Math.max(1, state.index.size));
     if (share === 0 || namespace.droppedAt !== 0) continue;
-    const end = positions.size + share;
-    for (const position of namespace.order.mostUsed().slice(0, share)) positions.add(position);
+    const end = hashes.size + share;
+    for (const hash of namespace.order.mostUsed().slice(0, share)) hashes.add(hash);
     let looks = share;
     namespace.order.visitHottest((item) => {
-      if (positions.size < end) positions.add(state.items.position(item));
-      return --looks > 0 && positions.size < end;
+      if (hashes.size < end) hashes.add(state.items.computeHash(item));
+      return --looks > 0 && hashes.size < end;
     });
   }
-  return [...positions];
+  return [...hashes];
 }

@@ -297,8 +297,8 @@ export class ShardDriver {
   }
 
   /** It is the turn of a key whose callers wait for its origin. */
-  admitLoad(position: number): void {
-    this.#loads.admit(position);
+  admitLoad(hash: number): void {
+    this.#loads.admit(hash);
     this.#options.dirty(this);
   }
 
@@ -565,9 +565,9 @@ export class ShardDriver {
   #list(request: ScanRequest, id: NamespaceId, shardTime: ShardTime, now: Instant): ScanReply {
     const looks = Math.min(request.looks, limits.scanLooksMax);
     const query = { ...request, looks };
-    const { found, to, reveals } = this.store.keys(id, request.position, query, shardTime);
+    const { found, to, reveals } = this.store.keys(id, request.cursor, query, shardTime);
     const { fence, slots } = this.#replyContext(now, reveals);
-    return { kind: "scan", fence, found, position: to, slots };
+    return { kind: "scan", fence, found, cursor: to, slots };
   }
 
   /** Runs a step that only reads, on whatever copy this is; undefined = it is refused. */

@@ -102,11 +102,11 @@ const vainSurely = vainMin + 2;
 
 export class ShardLoads {
   readonly #options: ShardLoadsOptions;
-  /** By the position of the key, in the order of arrival. */
+  /** By the hash of the key, in the order of arrival. */
   readonly #queues = new Map<number, Waiting[]>();
-  /** For positions with a queue: the number of leases in a row that ended without a value. */
+  /** For hashes with a queue: the number of leases in a row that ended without a value. */
   readonly #vain = new Map<number, number>();
-  /** Positions whose callers must try again. */
+  /** Hashes whose callers must try again. */
   readonly #woken = new Set<number>();
   /** Leases whose callers could not be told of them. */
   #untold: Given[] = [];
@@ -138,13 +138,13 @@ export class ShardLoads {
    */
   cannotStore({ namespace, key }: FillRequest): void {
     const id = this.#options.store.resolve(namespace)?.id;
-    const position = id && this.#options.store.positionOf({ namespace: id, key });
-    if (position !== undefined && this.#queues.has(position)) this.#vain.set(position, vainSurely);
+    const hash = id && this.#options.store.hashOf({ namespace: id, key });
+    if (hash !== undefined && this.#queues.has(hash)) this.#vain.set(hash, vainSurely);
   }
 
   /** It is the key's turn to be loaded. */
-  admit(position: number): void {
-    this.#wake(position);
+  admit(hash: number): void {
+    this.#wake(hash);
   }
 
   /** Wakes callers whose key was written, or whose awaited lease has ended. */
@@ -154,23 +154,23 @@ export class ShardLoads {
     for (const record of records.flatMap(recordsIn)) {
       switch (record.kind) {
         case "set":
-          this.#vain.delete(this.#options.store.positionOf(record));
-          this.#wake(this.#options.store.positionOf(record));
+          this.#vain.delete(this.#options.store.hashOf(record));
+          this.#wake(this.#options.store.hashOf(record));
           break;
         case "delete":
         case "soften-key":
-          this.#wake(this.#options.store.positionOf(record));
+          this.#wake(this.#options.store.hashOf(record));
           break;
         case "lease-end":
-          this.#endedInVain(record.position);
-          this.#wake(record.position);
+          this.#endedInVain(record.hash);
+          this.#wake(record.hash);
           break;
         case "invalidate-namespace":
         case "soften":
         case "distrust":
         case "config":
         case "drop":
-          for (const position of this.#queues.keys()) this.#wake(position);
+          for (const hash of this.#queues.keys()) this.#wake(hash);
           break;
         default:
       }
@@ -182,7 +182,7 @@ export class ShardLoads {
     if (this.#woken.size === 0 || !this.#options.mayServe()) return;
     const woken = [...this.#woken];
     this.#woken.clear();
-    for (const position of woken) this.#serve(position, this.#now);
+    for (const hash of woken) this.#serve(hash, this.#now);
   }
 
   get isAwaited(): boolean {
@@ -194,14 +194,14 @@ export class ShardLoads {
     this.#now = now;
     this.#endUntold(now);
     if (!this.isAwaited) return;
-    for (const [position, queue] of this.#queues) {
+    for (const [hash, queue] of this.#queues) {
       const late = queue.filter(({ until }) => until <= now);
-      this.#remove(position, queue, late);
+      this.#remove(hash, queue, late);
       for (const { request, call } of late) this.#stillLoading(request, { ...call, now });
       const [first] = queue;
       if (first === undefined) continue;
-      const isAwaited = this.#originOf(first.request)?.isAwaited(this.#addressAt(position));
-      if (isAwaited !== true && !this.#isTaken(first.request, now)) this.#wake(position);
+      const isAwaited = this.#originOf(first.request)?.isAwaited(this.#addressAt(hash));
+      if (isAwaited !== true && !this.#isTaken(first.request, now)) this.#wake(hash);
     }
   }
 
@@ -336,56 +336,56 @@ export class ShardLoads {
   /** Returns false if the caller had to be answered at once. */
   #wait(request: LoadRequest, call: ShardCall): boolean {
     const until = earlier(after(call.now, request.waitMs), after(call.deadline, -answerMs));
-    const position = this.#positionOf(request);
-    const queue = this.#queues.get(position) ?? [];
+    const hash = this.#hashOf(request);
+    const queue = this.#queues.get(hash) ?? [];
     const hasRoom = queue.length < limits.loadWaitersPerKeyMax;
     if (until <= call.now || !hasRoom || !this.#options.waiters.enter()) {
       this.#stillLoading(request, call);
       return false;
     }
     queue.push({ request, call, until });
-    this.#queues.set(position, queue);
+    this.#queues.set(hash, queue);
     return true;
   }
 
-  #endedInVain(position: number): void {
-    if (!this.#queues.has(position)) return;
-    this.#vain.set(position, (this.#vain.get(position) ?? 0) + 1);
+  #endedInVain(hash: number): void {
+    if (!this.#queues.has(hash)) return;
+    this.#vain.set(hash, (this.#vain.get(hash) ?? 0) + 1);
   }
 
   /**
    * How many callers may load without the lease. If loads fail, or their values cannot be kept, the
    * number doubles each time. Otherwise the last caller would wait for ever.
    */
-  #besides(position: number): number {
-    const vain = this.#vain.get(position) ?? 0;
+  #besides(hash: number): number {
+    const vain = this.#vain.get(hash) ?? 0;
     return vain < vainMin
       ? 0
       : Math.min(2 ** (vain - vainMin + 1) - 1, limits.loadWaitersPerKeyMax);
   }
 
-  #wake(position: number): void {
-    if (this.#queues.has(position)) this.#woken.add(position);
+  #wake(hash: number): void {
+    if (this.#queues.has(hash)) this.#woken.add(hash);
   }
 
   /** Lets callers try again in order, until one has to wait on. */
-  #serve(position: number, now: Instant): void {
-    const queue = this.#queues.get(position);
-    if (queue !== undefined) this.#remove(position, queue, queue.filter(isGone));
-    let besides = this.#besides(position);
+  #serve(hash: number, now: Instant): void {
+    const queue = this.#queues.get(hash);
+    if (queue !== undefined) this.#remove(hash, queue, queue.filter(isGone));
+    let besides = this.#besides(hash);
     for (let first = queue?.[0]; queue && first !== undefined; first = queue[0]) {
       const { request } = first;
       const mayWait = besides === 0;
       const decision = this.#decide(request, now, mayWait);
       if (decision.kind === "wait") {
-        decision.origin?.await(this.#addressAt(position), now);
+        decision.origin?.await(this.#addressAt(hash), now);
         return;
       }
       if (!mayWait && decision.kind === "answer" && isAlone(decision.reply)) besides--;
       // All callers that wait for the same value share one copy of it.
       const isForAll = decision.kind === "answer" && isFresh(decision.reply);
       const served = isForAll ? queue.filter((one) => isSameKey(one.request, request)) : [first];
-      this.#remove(position, queue, served);
+      this.#remove(hash, queue, served);
       this.#answerAll(decision, served, now);
     }
   }
@@ -413,14 +413,14 @@ export class ShardLoads {
     if (!answer(call, loading, 0)) call.respond({ ok: false, error: changedHands() });
   }
 
-  #remove(position: number, queue: Waiting[], gone: readonly Waiting[]): void {
+  #remove(hash: number, queue: Waiting[], gone: readonly Waiting[]): void {
     if (gone.length === 0) return;
     const left = new Set(gone);
     const rest = queue.filter((one) => !left.has(one));
     queue.splice(0, queue.length, ...rest);
     if (rest.length === 0) {
-      this.#queues.delete(position);
-      this.#vain.delete(position);
+      this.#queues.delete(hash);
+      this.#vain.delete(hash);
     }
     for (const _ of gone) this.#options.waiters.leave();
   }
@@ -438,11 +438,11 @@ export class ShardLoads {
   }
 
   #addressOf(request: LoadRequest): KeyAddress {
-    return this.#addressAt(this.#positionOf(request));
+    return this.#addressAt(this.#hashOf(request));
   }
 
-  #addressAt(position: number): KeyAddress {
-    return keyAddress(this.#options.shard, position);
+  #addressAt(hash: number): KeyAddress {
+    return keyAddress(this.#options.shard, hash);
   }
 
   /** Names a load among those of the whole process. */
@@ -450,10 +450,10 @@ export class ShardLoads {
     return `${this.#options.shard} ${stamp}`;
   }
 
-  #positionOf({ namespace, key }: LoadRequest): number {
+  #hashOf({ namespace, key }: LoadRequest): number {
     const { store } = this.#options;
     const id = store.resolve(namespace)?.id ?? (0 as NamespaceId);
-    return store.positionOf({ namespace: id, key });
+    return store.hashOf({ namespace: id, key });
   }
 }
 

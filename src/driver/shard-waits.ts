@@ -13,7 +13,7 @@ import type { ShardCall } from "./shard-call.js";
 import type { LoadWaiters } from "./shard-loads.js";
 
 export type ShardWaitsOptions = {
-  readonly store: Pick<ShardStore, "positionOf" | "resolve">;
+  readonly store: Pick<ShardStore, "hashOf" | "resolve">;
   /** Shared by all shards of the process. */
   readonly waiters: LoadWaiters;
   readonly mayServe: () => boolean;
@@ -26,8 +26,8 @@ type Waiting = {
   readonly call: ShardCall;
   /** See {@link StepWait}. */
   readonly line: string;
-  /** The positions of its keys. */
-  readonly positions: readonly number[];
+  /** The hashes of its keys. */
+  readonly hashes: readonly number[];
   /** When its caller began to wait, here or elsewhere. */
   readonly since: Instant;
   readonly until: Instant;
@@ -35,10 +35,10 @@ type Waiting = {
 
 export class ShardWaits {
   readonly #options: ShardWaitsOptions;
-  /** By the position of a key, those who came first in front. */
+  /** By the hash of a key, those who came first in front. */
   readonly #queues = new Map<number, Waiting[]>();
   readonly #all = new Set<Waiting>();
-  /** Positions of keys that have changed. */
+  /** Hashes of keys that have changed. */
   readonly #woken = new Set<number>();
   #isServing = false;
   /** Who runs again now. It keeps its place if it has to wait on. */
@@ -63,19 +63,19 @@ export class ShardWaits {
       call.respond({ ok: false, error: overloaded() });
       return;
     }
-    const positions = [...new Set(keys.map((key) => store.positionOf({ namespace, key })))];
+    const hashes = [...new Set(keys.map((key) => store.hashOf({ namespace, key })))];
     const since = this.#returning?.since ?? after(call.now, -(request.waitedMs ?? 0));
     const until = after(call.now, request.waitMs ?? 0);
-    const one = { request, call, line, positions, since, until };
+    const one = { request, call, line, hashes, since, until };
     this.#latest = call;
     this.#all.add(one);
-    for (const position of positions) {
-      const queue = this.#queues.get(position) ?? [];
+    for (const hash of hashes) {
+      const queue = this.#queues.get(hash) ?? [];
       let at = queue.length;
       // ⚑ first-come-first-served
       while (at > 0 && this.#isBehind(queue[at - 1], since)) at--;
       queue.splice(at, 0, one);
-      this.#queues.set(position, queue);
+      this.#queues.set(hash, queue);
     }
   }
 
@@ -85,8 +85,8 @@ export class ShardWaits {
     this.#now = now;
     for (const record of records.flatMap(recordsIn)) {
       if (record.kind !== "set" && record.kind !== "delete") continue;
-      const position = this.#options.store.positionOf(record);
-      if (this.#queues.has(position)) this.#woken.add(position);
+      const hash = this.#options.store.hashOf(record);
+      if (this.#queues.has(hash)) this.#woken.add(hash);
     }
   }
 
@@ -95,9 +95,9 @@ export class ShardWaits {
     if (this.#isServing || this.#woken.size === 0 || !this.#options.mayServe()) return;
     this.#isServing = true;
     try {
-      for (const position of this.#woken) {
-        this.#woken.delete(position);
-        this.#serveKey(position);
+      for (const hash of this.#woken) {
+        this.#woken.delete(hash);
+        this.#serveKey(hash);
       }
     } finally {
       this.#isServing = false;
@@ -134,10 +134,10 @@ export class ShardWaits {
     for (const { call } of all) call.respond({ ok: false, error: changedHands() });
   }
 
-  #serveKey(position: number): void {
+  #serveKey(hash: number): void {
     /** Lines whose first one has found nothing. */
     const empty = new Set<string>();
-    for (const one of [...(this.#queues.get(position) ?? [])]) {
+    for (const one of [...(this.#queues.get(hash) ?? [])]) {
       if (!this.#all.has(one) || empty.has(one.line)) continue;
       this.#remove(one);
       // ⚑ who-left-takes-nothing
@@ -171,11 +171,11 @@ export class ShardWaits {
   #remove(one: Waiting): void {
     if (!this.#all.delete(one)) return;
     this.#options.waiters.leave();
-    for (const position of one.positions) {
-      const queue = this.#queues.get(position) ?? [];
+    for (const hash of one.hashes) {
+      const queue = this.#queues.get(hash) ?? [];
       const at = queue.indexOf(one);
       if (at >= 0) queue.splice(at, 1);
-      if (queue.length === 0) this.#queues.delete(position);
+      if (queue.length === 0) this.#queues.delete(hash);
     }
   }
 }

@@ -218,14 +218,14 @@ export const dataRecord = union({
    * the lease's stamp and identifies it.
    */
   lease: struct({
-    /** The key's position. Keys with the same position share one lease. */
-    position: bits32,
+    /** The key's hash. Keys with the same hash share one lease. */
+    hash: bits32,
     /** The shard time when the lease begins, and when it expires. */
     from: recordTime,
     until: recordTime,
   }),
   /** The load failed, so the next caller gets a lease. */
-  "lease-end": struct({ position: bits32 }),
+  "lease-end": struct({ hash: bits32 }),
   /** Ends all load leases, since a failover may have lost the writes that ended some of them. */
   "leases-end": struct({}),
   /**

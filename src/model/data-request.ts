@@ -231,14 +231,14 @@ export const dataRequest = union({
     waitedMs: lackable(since(3, counter(), 0), 0),
   }),
   /**
-   * Lists some keys of the shard that owns a slot, in the order of their positions. Used since
+   * Lists some keys of the shard that owns a slot, in the order of their hashes. Used since
    * cluster version 2.
    */
   scan: struct({
     namespace: text(),
     slot: bits16<Slot>(),
     /** Where to continue; 0 = at the beginning. */
-    position: counter(),
+    cursor: counter(),
     prefix: bytes,
     /** A glob, as in model/glob; empty = every key. */
     pattern: bytes,
@@ -379,7 +379,7 @@ export const dataReply = union({
     fence,
     found: list(struct({ key: bytes, head: bytes })),
     /** Where to continue; 2³² = the shard has no more. */
-    position: counter(),
+    cursor: counter(),
     /** The slots that the shard owned. */
     slots: slotRange,
   }),

@@ -136,9 +136,9 @@ export type EvaluationContext = {
 export type ItemCopy = ValueOf<typeof itemCopy>;
 export type KeyName = ValueOf<typeof keyName>;
 
-/** Whether another copy has the item with this position, version and expiry. */
-export type IsKnown = (position: number, version: Sequence, expiresAt: ShardTime) => boolean;
-/** Another copy's statement on the positions below `to`. */
+/** Whether another copy has the item with this hash, version and expiry. */
+export type IsKnown = (hash: number, version: Sequence, expiresAt: ShardTime) => boolean;
+/** Another copy's statement on the hashes below `to`. */
 export type KnownRange = { readonly to: number; readonly isKnown: IsKnown };
 
 /** Which keys a scan returns. */
@@ -152,7 +152,7 @@ export type KeyQuery = {
   readonly headBytes: number;
 };
 
-/** Some keys, and the position to continue from. */
+/** Some keys, and the hash to continue from. */
 export type FoundKeys = {
   readonly found: readonly { readonly key: Uint8Array; readonly head: Uint8Array }[];
   readonly to: number;
@@ -181,23 +181,23 @@ export type DirtyItem = {
 
 /** An item that was set aside. Its version and expiry tell whether it is still the same. */
 export type KeptItem = {
-  readonly position: number;
+  readonly hash: number;
   readonly version: Sequence;
   readonly expiresAt: ShardTime;
 };
 
-/** A part of a walk over all items, in the order of their positions. */
+/** A part of a walk over all items, in the order of their hashes. */
 export type WalkChunk = {
   readonly items: readonly ItemCopy[];
-  /** Positions of the items that another copy has. */
+  /** Hashes of the items that another copy has. */
   readonly known: readonly number[];
-  /** The chunk has every item with a position below this one, from where it began. */
+  /** The chunk has every item with a hash below this one, from where it began. */
   readonly to: number;
   /** Whether the walk has reached {@link walkEnd}. */
   readonly done: boolean;
 };
 
-/** One above the greatest position, since positions are unsigned integers of 32 bits. */
+/** One above the greatest hash, since hashes are unsigned integers of 32 bits. */
 export const walkEnd = 2 ** 32;
 
 /** A namespace on this shard, according to its newest CONFIG record. */
@@ -296,23 +296,23 @@ export type ShardStore = {
   /** Whether the namespace's origin refuses what an earlier life of this shard may send it. */
   isFenced(namespace: NamespaceId): boolean;
 
-  /** The position of a key in the walk order: a pure function of namespace and key. */
-  positionOf(name: KeyName): number;
+  /** The hash of a key in the walk order: a pure function of namespace and key. */
+  hashOf(name: KeyName): number;
   /**
-   * The positions of about `max` items that would be evicted last, hottest first, since another
+   * The hashes of about `max` items that would be evicted last, hottest first, since another
    * copy needs these most. Some may be gone.
    */
   hottest(max: number): readonly number[];
-  /** The items at a position. Two keys rarely share one. */
-  copiesAt(position: number): readonly ItemCopy[];
+  /** The items at a hash. Two keys rarely share one. */
+  copiesAt(hash: number): readonly ItemCopy[];
   /**
-   * The items from position `from` on, whole positions, until about `maxBytes` are reached. Items
+   * The items from hash `from` on, whole hashes, until about `maxBytes` are reached. Items
    * that another copy has are only named.
    */
   walk(from: number, maxBytes: number, other?: KnownRange): WalkChunk;
   /** As {@link walk}, with dead items that are not freed yet: a rewind may revive them. */
   walkAll(from: number, maxBytes: number): WalkChunk;
-  /** The keys of live items from position `from` on. Never splits a position. */
+  /** The keys of live items from hash `from` on. Never splits a hash. */
   keys(namespace: NamespaceId, from: number, query: KeyQuery, now: ShardTime): FoundKeys;
   /**
    * A sample of each namespace's items, which stands for all of them. It counts as no use. Empty
@@ -351,10 +351,10 @@ export type ShardStore = {
    * nodes that do not compare items; then nothing has changed.
    */
   setAside(): boolean;
-  /** Up to `max` items that are aside, from a position on, and the position after them. */
+  /** Up to `max` items that are aside, from a hash on, and the hash after them. */
   aside(from: number, max: number): { readonly items: readonly KeptItem[]; readonly to: number };
   /** Takes an item back as it is. False = it is not aside. */
-  takeBack(position: number): boolean;
+  takeBack(hash: number): boolean;
   /** All items of its last record are here now. Frees those that are still aside. */
   complete(last: Sequence): void;
   /** Whether all nodes compare items in a full catch-up. */

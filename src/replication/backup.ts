@@ -67,7 +67,7 @@ export class Backup {
   /** Why the copy cannot continue from its position. */
   #needsFull: FullReason | undefined;
   #itemsWalked = 0;
-  /** Where the ranges end whose items the primary was told, from the walk's position on. */
+  /** Where the ranges end whose items the primary was told, from the walk's cursor on. */
   #namedTo: number[] = [walkEnd];
   /** How long the copy rests after its next failure to apply something. */
   #restMs = restMs.first;
@@ -188,7 +188,7 @@ export class Backup {
       round: this.#rounds.round,
       sequence,
       staged: staging?.last ?? sequence,
-      position: copy.position,
+      cursor: copy.cursor,
     });
   }
 
@@ -225,7 +225,7 @@ export class Backup {
       }
       previous = entry.sequence;
     }
-    if (previous > this.#copy.last || message.walked > this.#copy.position) {
+    if (previous > this.#copy.last || message.walked > this.#copy.cursor) {
       this.#gap(now);
       return;
     }
@@ -277,18 +277,18 @@ export class Backup {
       return;
     }
     copy.clock.receive(message.time, now);
-    if (message.from < copy.position) {
+    if (message.from < copy.cursor) {
       this.#served();
       return;
     }
-    if (message.from > copy.position || message.at !== copy.last) {
+    if (message.from > copy.cursor || message.at !== copy.last) {
       this.#gap(now);
       return;
     }
     const kept = message.kind === "changes" ? message.kept : [];
     const install = () => {
       for (const item of message.items) copy.store.seed(item);
-      return kept.every((position) => copy.store.takeBack(position));
+      return kept.every((hash) => copy.store.takeBack(hash));
     };
     let isWhole = false;
     const isInstalled = this.#attempt(() => {
@@ -357,7 +357,7 @@ export class Backup {
   /** Names items from before the catch-up, a few ranges ahead of the walk. */
   #nameKept(): void {
     const named = this.#namedTo;
-    while (named.length > 1 && (named[1] ?? walkEnd) <= this.#copy.position) named.shift();
+    while (named.length > 1 && (named[1] ?? walkEnd) <= this.#copy.cursor) named.shift();
     for (let from = named.at(-1) ?? walkEnd; named.length <= rangesAhead && from < walkEnd; ) {
       const { items, to } = this.#copy.store.aside(from, namesMax);
       this.#send({ kind: "kept", ...this.#head(), from, to, items });
@@ -457,7 +457,7 @@ export class Backup {
       ...this.#head(),
       lineage: copy.lineage,
       last: copy.last,
-      position: copy.position,
+      cursor: copy.cursor,
       staged: this.#rewind.staging?.last ?? noSequence,
       full: this.#needsFull !== undefined,
     });

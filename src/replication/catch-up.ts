@@ -85,14 +85,14 @@ export function sendChunks(progress: CopyProgress, context: CatchUpContext): voi
 }
 
 /** What the walk need not send again: since then, records have kept these items up to date. */
-function sentAhead({ sentAhead: positions }: CopyProgress): KnownRange | undefined {
-  if (positions.size === 0) return undefined;
-  return { to: walkEnd, isKnown: (position) => positions.has(position) };
+function sentAhead({ sentAhead: hashes }: CopyProgress): KnownRange | undefined {
+  if (hashes.size === 0) return undefined;
+  return { to: walkEnd, isKnown: (hash) => hashes.has(hash) };
 }
 
 /**
  * The next of the hottest items that still exist, until about `chunkBytes` are exceeded. The chunk
- * also walks over one position, or nobody would notice its loss.
+ * also walks over one hash, or nobody would notice its loss.
  */
 function takeHottest(
   progress: CopyProgress,
@@ -102,19 +102,19 @@ function takeHottest(
   const { walkSent: from, sentAhead, hottest } = progress;
   const items: ItemCopy[] = [];
   let bytes = 0;
-  const take = (position: number): void => {
-    if (sentAhead.has(position)) return;
-    sentAhead.add(position);
-    for (const item of copy.store.copiesAt(position)) {
+  const take = (hash: number): void => {
+    if (sentAhead.has(hash)) return;
+    sentAhead.add(hash);
+    for (const item of copy.store.copiesAt(hash)) {
       items.push(item);
       bytes += item.key.length + item.value.length + itemOverhead;
     }
   };
   take(from);
   let taken = 0;
-  for (const position of hottest) {
+  for (const hash of hottest) {
     if (bytes >= chunkBytes) break;
-    take(position);
+    take(hash);
     taken++;
   }
   progress.hottest = hottest.slice(taken);

@@ -5,7 +5,7 @@ import { DecodeError, Reader, Writer } from "../base/binary.js";
 import { epoch, type Incarnation, incarnation, shardId, shardTime } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import { streamSequence } from "../model/sequence.js";
-import { type ReplicationMessage, rareMessage, walkPosition } from "./message.js";
+import { type ReplicationMessage, rareMessage, walkCursor } from "./message.js";
 import { decodeStreamRecord, encodeStreamRecord, roomFor } from "./stream-record.js";
 
 /** The messages of one payload between two processes. */
@@ -78,7 +78,7 @@ function encodeMessage(writer: Writer, message: ReplicationMessage): void {
     writer.list(message.records, encodeStreamRecord);
   } else if (message.kind === "ack") {
     writer.u8(ackCode).varint(message.shard).varint(message.epoch).varint(message.round);
-    writer.varint(message.sequence).varint(message.staged).varint(message.position);
+    writer.varint(message.sequence).varint(message.staged).varint(message.cursor);
   } else rareMessage.write(writer, message);
 }
 
@@ -109,7 +109,7 @@ function decodeMessage(reader: Reader): ReplicationMessage {
       round: head.round,
       sequence: streamSequence.read(reader),
       staged: streamSequence.read(reader),
-      position: walkPosition.read(reader),
+      cursor: walkCursor.read(reader),
     };
   }
   return {
@@ -118,7 +118,7 @@ function decodeMessage(reader: Reader): ReplicationMessage {
     epoch: head.epoch,
     round: head.round,
     previous: streamSequence.read(reader),
-    walked: walkPosition.read(reader),
+    walked: walkCursor.read(reader),
     acked: streamSequence.read(reader),
     time: shardTime(reader.varint()),
     records: reader.list(decodeStreamRecord),

@@ -145,7 +145,7 @@ export class Feeder {
     const common = lastCommon(copy, resume);
     // ⚑ split-is-no-common-past
     if (common === undefined || common < copy.splitAt) return false;
-    const complete = resume.position === walkEnd;
+    const complete = resume.cursor === walkEnd;
     const diverged = common < resume.last;
     if (diverged && !complete) return false;
     const from = diverged && resume.staged > common ? resume.staged : common;
@@ -153,7 +153,7 @@ export class Feeder {
     if (next === undefined) return false;
     progress.streamFrom(from, next);
     progress.resumesFrom = common;
-    progress.walkFrom(resume.position);
+    progress.walkFrom(resume.cursor);
     if (diverged) {
       progress.state = "rewinding";
       progress.abandoned = resume.last;

@@ -19,9 +19,9 @@ export class KeptItems {
 
   /** Names that arrived. */
   add({ from, to, items }: Kept, now: Instant): void {
-    const byPosition = new Map(items.map((item) => [item.position, item]));
-    const isKnown: IsKnown = (position, version, expiresAt) => {
-      const item = byPosition.get(position);
+    const byHash = new Map(items.map((item) => [item.hash, item]));
+    const isKnown: IsKnown = (hash, version, expiresAt) => {
+      const item = byHash.get(hash);
       // ⚑ kept-item-is-the-same
       return item?.version === version && item.expiresAt === expiresAt;
     };
@@ -29,11 +29,11 @@ export class KeptItems {
     this.#until = after(now, patienceMs);
   }
 
-  /** The range at a position; "awaited" while it may still come, undefined if it will not. */
-  at(position: number, now: Instant): KnownRange | "awaited" | undefined {
-    while (this.#ranges[0] !== undefined && this.#ranges[0].to <= position) this.#ranges.shift();
+  /** The range at a hash; "awaited" while it may still come, undefined if it will not. */
+  at(hash: number, now: Instant): KnownRange | "awaited" | undefined {
+    while (this.#ranges[0] !== undefined && this.#ranges[0].to <= hash) this.#ranges.shift();
     const [next] = this.#ranges;
-    if (next !== undefined && next.from <= position) return next;
+    if (next !== undefined && next.from <= hash) return next;
     return now < this.#until ? "awaited" : undefined;
   }
 }

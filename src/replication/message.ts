@@ -62,13 +62,13 @@ export type Ack = MessageHead & {
   readonly sequence: Sequence;
   /** Received and set aside by a rewinding copy; for flow control only, promises nothing. */
   readonly staged: Sequence;
-  /** The copy's position in its walk; `walkEnd` when it is complete. */
-  readonly position: number;
+  /** The copy's cursor in its walk; `walkEnd` when it is complete. */
+  readonly cursor: number;
 };
 
 const head = messageHead.fields;
 const time = counter<ShardTime>();
-export const walkPosition = within(0, walkEnd);
+export const walkCursor = within(0, walkEnd);
 
 /** A key that a rewinding copy asks for. */
 const rewindName = struct({
@@ -86,7 +86,7 @@ export const rareMessage = union(
       ...head,
       lineage,
       last: streamSequence,
-      position: walkPosition,
+      cursor: walkCursor,
       /** While rewinding: how much of the stream is set aside, to continue from there; else 0. */
       staged: streamSequence,
       /** The copy cannot continue from its position (log too short, staging too large). */
@@ -128,23 +128,23 @@ export const rareMessage = union(
       total: counter(),
       bytes,
     }),
-    /** Primary → copy: the items at positions [from, to), read at this point of the stream. */
+    /** Primary → copy: the items at hashes [from, to), read at this point of the stream. */
     chunk: struct({
       ...head,
       at: streamSequence,
-      from: walkPosition,
-      to: walkPosition,
+      from: walkCursor,
+      to: walkCursor,
       time,
       items: list(itemCopy),
     }),
-    /** Copy → primary: its items at positions [from, to) from before the catch-up. */
+    /** Copy → primary: its items at hashes [from, to) from before the catch-up. */
     kept: struct({
       ...head,
-      from: walkPosition,
-      to: walkPosition,
+      from: walkCursor,
+      to: walkCursor,
       items: list(
         struct({
-          position: bits32,
+          hash: bits32,
           version: counter<Sequence>(),
           expiresAt: double<ShardTime>(),
         }),
@@ -154,11 +154,11 @@ export const rareMessage = union(
     changes: struct({
       ...head,
       at: streamSequence,
-      from: walkPosition,
-      to: walkPosition,
+      from: walkCursor,
+      to: walkCursor,
       time,
       items: list(itemCopy),
-      /** Positions of the items that the copy keeps. */
+      /** Hashes of the items that the copy keeps. */
       kept: list(bits32),
     }),
     /**

@@ -349,10 +349,10 @@ export class Primary {
   }
 
   /** Sends everything, once the copy is in no set that could promote it (PROTOCOL §6.5). */
-  #catchUpInFull(progress: CopyProgress, { position, last }: Resume, now: Instant): void {
+  #catchUpInFull(progress: CopyProgress, { cursor, last }: Resume, now: Instant): void {
     this.#inSync.dropCandidate(progress.member);
     if (!this.#inSync.mayBePromoted(progress.member)) {
-      this.#feeder.beginFull(progress, position === walkEnd && last > noSequence, now);
+      this.#feeder.beginFull(progress, cursor === walkEnd && last > noSequence, now);
       return;
     }
     progress.state = "waiting-for-removal";

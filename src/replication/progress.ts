@@ -34,8 +34,8 @@ export class CopyProgress {
   resumesFrom: Sequence;
   /** The last record of a rewinding copy; only its own lineage has it. */
   abandoned: Sequence = noSequence;
-  /** The copy's position in its walk; `walkEnd` = it is complete. */
-  position = 0;
+  /** The copy's cursor in its walk; `walkEnd` = it is complete. */
+  cursor = 0;
   /** Absolute log index of the next record to send. */
   next = 0;
   /** The last record sent, which the next one follows. */
@@ -48,9 +48,9 @@ export class CopyProgress {
   directUntil: Instant = longAgo;
   /** How far the walk was sent. */
   walkSent = walkEnd;
-  /** Positions of items to send before the walk reaches them, hottest first. */
+  /** Hashes of items to send before the walk reaches them, hottest first. */
   hottest: readonly number[] = [];
-  /** Positions of which that has happened since the copy last said where it stands. */
+  /** Hashes of which that has happened since the copy last said where it stands. */
   readonly sentAhead = new Set<number>();
   /** The items that the copy kept from before the walk; undefined = it began empty. */
   kept: KeptItems | undefined;
@@ -77,7 +77,7 @@ export class CopyProgress {
 
   /** Whether the copy holds every item, so that its acks count. */
   get complete(): boolean {
-    return this.position === walkEnd;
+    return this.cursor === walkEnd;
   }
 
   /** Chunks of the walk in flight. */
@@ -95,21 +95,21 @@ export class CopyProgress {
     return this.relayed > this.received;
   }
 
-  /** Begins to send the walk from a position. */
-  walkFrom(position: number): void {
-    this.position = position;
-    this.walkSent = position;
+  /** Begins to send the walk from a cursor. */
+  walkFrom(cursor: number): void {
+    this.cursor = cursor;
+    this.walkSent = cursor;
     this.kept = undefined;
     this.#chunks = [];
     // Some of it may have been lost.
     // ⚑ sent-ahead-may-be-lost
     this.sentAhead.clear();
-    if (position > 0) return;
+    if (cursor > 0) return;
     this.itemsWalked = 0;
     this.bytesWalked = 0;
   }
 
-  /** @param to the position where the chunk ends */
+  /** @param to the cursor where the chunk ends */
   noteChunkSent(to: number): void {
     this.walkSent = to;
     this.#chunks.push(to);
@@ -135,16 +135,15 @@ export class CopyProgress {
 
   noteAck(ack: Ack, now: Instant): void {
     const received = Math.max(ack.sequence, ack.staged) as Sequence;
-    const moved =
-      ack.sequence > this.acked || received > this.received || ack.position > this.position;
+    const moved = ack.sequence > this.acked || received > this.received || ack.cursor > this.cursor;
     this.noteHeard(now, moved);
     if (ack.sequence > this.acked) this.acked = ack.sequence;
     if (ack.sequence > this.resumesFrom) this.resumesFrom = ack.sequence;
     if (received > this.received) this.received = received;
-    if (ack.position > this.position) this.position = ack.position;
+    if (ack.cursor > this.cursor) this.cursor = ack.cursor;
     // Nothing is left to walk, and the list may be long.
-    if (this.position === walkEnd && this.sentAhead.size > 0) this.sentAhead.clear();
-    if (this.#chunks.length > 0) this.#chunks = this.#chunks.filter((to) => to > this.position);
+    if (this.cursor === walkEnd && this.sentAhead.size > 0) this.sentAhead.clear();
+    if (this.#chunks.length > 0) this.#chunks = this.#chunks.filter((to) => to > this.cursor);
     const inFlight = this.#inFlight;
     while (inFlight.length > 0 && inFlight.at(0) <= this.received) {
       this.inFlightBytes -= inFlight.at(1);

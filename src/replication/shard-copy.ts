@@ -15,7 +15,7 @@ import { ShardClock } from "./shard-clock.js";
 /** The latest records that a new shard keeps for those who follow the changes. */
 const inheritedRecordsMax = 1024;
 
-/** A copy of a shard. `position` = `walkEnd` when it is complete. */
+/** A copy of a shard. `cursor` = `walkEnd` when it is complete. */
 export class ShardCopy {
   readonly self: Member;
   readonly store: ShardStore;
@@ -23,7 +23,7 @@ export class ShardCopy {
   readonly clock = new ShardClock();
   lineage: Lineage = [];
   last: Sequence = noSequence;
-  position = 0;
+  cursor = 0;
   /** Below this the log does not name every changed key: no rewind goes further back. */
   namesFrom: Sequence = noSequence;
   /** Every copy that may be promoted has everything up to here; never falls. */
@@ -54,7 +54,7 @@ export class ShardCopy {
 
   /** Whether it holds every item of its sequence. */
   get complete(): boolean {
-    return this.position === walkEnd;
+    return this.cursor === walkEnd;
   }
 
   /** The epoch of its last records, if this process led it and no later one is known. */
@@ -112,17 +112,17 @@ export class ShardCopy {
   /** Begins as a part of a copy whose shard was split, at the same position. */
   inherit(from: ShardCopy): void {
     this.clock.follow(from.clock);
-    this.startAt(from.lineage, from.last, from.position);
+    this.startAt(from.lineage, from.last, from.cursor);
     this.log.follow(from.log, inheritedRecordsMax);
     this.splitAt = from.splitAt;
   }
 
   /** Starts from the data installed into the store. */
-  startAt(lineage: Lineage, last: Sequence, position: number): void {
+  startAt(lineage: Lineage, last: Sequence, cursor: number): void {
     this.log.reset(last);
     this.lineage = lineage;
     this.last = last;
-    this.position = position;
+    this.cursor = cursor;
     this.namesFrom = last;
   }
 
@@ -143,10 +143,10 @@ export class ShardCopy {
     this.sweepable = noSequence;
   }
 
-  /** The walk has reached a position; at its end the copy is complete. */
-  walkedTo(position: number): void {
-    this.position = position;
-    if (position < walkEnd) return;
+  /** The walk has reached a cursor; at its end the copy is complete. */
+  walkedTo(cursor: number): void {
+    this.cursor = cursor;
+    if (cursor < walkEnd) return;
     this.namesFrom = this.last;
     this.store.complete(this.last);
   }

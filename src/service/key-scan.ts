@@ -1,4 +1,4 @@
-// Lists the keys of a namespace, some at a time. A cursor is a slot and a position in the walk
+// Lists the keys of a namespace, some at a time. A cursor is a slot and a hash in the walk
 // order of its shard, so it stays valid whatever moves. When a shard has been split, the part
 // behind the cut is listed again: a key may come twice, but none is missed. Several shards are
 // asked at once where one is not enough for a page.
@@ -142,9 +142,9 @@ class Page {
   readonly #begun: Instant;
   readonly #looks: number;
   readonly #entries: ScanReply["found"][number][] = [];
-  /** Everything before this slot, and before this position in its shard, is in the answer. */
+  /** Everything before this slot, and before this hash in its shard, is in the answer. */
   #slot: number;
-  #position: number;
+  #hash: number;
   /** By the slot from which each was asked; undefined = the answer is on its way. */
   readonly #replies = new Map<number, ScanReply | CacheError | undefined>();
   #looked = 0;
@@ -161,7 +161,7 @@ class Page {
     this.#begun = options.clock.now();
     this.#looks = Math.min(limits.scanLooksMax, Math.max(count, looksMin));
     this.#slot = Math.floor(cursor / walkEnd);
-    this.#position = cursor % walkEnd;
+    this.#hash = cursor % walkEnd;
   }
 
   /** Takes the answers that are there, in the order of the slots, and asks for more. */
@@ -185,7 +185,7 @@ class Page {
       this.#looked >= request.count &&
       this.#options.clock.now() - this.#begun > scanMs;
     if (this.#entries.length >= request.count || isLong) {
-      return this.#end({ found: this.#entries, cursor: slot * walkEnd + this.#position });
+      return this.#end({ found: this.#entries, cursor: slot * walkEnd + this.#hash });
     }
     if (reply !== undefined) return this.#take(reply);
     this.#askFrom(slot);
@@ -197,8 +197,8 @@ class Page {
     if (reply instanceof CacheError) return this.#end(reply);
     for (const one of reply.found) this.#entries.push(one);
     this.#looked += this.#looks;
-    if (reply.position < walkEnd) {
-      this.#position = reply.position;
+    if (reply.cursor < walkEnd) {
+      this.#hash = reply.cursor;
       return true;
     }
     this.#ended++;
@@ -210,9 +210,9 @@ class Page {
     return true;
   }
 
-  #move(slot: number, position: number): void {
+  #move(slot: number, hash: number): void {
     this.#slot = slot;
-    this.#position = position;
+    this.#hash = hash;
   }
 
   #end(answer: ScannedKeys | CacheError): false {
@@ -224,10 +224,10 @@ class Page {
   /** Asks the shard of a slot and some behind it, unless they were asked already. */
   #askFrom(first: number): void {
     const { shards, slotTable } = this.#options.map();
-    let position = this.#position;
+    let hash = this.#hash;
     for (let at = first, left = this.#width; at < slotCount && left > 0; left--) {
-      if (!this.#replies.has(at)) this.#ask(at, position);
-      position = 0;
+      if (!this.#replies.has(at)) this.#ask(at, hash);
+      hash = 0;
       const next = (shards[slotTable[at] ?? -1]?.slots.hi ?? slotCount) + 1;
       at = this.#included(next);
     }
@@ -246,9 +246,9 @@ class Page {
     return at;
   }
 
-  #ask(at: number, position: number): void {
+  #ask(at: number, hash: number): void {
     const { namespace, prefix, pattern, headBytes, past, readMode } = this.#call.request;
-    const range = { slot: slot(at), position, looks: this.#looks };
+    const range = { slot: slot(at), cursor: hash, looks: this.#looks };
     const what = { namespace, prefix, pattern, headBytes, readMode };
     const request = { kind: "scan", ...what, ...range } as const;
     const options = { deadline: this.#call.deadline, mayForward: true, epoch: 0, past };

@@ -36,23 +36,23 @@ function itemsOf(store: ShardStore): ItemCopy[] {
 
 class Joiner {
   readonly store = emptyStore();
-  position = 0;
+  hash = 0;
 
   constructor(world: ShardWorld) {
     this.store.importTables(new Uint8Array(world.primary.exportTables()));
   }
 
   chunk(world: ShardWorld, bytes: number): void {
-    if (this.position === walkEnd) return;
-    const chunk = world.primary.walk(this.position, bytes);
-    expect(chunk.to).toBeGreaterThan(this.position);
+    if (this.hash === walkEnd) return;
+    const chunk = world.primary.walk(this.hash, bytes);
+    expect(chunk.to).toBeGreaterThan(this.hash);
     expect(chunk.done).toBe(chunk.to === walkEnd);
     for (const item of chunk.items) {
-      const at = this.store.positionOf(item);
-      expect(at >= this.position && at < chunk.to, "items of a chunk lie within it").toBe(true);
+      const at = this.store.hashOf(item);
+      expect(at >= this.hash && at < chunk.to, "items of a chunk lie within it").toBe(true);
       this.store.seed(sent(item));
     }
-    this.position = chunk.to;
+    this.hash = chunk.to;
     this.store.checkInvariants();
   }
 }
@@ -87,7 +87,7 @@ describe("a walk", () => {
           if (index % (every + 1) === 0) joiner?.chunk(world, bytes);
         }
         joiner ??= new Joiner(world);
-        while (joiner.position < walkEnd) joiner.chunk(world, bytes);
+        while (joiner.hash < walkEnd) joiner.chunk(world, bytes);
         const now = shardTime(world.now);
         expect(joiner.store.digest(now)).toBe(world.primary.digest(now));
       }),
@@ -109,7 +109,7 @@ describe("a walk", () => {
           const whole = itemsOf(world.primary);
           const part = itemsOf(joiner.store);
           expect(whole).toEqual(expect.arrayContaining([...part]));
-          const below = (one: ItemCopy) => joiner.store.positionOf(one) < joiner.position;
+          const below = (one: ItemCopy) => joiner.store.hashOf(one) < joiner.hash;
           expect(part.filter(below)).toEqual(whole.filter(below));
         }
       }),

@@ -283,8 +283,8 @@ describe("a copy that was filled by a walk", () => {
     copy.store.importTables(from.store.exportTables());
     copy.last = from.last;
     copy.now = from.now;
-    for (const position of from.store.hottest(hottest)) {
-      for (const item of from.store.copiesAt(position)) copy.store.seed(item);
+    for (const hash of from.store.hottest(hottest)) {
+      for (const item of from.store.copiesAt(hash)) copy.store.seed(item);
     }
     for (const item of from.store.walk(0, 1e9).items) copy.store.seed(item);
     copy.store.checkInvariants();

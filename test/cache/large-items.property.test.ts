@@ -62,7 +62,7 @@ class World {
   check(): void {
     this.arena.checkInvariants();
     for (const [item, { key, fields }] of this.items) {
-      expect(this.layout.position(item)).toBe(hashRange(key, 0, key.length, seed));
+      expect(this.layout.computeHash(item)).toBe(hashRange(key, 0, key.length, seed));
       expect(this.layout.matches(item, 1, key, 0)).toBe(true);
       const actual = this.layout.fields(item);
       expect(isEqual(actual.value, fields.value) && isEqual(this.layout.key(item), key)).toBe(true);

@@ -411,7 +411,7 @@ export class ShardWorld {
       const id = this.#nextNamespace++;
       const buckets = keyNames.map((key) => {
         const name = { namespace: namespaceId(id), key: utf8(key) };
-        return this.primary.positionOf(name) % smallLimits.keyStampBuckets;
+        return this.primary.hashOf(name) % smallLimits.keyStampBuckets;
       });
       if (new Set([...this.#buckets, ...buckets]).size < this.#buckets.size + buckets.length) {
         continue;

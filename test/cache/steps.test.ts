@@ -102,7 +102,7 @@ describe("a step", () => {
 });
 
 describe("a scan", () => {
-  it("finds live keys by prefix and pattern, in steps that go on from a position", () => {
+  it("finds live keys by prefix and pattern, in steps that go on from a hash", () => {
     const shard = shardWith();
     for (let i = 0; i < 300; i++) shard.send(setRequest(`user:${i}`, `v${i}`));
     for (let i = 0; i < 300; i++) shard.send(setRequest(`page:${i}`, "v", { ttl: 10 }));

@@ -1,4 +1,4 @@
-// Footprints, positions, table exports, digests, and the engine that owns the stores.
+// Footprints, hashes, table exports, digests, and the engine that owns the stores.
 import fc from "fast-check";
 import "../model/fixed-seed.js";
 import { describe, expect, it } from "vitest";
@@ -55,17 +55,17 @@ describe("the footprint", () => {
   });
 });
 
-describe("positions", () => {
+describe("hashes", () => {
   const lone = new LoneShard();
-  const positionOf = (key: string, namespace = 7) =>
-    lone.store.positionOf({ namespace: namespaceId(namespace), key: utf8(key) });
+  const hashOf = (key: string, namespace = 7) =>
+    lone.store.hashOf({ namespace: namespaceId(namespace), key: utf8(key) });
 
   it("are unsigned integers that depend on key and namespace", () => {
-    expect(positionOf("a")).toBe(positionOf("a"));
-    expect(positionOf("a")).not.toBe(positionOf("b"));
-    expect(positionOf("a")).not.toBe(positionOf("a", 8));
-    expect(positionOf("a", 7)).not.toBe(positionOf("a", 7 + 2 ** 32));
-    const many = Array.from({ length: 2000 }, (_, i) => positionOf(`key ${i}`));
+    expect(hashOf("a")).toBe(hashOf("a"));
+    expect(hashOf("a")).not.toBe(hashOf("b"));
+    expect(hashOf("a")).not.toBe(hashOf("a", 8));
+    expect(hashOf("a", 7)).not.toBe(hashOf("a", 7 + 2 ** 32));
+    const many = Array.from({ length: 2000 }, (_, i) => hashOf(`key ${i}`));
     expect(many.every((at) => Number.isInteger(at) && at >= 0 && at < walkEnd)).toBe(true);
     expect(new Set(many.map((at) => at >>> 26)).size).toBe(64);
   });
@@ -74,15 +74,15 @@ describe("positions", () => {
     const seen = new Map<number, string>();
     let pair: [string, string] | undefined;
     for (let i = 0; pair === undefined; i++) {
-      const other = seen.get(positionOf(`${i}`));
+      const other = seen.get(hashOf(`${i}`));
       if (other !== undefined) pair = [other, `${i}`];
-      seen.set(positionOf(`${i}`), `${i}`);
+      seen.set(hashOf(`${i}`), `${i}`);
     }
     for (const key of pair) lone.send(setRequest(key, key));
     expect(pair.map((key) => lone.read(key)?.value)).toEqual(pair);
     const chunk = lone.store.walk(0, 1);
     expect(chunk.items).toHaveLength(2);
-    expect(chunk.to).toBe(positionOf(pair[0]) + 1);
+    expect(chunk.to).toBe(hashOf(pair[0]) + 1);
     lone.send(deleteRequest(pair[0]));
     expect(pair.map((key) => lone.read(key)?.value)).toEqual([undefined, pair[1]]);
   });

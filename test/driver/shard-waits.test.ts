@@ -28,7 +28,7 @@ function shard() {
     }
     return true;
   };
-  const store = { positionOf: () => 7, resolve: () => ({ id: namespaceId(1) }) as never };
+  const store = { hashOf: () => 7, resolve: () => ({ id: namespaceId(1) }) as never };
   const waits = new ShardWaits({ store, waiters: new LoadWaiters(), mayServe: () => true, run });
   const ask = (name: string, waitedMs = 0): void => {
     const identity = { clientId: clientId(name), requestSeq: 1, ackedUpTo: 0 };

@@ -69,7 +69,7 @@ const dedupe = (): fc.Arbitrary<Dedupe | undefined> =>
     { nil: undefined },
   );
 
-const position = () => fc.nat(2 ** 32 - 1);
+const hash = () => fc.nat(2 ** 32 - 1);
 const kind = <K extends DataRecord["kind"]>(name: K) => fc.constant(name);
 
 const group = {
@@ -138,8 +138,8 @@ export function anyRecord(): fc.Arbitrary<DataRecord> {
     fc.record({ kind: kind("distrust"), namespaces: fc.array(namespace(), { maxLength: 5 }) }),
     fc.record({ kind: kind("tag-floor"), namespace: namespace(), tag: tag(), floor: stamp() }),
     fc.record({ kind: kind("time"), now: time() }),
-    fc.record({ kind: kind("lease"), position: position(), from: time(), until: time() }),
-    fc.record({ kind: kind("lease-end"), position: position() }),
+    fc.record({ kind: kind("lease"), hash: hash(), from: time(), until: time() }),
+    fc.record({ kind: kind("lease-end"), hash: hash() }),
     fc.record({ kind: kind("leases-end") }),
     fc.record({ kind: kind("group"), ...group }),
     fc.record({

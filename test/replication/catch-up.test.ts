@@ -109,16 +109,16 @@ describe("a joining copy", () => {
     const world = filled();
     world.start("n2");
     let chunks = 0;
-    const positions: number[] = [];
+    const cursors: number[] = [];
     world.onSend = (_from, _to, message) => {
-      if (message.kind === "resume") positions.push(message.position);
+      if (message.kind === "resume") cursors.push(message.cursor);
       return message.kind !== "chunk" || ++chunks % 5 !== 4;
     };
     world.join("n2");
     world.run(6000);
     expectEqual(world, "n2");
     expect(count(world, "snapshot-begun")).toBe(1);
-    expect(positions.some((position) => position > 0 && position < 2 ** 32)).toBe(true);
+    expect(cursors.some((cursor) => cursor > 0 && cursor < 2 ** 32)).toBe(true);
   });
 
   it("notices the loss of the last chunk though nothing follows it", () => {

@@ -66,8 +66,8 @@ const messages: readonly ReplicationMessage[] = [
     acked: at,
     time: shardTime(44),
   },
-  { kind: "ack", ...head, sequence: at, staged: at, position: 2 ** 32 },
-  { kind: "resume", ...head, lineage, last: at, position: 17, staged: sequence(0), full: true },
+  { kind: "ack", ...head, sequence: at, staged: at, cursor: 2 ** 32 },
+  { kind: "resume", ...head, lineage, last: at, cursor: 17, staged: sequence(0), full: true },
   { kind: "diverged", ...head, common: at },
   {
     kind: "rewind-fetch",

@@ -68,7 +68,7 @@ describe("an ack", () => {
     round: 1,
     sequence: world.primary.replica.last(),
     staged: sequence(0),
-    position: 2 ** 32,
+    cursor: 2 ** 32,
     ...more,
   });
 

@@ -29,7 +29,7 @@ const template = {
   pendingOp: undefined,
 };
 
-type Item = { readonly key: Uint8Array; readonly slot: number; readonly position: number };
+type Item = { readonly key: Uint8Array; readonly slot: number; readonly hash: number };
 
 /** Shards with some keys, whose answers come when the test wants, or at once. */
 class Shards {
@@ -50,7 +50,7 @@ class Shards {
     this.#mapStarts = this.#starts;
     this.items = Array.from({ length: keys }, (_, at) => {
       const key = Buffer.from(`key:${at}`);
-      return { key, slot: slotOf(key), position: this.random.between(0, walkEnd - 1) };
+      return { key, slot: slotOf(key), hash: this.random.between(0, walkEnd - 1) };
     });
   }
 
@@ -88,11 +88,11 @@ class Shards {
     const slots = { lo: this.#starts[place - 1] ?? 0, hi: (this.#starts[place] ?? slotCount) - 1 };
     const left = this.items
       .filter((one) => one.slot >= slots.lo && one.slot <= slots.hi)
-      .filter(({ position }) => position >= request.position)
-      .sort((a, b) => a.position - b.position);
+      .filter(({ hash }) => hash >= request.cursor)
+      .sort((a, b) => a.hash - b.hash);
     const entries = left.slice(0, request.looks).map(({ key }) => ({ key, head: nothing }));
-    const position = left[request.looks]?.position ?? walkEnd;
-    return { kind: "scan", found: entries, position, slots, fence: undefined };
+    const cursor = left[request.looks]?.hash ?? walkEnd;
+    return { kind: "scan", found: entries, cursor, slots, fence: undefined };
   }
 }
 

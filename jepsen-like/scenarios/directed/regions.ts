@@ -257,7 +257,7 @@ const namedCopies: Directed = {
 function readsOf(key: string): readonly DataRequest[] {
   const [namespace, name] = ["strict", utf8(key)];
   const step = { call: utf8(`read ${key}`), isRead: true };
-  const page = { position: 0, prefix: name, pattern: utf8(""), looks: 1000, headBytes: 0 };
+  const page = { cursor: 0, prefix: name, pattern: utf8(""), looks: 1000, headBytes: 0 };
   return [
     { kind: "get", namespace, key: name, readMode: undefined },
     { kind: "step", namespace, key: name, ...step, writeConcern: undefined, identity: undefined },

@@ -183,7 +183,7 @@ const scans: Directed = {
   script(stage) {
     readUnacked(stage, (a) => {
       const nothing = new Uint8Array(0);
-      const where = { slot: slotOf(utf8(a)), position: 0, prefix: utf8(a), pattern: nothing };
+      const where = { slot: slotOf(utf8(a)), cursor: 0, prefix: utf8(a), pattern: nothing };
       return { kind: "scan", namespace: "strict", looks: walkEnd, headBytes: 0, ...where };
     });
   },

@@ -4,8 +4,8 @@ import type { Handle } from "../order/item-access.js";
 
 /** Called rarely, since every answer may miss the processor's cache. */
 export interface IndexedItems {
-  /** The position of its key in the walk order: an unsigned 32-bit integer. */
-  position(item: Handle): number;
+  /** The hash of its key: an unsigned 32-bit integer. */
+  computeHash(item: Handle): number;
   /** When it may be removed, in milliseconds of shard time: expiry and grace; 0 = never. */
   endsAt(item: Handle): number;
 }

@@ -67,9 +67,9 @@ export class SegmentTable {
     return this.records[segment]! & 31;
   }
 
-  /** The 16 bits of a position that follow the segment's common prefix. */
-  tagOf(segment: number, position: number): number {
-    return (position << this.records[segment]!) >>> 16;
+  /** The 16 bits of a hash that follow the segment's common prefix. */
+  tagOf(segment: number, hash: number): number {
+    return (hash << this.records[segment]!) >>> 16;
   }
 
   /** The slot where an item belongs. It is there, or in one of the next slots, without a gap. */

@@ -1,5 +1,5 @@
-// The items within a segment of the index. They are ordered by position, with gaps, so that a
-// look-up begins where the position would be if all were spread evenly. Source: Amble, Knuth,
+// The items within a segment of the index. They are ordered by hash, with gaps, so that a
+// look-up begins where the hash would be if all were spread evenly. Source: Amble, Knuth,
 // "Ordered hash tables" (1974). Hot path: bench:engine.
 
 import { assert } from "../../base/assert.js";
@@ -11,7 +11,7 @@ import { pageSlots } from "./slot-pages.js";
 
 /** The load at which a segment gets another page. */
 const loadMost = 0.92;
-/** A segment with more pages than this could not be split, since its positions are too close. */
+/** A segment with more pages than this could not be split, since its hashes are too close. */
 const pagesMax = 13;
 /** A shrinking segment checks its number of pages after this many items. */
 const sizeStep = 32;
@@ -160,7 +160,7 @@ export class IndexSegments {
   }
 
   /**
-   * Adds the items from position `from` on to `out`, in the order of positions, until it has `max`
+   * Adds the items from hash `from` on to `out`, in the order of hashes, until it has `max`
    * and all items of the last tag. Returns the tag to continue from, or -1 at the end.
    */
   collect(segment: number, from: number, out: Handle[], max: number): number {
@@ -175,7 +175,7 @@ export class IndexSegments {
       const item = region[at + 1]!;
       const tag = region[at]! >>> 16;
       if (item === none || tag < first) continue;
-      if (tag === first && this.#items.position(item) < from) continue;
+      if (tag === first && this.#items.computeHash(item) < from) continue;
       if (out.length >= max && tag !== before) return tag;
       equals = tag === before ? equals + 1 : 0;
       before = tag;
@@ -249,7 +249,10 @@ export class IndexSegments {
       }
       size++;
       const home = table.home(segment, tag);
-      assert(tag === table.tagOf(segment, this.#items.position(item)), "a slot has its item's tag");
+      assert(
+        tag === table.tagOf(segment, this.#items.computeHash(item)),
+        "a slot has its item's tag",
+      );
       assert(tag >= before, "slots are ordered by tag");
       assert(home <= slot && home > gap, "no gap before an item");
       before = tag;
@@ -324,7 +327,7 @@ export class IndexSegments {
     for (let at = 2 * from; at < 2 * to; at += 2) {
       const item = moving[at + 1]!;
       const column = moving[at]! & columnMax;
-      const tag = this.table.tagOf(segment, this.#items.position(item));
+      const tag = this.table.tagOf(segment, this.#items.computeHash(item));
       let cursor = at;
       // Only entries that had equal tags can be out of order.
       for (; cursor > 2 * from && moving[cursor - 2]! >>> 16 > tag; cursor -= 2) {
@@ -339,10 +342,10 @@ export class IndexSegments {
   /** Moves the last item of `out` to its place among the `equals` items before it. */
   #sink(out: Handle[], equals: number): void {
     const item = out[out.length - 1]!;
-    const position = this.#items.position(item);
+    const hash = this.#items.computeHash(item);
     let at = out.length - 1;
     const least = at - equals;
-    for (; at > least && this.#items.position(out[at - 1]!) > position; at--) {
+    for (; at > least && this.#items.computeHash(out[at - 1]!) > hash; at--) {
       out[at] = out[at - 1]!;
     }
     out[at] = item;

@@ -35,7 +35,7 @@ export class TagChanges {
     this.#rows[row + 3] = after;
   }
 
-  /** The change at a position, counted from the oldest; undefined outside. */
+  /** The change at an index, counted from the oldest; undefined outside. */
   at(index: number): TagChange | undefined {
     if (index < 0 || index >= this.#length) return undefined;
     const row = this.#rowAt(index);

@@ -13,9 +13,9 @@ import { type Handle, none } from "../order/item-access.js";
 import type { ShardState } from "../shard-state.js";
 import { expiresAt } from "./ttl.js";
 
-/** A key's position and present item. */
+/** A key's hash and present item. */
 export type Target = {
-  readonly position: number;
+  readonly hash: number;
   /** The present item, even if dead or expired, since its memory becomes free. */
   readonly present: Handle;
   /** The same if a read would hit it, otherwise none. */
@@ -52,16 +52,16 @@ export class Decision {
 
   target(key: Uint8Array): Target {
     const { state, namespace } = this;
-    const position = hash32(key, namespace.seed);
-    const present = state.find(namespace, key, position);
+    const hash = hash32(key, namespace.seed);
+    const present = state.find(namespace, key, hash);
     const live = present !== none && state.isLive(namespace, present, this.now) ? present : none;
-    return { position, present, live };
+    return { hash, present, live };
   }
 
   /** @param jitterPct undefined = the namespace's */
-  expiry({ position }: Target, ttl: TtlChoice, jitterPct?: number): ShardTime {
+  expiry({ hash }: Target, ttl: TtlChoice, jitterPct?: number): ShardTime {
     const { now, last } = this;
-    return expiresAt({ ttl, jitterPct, config: this.namespace.config, now, position, last });
+    return expiresAt({ ttl, jitterPct, config: this.namespace.config, now, hash, last });
   }
 
   /** Whether the answer waits for every in-sync copy, by the effective write concern. */
@@ -119,8 +119,8 @@ export class Decision {
     };
   }
 
-  revealedByMiss({ position, present }: Target): Sequence {
-    return this.state.revealedByMiss(this.namespace, position, present);
+  revealedByMiss({ hash, present }: Target): Sequence {
+    return this.state.revealedByMiss(this.namespace, hash, present);
   }
 
   /**

@@ -22,11 +22,11 @@ const overtaken: MutationOutcome = { ...done, status: "CONDITION_NOT_MET" };
  */
 export function decideFill(decision: Decision, target: Target, request: FillRequest): Evaluation {
   const { state, namespace } = decision;
-  const { position } = target;
-  const lease = state.leases.at(position);
+  const { hash } = target;
+  const lease = state.leases.at(hash);
   // ⚑ fill-needs-load-lease
   if (lease?.stamp !== request.lease) return decision.notMet(target, false);
-  const records = [{ kind: "lease-end", position } as const];
+  const records = [{ kind: "lease-end", hash } as const];
   if (leavesNothing(request, namespace.config)) {
     // A caller that came after a change must not be told the state before it.
     const isLate = outdatedBy(decision, target, request.lease, request.tags) > 0;

@@ -36,14 +36,14 @@ export function decidePlain(
   const namespace = state.named(request.namespace);
   if (namespace === undefined || namespace.config.ttlGraceMs > 0) return false;
   if (checkKey(key) !== undefined || checkSet(request) !== undefined) return false;
-  const position = hash32(key, namespace.seed);
-  const present = state.find(namespace, key, position);
+  const hash = hash32(key, namespace.seed);
+  const present = state.find(namespace, key, hash);
   if (present !== none && isBound(state, namespace, present)) return false;
   const bytes = plainFootprint(key.length + value.length);
   if (namespace.budget.wanted !== nothing || bytes > namespace.itemBytesMax().bytes) return false;
   if (!fitsAsIs(state, namespace, bytes, present)) return false;
   const { config } = namespace;
-  const expiry = expiresAt({ ttl, jitterPct, config, now, position, last });
+  const expiry = expiresAt({ ttl, jitterPct, config, now, hash, last });
   record.namespace = namespace.id;
   record.key = key;
   record.value = value;

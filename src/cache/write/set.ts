@@ -68,11 +68,11 @@ export function decideSet(
 /** The last record after a load began that makes its value outdated; 0 when it may be stored. */
 export function outdatedBy(
   { state, namespace: { stamps, soft } }: Decision,
-  { position }: Target,
+  { hash }: Target,
   loadStamp: number,
   tags: readonly string[],
 ): number {
-  const deleted = state.keyStamps.at(position);
+  const deleted = state.keyStamps.at(hash);
   const softened = soft.of(loadStamp, tags)?.sequence ?? 0;
   return Math.max(loadStamp < deleted ? deleted : 0, stamps.tooLateFor(loadStamp, tags), softened);
 }

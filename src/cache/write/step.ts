@@ -318,10 +318,10 @@ class StepView implements StepItems {
     if (present === none) {
       this.#reveal(this.#decision.revealedByMiss(target));
       this.hasMissed = true;
-      namespace.countMiss(target.position, this.now);
+      namespace.countMiss(target.hash, this.now);
       return { key, target, item: undefined, kept: this.#plain(), change: undefined };
     }
-    namespace.countHit(present, target.position, this.now);
+    namespace.countHit(present, target.hash, this.now);
     const fields = state.items.fields(present);
     const { value, version, expiresAt: expires, stamp } = fields;
     if (fields.insync) this.#reveal(version);

@@ -13,8 +13,8 @@ export type ExpiryBasis = {
   readonly jitterPct: number | undefined;
   readonly config: StoredConfig;
   readonly now: ShardTime;
-  /** The key's position and the shard's last sequence determine the jitter. */
-  readonly position: number;
+  /** The key's hash and the shard's last sequence determine the jitter. */
+  readonly hash: number;
   readonly last: Sequence;
 };
 
@@ -24,7 +24,7 @@ export function expiresAt(basis: ExpiryBasis): ShardTime {
   if (ttl === 0) return 0 as ShardTime;
   const jitterPct = basis.jitterPct ?? basis.config.ttlJitterPct;
   // Hashing takes the low 32 bits of a number.
-  const drawn = mix32(basis.position ^ mix32(basis.last)) / 2 ** 32;
+  const drawn = mix32(basis.hash ^ mix32(basis.last)) / 2 ** 32;
   // The jitter only shortens, so that a requested limit holds.
   const shortened = ttl - Math.floor((ttl * jitterPct * drawn) / 100);
   return Math.max(1, Math.ceil(basis.now + Math.max(1, shortened))) as ShardTime;

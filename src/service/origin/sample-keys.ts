@@ -44,23 +44,23 @@ export function sampleKeys(
     running++;
     scan(shard.slots.lo, random.u32(), share, true);
   };
-  /** Looks at items from a position on, and once from the beginning if the end comes first. */
+  /** Looks at items from a cursor on, and once from the beginning if the end comes first. */
   const scan = (
     slot: (typeof shards)[0]["slots"]["lo"],
-    position: number,
+    cursor: number,
     left: number,
     mayWrap: boolean,
   ): void => {
     const query = { prefix: emptyBytes, pattern: emptyBytes, headBytes: 0 };
     const looks = left * looksPerKey;
-    const request = { kind: "scan", namespace, slot, position, looks, ...query } as const;
+    const request = { kind: "scan", namespace, slot, cursor, looks, ...query } as const;
     cache.execute(request, { deadline, mayForward: true, epoch: 0 }, (executed) => {
       const reply = executed.ok && executed.reply.kind === "scan" ? executed.reply : undefined;
       if (!executed.ok) failure ??= executed.error;
       const entries = reply?.found.slice(0, left) ?? [];
       for (const { key } of entries) keys.set(toHex(key), key);
       const missing = left - entries.length;
-      if (mayWrap && missing > 0 && reply !== undefined && reply.position >= walkEnd) {
+      if (mayWrap && missing > 0 && reply !== undefined && reply.cursor >= walkEnd) {
         scan(slot, 0, missing, false);
         return;
       }

@@ -169,7 +169,7 @@ const messages = {
     ...head,
     from: 0,
     to: 70_000,
-    items: [{ position: 0xfedc_ba98, version: sequence, expiresAt: 90_000.5 }],
+    items: [{ hash: 0xfedc_ba98, version: sequence, expiresAt: 90_000.5 }],
   },
   changes: {
     kind: "changes",

@@ -16,7 +16,7 @@ import { check, same } from "./check.js";
 import type { FuzzNode } from "./fuzz-node.js";
 
 type Copy = { readonly node: FuzzNode; readonly store: ShardStore };
-type Joining = Copy & { position: number };
+type Joining = Copy & { hash: number };
 
 const epochLength = 2 ** 32;
 
@@ -87,13 +87,13 @@ export class Copies {
     if (joining === undefined) {
       const store = this.#spare.engine.open(this.#shard);
       store.importTables(new Uint8Array(this.primary.exportTables()));
-      for (const position of this.primary.hottest(this.#random.between(0, 50))) {
-        for (const item of this.primary.copiesAt(position)) {
+      for (const hash of this.primary.hottest(this.#random.between(0, 50))) {
+        for (const item of this.primary.copiesAt(hash)) {
           this.#spare.follow(() => store.seed(itemOverTheWire(item)));
         }
       }
-      this.#joining = { node: this.#spare, store, position: 0 };
-    } else if (joining.position < walkEnd) {
+      this.#joining = { node: this.#spare, store, hash: 0 };
+    } else if (joining.hash < walkEnd) {
       this.#walk(joining);
     } else if (this.#random.chance(0.5)) {
       this.#drop(joining);
@@ -125,10 +125,10 @@ export class Copies {
   /** All items of the primary, chunk by chunk. */
   items(): ItemCopy[] {
     const items: ItemCopy[] = [];
-    for (let position = 0; position < walkEnd; ) {
-      const chunk = this.primary.walk(position, 1_000_000);
+    for (let hash = 0; hash < walkEnd; ) {
+      const chunk = this.primary.walk(hash, 1_000_000);
       items.push(...chunk.items);
-      position = chunk.to;
+      hash = chunk.to;
     }
     return items;
   }
@@ -139,7 +139,7 @@ export class Copies {
     const digest = this.primary.digest(now);
     for (const store of this.stores()) {
       store.checkInvariants();
-      if (store === this.#joining?.store && this.#joining.position < walkEnd) continue;
+      if (store === this.#joining?.store && this.#joining.hash < walkEnd) continue;
       same("a copy's digest", store.digest(now), digest);
     }
   }
@@ -152,14 +152,14 @@ export class Copies {
   }
 
   #walk(joining: Joining): void {
-    const chunk = this.primary.walk(joining.position, this.#random.between(0, 200_000));
-    check("a chunk of a walk goes further", chunk.to > joining.position);
+    const chunk = this.primary.walk(joining.hash, this.#random.between(0, 200_000));
+    check("a chunk of a walk goes further", chunk.to > joining.hash);
     for (const item of chunk.items) {
-      const at = joining.store.positionOf(item);
-      check("items of a chunk lie within it", at >= joining.position && at < chunk.to);
+      const at = joining.store.hashOf(item);
+      check("items of a chunk lie within it", at >= joining.hash && at < chunk.to);
       joining.node.follow(() => joining.store.seed(itemOverTheWire(item)));
     }
-    joining.position = chunk.to;
+    joining.hash = chunk.to;
     if (chunk.done && this.#random.chance(0.1)) this.compare();
   }
 

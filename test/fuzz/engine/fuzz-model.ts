@@ -31,8 +31,8 @@ export type FuzzLimits = {
 /** An item and the record that killed it. */
 export type DeadItem = NaiveItem & { readonly killedAt: number };
 
-/** The position of a key, which decides what deletes it shares a stamp with. */
-export type PositionOf = (namespace: number, key: string) => number;
+/** The hash of a key, which decides what deletes it shares a stamp with. */
+export type HashOf = (namespace: number, key: string) => number;
 
 export class FuzzModel implements RuledModel {
   readonly namespaces = new Map<string, FuzzNamespace>();
@@ -41,12 +41,12 @@ export class FuzzModel implements RuledModel {
   /** Killed, and perhaps not yet freed. */
   readonly dead = new Map<string, DeadItem>();
   readonly #deletes: Float64Array;
-  readonly #positionOf: PositionOf;
+  readonly #hashOf: HashOf;
 
-  constructor(limits: FuzzLimits, positionOf: PositionOf) {
+  constructor(limits: FuzzLimits, hashOf: HashOf) {
     this.dedupe = new NaiveDedupe(limits.dedupe);
     this.#deletes = new Float64Array(limits.keyStampBuckets);
-    this.#positionOf = positionOf;
+    this.#hashOf = hashOf;
   }
 
   get items(): NaiveItem[] {
@@ -178,7 +178,7 @@ export class FuzzModel implements RuledModel {
   }
 
   #bucketOf(namespace: number, key: string): number {
-    return this.#positionOf(namespace, key) % this.#deletes.length;
+    return this.#hashOf(namespace, key) % this.#deletes.length;
   }
 }
 

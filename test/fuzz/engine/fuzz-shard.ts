@@ -73,7 +73,7 @@ export class FuzzShard {
     this.#swarm = options.swarm;
     this.#requests = new RequestMaker(options.random, options.swarm);
     this.model = new FuzzModel(options.limits, (namespace, key) =>
-      copies.primary.positionOf(this.#nameOf(namespace, key)),
+      copies.primary.hashOf(this.#nameOf(namespace, key)),
     );
     this.#judge = new Judge(this.model, copies);
     for (const name of options.swarm.namespaces) this.#create(name);

@@ -1,4 +1,4 @@
-// The position of a key in a shard: its place in the index and in a walk.
+// The hash of a key, by which a shard finds its item and orders a walk.
 
 import { hash32, mix32 } from "../base/hash.js";
 import type { NamespaceId } from "../model/ids.js";
@@ -9,7 +9,7 @@ export function seedOf(namespace: NamespaceId): number {
   return mix32(low ^ mix32((namespace - low) / 2 ** 32));
 }
 
-/** The position of a key in the walk order: an unsigned 32-bit hash of namespace and key. */
-export function positionOf(namespace: NamespaceId, key: Uint8Array): number {
+/** An unsigned 32-bit hash of namespace and key. */
+export function hashOf(namespace: NamespaceId, key: Uint8Array): number {
   return hash32(key, seedOf(namespace));
 }

@@ -1,27 +1,27 @@
-// The index of positions under random operations, beside a map: it finds every item, a walk sees
+// The index of hashes under random operations, beside a map: it finds every item, a walk sees
 // what stays exactly once, and what expires comes up in bounded steps.
 import fc from "fast-check";
 import "../model/fixed-seed.js";
 import { describe, expect, it } from "vitest";
 import { Random } from "../../src/base/random.js";
-import { PositionIndex } from "../../src/cache/index/position-index.js";
+import { HashIndex } from "../../src/cache/index/hash-index.js";
 import type { Handle } from "../../src/cache/order/item-access.js";
 
 const hour = 3_600_000;
-const positions = 2 ** 32;
+const hashes = 2 ** 32;
 
-type Row = { position: number; expiresAt: number };
+type Row = { hash: number; expiresAt: number };
 
 /**
- * Where random positions lie: anywhere, or so near each other that tags and positions are equal.
+ * Where random hashes lie: anywhere, or so near each other that tags and hashes are equal.
  */
 type Spread = "all" | "near" | "one";
 
 /** An index, its items by handle, and a walk that goes on between other operations. */
 class World {
   readonly rows = new Map<Handle, Row>();
-  readonly index = new PositionIndex({
-    position: (item) => this.row(item).position,
+  readonly index = new HashIndex({
+    computeHash: (item) => this.row(item).hash,
     endsAt: (item) => this.row(item).expiresAt,
   });
   readonly #random: Random;
@@ -41,20 +41,20 @@ class World {
     return row;
   }
 
-  #position(spread: Spread): number {
+  #hash(spread: Spread): number {
     if (spread === "one") return 0x9234_5678;
     return spread === "near"
       ? 0xffff_0000 + this.#random.between(0, 3000)
-      : this.#random.between(0, positions - 1);
+      : this.#random.between(0, hashes - 1);
   }
 
   add(count: number, spread: Spread, ttl: number): void {
     for (let i = 0; i < count; i++) {
       const item = this.#next++;
-      const position = this.#position(spread);
+      const hash = this.#hash(spread);
       const expiresAt = ttl === 0 ? 0 : this.now + this.#random.between(1, ttl);
-      this.rows.set(item, { position, expiresAt });
-      this.index.add(position, item, expiresAt);
+      this.rows.set(item, { hash, expiresAt });
+      this.index.add(hash, item, expiresAt);
     }
   }
 
@@ -63,7 +63,7 @@ class World {
   }
 
   remove(item: Handle): void {
-    this.index.remove(this.row(item).position, item);
+    this.index.remove(this.row(item).hash, item);
     this.rows.delete(item);
     this.#staying.delete(item);
   }
@@ -72,7 +72,7 @@ class World {
     const to = this.#next++;
     const row = this.row(item);
     this.rows.set(to, row);
-    this.index.moved(row.position, item, to);
+    this.index.moved(row.hash, item, to);
     this.rows.delete(item);
     const seen = this.#staying.get(item);
     if (seen !== undefined) this.#staying.set(to, seen);
@@ -82,7 +82,7 @@ class World {
   touch(item: Handle, ttl: number): void {
     const row = this.row(item);
     row.expiresAt = ttl === 0 ? 0 : this.now + ttl;
-    this.index.expiresAt(row.position, item, row.expiresAt);
+    this.index.expiresAt(row.hash, item, row.expiresAt);
   }
 
   walk(steps: number): void {
@@ -95,16 +95,16 @@ class World {
       const to = this.index.range(this.#walked, out, max);
       let before = this.#walked;
       for (const item of out) {
-        const { position } = this.row(item);
-        if (position < before || position >= to) throw new Error(`${position} is out of order`);
-        before = position;
+        const { hash } = this.row(item);
+        if (hash < before || hash >= to) throw new Error(`${hash} is out of order`);
+        before = hash;
       }
       for (const item of out) {
         const seen = this.#staying.get(item);
         if (seen !== undefined) seen.times++;
       }
-      this.#walked = to % positions;
-      if (to < positions) continue;
+      this.#walked = to % hashes;
+      if (to < hashes) continue;
       const times = new Set([...this.#staying.values()].map((seen) => seen.times));
       expect([...times].filter((one) => one !== 1)).toEqual([]);
     }
@@ -142,8 +142,8 @@ class World {
   check(): void {
     this.index.checkInvariants();
     expect(this.index.size).toBe(this.rows.size);
-    for (const [item, { position }] of this.rows) {
-      let candidate = this.index.seek(position);
+    for (const [item, { hash }] of this.rows) {
+      let candidate = this.index.seek(hash);
       while (candidate !== item && candidate !== 0) candidate = this.index.next();
       if (candidate !== item) throw new Error(`the index does not find ${item}`);
     }
@@ -180,7 +180,7 @@ const step: fc.Arbitrary<(world: World) => void> = fc.oneof(
   ),
 );
 
-describe("the index of positions", () => {
+describe("the index of hashes", () => {
   it("holds what a map holds, walks it in order and finds what has expired", () => {
     const steps = fc.array(step, { maxLength: 15, size: "max" });
     fc.assert(
@@ -200,7 +200,7 @@ describe("the index of positions", () => {
     world.add(20_000, "all", 0);
     const out: Handle[] = [];
     let steps = 0;
-    for (let from = 0; from < positions; steps++) {
+    for (let from = 0; from < hashes; steps++) {
       from = world.index.range(from, out, 100);
       expect(out.length).toBeLessThan(110);
     }

@@ -1,4 +1,4 @@
-// The index of a shard's items by position. A directory points to segments that grow, split and
+// The index of a shard's items by hash. A directory points to segments that grow, split and
 // merge one at a time, so no call takes long, however many items there are. Source: Fagin et al.,
 // "Extendible Hashing" (1979). Hot path: bench:engine.
 
@@ -9,7 +9,7 @@ import type { IndexedItems } from "./indexed-items.js";
 import { IndexSegments } from "./segments.js";
 import { pageSlots } from "./slot-pages.js";
 
-const positions = 2 ** 32;
+const hashes = 2 ** 32;
 /** Two adjacent segments merge when they have this many items together. */
 const mergedSize = 640;
 /** How many bits deeper the directory may be than for equally filled segments. */
@@ -18,22 +18,22 @@ const bitsMax = 28;
 /** The most slots that one search for expired items looks at. */
 const dueSlots = 8192;
 
-/** Finds items by the hash of their names. Several items may share a position. */
-export class PositionIndex {
+/** Finds items by the hash of their names. Several items may share a hash. */
+export class HashIndex {
   readonly #items: IndexedItems;
   #segments: IndexSegments;
-  /** Segments by the first `#bits` bits of a position. Shallower ones appear several times. */
+  /** Segments by the first `#bits` bits of a hash. Shallower ones appear several times. */
   #directory = new Uint32Array(2);
   #bits = 1;
   /** The number of segments of each depth. */
   readonly #depths = new Uint32Array(bitsMax + 1);
   #size = 0;
-  /** Where `next` continues: the slot, and the position as a signed integer. */
+  /** Where `next` continues: the slot, and the hash as a signed integer. */
   #slot = 0;
   #sought = 0;
   /** No item expires in an earlier unit. */
   #due = neverDue;
-  /** The position where the search for expired items continues. */
+  /** The hash where the search for expired items continues. */
   #dueFrom = 0;
   readonly #matches: Handle[] = [];
 
@@ -53,14 +53,14 @@ export class PositionIndex {
   }
 
   /**
-   * The first item that may be at this position, which is usually the only one; `none` without any.
-   * {@link PositionIndex.next} returns the others.
+   * The first item that may be at this hash, which is usually the only one; `none` without any.
+   * {@link HashIndex.next} returns the others.
    */
-  seek(position: number): Handle {
+  seek(hash: number): Handle {
     const { table } = this.#segments;
-    const segment = this.#segmentOf(position);
-    const tag = table.tagOf(segment, position);
-    this.#sought = position | 0;
+    const segment = this.#segmentOf(hash);
+    const tag = table.tagOf(segment, hash);
+    this.#sought = hash | 0;
     return this.#match(segment, tag, table.home(segment, tag));
   }
 
@@ -72,52 +72,52 @@ export class PositionIndex {
   }
 
   /** Adds an item that is not in the index. `expiresAt` is shard time in ms, 0 = never. */
-  add(position: number, item: Handle, expiresAt: number): void {
-    let segment = this.#segmentOf(position);
-    while (this.#segments.isFull(segment) && this.#split(segment, position)) {
-      segment = this.#segmentOf(position);
+  add(hash: number, item: Handle, expiresAt: number): void {
+    let segment = this.#segmentOf(hash);
+    while (this.#segments.isFull(segment) && this.#split(segment, hash)) {
+      segment = this.#segmentOf(hash);
     }
     const { table } = this.#segments;
-    this.#segments.add(segment, table.tagOf(segment, position), item, expiresAt);
+    this.#segments.add(segment, table.tagOf(segment, hash), item, expiresAt);
     this.#due = Math.min(this.#due, table.dues[table.row(segment)]!);
     this.#size++;
   }
 
   /** Removes an item that is in the index. */
-  remove(position: number, item: Handle): void {
+  remove(hash: number, item: Handle): void {
     const { table } = this.#segments;
-    const segment = this.#segmentOf(position);
-    this.#segments.remove(segment, table.tagOf(segment, position), item);
+    const segment = this.#segmentOf(hash);
+    this.#segments.remove(segment, table.tagOf(segment, hash), item);
     this.#size--;
-    if (table.sizes[table.row(segment)]! < mergedSize / 2) this.#merge(segment, position);
+    if (table.sizes[table.row(segment)]! < mergedSize / 2) this.#merge(segment, hash);
   }
 
   /** The item has moved in memory. */
-  moved(position: number, from: Handle, to: Handle): void {
-    const segment = this.#segmentOf(position);
-    this.#segments.replace(segment, this.#segments.table.tagOf(segment, position), from, to);
+  moved(hash: number, from: Handle, to: Handle): void {
+    const segment = this.#segmentOf(hash);
+    this.#segments.replace(segment, this.#segments.table.tagOf(segment, hash), from, to);
   }
 
   /** The item has a new expiry: shard time in ms, 0 = never. */
-  expiresAt(position: number, item: Handle, expiresAt: number): void {
+  expiresAt(hash: number, item: Handle, expiresAt: number): void {
     const { table } = this.#segments;
-    const segment = this.#segmentOf(position);
-    this.#segments.expiresAt(segment, table.tagOf(segment, position), item, expiresAt);
+    const segment = this.#segmentOf(hash);
+    this.#segments.expiresAt(segment, table.tagOf(segment, hash), item, expiresAt);
     this.#due = Math.min(this.#due, table.dues[table.row(segment)]!);
   }
 
   /**
-   * One step of a walk over all items. Clears `out` and fills it with the items from position
+   * One step of a walk over all items. Clears `out` and fills it with the items from hash
    * `from` on, in ascending order, about `max` of them, or some 1,500 at most. Never splits a
-   * position. Returns the position to continue from, or 2³² at the end. An item that exists during
+   * hash. Returns the hash to continue from, or 2³² at the end. An item that exists during
    * the whole walk is seen exactly once, whatever changes between the steps.
    */
   range(from: number, out: Handle[], max = Number.POSITIVE_INFINITY): number {
     out.length = 0;
-    if (from >= positions) return positions;
+    if (from >= hashes) return hashes;
     const segment = this.#segmentOf(from);
     const tag = this.#segments.collect(segment, from, out, max);
-    return tag < 0 ? this.#endOf(segment, from) : this.#positionOf(segment, from, tag);
+    return tag < 0 ? this.#endOf(segment, from) : this.#hashOf(segment, from, tag);
   }
 
   /** Whether some item has expired by `now`. May notice an expiry about a second late. */
@@ -129,7 +129,7 @@ export class PositionIndex {
     const item = this.#matches[0];
     if (item === undefined) return false;
     // Lets the next search for expired items begin with this one.
-    this.#dueFrom = this.#items.position(item);
+    this.#dueFrom = this.#items.computeHash(item);
     return true;
   }
 
@@ -167,7 +167,7 @@ export class PositionIndex {
     const { table } = this.#segments;
     let size = 0;
     let segments = 0;
-    for (let from = 0; from < positions; ) {
+    for (let from = 0; from < hashes; ) {
       const segment = this.#segmentOf(from);
       this.#segments.checkInvariants(segment);
       const row = table.row(segment);
@@ -184,8 +184,8 @@ export class PositionIndex {
     assert(segments === table.count, "every segment is in the directory");
   }
 
-  #segmentOf(position: number): number {
-    return this.#directory[position >>> (32 - this.#bits)]!;
+  #segmentOf(hash: number): number {
+    return this.#directory[hash >>> (32 - this.#bits)]!;
   }
 
   #match(segment: number, tag: number, from: number): Handle {
@@ -229,19 +229,19 @@ export class PositionIndex {
         const first = table.tagOf(segment, from);
         const tag = this.#segments.collectDue(segment, now, first, matches, max);
         if (matches.length >= max) {
-          this.#dueFrom = (tag < 0 ? end : this.#positionOf(segment, from, tag)) % positions;
+          this.#dueFrom = (tag < 0 ? end : this.#hashOf(segment, from, tag)) % hashes;
           return;
         }
       }
       due = Math.min(due, table.dues[row]!);
-      from = end % positions;
+      from = end % hashes;
     }
     this.#dueFrom = from;
     this.#due = due;
   }
 
   /** Splits a segment, unless the directory would become too large for so few segments. */
-  #split(segment: number, position: number): boolean {
+  #split(segment: number, hash: number): boolean {
     const { table } = this.#segments;
     const depth = table.depth(segment);
     const most = 32 - Math.clz32(table.count) + unevenBits;
@@ -251,7 +251,7 @@ export class PositionIndex {
       this.#directory = new Uint32Array(2 * old.length).map((_, i) => old[i >>> 1]!);
       this.#bits++;
     }
-    const end = this.#endOf(segment, position);
+    const end = this.#endOf(segment, hash);
     const right = this.#segments.split(segment);
     this.#depths[depth]!--;
     this.#depths[depth + 1]! += 2;
@@ -260,12 +260,12 @@ export class PositionIndex {
   }
 
   /** Merges a segment with its neighbour if both are small. */
-  #merge(segment: number, position: number): void {
+  #merge(segment: number, hash: number): void {
     const { table } = this.#segments;
     const depth = table.depth(segment);
     if (depth === 0) return;
     const width = 2 ** (32 - depth);
-    const from = this.#endOf(segment, position) - width;
+    const from = this.#endOf(segment, hash) - width;
     const isLeft = (from / width) % 2 === 0;
     const other = this.#segmentOf(isLeft ? from + width : from - width);
     const size = table.sizes[table.row(segment)]! + table.sizes[table.row(other)]!;
@@ -288,15 +288,15 @@ export class PositionIndex {
     this.#directory.fill(segment, first, first + entries);
   }
 
-  /** The first position with a tag, in the segment that contains `position`. */
-  #positionOf(segment: number, position: number, tag: number): number {
+  /** The first hash with a tag, in the segment that contains `hash`. */
+  #hashOf(segment: number, hash: number, tag: number): number {
     const width = 2 ** (32 - this.#segments.table.depth(segment));
-    return Math.floor(position / width) * width + Math.ceil((tag * width) / 0x1_0000);
+    return Math.floor(hash / width) * width + Math.ceil((tag * width) / 0x1_0000);
   }
 
-  /** The first position after the range of the segment that contains `position`. */
-  #endOf(segment: number, position: number): number {
+  /** The first hash after the range of the segment that contains `hash`. */
+  #endOf(segment: number, hash: number): number {
     const width = 2 ** (32 - this.#segments.table.depth(segment));
-    return (Math.floor(position / width) + 1) * width;
+    return (Math.floor(hash / width) + 1) * width;
   }
 }
