@@ -132,7 +132,8 @@ export default {
       comment:
         "what ships may not need a package that only developers install; the page is a bundle",
       severity: "error",
-      from: { path: "^(?:src|cli)/", pathNot: "^src/console/" },
+      // The adapter for Kysely watches the application's own copy, a peer dependency.
+      from: { path: "^(?:src|cli)/", pathNot: "^src/(?:console/|adapters/kysely[.]ts$)" },
       to: { dependencyTypes: ["npm-dev"], dependencyTypesNot: ["type-only"] },
     },
   ],
