@@ -112,8 +112,9 @@ function show(context: Context, found: ClusterSettingsView): ExitCode {
 function clusterRecord(found: ClusterSettingsView) {
   const { version, nextVersion, nextVersionWaitsFor, regions } = found;
   const all = settingsRecord(found);
-  const { lease, copies, auto_upgrade, auto_voters, return_wait } = all;
-  const general = { lease, copies, auto_upgrade, auto_voters, return_wait };
+  const { lease, copies, auto_upgrade, auto_voters, auto_balance, auto_split, return_wait } = all;
+  const automatic = { auto_upgrade, auto_voters, auto_balance, auto_split };
+  const general = { lease, copies, ...automatic, return_wait };
   // The others have no effect without a home region.
   const settings = regions === null ? general : all;
   return { version, nextVersion, nextVersionWaitsFor, settings };
@@ -124,6 +125,8 @@ function settingsRecord({ regions, ...found }: ClusterSettingsView) {
   const settings = { lease: leaseMs, copies, auto_upgrade: autoUpgrade, auto_voters: autoVoters };
   return {
     ...settings,
+    auto_balance: found.autoBalance,
+    auto_split: found.autoSplit,
     return_wait: returnWaitMs,
     home: regions?.home ?? null,
     survive: regions?.survive ?? null,
@@ -142,6 +145,8 @@ function settingTexts({ regions, ...found }: ClusterSettingsView): [string, stri
     ["copies", `${copies}`],
     ["auto_upgrade", autoUpgrade ? "on" : "off"],
     ["auto_voters", autoVoters ? "on" : "off"],
+    ["auto_balance", found.autoBalance ? "on" : "off"],
+    ["auto_split", found.autoSplit ? "on" : "off"],
     ["return_wait", durationText(returnWaitMs)],
   ];
   return regions === null ? general : [...general, ...regionTexts(regions)];

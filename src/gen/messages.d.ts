@@ -5219,6 +5219,12 @@ export namespace cache {
             /** How long the copies of a node that was stopped keep their places for its return, in milliseconds. */
             returnWait: number;
 
+            /** Whether a node that joins gets its share of the shards automatically. */
+            autoBalance: boolean;
+
+            /** Whether hot or large shards are split automatically. */
+            autoSplit: boolean;
+
             /** ClusterSettings asOf. */
             asOf?: (cache.v1.AsOf|null)|undefined;
 
@@ -5280,6 +5286,12 @@ export namespace cache {
 
                 /** How long the copies of a node that was stopped keep their places for its return, in milliseconds. */
                 returnWait?: (number|null)|undefined;
+
+                /** Whether a node that joins gets its share of the shards automatically. */
+                autoBalance?: (boolean|null)|undefined;
+
+                /** Whether hot or large shards are split automatically. */
+                autoSplit?: (boolean|null)|undefined;
 
                 /** ClusterSettings asOf */
                 asOf?: (cache.v1.AsOf.$Properties|null)|undefined;

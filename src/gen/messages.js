@@ -7817,6 +7817,8 @@ export const cache = $root.cache = (() => {
             ClusterSettings.prototype.autoVoters = false;
             ClusterSettings.prototype.regions = null;
             ClusterSettings.prototype.returnWait = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            ClusterSettings.prototype.autoBalance = false;
+            ClusterSettings.prototype.autoSplit = false;
             ClusterSettings.prototype.asOf = null;
 
             let $oneOfFields;
@@ -7857,6 +7859,10 @@ export const cache = $root.cache = (() => {
                     $root.cache.v1.RegionSettings.encode(message.regions, writer.uint32(66).fork(), _depth + 1).ldelim();
                 if (message.returnWait != null && $Object.hasOwnProperty.call(message, "returnWait") && (typeof message.returnWait === "object" ? message.returnWait.low || message.returnWait.high : message.returnWait !== 0))
                     writer.uint32(72).uint64(message.returnWait);
+                if (message.autoBalance != null && $Object.hasOwnProperty.call(message, "autoBalance") && message.autoBalance !== false)
+                    writer.uint32(80).bool(message.autoBalance);
+                if (message.autoSplit != null && $Object.hasOwnProperty.call(message, "autoSplit") && message.autoSplit !== false)
+                    writer.uint32(88).bool(message.autoSplit);
                 if (message.asOf != null && $Object.hasOwnProperty.call(message, "asOf"))
                     $root.cache.v1.AsOf.encode(message.asOf, writer.uint32(122).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
@@ -7965,6 +7971,24 @@ export const cache = $root.cache = (() => {
                                 message.returnWait = value;
                             else
                                 delete message.returnWait;
+                            continue;
+                        }
+                    case 10: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.autoBalance = value;
+                            else
+                                delete message.autoBalance;
+                            continue;
+                        }
+                    case 11: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.autoSplit = value;
+                            else
+                                delete message.autoSplit;
                             continue;
                         }
                     case 15: {

@@ -11,6 +11,8 @@ export type SettingsChange = {
   readonly copies: number | undefined;
   readonly autoUpgrade: boolean | undefined;
   readonly autoVoters?: boolean | undefined;
+  readonly autoBalance?: boolean | undefined;
+  readonly autoSplit?: boolean | undefined;
   /** A region; empty = none. */
   readonly home?: string | undefined;
   readonly survive?: "zone" | "region" | undefined;
@@ -32,6 +34,8 @@ export const clusterSettingNames = [
   "copies",
   "auto_upgrade",
   "auto_voters",
+  "auto_balance",
+  "auto_split",
   "return_wait",
   "home",
   "survive",
@@ -63,6 +67,8 @@ const parsers: Readonly<Record<SettingName, Parse>> = {
   },
   auto_upgrade: (text) => (isSwitch(text) ? { autoUpgrade: text === "on" } : "on or off"),
   auto_voters: (text) => (isSwitch(text) ? { autoVoters: text === "on" } : "on or off"),
+  auto_balance: (text) => (isSwitch(text) ? { autoBalance: text === "on" } : "on or off"),
+  auto_split: (text) => (isSwitch(text) ? { autoSplit: text === "on" } : "on or off"),
   return_wait: (text) => {
     const returnWaitMs = parseDuration(text) ?? -1;
     const isAllowed = returnWaitMs >= 0 && returnWaitMs <= patienceMsMax;

@@ -76,6 +76,10 @@ export const settings = struct({
    * undefined = they are not.
    */
   leaseUsualMs: since(3, optional(double()), undefined),
+  /** Whether a node that joins gets its share of the shards without `cachectl node add`. */
+  autoBalance: since(3, flag, false),
+  /** Whether hot or large shards are split without `cachectl shard split`. */
+  autoSplit: since(3, flag, false),
 });
 export type Settings = ValueOf<typeof settings>;
 
@@ -112,6 +116,9 @@ export function settingsForLease(leaseMs: Duration): Settings {
     leftOut: "",
     returnWaitMs: 120_000,
     leaseUsualMs: undefined,
+    // A new cluster turns both on when it reaches version 3.
+    autoBalance: false,
+    autoSplit: false,
   };
 }
 

@@ -111,6 +111,8 @@ export const shard = struct({
   staleEpoch: lackable(since(2, optional(counter<Epoch>()), undefined), undefined),
   /** Set while a node leads the shard that somebody asked for. */
   chosen: lackable(since(3, optional(choice), undefined), undefined),
+  /** Nodes to which an operator moved a copy of this very shard; undefined = none. */
+  pinned: lackable(since(3, optional(list(text<NodeId>())), undefined), undefined),
 });
 export interface Shard extends ValueOf<typeof shard> {}
 

@@ -118,7 +118,7 @@ export const nodeFlags: FlagSpecs = {
   nodes: { value: "N", help: "nodes a new cluster waits for (default: as many as voters)" },
   "split-above": {
     value: "TIMES",
-    help: "split shards with this many times the mean bytes or requests (default: never)",
+    help: "beside auto_split, split shards with this many times the mean bytes or requests",
   },
   "auto-upgrade": {
     value: "on|off",

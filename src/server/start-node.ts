@@ -439,7 +439,7 @@ function adminBackend(
   const memory = new MemoryReports({ node, admin });
   new AutoBalance({ node, admin, memory });
   new Relief({ node, admin, resharding, hotKeys });
-  if (splitAbove !== undefined) new AutoSplit({ node, resharding, above: splitAbove });
+  new AutoSplit({ node, admin, resharding, hotKeys, above: splitAbove });
   return {
     admin,
     resharding,

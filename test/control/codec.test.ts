@@ -61,6 +61,8 @@ const contents: { [K in Command["kind"]]: Record<string, fc.Arbitrary<unknown>> 
       onNoReplica: fc.constantFrom("wait", "cold"),
       autoUpgrade: fc.boolean(),
       autoVoters: fc.option(fc.boolean(), { nil: undefined }),
+      autoBalance: fc.boolean(),
+      autoSplit: fc.boolean(),
       leaseGoalMs: goal,
       home: text,
       survive: fc.constantFrom("zone", "region"),
@@ -155,6 +157,7 @@ const contents: { [K in Command["kind"]]: Record<string, fc.Arbitrary<unknown>> 
   "step-lease": {
     expect: fc.record({ leaseMs: fc.double(), leaseWaitMs: fc.double(), leaseGoalMs: goal }),
   },
+  "settle-newcomers": { nodes: members },
   "leave-regions-out": { regions: text, reason: text },
   "move-memory": {
     from: text,

@@ -56,6 +56,7 @@ const weights: Readonly<Record<Exclude<Command["kind"], "bootstrap">, number>> =
   "change-settings": 2,
   "step-lease": 3,
   "leave-regions-out": 1,
+  "settle-newcomers": 1,
   "note-change": 2,
   "create-user": 1,
   "delete-user": 1,
@@ -204,6 +205,8 @@ class Resolver {
           : { kind: "step-lease", expect: this.#state.settings };
       case "leave-regions-out":
         return { kind: "leave-regions-out", regions: "us", reason: "random" };
+      case "settle-newcomers":
+        return { kind: "settle-newcomers", nodes: [this.#member()] };
       case "note-change":
         return { kind: "note-change", of: "leader", to: "n1", reason: "random" };
       case "create-user":

@@ -49,6 +49,8 @@ describe("cachectl cluster", () => {
           copies: 2,
           auto_upgrade: true,
           auto_voters: true,
+          auto_balance: true,
+          auto_split: true,
           return_wait: 120_000,
         },
       });

@@ -21,6 +21,7 @@ import { movedNodeScenarios } from "./moved-nodes.js";
 import { moveScenarios } from "./moves.js";
 import { namesakeScenarios } from "./namesakes.js";
 import { nearScenarios } from "./near-caches.js";
+import { newcomerScenarios } from "./newcomers.js";
 import { originBudgetScenarios } from "./origin-budgets.js";
 import { originScenarios } from "./origins.js";
 import { raftScenarios } from "./raft-scenarios.js";
@@ -53,6 +54,7 @@ export const directedScenarios: readonly Directed[] = [
   ...handOverScenarios,
   ...moveScenarios,
   ...levelingScenarios,
+  ...newcomerScenarios,
   ...splitScenarios,
   ...serviceScenarios,
   ...copyReadScenarios,

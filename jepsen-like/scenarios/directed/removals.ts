@@ -12,7 +12,7 @@ const askedMax = 100;
 const forgottenMs = 3000;
 
 /** Drains and removes a node; repeats refused requests until it leads nothing. */
-function remove(stage: Stage, node: SimNode): void {
+export function remove(stage: Stage, node: SimNode): void {
   const record = () => stage.cluster.control.newest.nodes.get(node.id);
   stage.drain(node);
   for (let asked = 0; record()?.state !== "GONE"; asked++) {
@@ -23,7 +23,7 @@ function remove(stage: Stage, node: SimNode): void {
 }
 
 /** Starts the node's process again and demands that it becomes a member once more. */
-function comeBack(stage: Stage, node: SimNode): void {
+export function comeBack(stage: Stage, node: SimNode): void {
   stage.eventually(`the end of ${node.id}'s process`, () => node.running === undefined);
   // Wait until the others have forgotten it.
   stage.runFor(forgottenMs);

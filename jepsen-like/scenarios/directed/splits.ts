@@ -7,6 +7,7 @@ import { type SplitOperation, splitsByShard } from "../../../src/control/state/o
 import type { Shard } from "../../../src/model/shard-map.js";
 import { slotOf } from "../../../src/model/slot.js";
 import { AutoSplit } from "../../../src/service/admin/auto-split.js";
+import type { HotKeyReports, HotKeysOfAll } from "../../../src/service/admin/hot-key-reports.js";
 import type { Directed } from "./directed.js";
 import {
   aboutShard,
@@ -380,19 +381,59 @@ const writes: Directed = {
   },
 };
 
+/** Reports of nodes that are this busy and have no hot key: simulated nodes never tire. */
+function workOf(busy: HotKeysOfAll["busy"]): Pick<HotKeyReports, "ask"> {
+  const work: Partial<HotKeysOfAll> = { busy, keys: [] };
+  return { ask: (_deadline, respond) => respond(work as HotKeysOfAll) };
+}
+
+const hotShard: Directed = {
+  name: "split-of-a-hot-shard",
+  rule: "§7 a hot shard on a busy node is split, and another node leads one half",
+  knobs: { ...knobs, shards: 8 },
+  script(stage) {
+    stage.until("version 3", () => stage.cluster.control.newest.clusterVersion >= 3);
+    const { shard, leader, primary } = castOf(stage);
+    const { driver: node, admin, resharding } = stage.running(leader);
+    const keys = Array.from({ length: 8 }, (_, at) => stage.keyIn(shard, `hot-${at}`));
+    const values = keys.map((key) => stage.set(key));
+    const hotKeys = workOf(
+      new Map(stage.others().map(({ id }) => [id, id === primary.id ? 1 : 0])),
+    );
+    const floor = { bytes: 1e12, requestsPerSecond: 1 };
+    new AutoSplit({ node, admin, resharding, hotKeys, above: undefined, floor, everyMs: 200 });
+    const isSpread = (): boolean => stage.cluster.shardCount > 8 && stage.primary(8) !== primary;
+    for (let turn = 0; turn < 200 && !isSpread(); turn++) {
+      keys.forEach((key, at) => {
+        stage.demand(stage.get(key) === values[at], "I10", `${key} changed in a split`);
+      });
+      stage.runFor(50);
+    }
+    stage.demand(isSpread(), "I22", `${primary.id} still leads all of the hot shard`);
+  },
+};
+
 const byItself: Directed = {
   name: "split-by-itself",
   rule: "§7 a shard far above the mean is split where that is switched on",
   knobs,
   script(stage) {
     const { shard, leader } = castOf(stage);
-    const { driver: node, resharding } = stage.running(leader);
+    const { driver: node, admin, resharding } = stage.running(leader);
     const values = Array.from({ length: 20 }, (_, at) => {
       const key = stage.keyIn(shard, `large-${at}`);
       return { key, value: stage.set(key) };
     });
     const floor = { bytes: 1, requestsPerSecond: 1e6 };
-    new AutoSplit({ node, resharding, above: 3, floor, everyMs: 200 });
+    new AutoSplit({
+      node,
+      admin,
+      resharding,
+      hotKeys: workOf(new Map()),
+      above: 3,
+      floor,
+      everyMs: 200,
+    });
     stage.eventually("a split", () => stage.cluster.shardCount > knobs.shards);
     for (const { key, value } of values) {
       const found = stage.get(key);
@@ -411,5 +452,6 @@ export const splitScenarios: readonly Directed[] = [
   invalidates,
   cancelled,
   byItself,
+  hotShard,
   ...phases.flatMap((phase) => strikes.map((strike) => struck(phase, strike))),
 ];

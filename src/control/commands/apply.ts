@@ -25,6 +25,7 @@ import {
   applyFlushNamespace,
   applySetNamespace,
 } from "./namespaces.js";
+import { applySettleNewcomers } from "./newcomers.js";
 import { applyRegister, applySetNodeState, applyUnfence } from "./nodes.js";
 import { applyNoteChange } from "./note-change.js";
 import { refused } from "./outcome.js";
@@ -126,6 +127,8 @@ function applyKind(draft: Draft, command: Command): CommandResult {
       return applyReportLoss(draft, command);
     case "raise-version":
       return applyRaiseVersion(draft, command);
+    case "settle-newcomers":
+      return applySettleNewcomers(draft, command);
     case "note-change":
       return applyNoteChange(draft, command);
     case "change-settings":

@@ -186,14 +186,10 @@ export function refitAutomatic(draft: Draft): void {
   }
 }
 
-/**
- * Lets namespace `default` of a new cluster follow the nodes' memory. A cluster from before has
- * other first processes than now, since the program was replaced.
- */
+/** Lets namespace `default` of a new cluster follow the nodes' memory. */
 export function freeFirstNamespace(draft: Draft): void {
   const first = draft.namespaces.get(defaultNamespaceName);
-  const isNew = draft.shards.some((shard) => shard.ordinal <= 1);
-  if (first === undefined || !isNew) return;
+  if (first === undefined) return;
   const automatic = firstBudget(draft, firstNamespaceConfig.maxBytes);
   if (first.version !== first.id && first.config.maxBytes !== automatic) return;
   const config = { ...first.config, maxBytesPct: 100 };

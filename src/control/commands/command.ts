@@ -217,6 +217,8 @@ const command = union({
         givenUp: lackable(optional(text()), undefined),
         returnWaitMs: lackable(since(3, optional(counter()), undefined), undefined),
         leaseUsualMs: lackable(since(3, optional(counter()), undefined), undefined),
+        autoBalance: lackable(since(3, optional(flag), undefined), undefined),
+        autoSplit: lackable(since(3, optional(flag), undefined), undefined),
       }),
     }),
   ),
@@ -285,6 +287,8 @@ const command = union({
       reason,
     }),
   ),
+  /** The leader finds nothing more to give to these newcomers. */
+  "settle-newcomers": kindSince(3, struct({ nodes: list(member) })),
 });
 
 export type Command = ValueOf<typeof command>;
@@ -321,6 +325,7 @@ export type RaiseVersion = Of<"raise-version">;
 export type ChangeSettings = Of<"change-settings">;
 export type StepLease = Of<"step-lease">;
 export type LeaveRegionsOut = Of<"leave-regions-out">;
+export type SettleNewcomers = Of<"settle-newcomers">;
 export type NoteChange = Of<"note-change">;
 export type CreateUser = Of<"create-user">;
 export type DeleteUser = Of<"delete-user">;

@@ -23,6 +23,7 @@ import { currentRecord, holdsItems, isActive } from "../state/registry.js";
 import { isAt, sitesOf } from "../state/sites.js";
 import type { BeginDrain, BeginMoves, CancelOperation, CommandResult } from "./command.js";
 import { abortHandOver } from "./hand-over.js";
+import { settleAll } from "./newcomers.js";
 import { Batch, conflict, done, type Refusal, refused } from "./outcome.js";
 import { cancelSplit } from "./splits.js";
 
@@ -158,6 +159,8 @@ function cancel(draft: Draft, operation: OperationRecord, reason: string): Refus
   const ended = { phase: "aborted", outcome: reason, endedAt: draft.index } as const;
   draft.putOperation({ ...operation, ...ended });
   if (operation.kind === "drain") takeBack(draft, operation.node, reason);
+  // ⚑ cancelled-share-stays-cancelled
+  if (operation.kind === "rebalance") settleAll(draft);
   return undefined;
 }
 

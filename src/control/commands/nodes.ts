@@ -16,6 +16,7 @@ import type { Draft } from "../state/draft.js";
 import { currentRecord } from "../state/registry.js";
 import { budgetRefusal } from "./budget.js";
 import type { CommandResult, Register, SealedCopies, SetNodeState, Unfence } from "./command.js";
+import { comesAsNewcomer } from "./newcomers.js";
 import { done, type Refusal, refused } from "./outcome.js";
 import { withoutNode } from "./shard-change.js";
 
@@ -40,6 +41,7 @@ export function applyRegister(draft: Draft, command: Register): CommandResult {
     drained,
     provesPredecessorDead: provesDead(draft, command, before),
     resting: false,
+    ...(comesAsNewcomer(draft, before) ? { isNewcomer: true } : {}),
   });
   // ⚑ new-process-has-no-copies
   const left = removeCopies(draft, node, sealedBy(before, command));

@@ -6,13 +6,14 @@ import { nextLeaseStep, withPatience } from "../lease/length.js";
 import type { Draft } from "../state/draft.js";
 import { freeFirstNamespace, recutFirstNamespace, settingsRefusal } from "./budget.js";
 import type { ChangeSettings, CommandResult, RaiseVersion, StepLease } from "./command.js";
+import { noteEarlyNewcomers } from "./newcomers.js";
 import { conflict, done, type Refusal, refused } from "./outcome.js";
 import { placesRefusal, regionChange, timedForRegions } from "./region-settings.js";
 
 /** Applies all given settings, or none. */
 export function applyChangeSettings(draft: Draft, command: ChangeSettings): CommandResult {
-  const { leaseMs, leaseUsualMs, copies, autoUpgrade, autoVoters, returnWaitMs, ...regional } =
-    command.change;
+  const { leaseMs, leaseUsualMs, copies, returnWaitMs, ...others } = command.change;
+  const { autoUpgrade, autoVoters, autoBalance, autoSplit, ...regional } = others;
   const refusal =
     leaseMs !== undefined && !isLease(leaseMs)
       ? malformed(`a lease of ${leaseMs} ms`)
@@ -27,6 +28,8 @@ export function applyChangeSettings(draft: Draft, command: ChangeSettings): Comm
   if (copies !== undefined) settings = { ...settings, copies };
   if (autoUpgrade !== undefined) settings = { ...settings, autoUpgrade };
   if (autoVoters !== undefined) settings = { ...settings, autoVoters };
+  if (autoBalance !== undefined) settings = { ...settings, autoBalance };
+  if (autoSplit !== undefined) settings = { ...settings, autoSplit };
   if (returnWaitMs !== undefined) settings = { ...settings, returnWaitMs };
   if (leaseMs !== undefined) settings = withPatience(settings, leaseMs, leaseUsualMs);
   else if (regions.changes.length > 0) settings = timedForRegions(settings, before);
@@ -42,6 +45,8 @@ export function applyChangeSettings(draft: Draft, command: ChangeSettings): Comm
     copies === undefined ? [] : [`copies ${before.copies} → ${copies}`],
     autoUpgrade === undefined ? [] : [`auto_upgrade ${autoUpgrade ? "on" : "off"}`],
     autoVoters === undefined ? [] : [`auto_voters ${autoVoters ? "on" : "off"}`],
+    autoBalance === undefined ? [] : [`auto_balance ${autoBalance ? "on" : "off"}`],
+    autoSplit === undefined ? [] : [`auto_split ${autoSplit ? "on" : "off"}`],
     returnWaitMs === undefined ? [] : [`return_wait ${before.returnWaitMs} → ${returnWaitMs} ms`],
     regions.changes,
   ];
@@ -69,9 +74,19 @@ export function applyRaiseVersion(draft: Draft, command: RaiseVersion): CommandR
     return refused(draft, "CONFLICT", message);
   }
   draft.raiseVersion(command.to);
-  if (command.to === 3) freeFirstNamespace(draft);
+  // Those who run a cluster from before rely on what it did so far.
+  if (command.to === 3 && isNewCluster(draft)) {
+    freeFirstNamespace(draft);
+    draft.changeSettings({ ...draft.settings, autoBalance: true, autoSplit: true });
+    noteEarlyNewcomers(draft);
+  }
   draft.note({ kind: "upgrade", reason: `cluster version ${command.to}: ${command.reason}` });
   return done(draft, command.to);
+}
+
+/** A cluster from before has no first primary left, since the program was replaced. */
+function isNewCluster({ shards }: Draft): boolean {
+  return shards.some((shard) => shard.ordinal <= 1);
 }
 
 function refusalOfCopies(draft: Draft, copies: number): Refusal | undefined {

@@ -62,6 +62,7 @@ function settleMove(draft: Draft, move: MoveRecord): void {
   }
   const { phase, outcome } = standing;
   draft.putOperation({ ...move, phase, outcome, endedAt: draft.index });
+  if (phase === "done") notePinned(draft, move);
   draft.note({
     kind: phase === "done" ? "move" : "move-aborted",
     shards: [move.shard],
@@ -69,6 +70,18 @@ function settleMove(draft: Draft, move: MoveRecord): void {
     to: move.to.node,
     reason: outcome === "" ? move.reason : outcome,
   });
+}
+
+/** Notes where an operator wants a copy. Copies that have gone since are forgotten. */
+function notePinned(draft: Draft, { shard: id, to, what, parent }: MoveRecord): void {
+  const shard = draft.shard(id);
+  if (shard === undefined || draft.clusterVersion < 3 || what !== "copy") return;
+  const isByHand = parent === 0;
+  if (!isByHand && shard.pinned === undefined) return;
+  const pinned = copiesOf(shard)
+    .map(({ node }) => node)
+    .filter((node) => (node === to.node ? isByHand : shard.pinned?.includes(node)));
+  draft.putShard({ ...shard, pinned: pinned.length === 0 ? undefined : pinned });
 }
 
 /** Cancels a move whose target is being emptied, unless the target serves the shard already. */

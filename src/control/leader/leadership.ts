@@ -24,6 +24,7 @@ import { LeaderPlace, type Voters } from "./leader-place.js";
 import { LeftOutRegions } from "./left-out.js";
 import { Leveling } from "./leveling.js";
 import { MoveSchedule } from "./move-schedule.js";
+import { Newcomers } from "./newcomers.js";
 import { NodeStates } from "./node-states.js";
 import { PlanTime } from "./plan-time.js";
 import { Promotions } from "./promotions.js";
@@ -64,6 +65,7 @@ export class Leadership {
   readonly #followers: FollowerPlan;
   readonly #moves = new MoveSchedule();
   readonly #returned: ReturnedNodes;
+  readonly #newcomers = new Newcomers();
   readonly #leveling: Leveling;
   readonly #slowJoins = new SlowJoins();
   readonly #leaseChange = new LeaseChange();
@@ -201,6 +203,8 @@ export class Leadership {
     this.#moves.plan(cluster, book);
     // ⚑ returned-node-works
     this.#returned.plan(cluster, book);
+    // ⚑ newcomer-gets-its-share
+    this.#newcomers.plan(cluster, book);
     this.#leftOut.plan(cluster, book);
     // ⚑ primaries-return
     this.#leveling.plan(cluster, book, absent.awaited.size > 0);

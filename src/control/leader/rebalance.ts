@@ -2,6 +2,7 @@
 // the copies. Pure; the same state gives the same plan.
 
 import type { NodeId, ShardId } from "../../model/ids.js";
+import { limits } from "../../model/limits.js";
 import { copiesOf, hasMember, type Member, type Shard, sameMember } from "../../model/shard-map.js";
 import type { ControlState, NodeRecord } from "../state/control-state.js";
 import { movesByShard } from "../state/operation.js";
@@ -29,14 +30,24 @@ export function planRebalance(state: ControlState, only?: NodeId): readonly Plan
   const moves: PlannedMove[] = [];
   for (const site of sitesOf(state)) {
     const board = new Board(state, site);
-    for (const kind of ["copy", "role"] as const) {
-      // Every step lowers the total distance from the shares, so this ends.
-      for (let step = board.next(kind, only); step !== undefined; step = board.next(kind, only)) {
-        moves.push(step);
-      }
-    }
+    const takes = (node: NodeId): boolean => only === undefined || node === only;
+    moves.push(...board.steps("copy", takes), ...board.steps("role", takes));
   }
   return merged(moves);
+}
+
+/**
+ * The moves of copies that give these nodes their share, when nobody has asked for that: what
+ * operators placed by hand stays.
+ */
+export function planShares(state: ControlState, nodes: readonly NodeId[]): readonly PlannedMove[] {
+  const moves = sitesOf(state).flatMap((site) => {
+    const board = new Board(state, site);
+    // ⚑ placed-copy-stays
+    board.keepPlacedCopies();
+    return board.steps("copy", (node) => nodes.includes(node));
+  });
+  return merged(moves).slice(0, limits.movesPerRebalanceMax);
 }
 
 /** How to even out who leads; see {@link planRoles}. */
@@ -52,14 +63,7 @@ export type RolesWish = {
  * shard that somebody wants elsewhere stays there, and counts for the node that it was taken from.
  */
 export function planRoles(state: ControlState, wish: RolesWish): readonly PlannedMove[] {
-  return sitesOf(state).flatMap((site) => {
-    const board = new Board(state, site, wish);
-    const moves: PlannedMove[] = [];
-    for (let step = board.next("role"); step !== undefined; step = board.next("role")) {
-      moves.push(step);
-    }
-    return moves;
-  });
+  return sitesOf(state).flatMap((site) => new Board(state, site, wish).steps("role", wish.mayLead));
 }
 
 /** The ACTIVE nodes with less than half their share of copies. */
@@ -130,7 +134,6 @@ class Board {
   readonly #counts = { copy: new Map<NodeId, number>(), role: new Map<NodeId, number>() };
   readonly #totals = { copy: 0, role: 0 };
   readonly #weight: number;
-  readonly #mayLead: (node: NodeId) => boolean;
   readonly #tolerance: number;
   /** Whether a node that has nothing is out of bounds, however small its share is. */
   readonly #isFair: boolean;
@@ -140,7 +143,6 @@ class Board {
    * @param wish only roles are to be evened out, and nobody asked for that
    */
   constructor(state: ControlState, site: Site, wish?: RolesWish) {
-    this.#mayLead = wish?.mayLead ?? (() => true);
     this.#isFair = wish !== undefined;
     this.#tolerance = wish?.isExact === true ? 0 : tolerance;
     this.#nodes = [...state.nodes.values()].filter(
@@ -170,13 +172,32 @@ class Board {
     }
   }
 
-  /** The next step towards the shares; this board already includes it. */
-  next(kind: "copy" | "role", only?: NodeId): PlannedMove | undefined {
+  /** Leaves the copies alone that an operator moved, or made the primary. */
+  keepPlacedCopies(): void {
+    for (const [node, shards] of this.#movable) {
+      for (const shard of shards) {
+        const isChosen = shard.chosen?.why === "asked" && shard.primary?.node === node;
+        if (isChosen || shard.pinned?.includes(node)) shards.delete(shard);
+      }
+    }
+  }
+
+  /** All steps towards the shares of the nodes that may take; this board then includes them. */
+  steps(kind: "copy" | "role", takes: (node: NodeId) => boolean): readonly PlannedMove[] {
+    const moves: PlannedMove[] = [];
+    // Every step lowers the total distance from the shares, so this ends.
+    for (let step = this.#next(kind, takes); step !== undefined; step = this.#next(kind, takes)) {
+      moves.push(step);
+    }
+    return moves;
+  }
+
+  #next(kind: "copy" | "role", takes: (node: NodeId) => boolean): PlannedMove | undefined {
     const byLoad = this.#nodes.toSorted(
       (a, b) => this.#relative(kind, a) - this.#relative(kind, b) || (a.id < b.id ? -1 : 1),
     );
     for (const to of byLoad) {
-      if ((only !== undefined && to.id !== only) || !this.#mayLead(to.id)) continue;
+      if (!takes(to.id)) continue;
       for (const from of byLoad.toReversed()) {
         if (!this.#isWorthwhile(kind, from, to)) break;
         const move = this.#choose(kind, from, to);

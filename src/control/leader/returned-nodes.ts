@@ -1,13 +1,12 @@
 // Gives shards to nodes that come back empty. A node that was away for long finds its shards
 // restored elsewhere, and would stay idle until somebody asks for a rebalance. The same goes for a
-// late node of a new cluster; any other new node waits for `cachectl node add`.
+// late node of a new cluster; any other new node is a newcomer (newcomers.ts).
 
 import { isNodeId, type NodeId } from "../../model/ids.js";
-import { limits } from "../../model/limits.js";
 import type { Shard } from "../../model/shard-map.js";
 import type { ControlState } from "../state/control-state.js";
 import type { ProposalBook } from "./proposals.js";
-import { loadsOf, planRebalance, poorNodes } from "./rebalance.js";
+import { loadsOf, planShares, poorNodes } from "./rebalance.js";
 import type { LeaderView } from "./roster.js";
 
 /** The returned nodes of one leadership. */
@@ -61,9 +60,8 @@ function* comeSince(
  * nodes' primaries stay where they are. Returns whether anything has to be moved.
  */
 function fill(node: NodeId, state: ControlState, book: ProposalBook): boolean {
-  const moves = planRebalance(state, node).filter(({ what }) => what === "copy");
-  if (moves.length <= (loadsOf(state).get(node)?.copies ?? 0)) return false;
-  const items = moves.slice(0, limits.movesPerRebalanceMax);
+  const items = planShares(state, [node]);
+  if (items.length <= (loadsOf(state).get(node)?.copies ?? 0)) return false;
   const reason = `${node} came without data`;
   const shards = items.map(({ shard }) => shard);
   book.propose(
@@ -77,7 +75,7 @@ function fill(node: NodeId, state: ControlState, book: ProposalBook): boolean {
  * Whether every shard has all its copies: missing copies are restored first. Shards that cannot get
  * theirs for lack of room do not count.
  */
-function isQuiet({ state, roster, slow }: LeaderView, book: ProposalBook): boolean {
+export function isQuiet({ state, roster, slow }: LeaderView, book: ProposalBook): boolean {
   const copies = Math.min(state.settings.copies, roster.active.length);
   const isWhole = (shard: Shard): boolean =>
     roster.isServed(shard) &&

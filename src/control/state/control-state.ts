@@ -53,6 +53,8 @@ const node = joined(
      * its copies; undefined = it did not.
      */
     leftAt: lackable(since(3, optional(double()), undefined), undefined),
+    /** Set from when it joins until it has its share of the shards, or an operator objects. */
+    isNewcomer: lackable(since(3, optional(flag), undefined), undefined),
   }),
   flags({
     /** DRAINING for a limited time: the leader ends it. */

@@ -46,6 +46,10 @@ export type ClusterSettingsView = VersionView & {
   readonly autoUpgrade: boolean;
   /** Whether the voters are chosen automatically. */
   readonly autoVoters: boolean;
+  /** Whether a node that joins gets its share of the shards automatically. */
+  readonly autoBalance: boolean;
+  /** Whether hot or large shards are split automatically. */
+  readonly autoSplit: boolean;
   /** How long the copies of a node that was stopped keep their places for its return. */
   readonly returnWaitMs: number;
   /** null without a home region. */
@@ -63,8 +67,17 @@ export function versionViewOf(
 }
 
 export function clusterSettingsOf(reply: cache.v1.ClusterSettings): ClusterSettingsView {
-  const { version, lease: leaseMs, copies, autoUpgrade, autoVoters } = reply;
-  const general = { leaseMs, copies, autoUpgrade, autoVoters, returnWaitMs: reply.returnWait };
+  const {
+    version,
+    lease: leaseMs,
+    copies,
+    autoUpgrade,
+    autoVoters,
+    autoBalance,
+    autoSplit,
+  } = reply;
+  const automatic = { autoUpgrade, autoVoters, autoBalance, autoSplit };
+  const general = { leaseMs, copies, ...automatic, returnWaitMs: reply.returnWait };
   const regions = reply.regions ? regionSettingsOf(reply.regions) : null;
   return { ...versionViewOf(version, reply), ...general, regions };
 }

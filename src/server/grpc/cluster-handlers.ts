@@ -53,6 +53,8 @@ function settingsMessage(
     copies: settings.copies,
     autoUpgrade: settings.autoUpgrade,
     autoVoters: settings.autoVoters !== false,
+    autoBalance: settings.autoBalance,
+    autoSplit: settings.autoSplit,
     returnWait: settings.returnWaitMs,
     regions: settings.home === "" ? null : regionSettingsMessage(settings),
   };

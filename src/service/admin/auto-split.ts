@@ -1,128 +1,124 @@
-// Automatically splits a shard whose load is far above the mean, if enabled. Every few seconds, the
-// leading node looks at all shards and splits the one that stands out most.
+// Splits hot or large shards automatically. Every few seconds, the leading node asks all primaries
+// for their load, and splits at most one shard: the one that split-policy.ts chooses.
 
 import { after, type Instant, longAgo } from "../../base/time.js";
 import type { ControlState } from "../../control/state/control-state.js";
+import { holdsItems } from "../../control/state/registry.js";
 import type { NodeDriver } from "../../driver/node.js";
+import { CacheError } from "../../model/cache-error.js";
 import type { Epoch, ShardId } from "../../model/ids.js";
-import { limits } from "../../model/limits.js";
-import type { Shard } from "../../model/shard-map.js";
+import { expectationOf, type Member, type Shard } from "../../model/shard-map.js";
+import type { AdminService, ChangeTerms } from "./admin-service.js";
+import type { HotKeyReports, HotKeysOfAll } from "./hot-key-reports.js";
 import type { Resharding } from "./resharding.js";
+import { type LoadedShard, SplitPolicy, type SplitPolicyOptions } from "./split-policy.js";
 import type { ShardReport } from "./transfer-report.js";
 
-export type AutoSplitOptions = {
+export type AutoSplitOptions = SplitPolicyOptions & {
   readonly node: NodeDriver;
-  readonly resharding: Resharding;
-  /** How many times the mean bytes or requests a shard must have. */
-  readonly above: number;
-  /** Shards below this load are never split. */
-  readonly floor?: Load;
+  readonly admin: Pick<AdminService, "change">;
+  readonly resharding: Pick<Resharding, "reports" | "splitShard">;
+  readonly hotKeys: Pick<HotKeyReports, "ask">;
   readonly everyMs?: number;
 };
 
-export type Load = { readonly bytes: number; readonly requestsPerSecond: number };
-
-export type LoadedShard = Load & { readonly shard: Shard };
-
-const usualFloor: Load = { bytes: 64 * 1024 * 1024, requestsPerSecond: 2000 };
 const usualMs = 10_000;
-/** If a half keeps this share of the requests, they are for a single key, and no split can help. */
-const oneKeyShare = 0.8;
+/** A node that works for less than this part of the time gains nothing by a split. */
+const busyFrom = 0.5;
 
 type Sample = { readonly at: Instant; readonly epoch: Epoch; readonly requests: number };
+type Work = Pick<HotKeysOfAll, "busy" | "keys">;
+
+/** The answers to one look. */
+type Reports = {
+  readonly at: Instant;
+  readonly shards: ReadonlyMap<ShardId, ShardReport>;
+  readonly work: Work;
+};
 
 /** Runs on every node, but acts only on the leader. */
 export class AutoSplit {
   readonly #options: AutoSplitOptions;
-  readonly #floor: Load;
+  #policy: SplitPolicy | undefined;
   #nextAt: Instant = longAgo;
-  #samples = new Map<ShardId, Sample>();
-  /** Halves of shards split for their requests, with the request rate before the split. */
-  readonly #cut = new Map<ShardId, number>();
+  readonly #samples = new Map<ShardId, Sample>();
+  /** The new half of a hot shard, while the same node leads both. */
+  #hotHalf: ShardId | undefined;
 
   constructor(options: AutoSplitOptions) {
     this.#options = options;
-    this.#floor = options.floor ?? usualFloor;
     options.node.onTick((now) => this.#tick(now));
   }
 
-  #tick(now: Instant): void {
-    const { node, resharding, everyMs = usualMs } = this.#options;
-    if (now < this.#nextAt) return;
-    this.#nextAt = after(now, everyMs);
-    if (node.leader !== node.self) {
+  #tick(at: Instant): void {
+    const { node, resharding, hotKeys, above, everyMs = usualMs } = this.#options;
+    if (at < this.#nextAt) return;
+    const deadline = after(at, everyMs);
+    this.#nextAt = deadline;
+    const isWanted = above !== undefined || node.state.settings.autoSplit;
+    if (node.leader !== node.self || !isWanted) {
       this.#samples.clear();
+      this.#policy = undefined;
+      this.#hotHalf = undefined;
       return;
     }
-    resharding.reports(after(now, everyMs), (state, reports) => {
-      if (node.leader === node.self) this.#judge(state, reports, now);
+    hotKeys.ask(deadline, (answer) => {
+      const work = answer instanceof CacheError ? { busy: new Map(), keys: [] } : answer;
+      resharding.reports(deadline, (state, shards) => {
+        if (node.leader === node.self) this.#judge(state, { at, shards, work });
+      });
     });
   }
 
-  #judge(state: ControlState, reports: ReadonlyMap<ShardId, ShardReport>, now: Instant): void {
-    const loads = this.#loads(state, reports, now);
-    const isBusy = state.underWay.size > 0;
-    if (isBusy || state.shards.length >= limits.shardsMax) return;
-    const found = outstanding(loads, this.#options.above, this.#floor);
-    if (found === undefined) return;
-    const { shard, why, requestsPerSecond } = found;
-    if (why === "requests") {
-      const next = state.shards.length as ShardId;
-      for (const half of [shard.id, next]) this.#cut.set(half, requestsPerSecond);
-    }
-    const { node, resharding, everyMs = usualMs } = this.#options;
-    const { logger } = node.options.ports;
-    const reason = `it has at least ${this.#options.above} times the mean ${why}`;
-    const options = { requestId: "", basisIndex: 0, deadline: after(now, everyMs) };
-    const request = { shard: shard.id, at: undefined, reason };
-    resharding.splitShard(request, options, (changed) => {
-      logger.info("split a shard automatically", { shard: shard.id, reason, done: changed.ok });
+  #judge(state: ControlState, reports: Reports): void {
+    const loads = state.shards.flatMap((shard) => this.#loadOf(shard, reports) ?? []);
+    // Without all reports the mean is wrong, and the cluster has other work.
+    if (state.underWay.size > 0 || loads.length < state.shards.length) return;
+    if (this.#handOverHalf(state, reports.work)) return;
+    const memories = [...state.nodes.values()]
+      .filter((node) => node.state === "ACTIVE" && holdsItems(node))
+      .map(({ memoryBytes }) => memoryBytes);
+    this.#policy ??= new SplitPolicy(this.#options);
+    const choice = this.#policy.next({ loads, memories, isAutomatic: state.settings.autoSplit });
+    if (choice === undefined) return;
+    const { shard, measure, reason } = choice;
+    const { node, resharding } = this.#options;
+    resharding.splitShard({ shard, at: undefined, reason }, this.#terms(), ({ ok }) => {
+      node.options.ports.logger.info("split a shard automatically", { shard, reason, done: ok });
+      if (ok && measure === "requestsPerSecond") this.#hotHalf = state.shards.length as ShardId;
     });
   }
 
-  #loads(
-    state: ControlState,
-    reports: ReadonlyMap<ShardId, ShardReport>,
-    now: Instant,
-  ): readonly LoadedShard[] {
-    const samples = new Map<ShardId, Sample>();
-    const loads: LoadedShard[] = [];
-    for (const shard of state.shards) {
-      const report = reports.get(shard.id);
-      if (report === undefined) continue;
-      const { requests, bytes } = report;
-      const before = this.#samples.get(shard.id);
-      samples.set(shard.id, { at: now, epoch: shard.epoch, requests });
-      // Counters of another primary or a new stream cannot be compared.
-      const isSame = before?.epoch === shard.epoch;
-      const rate = isSame ? ((requests - before.requests) * 1000) / (now - before.at) : 0;
-      const isOneKey = rate > (this.#cut.get(shard.id) ?? Number.POSITIVE_INFINITY) * oneKeyShare;
-      loads.push({ shard, bytes, requestsPerSecond: isOneKey ? 0 : rate });
-    }
-    this.#samples = samples;
-    return loads;
+  /** A split alone takes no request off the node. Returns whether a hand-over was asked for. */
+  #handOverHalf({ shards }: ControlState, { busy }: Work): boolean {
+    const shard = this.#hotHalf === undefined ? undefined : shards[this.#hotHalf];
+    this.#hotHalf = undefined;
+    if (shard?.primary === undefined || shard.chosen !== undefined) return false;
+    const busyOf = ({ node }: Member): number => busy.get(node) ?? 1;
+    const [to] = shard.inSync.toSorted((a, b) => busyOf(a) - busyOf(b));
+    if (to === undefined || busyOf(to) >= busyOf(shard.primary)) return false;
+    const items = [{ expect: expectationOf(shard), to }];
+    const command = { kind: "begin-hand-over", items, reason: "half of a hot shard" } as const;
+    this.#options.admin.change(command, this.#terms(), () => undefined);
+    return true;
   }
-}
 
-/** The shard that is furthest above the mean, by at least `above` times, and in what. */
-export function outstanding(
-  loads: readonly LoadedShard[],
-  above: number,
-  floor: Load,
-): (LoadedShard & { readonly why: "bytes" | "requests" }) | undefined {
-  let best: { readonly one: LoadedShard; readonly why: "bytes" | "requests" } | undefined;
-  let most = above;
-  for (const [field, why] of [
-    ["bytes", "bytes"],
-    ["requestsPerSecond", "requests"],
-  ] as const) {
-    const mean = loads.reduce((sum, one) => sum + one[field], 0) / loads.length;
-    for (const one of loads) {
-      const { lo, hi } = one.shard.slots;
-      if (lo === hi || one[field] < floor[field] || one[field] < most * mean) continue;
-      most = one[field] / mean;
-      best = { one, why };
-    }
+  #terms(): ChangeTerms {
+    const now = this.#options.node.options.ports.clock.now();
+    return { requestId: "", basisIndex: 0, deadline: after(now, usualMs) };
   }
-  return best && { ...best.one, why: best.why };
+
+  #loadOf(shard: Shard, { at, shards, work }: Reports): LoadedShard | undefined {
+    const report = shards.get(shard.id);
+    if (report === undefined || shard.primary === undefined) return undefined;
+    const { requests, bytes } = report;
+    const before = this.#samples.get(shard.id);
+    this.#samples.set(shard.id, { at, epoch: shard.epoch, requests });
+    // Counters of another primary or a new stream cannot be compared.
+    const isSame = before?.epoch === shard.epoch && at > before.at;
+    const requestsPerSecond = isSame ? ((requests - before.requests) * 1000) / (at - before.at) : 0;
+    const isBusy = (work.busy.get(shard.primary.node) ?? 0) >= busyFrom;
+    const isStrained = isBusy && !work.keys.some((key) => key.shard === shard.id);
+    return { shard, bytes, requestsPerSecond, isStrained };
+  }
 }

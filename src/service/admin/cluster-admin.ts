@@ -26,6 +26,8 @@ export type VersionStatus = {
   readonly waitsFor: readonly string[];
 };
 
+const settingsOfVersion3 = ["return_wait", "auto_balance", "auto_split"];
+
 export class ClusterAdmin {
   readonly #node: NodeDriver;
   readonly #admin: AdminService;
@@ -54,10 +56,11 @@ export class ClusterAdmin {
   ): void {
     const parsed = parseClusterSettings(settings);
     const { clusterVersion: present } = this.#node.state;
+    const late = settingsOfVersion3.find((name) => Object.hasOwn(settings, name));
     if ("problems" in parsed)
       respond(refusedChange("INVALID_ARGUMENT", parsed.problems.join("; ")));
-    else if (parsed.change.returnWaitMs !== undefined && present < 3) {
-      respond({ ok: false, error: needsVersion("return_wait", { needed: 3, present }) });
+    else if (late !== undefined && present < 3) {
+      respond({ ok: false, error: needsVersion(late, { needed: 3, present }) });
     } else {
       this.change(parsed.change, options, respond);
     }

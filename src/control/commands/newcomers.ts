@@ -1,0 +1,46 @@
+// Newcomers (PROTOCOL §7): nodes that joined after the first placement and are owed their share of
+// the shards. The mark is in the log, so any leader goes on; and it is taken off once, so that the
+// leader never undoes what operators arrange later.
+
+import type { NodeRecord } from "../state/control-state.js";
+import type { Draft } from "../state/draft.js";
+import { currentRecord } from "../state/registry.js";
+import type { CommandResult, SettleNewcomers } from "./command.js";
+import { done } from "./outcome.js";
+
+/**
+ * Whether a registration makes its node a newcomer, or leaves it one.
+ * @param before the node's record so far
+ */
+export function comesAsNewcomer(draft: Draft, before: NodeRecord | undefined): boolean {
+  if (draft.clusterVersion < 3) return false;
+  // ⚑ newcomer-across-restarts
+  if (before?.isNewcomer === true) return true;
+  const isNew = before === undefined || before.state === "GONE";
+  return isNew && draft.shards.some(({ epoch }) => epoch > 0);
+}
+
+/** Marks the nodes that came after the first placement, but before the version with newcomers. */
+export function noteEarlyNewcomers(draft: Draft): void {
+  for (const node of [...draft.nodes.values()]) {
+    const isLate = draft.shards.every(
+      ({ coldEpoch }) => 0 < coldEpoch && coldEpoch < node.incarnation,
+    );
+    if (isLate && node.state !== "GONE") draft.putNode({ ...node, isNewcomer: true });
+  }
+}
+
+/** A node that has restarted meanwhile stays a newcomer: it may have lost its share again. */
+export function applySettleNewcomers(draft: Draft, { nodes }: SettleNewcomers): CommandResult {
+  for (const member of nodes) settle(draft, currentRecord(draft.nodes, member));
+  return done(draft);
+}
+
+/** An operator has cancelled a rebalance, and does not want the leader to begin another. */
+export function settleAll(draft: Draft): void {
+  for (const node of [...draft.nodes.values()]) settle(draft, node);
+}
+
+function settle(draft: Draft, node: NodeRecord | undefined): void {
+  if (node?.isNewcomer === true) draft.putNode({ ...node, isNewcomer: undefined });
+}

@@ -1,0 +1,56 @@
+// Gives nodes that joined their share of the copies while `auto_balance` is on (PROTOCOL §7). The
+// moves form a rebalance, so they keep its pace and can be watched and cancelled. Leveling evens
+// out the primaries afterwards.
+
+import { after, type Duration, type Instant } from "../../base/time.js";
+import type { Incarnation } from "../../model/ids.js";
+import type { ProposalBook } from "./proposals.js";
+import { planShares } from "./rebalance.js";
+import { isQuiet } from "./returned-nodes.js";
+import type { LeaderView, RosterEntry } from "./roster.js";
+
+/**
+ * How long a process must have been there without a break, and the cluster at rest, before shards
+ * move. A node that crashes at once gets nothing, and nodes that start together share one plan.
+ */
+const restMs: Duration = 5000;
+
+const topic = "newcomers";
+
+/** The newcomers during one leadership. */
+export class Newcomers {
+  #liveSince: ReadonlyMap<Incarnation, Instant> = new Map();
+
+  plan(cluster: LeaderView, book: ProposalBook): void {
+    const { state, roster, time } = cluster;
+    // ⚑ balance-only-if-wanted
+    if (!state.settings.autoBalance) return;
+    const waiting = roster.active.filter(({ record }) => record.isNewcomer === true);
+    const isBusy = waiting.length === 0 || state.underWay.size > 0;
+    const since = ({ member }: RosterEntry) => this.#liveSince.get(member.incarnation) ?? time.now;
+    this.#liveSince = new Map(
+      isBusy ? [] : waiting.map((one) => [one.member.incarnation, since(one)]),
+    );
+    if (isBusy || book.isTopicBusy(topic)) return;
+    const isDue = waiting.every((one) => time.hasCome(after(since(one), restMs)));
+    if (isDue && isQuiet(cluster, book)) give(waiting, cluster, book);
+  }
+}
+
+/** One round: a shard moves one copy in each, so a cluster that more than doubles needs several. */
+function give(newcomers: readonly RosterEntry[], { state }: LeaderView, book: ProposalBook): void {
+  const names = newcomers.map(({ record }) => record.id);
+  const items = planShares(state, names);
+  if (items.length === 0) {
+    const nodes = newcomers.map(({ member }) => member);
+    // ⚑ share-is-given-once
+    book.propose({ kind: "settle-newcomers", nodes }, { shards: [], nodes: [], topic });
+    return;
+  }
+  const reason = `${names.join(", ")} joined`;
+  const shards = items.map(({ shard }) => shard);
+  book.propose(
+    { kind: "begin-moves", items, together: true, parent: 0, reason },
+    { shards, nodes: [], topic },
+  );
+}

@@ -1,0 +1,143 @@
+// Which shard to split automatically (PROTOCOL §7). A split cannot be undone, so a shard must need
+// one for a while, a split must be able to help, and the number of shards has a bound. Pure.
+
+import type { ShardId } from "../../model/ids.js";
+import { limits } from "../../model/limits.js";
+import type { Shard } from "../../model/shard-map.js";
+
+export type Load = { readonly bytes: number; readonly requestsPerSecond: number };
+
+export type LoadedShard = Load & {
+  readonly shard: Pick<Shard, "id" | "slots">;
+  /** Whether its primary's node is busy, and no single hot key in this shard explains that. */
+  readonly isStrained: boolean;
+};
+
+/** The cluster at one moment. */
+export type Look = {
+  readonly loads: readonly LoadedShard[];
+  /** The memory of each node that holds items. */
+  readonly memories: readonly number[];
+  /** Whether `auto_split` is on. */
+  readonly isAutomatic: boolean;
+};
+
+export type SplitPolicyOptions = {
+  /** `--split-above`: so many times the mean bytes or requests suffice, whatever else holds. */
+  readonly above: number | undefined;
+  /** Shards below this load are never split. */
+  readonly floor?: Load | undefined;
+};
+
+export type SplitChoice = {
+  readonly shard: ShardId;
+  readonly measure: keyof Load;
+  readonly reason: string;
+};
+
+const usualFloor: Load = { bytes: 64 * 1024 * 1024, requestsPerSecond: 2000 };
+/** A shard is split after so many looks in a row at which it needed it. */
+const looksNeeded = 3;
+/** A hot shard has this many times the mean requests. */
+const hotTimes = 4;
+/** A node must have room for this many shards, or it cannot be given its exact share. */
+const shardsPerMemory = 8;
+/** No automatic split leads to more shards than this. */
+const shardsMax = { perNode: 32, atLeast: 128 };
+/** If a half keeps this share of the requests, they are for a single slot: no split can help. */
+const oneSlotShare = 0.8;
+
+/** A reason to split; `excess` is how many times the limit the shard has. */
+type Need = SplitChoice & { readonly excess: number };
+
+/** What one leader has seen of the shards. */
+export class SplitPolicy {
+  readonly #above: number | undefined;
+  readonly #floor: Load;
+  #looks: ReadonlyMap<ShardId, number> = new Map();
+  /** Halves of shards split for their requests, with the request rate before the split. */
+  readonly #rateBefore = new Map<ShardId, number>();
+
+  constructor({ above, floor = usualFloor }: SplitPolicyOptions) {
+    this.#above = above;
+    this.#floor = floor;
+  }
+
+  /** The shard to split now. The new shard is expected to get the next free id. */
+  next(look: Look): SplitChoice | undefined {
+    const needs = [...this.#aboveMean(look), ...this.#hot(look), ...this.#large(look)]
+      .filter((need) => this.#canHelp(need, look))
+      .sort((a, b) => b.excess - a.excess);
+    this.#looks = new Map(needs.map(({ shard }) => [shard, (this.#looks.get(shard) ?? 0) + 1]));
+    const due = needs.find(({ shard }) => (this.#looks.get(shard) ?? 0) >= looksNeeded);
+    if (due === undefined) return undefined;
+    const { shard, measure, reason } = due;
+    this.#looks = new Map([...this.#looks].filter(([id]) => id !== shard));
+    if (measure === "requestsPerSecond") {
+      const rate = look.loads[shard]?.requestsPerSecond ?? 0;
+      for (const half of [shard, look.loads.length as ShardId]) this.#rateBefore.set(half, rate);
+    }
+    return { shard, measure, reason };
+  }
+
+  #canHelp({ shard, measure }: Need, { loads }: Look): boolean {
+    const load = loads[shard];
+    if (load === undefined || widthOf(load) === 1 || loads.length >= limits.shardsMax) return false;
+    if (load[measure] < this.#floor[measure]) return false;
+    const before = this.#rateBefore.get(shard) ?? Number.POSITIVE_INFINITY;
+    return measure === "bytes" || load.requestsPerSecond <= before * oneSlotShare;
+  }
+
+  #aboveMean({ loads }: Look): readonly Need[] {
+    const times = this.#above;
+    if (times === undefined) return [];
+    return (["bytes", "requestsPerSecond"] as const).flatMap((measure) => {
+      const what = measure === "bytes" ? "bytes" : "requests";
+      const reason = `it has at least ${times} times the mean ${what}`;
+      return beyond(loads, { measure, limit: times * meanOf(loads, measure), reason });
+    });
+  }
+
+  #hot(look: Look): readonly Need[] {
+    if (!hasRoom(look)) return [];
+    const measure = "requestsPerSecond";
+    const limit = hotTimes * meanOf(look.loads, measure);
+    const reason = `it has at least ${hotTimes} times the mean requests, on a busy node`;
+    const strained = look.loads.filter(({ isStrained }) => isStrained);
+    return beyond(strained, { measure, limit, reason });
+  }
+
+  #large(look: Look): readonly Need[] {
+    if (!hasRoom(look)) return [];
+    const { loads, memories } = look;
+    const limit = Math.min(...memories) / shardsPerMemory;
+    // Keys spread evenly. Far more than the usual bytes of a slot stand in one slot, and stay so.
+    const densities = loads.map((one) => one.bytes / widthOf(one)).sort((a, b) => a - b);
+    const usual = densities[densities.length >> 1] ?? 0;
+    const spread = loads.filter((one) => usual * widthOf(one) >= limit / 2);
+    const reason = "it fills more than an eighth of a node";
+    return beyond(spread, { measure: "bytes", limit, reason });
+  }
+}
+
+function hasRoom({ isAutomatic, loads, memories }: Look): boolean {
+  const most = Math.max(shardsMax.atLeast, shardsMax.perNode * memories.length);
+  return isAutomatic && loads.length < most;
+}
+
+function beyond(
+  loads: readonly LoadedShard[],
+  { limit, ...why }: Omit<SplitChoice, "shard"> & { readonly limit: number },
+): readonly Need[] {
+  return loads
+    .map((one) => ({ shard: one.shard.id, excess: one[why.measure] / limit, ...why }))
+    .filter(({ excess }) => excess >= 1);
+}
+
+function meanOf(loads: readonly Load[], measure: keyof Load): number {
+  return loads.reduce((sum, one) => sum + one[measure], 0) / loads.length;
+}
+
+function widthOf({ shard: { slots } }: LoadedShard): number {
+  return slots.hi - slots.lo + 1;
+}

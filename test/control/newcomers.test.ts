@@ -1,0 +1,141 @@
+// Nodes that join get their share by themselves, once, and not against operators.
+import { expect, it } from "vitest";
+import type { Command } from "../../src/control/commands/command.js";
+import { copiesOf, type Shard } from "../../src/model/shard-map.js";
+import { World, type WorldOptions } from "./coordinator-world.js";
+
+const longMs = 120_000;
+
+function cluster(options: WorldOptions = {}): World {
+  const world = World.serving({ nodes: 3, shards: 24, ...options });
+  world.upgrade();
+  return world;
+}
+
+function holders(shard: Shard): string[] {
+  return copiesOf(shard).map(({ node }) => node);
+}
+
+function copiesOn(world: World, node: string): number {
+  return world.state.shards.filter((shard) => holders(shard).includes(node)).length;
+}
+
+function ledBy(world: World, node: string): number {
+  return world.state.shards.filter(({ primary }) => primary?.node === node).length;
+}
+
+function setBalance(world: World, autoBalance: boolean): void {
+  const change = { leaseMs: undefined, copies: undefined, autoUpgrade: undefined, autoBalance };
+  expect(world.commit({ kind: "change-settings", change }).ok).toBe(true);
+}
+
+function settle(world: World): void {
+  world.run(longMs, () => {
+    const { nodes, underWay } = world.state;
+    return underWay.size === 0 && [...nodes.values()].every(({ isNewcomer }) => !isNewcomer);
+  });
+}
+
+/** Moves a node's copy to the first other node that has none, as `cachectl shard move` does. */
+function moveByHand(world: World, shard: Shard, from: string): string {
+  const to = ["n1", "n2", "n3"].find((node) => !holders(shard).includes(node)) ?? "";
+  const items = [{ shard: shard.id, from: world.member(from), to: world.member(to) }];
+  const command: Command = { kind: "begin-moves", items, together: false, parent: 0, reason: "" };
+  expect(world.commit(command).ok).toBe(true);
+  world.run(longMs, () => world.state.underWay.size === 0);
+  return to;
+}
+
+it.each([4, 6, 12])("grows from 3 to %i nodes, and moves copies only to the new ones", (count) => {
+  const world = cluster();
+  const names = Array.from({ length: count }, (_, at) => `n${at + 1}`);
+  for (const name of names.slice(3)) world.start(name);
+  settle(world);
+  world.run(10_000);
+  for (const name of names) {
+    expect(Math.abs(copiesOn(world, name) - 48 / count)).toBeLessThanOrEqual(2);
+    expect(ledBy(world, name)).toBeGreaterThan(0);
+  }
+  const moves = world.proposed.flatMap(({ command }) =>
+    command.kind === "begin-moves" ? command.items : [],
+  );
+  expect(moves.length).toBe(names.slice(3).reduce((sum, name) => sum + copiesOn(world, name), 0));
+});
+
+it("gives nothing to a node that does not stay up", () => {
+  const world = cluster();
+  world.start("n4");
+  world.run(3000);
+  world.node("n4").alive = false;
+  world.run(20_000);
+  expect(world.proposed.filter(({ command }) => command.kind === "begin-moves")).toEqual([]);
+});
+
+it("gives nothing while auto_balance is off, and the share once it is on", () => {
+  const world = cluster();
+  setBalance(world, false);
+  world.start("n4");
+  world.run(20_000);
+  expect(copiesOn(world, "n4")).toBe(0);
+  setBalance(world, true);
+  settle(world);
+  expect(copiesOn(world, "n4")).toBeGreaterThanOrEqual(10);
+});
+
+it("serves a node that joined a new cluster before its version rose", () => {
+  const world = World.serving({ nodes: 3, shards: 24 });
+  world.start("n4");
+  world.upgrade();
+  settle(world);
+  expect(copiesOn(world, "n4")).toBeGreaterThanOrEqual(10);
+});
+
+it("leaves both settings off in a cluster whose program was replaced", () => {
+  const world = World.serving({ nodes: 3, shards: 6 });
+  for (const name of ["n1", "n2", "n3"]) {
+    world.leave(name);
+    world.start(name);
+    world.run(5000);
+  }
+  world.upgrade();
+  expect(world.state.settings).toMatchObject({ autoBalance: false, autoSplit: false });
+  expect(cluster().state.settings).toMatchObject({ autoBalance: true, autoSplit: true });
+});
+
+it("leaves copies and primaries where an operator put them", () => {
+  const world = cluster();
+  const wishes = world.state.shards.map((shard) => {
+    // Shards 0, 2, … get another primary, the others another backup.
+    const from = holders(shard)[shard.id % 2] ?? "";
+    return moveByHand(world, shard, from);
+  });
+  for (const name of ["n4", "n5", "n6"]) world.start(name);
+  settle(world);
+  expect(copiesOn(world, "n6")).toBeGreaterThanOrEqual(6);
+  for (const shard of world.state.shards) expect(holders(shard)).toContain(wishes[shard.id]);
+});
+
+it("does not refill a node that an operator empties after it got its share", () => {
+  const world = cluster();
+  world.start("n4");
+  settle(world);
+  for (const shard of world.state.shards) {
+    if (holders(shard).includes("n4")) moveByHand(world, shard, "n4");
+  }
+  world.run(20_000);
+  expect(copiesOn(world, "n4")).toBe(0);
+});
+
+it("does not begin again what an operator has cancelled, under any leader", () => {
+  const world = cluster();
+  world.start("n4");
+  world.run(longMs, () => copiesOn(world, "n4") > 1);
+  const [{ id = 0 } = {}] = [...world.state.underWay.values()];
+  expect(world.commit({ kind: "cancel-operation", id, reason: "not now" }).ok).toBe(true);
+  world.run(3000);
+  const copies = copiesOn(world, "n4");
+  world.lead();
+  world.run(20_000);
+  expect(copiesOn(world, "n4")).toBe(copies);
+  expect(copies).toBeLessThan(6);
+});
