@@ -40,6 +40,7 @@ const worldly = {
     "src/gen",
   ],
   "src/server": [
+    "src/kubernetes",
     "src/origin",
     "src/service",
     "src/stream",
@@ -68,6 +69,7 @@ const worldly = {
     "src/wire",
     "src/gen",
   ],
+  "src/kubernetes": ["src/sdk"],
   "src/adapters": ["src/sdk"],
   "src/origin": [
     "src/sdk",
@@ -78,7 +80,16 @@ const worldly = {
     "src/base",
     "src/gen",
   ],
-  cli: ["src/origin/import", "src/sdk", "src/compat", "src/model", "src/base", "src/gen"],
+  cli: [
+    "src/origin/import",
+    "src/sdk",
+    // `cachectl size` charges items as the engine does.
+    "src/cache/footprint",
+    "src/compat",
+    "src/model",
+    "src/base",
+    "src/gen",
+  ],
 };
 
 const ours = "^(?:src|cli|test|jepsen-like|scripts)/";

@@ -25,6 +25,7 @@ import { addRebalance } from "./commands/rebalance.js";
 import { addRegion } from "./commands/region.js";
 import { addReplay } from "./commands/replay.js";
 import { addShard } from "./commands/shard.js";
+import { addSize } from "./commands/size.js";
 import { addStatus } from "./commands/status.js";
 import { addUser } from "./commands/user.js";
 import { Context, type GivenDuration, type GlobalOptions } from "./context.js";
@@ -125,6 +126,7 @@ export function makeProgram(terminal: Terminal, register: RegisterVerb): Command
   addImport(program, register);
   addReplay(program, register);
   addBench(program, register);
+  addSize(program, register);
   addCompletion(program);
   return program;
 }

@@ -1,57 +1,59 @@
-# A secure cluster of three nodes. Push the image of ops/docker to your registry, put its name below, and
-# make the certificates first: docs/deployment.md has the commands.
-#
-# To scale out: raise `replicas`, add certificates for the new pods to the secret, and run `cachectl node
-# add cache-3`. The first three stay the ones that found the cluster.
-
-apiVersion: v1
-kind: Namespace
-metadata:
-  name: holdfast
----
-# Gives each pod a name, also before it is ready: the nodes must find each other to begin.
-apiVersion: v1
-kind: Service
-metadata:
-  name: cache
-  namespace: holdfast
-  labels:
-    app: cache
-spec:
-  clusterIP: None
-  publishNotReadyAddresses: true
-  selector:
-    app: cache
-  ports:
-    - name: grpc
-      port: 7401
-    - name: http
-      port: 7501
+# Made from ops/helm and values.yaml; docs/deployment.md says how to use it.
 ---
 # Whoever empties machines takes one node at a time, and waits until it is back with all copies.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: cache
-  namespace: holdfast
+  name: "cache"
+  namespace: "holdfast"
+  labels:
+    app.kubernetes.io/name: holdfast
+    app.kubernetes.io/instance: "cache"
 spec:
   maxUnavailable: 1
   selector:
     matchLabels:
-      app: cache
+      app: "cache"
+
 ---
-# Lets pods read the labels of their machine, which name its zone.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: cache
-  namespace: holdfast
-automountServiceAccountToken: false
+  name: "cache"
+  namespace: "holdfast"
+  labels:
+    app.kubernetes.io/name: holdfast
+    app.kubernetes.io/instance: "cache"
+automountServiceAccountToken: true
 ---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: "cache-controller"
+  namespace: "holdfast"
+  labels:
+    app.kubernetes.io/name: holdfast
+    app.kubernetes.io/instance: "cache"
+automountServiceAccountToken: true
+---
+# Lets cachectl in the controller's pod reach the cluster as `admin`.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: "cache-profiles"
+  namespace: "holdfast"
+  labels:
+    app.kubernetes.io/name: holdfast
+    app.kubernetes.io/instance: "cache"
+data:
+  profiles.json: '{"cluster":{"ca":"/run/holdfast/admin/ca.pem","cert":"/run/holdfast/admin/client-admin.pem","endpoints":["cache.holdfast.svc:7401"],"key":"/run/holdfast/admin/client-admin.key"}}'
+
+---
+# Lets pods read the labels of their machine, which name its zone.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: holdfast-zones
+  name: holdfast-zones:holdfast:cache
 rules:
   - apiGroups: [""]
     resources: ["nodes"]
@@ -60,37 +62,199 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: holdfast-zones
+  name: holdfast-zones:holdfast:cache
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: holdfast-zones
+  name: holdfast-zones:holdfast:cache
 subjects:
   - kind: ServiceAccount
-    name: cache
-    namespace: holdfast
+    name: "cache"
+    namespace: "holdfast"
+
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: "cache"
+  namespace: "holdfast"
+  labels:
+    app.kubernetes.io/name: holdfast
+    app.kubernetes.io/instance: "cache"
+rules:
+  - apiGroups: ["apps"]
+    resources: ["statefulsets"]
+    resourceNames: ["cache"]
+    verbs: ["get"]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: "cache-controller"
+  namespace: "holdfast"
+  labels:
+    app.kubernetes.io/name: holdfast
+    app.kubernetes.io/instance: "cache"
+rules:
+  - apiGroups: ["apps"]
+    resources: ["statefulsets"]
+    resourceNames: ["cache"]
+    verbs: ["get"]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: "cache"
+  namespace: "holdfast"
+  labels:
+    app.kubernetes.io/name: holdfast
+    app.kubernetes.io/instance: "cache"
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: "cache"
+subjects:
+  - kind: ServiceAccount
+    name: "cache"
+    namespace: "holdfast"
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: "cache-controller"
+  namespace: "holdfast"
+  labels:
+    app.kubernetes.io/name: holdfast
+    app.kubernetes.io/instance: "cache"
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: "cache-controller"
+subjects:
+  - kind: ServiceAccount
+    name: "cache-controller"
+    namespace: "holdfast"
+---
+# Gives each pod a name, also before it is ready and while it ends: the nodes must find each other.
+apiVersion: v1
+kind: Service
+metadata:
+  name: "cache"
+  namespace: "holdfast"
+  labels:
+    app.kubernetes.io/name: holdfast
+    app.kubernetes.io/instance: "cache"
+    app: "cache"
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector:
+    app: "cache"
+  ports:
+    - name: grpc
+      port: 7401
+    - name: http
+      port: 7501
+
+---
+# Removes the nodes of pods that were scaled away. The cluster serves without it.
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: "cache-controller"
+  namespace: "holdfast"
+  labels:
+    app.kubernetes.io/name: holdfast
+    app.kubernetes.io/instance: "cache"
+spec:
+  replicas: 1
+  strategy:
+    type: Recreate
+  selector:
+    matchLabels:
+      app: cache-controller
+  template:
+    metadata:
+      labels:
+        app: cache-controller
+    spec:
+      serviceAccountName: cache-controller
+      enableServiceLinks: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 10001
+        runAsGroup: 10001
+        fsGroup: 10001
+        seccompProfile:
+          type: RuntimeDefault
+      containers:
+        - name: controller
+          image: "holdfast"
+          imagePullPolicy: IfNotPresent
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: ["ALL"]
+          resources:
+            requests:
+              cpu: 20m
+              memory: 128Mi
+            limits:
+              memory: 256Mi
+          args:
+            - controller
+            - --name=cache
+            - --namespace=holdfast
+            - --credentials=/run/holdfast/admin
+          env:
+            - name: NODE_EXTRA_CA_CERTS
+              value: /var/run/secrets/kubernetes.io/serviceaccount/ca.crt
+            - name: XDG_CONFIG_HOME
+              value: /run/holdfast/config
+            - name: HOLDFAST_PROFILE
+              value: cluster
+          volumeMounts:
+            - name: profiles
+              mountPath: /run/holdfast/config/holdfast
+              readOnly: true
+            - name: admin
+              mountPath: /run/holdfast/admin
+              readOnly: true
+      volumes:
+        - name: profiles
+          configMap:
+            name: cache-profiles
+        - name: admin
+          secret:
+            secretName: "holdfast-admin"
+            defaultMode: 288 # 0440
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: cache
-  namespace: holdfast
+  name: "cache"
+  namespace: "holdfast"
+  labels:
+    app.kubernetes.io/name: holdfast
+    app.kubernetes.io/instance: "cache"
 spec:
-  serviceName: cache
+  serviceName: "cache"
   replicas: 3
   # The first pod is ready only when the others are there. Updates still go one by one.
   podManagementPolicy: Parallel
   selector:
     matchLabels:
-      app: cache
+      app: "cache"
   template:
     metadata:
       labels:
-        app: cache
+        app: "cache"
     spec:
-      serviceAccountName: cache
-      # For preStop (20 s) and --stop-timeout (25 s).
-      terminationGracePeriodSeconds: 60
+      serviceAccountName: "cache"
+      # For giving copies back, waiting for missing ones (20 s), and --stop-timeout (25 s).
+      terminationGracePeriodSeconds: 675
+      enableServiceLinks: false
       securityContext:
         runAsNonRoot: true
         runAsUser: 10001
@@ -103,18 +267,31 @@ spec:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: DoNotSchedule
+          nodeTaintsPolicy: Honor
           labelSelector:
             matchLabels:
-              app: cache
+              app: "cache"
         - maxSkew: 1
           topologyKey: topology.kubernetes.io/zone
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels:
-              app: cache
+              app: "cache"
       initContainers:
         - name: zone
-          image: holdfast
+          image: "holdfast"
+          imagePullPolicy: IfNotPresent
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: ["ALL"]
+          resources:
+            requests:
+              cpu: 20m
+              memory: 128Mi
+            limits:
+              memory: 256Mi
           command: ["node", "/opt/holdfast/zone.mjs", "/run/holdfast/place/node.json"]
           env:
             - name: NODE_NAME
@@ -123,25 +300,52 @@ spec:
                   fieldPath: spec.nodeName
             - name: NODE_EXTRA_CA_CERTS
               value: /var/run/secrets/kubernetes.io/serviceaccount/ca.crt
-          securityContext: &locked
+          volumeMounts:
+            - name: place
+              mountPath: /run/holdfast/place
+        - name: certificate
+          image: "holdfast"
+          imagePullPolicy: IfNotPresent
+          securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:
               drop: ["ALL"]
+          resources:
+            requests:
+              cpu: 20m
+              memory: 128Mi
+            limits:
+              memory: 256Mi
+          command:
+            - sh
+            - -c
+            - echo "waiting for $0"; until [ -s "$0" ]; do sleep 1; done
+            - /run/holdfast/tls/node-$(POD_NAME).pem
+          env:
+            - name: POD_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
           volumeMounts:
-            - name: place
-              mountPath: /run/holdfast/place
-            - name: api-access
-              mountPath: /var/run/secrets/kubernetes.io/serviceaccount
+            - name: tls
+              mountPath: /run/holdfast/tls
               readOnly: true
       containers:
         - name: node
-          image: holdfast
+          image: "holdfast"
+          imagePullPolicy: IfNotPresent
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: ["ALL"]
           args:
             - --id=$(POD_NAME)
             - --config=/run/holdfast/place/node.json
             - --data=/var/lib/holdfast
-            - --memory=1gb
+            - --rejoin
+            - --memory=1024mb
             - --listen=0.0.0.0:7401
             - --advertise=$(POD_NAME).cache.holdfast.svc:7401
             - --http=0.0.0.0:7501
@@ -154,13 +358,19 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
+            - name: NODE_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: spec.nodeName
+            - name: NODE_EXTRA_CA_CERTS
+              value: /var/run/secrets/kubernetes.io/serviceaccount/ca.crt
           ports:
             - name: grpc
               containerPort: 7401
             - name: http
               containerPort: 7501
-          # A started pod counts as ready only when every shard has all its copies. So a rolling update
-          # never takes the last copy of anything.
+          # A started pod counts as ready only when every shard has all its copies and the votes bear
+          # another loss. So a rolling update never takes the last of either.
           startupProbe:
             httpGet:
               path: /readyz/copies
@@ -185,17 +395,19 @@ spec:
             failureThreshold: 6
           lifecycle:
             preStop:
-              # Waits until there is a copy of everything that this node leads. Then it gets SIGTERM, and
-              # hands over to them without errors for clients.
+              # A pod that is scaled away waits until it is removed. Any other waits until there is a
+              # copy of everything that it leads; then it gets SIGTERM, and hands over to them.
               exec:
-                command: ["node", "/opt/holdfast/ready.mjs", "copies", "20"]
+                command:
+                  - sh
+                  - -c
+                  - node /opt/holdfast/leave.mjs holdfast cache 600; node /opt/holdfast/ready.mjs copies 20
           resources:
             requests:
               cpu: "1"
               memory: 1600Mi
             limits:
               memory: 1600Mi
-          securityContext: *locked
           volumeMounts:
             - name: data
               mountPath: /var/lib/holdfast
@@ -210,18 +422,8 @@ spec:
           emptyDir: {}
         - name: tls
           secret:
-            secretName: holdfast-tls
-            defaultMode: 0440
-        - name: api-access
-          projected:
-            sources:
-              - serviceAccountToken:
-                  path: token
-              - configMap:
-                  name: kube-root-ca.crt
-                  items:
-                    - key: ca.crt
-                      path: ca.crt
+            secretName: "holdfast-tls"
+            defaultMode: 288 # 0440
   volumeClaimTemplates:
     - metadata:
         name: data
@@ -229,5 +431,4 @@ spec:
         accessModes: ["ReadWriteOnce"]
         resources:
           requests:
-            # What a node holds is written here when it ends.
-            storage: 4Gi
+            storage: "4Gi"

@@ -47,6 +47,8 @@ export type NodeConfig = {
   readonly founders: readonly Founder[];
   /** Some nodes of the cluster to join, "host:port,…". */
   readonly join: string | undefined;
+  /** Whether the node discards its store once it was removed, and joins again as a new one. */
+  readonly rejoins: boolean;
   /** Addresses that override those of voters and registry. */
   readonly peers: ReadonlyMap<NodeId, string>;
   readonly memoryBytes: number;
@@ -101,6 +103,10 @@ export const nodeFlags: FlagSpecs = {
     help: "first voters, the same on all nodes; all must be up to begin (default: this node)",
   },
   join: { value: "HOST:PORT,…", help: "joins the cluster that one of these nodes belongs to" },
+  rejoin: {
+    value: undefined,
+    help: "once it was removed, empty --data at the next start and join as a new node",
+  },
   peers: {
     value: "ID=HOST:PORT,…",
     help: "addresses by which this node reaches others, whatever the cluster says",
@@ -177,6 +183,7 @@ const fileFields: Readonly<
   redisProxy: "text",
   voters: "voters",
   join: "text",
+  rejoin: "flag",
   peers: "map",
   memory: "size",
   leaseMs: "number",
@@ -362,6 +369,7 @@ function checked(given: Given): NodeConfig {
     voters,
     founders,
     join: join && addressesOf(join, origin("join")),
+    rejoins: text("rejoin") === "true",
     peers: peersOf(text("peers"), origin("peers")),
     memoryBytes: memoryOf(text("memory") ?? usualMemory(), origin("memory")),
     witness: text("witness") === "true",

@@ -13,6 +13,7 @@ import { joined } from "./join-cluster.js";
 import type { NodeNotice, StarterNotice } from "./local/notices.js";
 import { type NodeConfig, nodeFlags, readNodeConfig, readNodeFields } from "./node-config.js";
 import { recoverStore } from "./recover-store.js";
+import { discardIfRemoved, markRemoved } from "./rejoin.js";
 import { releaseVersion } from "./release.js";
 import { insecurityOf } from "./security/node-security.js";
 import { type RunningNode, startNode } from "./start-node.js";
@@ -57,10 +58,11 @@ async function run(words: readonly string[]): Promise<void> {
     process.stdout.write(helpText("holdfast: runs one node of a Holdfast cluster.", nodeFlags));
     process.stdout.write(
       "\nOther programs, each with --help:\n" +
-        "  holdfast dev      a whole cluster on this machine, to try it\n" +
-        "  holdfast cert     certificates for nodes and users\n" +
-        "  holdfast origin   a worker that follows a database\n" +
-        "  holdfast purge    a worker that keeps caches in front right\n",
+        "  holdfast dev         a whole cluster on this machine, to try it\n" +
+        "  holdfast cert        certificates for nodes and users\n" +
+        "  holdfast controller  what the Helm chart runs beside the nodes\n" +
+        "  holdfast origin      a worker that follows a database\n" +
+        "  holdfast purge       a worker that keeps caches in front right\n",
     );
     return;
   }
@@ -84,10 +86,15 @@ async function run(words: readonly string[]): Promise<void> {
   };
   const insecurity = insecurityOf(wish);
   if (insecurity !== undefined) say(insecurity);
+  if (wish.rejoins && (await discardIfRemoved(wish.data))) {
+    say(`${wish.id} was removed from its cluster, and joins as a new node`);
+  }
   const config = await joined(wish, say);
   const ended = (reason: string): void => {
     // Like a node with a damaged store, a removed node must start again with an empty one.
-    fail(`${config.id}: ${reason}`, 1, reason.includes("was removed"));
+    const isRemoved = reason.includes("was removed");
+    if (isRemoved && config.rejoins) markRemoved(config.data);
+    fail(`${config.id}: ${reason}`, 1, isRemoved);
   };
   const running = await startNode(config, ended, () => readNodeFields(flags, process.cwd()));
   greet(config);

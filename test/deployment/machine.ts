@@ -146,6 +146,8 @@ export class Machine {
     const inside = ["-t", `${this.#holder.pid}`, "-n", "-m"];
     return spawn("nsenter", [...inside, ...as, "--", ...words], {
       cwd: "/",
+      // A group of its own, so that it can be ended with all that it has started.
+      detached: true,
       stdio,
       env: { PATH: path, ...env },
     });
@@ -160,11 +162,12 @@ export class Machine {
 
 /** The files of the image: those of a built one in HOLDFAST_IMAGE, or of this checkout. */
 function imageFolders({ folder }: Lan): Record<string, string> {
+  const scripts = ["leave", "ready", "zone"].map((name) => `ops/docker/${name}.mjs`);
   const built = process.env["HOLDFAST_IMAGE"];
   if (built !== undefined) return { "/opt/holdfast": built };
   const own = join(folder, "image");
   mkdirSync(own, { recursive: true });
-  for (const file of ["package.json", "ops/docker/ready.mjs", "ops/docker/zone.mjs"]) {
+  for (const file of ["package.json", ...scripts]) {
     cpSync(join(home, file), join(own, basename(file)));
   }
   return {

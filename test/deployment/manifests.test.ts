@@ -11,16 +11,18 @@ import { parse } from "yaml";
 import { parseFlags } from "../../src/server/flags.js";
 import { nodeFlags, readNodeConfig } from "../../src/server/node-config.js";
 import { home } from "../house/scratch.js";
-import { kubernetesObjects } from "./kubernetes.js";
+import { chartObjects, everything, hasHelm, plainObjects } from "./chart.js";
 
 const file = (path: string) => join(home, "ops", path);
 const text = (path: string) => readFileSync(file(path), "utf8");
 
 it("Kubernetes knows every field of the manifests, and their types", () => {
   // The compiler refuses unknown fields in literals, which the published schemas let pass.
-  const lines = kubernetesObjects().map((object, at) => {
+  const objects = [...plainObjects(), ...(hasHelm ? chartObjects(everything) : [])];
+  const builtIn = objects.filter(({ apiVersion }) => !apiVersion.startsWith("monitoring."));
+  const lines = builtIn.map((object, at) => {
     const group = object.apiVersion.includes("/") ? object.apiVersion : "core/v1";
-    const module = group.replace(/^rbac\.authorization\.k8s\.io/, "rbac");
+    const module = group.replace(/\..*\//, "/");
     const type = `import("kubernetes-types/${module}.js").${object.kind}`;
     return `export const object${at}: ${type} = ${JSON.stringify(object, undefined, 1)};`;
   });

@@ -3,6 +3,13 @@ import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import type { Machine } from "./machine.js";
 
+/** A check that fails leaves no process behind. */
+const running = new Set<Program>();
+process.on("exit", () => {
+  for (const program of running) void program.kill();
+});
+for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => process.exit(1));
+
 export class Program {
   readonly #child: ChildProcess;
   readonly #ended: Promise<unknown>;
@@ -15,6 +22,8 @@ export class Program {
   ) {
     this.#child = machine.run(words, env, ["ignore", "pipe", "pipe"]);
     this.#ended = once(this.#child, "close");
+    running.add(this);
+    this.#child.once("exit", () => running.delete(this));
     for (const stream of [this.#child.stdout, this.#child.stderr]) {
       stream?.on("data", (text) => {
         this.#said = `${this.#said}${text}`.slice(-20_000);
@@ -37,6 +46,14 @@ export class Program {
     throw new Error(
       `it ended with ${this.#child.exitCode ?? this.#child.signalCode}: ${this.#said}`,
     );
+  }
+
+  /** Ends it at once, with the processes that it has started, as the end of a container does. */
+  async kill(): Promise<void> {
+    const { pid } = this.#child;
+    if (pid === undefined || this.isOver) return;
+    process.kill(-pid, "SIGKILL");
+    await this.#ended;
   }
 
   /** As an orchestrator ends it. @throws {Error} when it takes longer than it may */

@@ -1,11 +1,12 @@
-// `npm run check:deployment -- [kubernetes] [compose] [systemd] [--lease-ms N]`: runs the
+// `npm run check:deployment -- [kubernetes] [helm] [compose] [systemd] [--lease-ms N]`: runs the
 // commands of ops/ on machines of their own (network namespaces), as Kubernetes, Docker Compose
 // and systemd would. Nodes start in reverse order, are updated one by one under new addresses
-// while an application works, and then all stop and start again. Needs root.
+// while an application works, and then all stop and start again. The chart's cluster also grows
+// and shrinks (scaling.ts). Needs root.
 import { execFileSync } from "node:child_process";
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { createServer } from "node:https";
-import { join } from "node:path";
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { createServer, type Server } from "node:https";
+import { basename, join } from "node:path";
 import { parseArgs } from "node:util";
 import { parse } from "yaml";
 import {
@@ -13,9 +14,12 @@ import {
   writeCertificate,
 } from "../../src/server/certificates/certificate-files.js";
 import { home } from "../bench/machine.js";
+import { ApiServer } from "./api-server.js";
+import { chartObjects, hasHelm, type KubernetesObject, plainObjects } from "./chart.js";
 import { Kubelet, secretFolder } from "./kubernetes.js";
 import { Lan, type Machine } from "./machine.js";
 import { Program } from "./program.js";
+import { scale } from "./scaling.js";
 import { untilNothing } from "./wait.js";
 
 const days = 10;
@@ -128,32 +132,51 @@ class Certificates {
   }
 }
 
+/** Kubernetes with these objects, and its API under the usual name. */
+async function kubernetesWith(
+  objects: readonly KubernetesObject[],
+  { lan, certificates }: { readonly lan: Lan; readonly certificates: Certificates },
+): Promise<{ api: ApiServer; kubelet: Kubelet; server: Server }> {
+  const [pem, key] = await certificates.node("api", "kubernetes.default.svc");
+  const api = new ApiServer(objects);
+  const server = createServer({ cert: readFileSync(pem), key: readFileSync(key) }, api.handle);
+  await new Promise<void>((done) => server.listen(443, lan.self, done));
+  lan.name("kubernetes.default.svc", lan.self);
+  const flags = [`--lease-ms=${leaseMs}`];
+  return { api, server, kubelet: new Kubelet(lan, api, { apiAuthority: certificates.ca, flags }) };
+}
+
+function filesOf(paths: readonly string[]): Record<string, string> {
+  return Object.fromEntries(paths.map((path) => [basename(path), readFileSync(path, "utf8")]));
+}
+
 async function kubernetes(lan: Lan, certificates: Certificates): Promise<void> {
   say("ops/kubernetes");
   const { ca, admin } = certificates;
-  const [pem, key] = await certificates.node("api", "kubernetes.default.svc");
-  const access = join(lan.folder, "api-access");
-  mkdirSync(access);
-  writeFileSync(join(access, "token"), "of-the-account\n");
-  writeFileSync(join(access, "ca.crt"), readFileSync(ca));
-  const tls = join(lan.folder, "tls");
-  const kubelet = new Kubelet(lan, { "api-access": access, tls }, [`--lease-ms=${leaseMs}`]);
+  const { api, kubelet, server } = await kubernetesWith(plainObjects(), { lan, certificates });
   const pairs = nodes.map((pod) => certificates.node(kubelet.nameOf(pod), kubelet.hostOf(pod)));
-  secretFolder(tls, [ca, ...(await Promise.all(pairs)).flat()]);
-
-  lan.name("kubernetes.default.svc", lan.self);
-  const api = createServer({ cert: readFileSync(pem), key: readFileSync(key) }, (asked, answer) => {
-    const machine = /^\/api\/v1\/nodes\/machine-(\d)$/.exec(asked.url ?? "")?.[1];
-    const isKnown = asked.headers.authorization === "Bearer of-the-account";
-    answer.statusCode = isKnown && machine !== undefined ? 200 : 403;
-    const labels = { "topology.kubernetes.io/zone": `zone-${machine}` };
-    answer.end(JSON.stringify({ metadata: { labels } }));
-  });
-  await new Promise<void>((done) => api.listen(443, lan.self, done));
+  api.createSecret("holdfast-tls", filesOf([ca, ...(await Promise.all(pairs)).flat()]));
+  api.createSecret("holdfast-admin", filesOf(readdirSync(admin).map((file) => join(admin, file))));
+  await kubelet.startController();
   const endpoints = nodes.map((pod) => `${kubelet.hostOf(pod)}:7401`);
   await live(kubelet, () => Application.start(lan, endpoints, admin));
-  await Promise.all(nodes.map((pod) => kubelet.stop(pod)));
-  api.close();
+  await kubelet.stopAll();
+  server.close().closeAllConnections();
+}
+
+async function helm(lan: Lan, certificates: Certificates): Promise<void> {
+  say("ops/helm");
+  if (!hasHelm) {
+    say("  skipped: helm is neither in PATH nor in HELM_BIN");
+    return;
+  }
+  const objects = chartObjects({ release: "shop", namespace: "data", set: ["memoryMb=128"] });
+  const { api, kubelet, server } = await kubernetesWith(objects, { lan, certificates });
+  const endpoints = ["shop.data.svc:7401"];
+  const application = () => Application.start(lan, endpoints, kubelet.folderOfSecret("shop-admin"));
+  await scale({ api, kubelet, application, say });
+  await kubelet.stopAll();
+  server.close().closeAllConnections();
 }
 
 /** Nodes that are one command each, on machines with these names. */
@@ -274,7 +297,7 @@ if (process.getuid?.() !== 0) {
 }
 const lan = new Lan();
 const certificates = await Certificates.make(lan);
-const parts = { kubernetes, compose, systemd };
+const parts = { kubernetes, helm, compose, systemd };
 for (const [name, part] of Object.entries(parts)) {
   if (only.length === 0 || only.includes(name)) await part(lan, certificates);
 }

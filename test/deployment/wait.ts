@@ -2,7 +2,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 
 /** Far above what anything takes, so that no verdict depends on how busy the machine is. */
-const patienceMs = 120_000;
+const patienceMs = 300_000;
 
 /**
  * Asks until the answer is undefined. @throws {Error} with the last answer when that takes too long
@@ -16,6 +16,6 @@ export async function untilNothing(
     const found = await obstacle();
     if (found === undefined) return;
     if (performance.now() > deadline) throw new Error(`${what}: ${found.trim()}`);
-    await delay(100);
+    await delay(2000);
   }
 }

@@ -23,7 +23,7 @@ export const floors = {
   ground: ["base", "wire", "gen", "stream", "tls"],
   cores: ["model", "compat", "raft", "control", "replication", "cache", "changes", "resp", "ports"],
   drivers: ["driver", "service"],
-  world: ["platform", "server", "sdk", "adapters", "origin", "console"],
+  world: ["platform", "server", "sdk", "adapters", "origin", "kubernetes", "console"],
 } as const;
 
 /** Floors 1–3: no promise. */

@@ -42,6 +42,7 @@ it("fills in defaults", () => {
     http: "127.0.0.1:7501",
     voters: [],
     join: undefined,
+    rejoins: false,
     memoryBytes: 1024 ** 3,
     leaseMs: 1000,
     region: "local",

@@ -1,0 +1,111 @@
+// How many nodes of what size a load needs (docs/sizing.md). Memory follows from the engine's own
+// footprints, processor time from what `npm run bench:size` measures. Pure.
+
+import { footprintOf } from "../src/cache/footprint.js";
+
+export type Demand = {
+  readonly items: number;
+  /** Mean bytes of a key and of a value. */
+  readonly keyBytes: number;
+  readonly valueBytes: number;
+  /** Tags of an item, taken to have 16 bytes each. */
+  readonly tags: number;
+  /** Requests a second at the peak, in all regions together. */
+  readonly reads: number;
+  readonly writes: number;
+  /** Requests that one process of the application has under way at once. */
+  readonly inFlight: number;
+  readonly copies: number;
+  readonly regions: number;
+  readonly survive: "zone" | "region";
+  /** The most memory for items that a node is to have. */
+  readonly memoryBytesMax: number;
+};
+
+/** The nodes of one region. All are alike, and use one core each. */
+export type RegionSize = {
+  readonly role: "home" | "other";
+  /** Copies of each shard there, followers included. */
+  readonly copies: number;
+  readonly nodes: number;
+  /** What asks for so many nodes. */
+  readonly limitedBy: "memory" | "requests" | "copies";
+  /** For `--memory`, and for the container or machine. */
+  readonly memoryBytes: number;
+  readonly containerBytes: number;
+  /** The processor time of all its nodes at the peak. */
+  readonly cores: number;
+};
+
+export type ClusterSize = {
+  readonly itemBytes: number;
+  /** The sum of the namespaces' `max_bytes`. */
+  readonly maxBytes: number;
+  readonly regions: readonly RegionSize[];
+  /** Whether a third place needs a node that only votes. */
+  readonly needsWitness: boolean;
+};
+
+const mib = 1024 ** 2;
+/** Keys never spread quite evenly, and a namespace is full when one node's part is. */
+const unevenKeys = 1.05;
+/** Memory for each byte of a budget: fragmentation, and nodes with more copies than others. */
+const memoryPerBudget = 1.12 / 0.9;
+/** Beyond this part of a core, requests wait for each other. */
+const busyMax = 0.6;
+
+/** Microseconds of a node for a request, for the message that carries it, and for each KiB. */
+const costsUs = {
+  read: { request: 6, message: 130, kib: 2 },
+  write: { request: 12, message: 200, kib: 5 },
+  copy: { request: 6, message: 130, kib: 5 },
+};
+
+export function sizeOf(demand: Demand): ClusterSize {
+  const { items, keyBytes: key, valueBytes: value, copies, regions, survive } = demand;
+  const tags = Array.from({ length: demand.tags }, () => "t".repeat(16));
+  const itemBytes = footprintOf({ key, value, tags, rare: false });
+  const maxBytes = roundedUp(items * itemBytes * unevenKeys, mib);
+  const isSpread = survive === "region" && regions > 1;
+  const home = regionOf({ role: "home", copies: isSpread ? copies - 1 : copies }, maxBytes, demand);
+  const other = regionOf({ role: "other", copies: 1 }, maxBytes, demand);
+  const others = Array.from({ length: regions - 1 }, () => other);
+  return { itemBytes, maxBytes, regions: [home, ...others], needsWitness: isSpread && regions < 3 };
+}
+
+type Duty = Pick<RegionSize, "role" | "copies">;
+
+/** The region carries its load with one node missing, as during every upgrade. */
+function regionOf(duty: Duty, maxBytes: number, demand: Demand): RegionSize {
+  const bytes = maxBytes * duty.copies * memoryPerBudget;
+  const coresOf = (nodes: number): number => coresFor(duty, nodes, demand);
+  // With more nodes, fewer requests share a message; at worst each has its own.
+  let forRequests = Math.ceil(coresOf(1) / busyMax);
+  while (coresOf(forRequests + 1) > forRequests * busyMax) {
+    forRequests = Math.ceil(coresOf(forRequests + 1) / busyMax);
+  }
+  const needs = [
+    ["copies", Math.max(duty.copies, duty.role === "home" ? 2 : 1)],
+    ["memory", Math.ceil(bytes / demand.memoryBytesMax)],
+    ["requests", forRequests],
+  ] as const;
+  const [limitedBy, working] = needs.reduce((most, need) => (need[1] > most[1] ? need : most));
+  const nodes = working + 1;
+  const memoryBytes = Math.min(roundedUp(bytes / working, 64 * mib), demand.memoryBytesMax);
+  const containerBytes = memoryBytes + 320 * mib + Math.min(memoryBytes / 4, 256 * mib);
+  return { ...duty, nodes, limitedBy, memoryBytes, containerBytes, cores: coresOf(nodes) };
+}
+
+/** The processor time that so many nodes of a region need together. */
+export function coresFor({ role, copies }: Duty, nodes: number, demand: Demand): number {
+  const requestsPerMessage = Math.max(1, demand.inFlight / nodes);
+  const us = ({ request, message, kib }: typeof costsUs.read): number =>
+    request + message / requestsPerMessage + (kib * demand.valueBytes) / 1024;
+  const { read, write, copy } = costsUs;
+  const writeUs = role === "home" ? us(write) + (copies - 1) * us(copy) : copies * us(copy);
+  return ((demand.reads / demand.regions) * us(read) + demand.writes * writeUs) / 1e6;
+}
+
+function roundedUp(bytes: number, step: number): number {
+  return Math.max(1, Math.ceil(bytes / step)) * step;
+}

@@ -1,0 +1,47 @@
+// Runs before a node in Kubernetes is stopped: `leave.mjs NAMESPACE STATEFULSET SECONDS`. If the
+// StatefulSet has got too small for this pod, it waits up to so many seconds while the controller
+// empties and removes the node, which then ends by itself. For any other stop it returns at once.
+import { spawnSync } from "node:child_process";
+import { readFile } from "node:fs/promises";
+import { setTimeout as delay } from "node:timers/promises";
+
+const [namespace, name, seconds] = process.argv.slice(2);
+const ordinal = Number(process.env.POD_NAME.slice(name.length + 1));
+/** With fewer replicas the cluster is stopped, and the controller removes nobody. */
+const founders = 3;
+/** A node that is not ready for so long hands nothing over. */
+const notReadyMsMax = 20_000;
+
+/** undefined = Kubernetes does not say; the controller then removes the node once it has ended. */
+async function replicas() {
+  const url = `https://kubernetes.default.svc/apis/apps/v1/namespaces/${namespace}/statefulsets/${name}`;
+  for (let attempt = 0; attempt < 3; attempt++) {
+    try {
+      const token = await readFile("/var/run/secrets/kubernetes.io/serviceaccount/token", "utf8");
+      const headers = { authorization: `Bearer ${token.trim()}` };
+      const answer = await fetch(url, { headers, signal: AbortSignal.timeout(3000) });
+      if (answer.status === 404) return undefined;
+      if (answer.ok) return (await answer.json()).spec.replicas;
+      process.stderr.write(`${url}: ${answer.status}\n`);
+    } catch (error) {
+      process.stderr.write(`${url}: ${error.cause ?? error}\n`);
+    }
+    await delay(500);
+  }
+  return undefined;
+}
+
+function isReady() {
+  const script = new URL("ready.mjs", import.meta.url).pathname;
+  return spawnSync(process.execPath, [script], { timeout: 10_000 }).status === 0;
+}
+
+const wanted = await replicas();
+if (wanted >= founders && ordinal >= wanted) {
+  const deadline = performance.now() + Number(seconds) * 1000;
+  let readyAt = performance.now();
+  while (performance.now() < Math.min(deadline, readyAt + notReadyMsMax)) {
+    await delay(4000);
+    if (isReady()) readyAt = performance.now();
+  }
+}

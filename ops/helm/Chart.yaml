@@ -1,0 +1,8 @@
+apiVersion: v2
+name: holdfast
+description: A distributed cache cluster that grows and shrinks with its number of replicas
+type: application
+version: 0.1.0
+appVersion: "0.1.0"
+kubeVersion: ">=1.25.0-0"
+keywords: [cache, raft, redis]

@@ -1,0 +1,64 @@
+{{- $name := include "holdfast.name" . }}
+{{- range $suffix := list "" "-controller" }}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  {{- include "holdfast.metadata" (list $ $suffix) | nindent 2 }}
+automountServiceAccountToken: true
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  {{- include "holdfast.metadata" (list $ $suffix) | nindent 2 }}
+rules:
+  - apiGroups: ["apps"]
+    resources: ["statefulsets"]
+    resourceNames: [{{ quote $name }}]
+    verbs: ["get"]
+  {{- if and $suffix (include "holdfast.issues" $) }}
+  - apiGroups: [""]
+    resources: ["secrets"]
+    resourceNames: [{{ $name }}-authority, {{ $name }}-tls, {{ $name }}-admin]
+    verbs: ["get", "update"]
+  {{- end }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  {{- include "holdfast.metadata" (list $ $suffix) | nindent 2 }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: {{ printf "%s%s" $name $suffix | quote }}
+subjects:
+  - kind: ServiceAccount
+    name: {{ printf "%s%s" $name $suffix | quote }}
+    namespace: {{ $.Release.Namespace | quote }}
+{{- end }}
+{{- if .Values.zonesFromLabels }}
+{{- $role := printf "holdfast-zones:%s:%s" .Release.Namespace $name }}
+---
+# Lets pods read the labels of their machine, which name its zone.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: {{ $role }}
+rules:
+  - apiGroups: [""]
+    resources: ["nodes"]
+    verbs: ["get"]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: {{ $role }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: {{ $role }}
+subjects:
+  - kind: ServiceAccount
+    name: {{ $name | quote }}
+    namespace: {{ .Release.Namespace | quote }}
+{{- end }}

@@ -1,0 +1,30 @@
+{{- $name := include "holdfast.name" . }}
+# Gives each pod a name, also before it is ready and while it ends: the nodes must find each other.
+apiVersion: v1
+kind: Service
+metadata:
+  {{- include "holdfast.metadata" (list . "") | nindent 2 }}
+    app: {{ $name | quote }}
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector:
+    app: {{ $name | quote }}
+  ports:
+    - name: grpc
+      port: 7401
+    - name: http
+      port: 7501
+{{- if .Values.redis }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  {{- include "holdfast.metadata" (list . "-redis") | nindent 2 }}
+spec:
+  selector:
+    app: {{ $name | quote }}
+  ports:
+    - name: redis
+      port: 6379
+{{- end }}

@@ -1,0 +1,225 @@
+{{- $name := include "holdfast.name" . }}
+{{- $domain := printf "%s.%s.svc" $name .Release.Namespace }}
+{{- $scheme := ternary "HTTPS" "HTTP" .Values.tls.enabled }}
+{{- $memory := int .Values.memoryMb }}
+{{- $limit := add $memory 320 (min (div $memory 4) 256) }}
+{{- if has (int .Values.replicas) (list 1 2) }}
+{{- fail "replicas must be 3 or more, since three pods found the cluster, or 0 to stop it" }}
+{{- end }}
+{{- if hasKey .Values.podLabels "app" }}
+{{- fail "podLabels must not have `app`: the StatefulSet finds its pods by it" }}
+{{- end }}
+{{- /* Nothing but `replicas` may depend on the number: scaling must restart no pod. */}}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  {{- include "holdfast.metadata" (list . "") | nindent 2 }}
+spec:
+  serviceName: {{ $name | quote }}
+  replicas: {{ int .Values.replicas }}
+  # The first pod is ready only when the others are there. Updates still go one by one.
+  podManagementPolicy: Parallel
+  selector:
+    matchLabels:
+      app: {{ $name | quote }}
+  template:
+    metadata:
+      labels:
+        app: {{ $name | quote }}
+        {{- with .Values.podLabels }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+      {{- with .Values.podAnnotations }}
+      annotations: {{ toJson . }}
+      {{- end }}
+    spec:
+      serviceAccountName: {{ $name | quote }}
+      # For giving copies back, waiting for missing ones (20 s), and --stop-timeout (25 s).
+      terminationGracePeriodSeconds: {{ add (int .Values.leaveSeconds) 75 }}
+      {{- include "holdfast.pod" . | nindent 6 }}
+      {{- with .Values.affinity }}
+      affinity: {{ toJson . }}
+      {{- end }}
+      # Two pods share a machine only if there are fewer machines than pods.
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: DoNotSchedule
+          nodeTaintsPolicy: Honor
+          labelSelector:
+            matchLabels:
+              app: {{ $name | quote }}
+        - maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              app: {{ $name | quote }}
+      {{- if or .Values.zonesFromLabels .Values.tls.enabled }}
+      initContainers:
+      {{- end }}
+        {{- if .Values.zonesFromLabels }}
+        - name: zone
+          {{- include "holdfast.container" . | nindent 10 }}
+          {{- include "holdfast.smallResources" . | nindent 10 }}
+          command: ["node", "/opt/holdfast/zone.mjs", "/run/holdfast/place/node.json"]
+          env:
+            - name: NODE_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: spec.nodeName
+            {{- include "holdfast.apiAuthority" . | nindent 12 }}
+          volumeMounts:
+            - name: place
+              mountPath: /run/holdfast/place
+        {{- end }}
+        {{- if .Values.tls.enabled }}
+        - name: certificate
+          {{- include "holdfast.container" . | nindent 10 }}
+          {{- include "holdfast.smallResources" . | nindent 10 }}
+          command:
+            - sh
+            - -c
+            - echo "waiting for $0"; until [ -s "$0" ]; do sleep 1; done
+            - /run/holdfast/tls/node-$(POD_NAME).pem
+          env:
+            - name: POD_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+          volumeMounts:
+            - name: tls
+              mountPath: /run/holdfast/tls
+              readOnly: true
+        {{- end }}
+      containers:
+        - name: node
+          {{- include "holdfast.container" . | nindent 10 }}
+          args:
+            - --id=$(POD_NAME)
+            {{- if .Values.zonesFromLabels }}
+            - --config=/run/holdfast/place/node.json
+            {{- else }}
+            - --zone=$(NODE_NAME)
+            {{- end }}
+            - --data=/var/lib/holdfast
+            - --rejoin
+            - --memory={{ $memory }}mb
+            - --listen={{ .Values.listenHost }}:7401
+            - --advertise=$(POD_NAME).{{ $domain }}:7401
+            - --http={{ .Values.listenHost }}:7501
+            - --voters={{ range $pod := until 3 }}{{ if $pod }},{{ end }}{{ $name }}-{{ $pod }}@{{ $name }}-{{ $pod }}.{{ $domain }}:7401{{ end }}
+            {{- if .Values.redis }}
+            - --redis-proxy={{ .Values.listenHost }}:6379
+            {{- end }}
+            {{- if .Values.tls.enabled }}
+            - --tls-cert=/run/holdfast/tls/node-$(POD_NAME).pem
+            - --tls-key=/run/holdfast/tls/node-$(POD_NAME).key
+            - --tls-ca=/run/holdfast/tls/ca.pem
+            {{- else }}
+            - --insecure
+            {{- end }}
+            {{- range .Values.extraArgs }}
+            - {{ quote . }}
+            {{- end }}
+          env:
+            - name: POD_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+            - name: NODE_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: spec.nodeName
+            {{- include "holdfast.apiAuthority" . | nindent 12 }}
+          ports:
+            - name: grpc
+              containerPort: 7401
+            - name: http
+              containerPort: 7501
+            {{- if .Values.redis }}
+            - name: redis
+              containerPort: 6379
+            {{- end }}
+          # A started pod counts as ready only when every shard has all its copies and the votes bear
+          # another loss. So a rolling update never takes the last of either.
+          startupProbe:
+            httpGet:
+              path: /readyz/copies
+              port: http
+              scheme: {{ $scheme }}
+            periodSeconds: 2
+            # A month, since a restart brings no other node back.
+            failureThreshold: 1296000
+          readinessProbe:
+            httpGet:
+              path: /readyz
+              port: http
+              scheme: {{ $scheme }}
+            periodSeconds: 2
+          livenessProbe:
+            httpGet:
+              path: /livez
+              port: http
+              scheme: {{ $scheme }}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          lifecycle:
+            preStop:
+              # A pod that is scaled away waits until it is removed. Any other waits until there is a
+              # copy of everything that it leads; then it gets SIGTERM, and hands over to them.
+              exec:
+                command:
+                  - sh
+                  - -c
+                  - node /opt/holdfast/leave.mjs {{ .Release.Namespace }} {{ $name }} {{ int .Values.leaveSeconds }}; node /opt/holdfast/ready.mjs copies 20
+          resources:
+            requests:
+              cpu: {{ .Values.cpu | quote }}
+              memory: {{ $limit }}Mi
+            limits:
+              memory: {{ $limit }}Mi
+          volumeMounts:
+            - name: data
+              mountPath: /var/lib/holdfast
+            - name: place
+              mountPath: /run/holdfast/place
+              readOnly: true
+            {{- if .Values.tls.enabled }}
+            - name: tls
+              mountPath: /run/holdfast/tls
+              readOnly: true
+            {{- end }}
+      volumes:
+        - name: place
+          emptyDir: {}
+        {{- if .Values.tls.enabled }}
+        - name: tls
+          secret:
+            secretName: {{ include "holdfast.nodesSecret" . | quote }}
+            defaultMode: 288 # 0440
+        {{- end }}
+  {{- /* No labels: Kubernetes refuses any change here. */}}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: ["ReadWriteOnce"]
+        {{- with .Values.storageClass }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests:
+            storage: {{ .Values.storage | quote }}
+---
+# Whoever empties machines takes one node at a time, and waits until it is back with all copies.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  {{- include "holdfast.metadata" (list . "") | nindent 2 }}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels:
+      app: {{ $name | quote }}

@@ -1,0 +1,129 @@
+// Keeps the certificates of a StatefulSet in three secrets: NAME-authority, NAME-tls for the pods,
+// and NAME-admin. Helm cannot make them: its certificates have no URIs, and tools that render a
+// chart at every sync would get a new authority each time.
+
+import { X509Certificate } from "node:crypto";
+import type { KubernetesApi, Secret, SecretFiles } from "./api.js";
+
+type KeyPair = { readonly cert: string; readonly key: string };
+type Subject =
+  | { readonly kind: "node"; readonly name: string; readonly hosts: readonly string[] }
+  | { readonly kind: "user"; readonly name: string };
+
+export type CertificateSecretsOptions = {
+  readonly api: Pick<KubernetesApi, "secret">;
+  readonly name: string;
+  readonly namespace: string;
+  /** The cluster's DNS domain, as `cluster.local`. */
+  readonly domain: string;
+  readonly makeAuthority: () => Promise<KeyPair>;
+  readonly issue: (authority: KeyPair, subject: Subject) => Promise<KeyPair>;
+  /** The wall clock in milliseconds. */
+  readonly now: () => number;
+  readonly onWritten: (secret: string, files: readonly string[]) => void;
+};
+
+/** Certificates for pods that do not exist yet: a machine may see a secret a minute late. */
+const sparePods = 8;
+/** How long all pods get to learn of a new authority before anybody shows its certificates. */
+const spreadMs = 300_000;
+
+/** The authorities that are trusted. The first one signs. */
+type Authority = KeyPair & {
+  readonly bundle: string;
+  readonly trusted: readonly X509Certificate[];
+  /** Whether every pod trusts the first one by now. */
+  readonly hasSpread: boolean;
+};
+
+export class CertificateSecrets {
+  readonly #options: CertificateSecretsOptions;
+  /** The latest `ca.pem`, and since when this process has passed it on. */
+  #published = { bundle: "", at: 0 };
+
+  constructor(options: CertificateSecretsOptions) {
+    this.#options = options;
+  }
+
+  /** Issues what is missing or in the last third of its life; writes nothing otherwise. */
+  async step(replicas: number): Promise<void> {
+    const { api, name } = this.#options;
+    const authority = await this.#authority(await api.secret(`${name}-authority`));
+    const admin = new Map<string, Subject>([["client-admin", { kind: "user", name: "admin" }]]);
+    await this.#fill(await api.secret(`${name}-admin`), admin, authority);
+    const pods = await api.secret(`${name}-tls`);
+    // Pods beyond `replicas` may still be handing over.
+    const issued = Object.keys(pods.files).filter((file) => file.endsWith(".key")).length;
+    const count = Math.max(issued, replicas + sparePods);
+    const nodes = Array.from({ length: count }, (_, pod) => this.#nodeOf(pod));
+    await this.#fill(pods, new Map(nodes.map((node) => [`node-${node.name}`, node])), authority);
+    const { bundle } = authority;
+    if (this.#published.bundle !== bundle) this.#published = { bundle, at: this.#options.now() };
+  }
+
+  async #authority(secret: Secret): Promise<Authority> {
+    let { "ca.pem": bundle, "ca.key": key } = secret.files;
+    if (Object.keys(secret.files).length === 0) {
+      ({ cert: bundle, key } = await this.#options.makeAuthority());
+      await secret.replace({ "ca.pem": bundle, "ca.key": key });
+      this.#options.onWritten(secret.name, ["ca.pem", "ca.key"]);
+    }
+    const trusted = certificatesIn(bundle);
+    const [first] = trusted;
+    if (bundle === undefined || key === undefined || first === undefined) {
+      throw new Error(`secret ${secret.name} must be empty, or have ca.pem and ca.key in PEM form`);
+    }
+    const { bundle: published, at } = this.#published;
+    const hasSpread = published === bundle && this.#options.now() >= at + spreadMs;
+    return { cert: first.toString(), key, bundle, trusted, hasSpread };
+  }
+
+  async #fill(
+    secret: Secret,
+    subjects: ReadonlyMap<string, Subject>,
+    authority: Authority,
+  ): Promise<void> {
+    const changes: Record<string, string> = {};
+    if (secret.files["ca.pem"] !== authority.bundle) changes["ca.pem"] = authority.bundle;
+    for (const [file, subject] of subjects) {
+      if (this.#isGood(secret.files, file, authority)) continue;
+      const { cert, key } = await this.#options.issue(authority, subject);
+      changes[`${file}.pem`] = cert;
+      changes[`${file}.key`] = key;
+    }
+    if (Object.keys(changes).length === 0) return;
+    await secret.replace({ ...secret.files, ...changes });
+    this.#options.onWritten(secret.name, Object.keys(changes));
+  }
+
+  #isGood(files: SecretFiles, file: string, { trusted, hasSpread }: Authority): boolean {
+    const [certificate] = certificatesIn(files[`${file}.pem`]);
+    if (certificate === undefined || files[`${file}.key`] === undefined) return false;
+    const signer = trusted.find((one) => certificate.verify(one.publicKey));
+    if (signer === undefined) return false;
+    if (signer !== trusted[0]) return !hasSpread;
+    const [from, to] = [Date.parse(certificate.validFrom), Date.parse(certificate.validTo)];
+    // No certificate outlives its authority, so a new one would gain nothing.
+    return to >= Date.parse(signer.validTo) || this.#options.now() < to - (to - from) / 3;
+  }
+
+  #nodeOf(pod: number): Subject {
+    const { name, namespace, domain } = this.#options;
+    const services = [`${name}-${pod}.${name}`, name, `${name}-redis`];
+    const hosts = services.flatMap((host) => {
+      const inNamespace = `${host}.${namespace}`;
+      return [host, inNamespace, `${inNamespace}.svc`, `${inNamespace}.svc.${domain}`];
+    });
+    return { kind: "node", name: `${name}-${pod}`, hosts };
+  }
+}
+
+/** None if the text is missing or damaged. */
+function certificatesIn(text = ""): readonly X509Certificate[] {
+  try {
+    const blocks = text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
+    return blocks.map((block) => new X509Certificate(block));
+  } catch {
+    return [];
+  }
+}

@@ -1,0 +1,82 @@
+// The loop beside a StatefulSet. It compares what is wanted with what is there, again and again,
+// so it may be restarted at any time; the cluster serves without it.
+
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { CacheClient } from "../sdk/index.js";
+import type { KubernetesApi } from "./api.js";
+import type { CertificateSecrets } from "./certificate-secrets.js";
+import type { ScaleDown } from "./scale-down.js";
+
+export type ControllerOptions = {
+  readonly api: Pick<KubernetesApi, "replicas">;
+  /** The StatefulSet's name. */
+  readonly name: string;
+  readonly endpoints: readonly string[];
+  /** A folder with ca.pem, client-admin.pem and client-admin.key; undefined = no TLS. */
+  readonly credentials: string | undefined;
+  /** undefined = somebody else makes the certificates. */
+  readonly certificates: CertificateSecrets | undefined;
+  readonly scaleDown: ScaleDown;
+  /** Called when a task begins to fail, fails for another reason, or works again (no reason). */
+  readonly onTrouble: (task: string, reason: string | undefined) => void;
+};
+
+const everyMs = 2000;
+/** Certificates are checked when the number of replicas changes, and otherwise this often. */
+const certificatesEveryMs = 60_000;
+
+export class Controller {
+  readonly #options: ControllerOptions;
+  readonly #troubles = new Map<string, string | undefined>();
+  #client: CacheClient | undefined;
+  #certified = { replicas: -1, at: 0 };
+
+  constructor(options: ControllerOptions) {
+    this.#options = options;
+  }
+
+  /** Runs until the process ends. */
+  async run(): Promise<never> {
+    const { api, name, scaleDown } = this.#options;
+    for (;;) {
+      await this.#attempt("read the StatefulSet", async () => {
+        const replicas = await api.replicas(name);
+        await this.#attempt("issue certificates", () => this.#certify(replicas));
+        await this.#attempt("look for nodes to remove", async () => {
+          this.#client ??= this.#connect();
+          await scaleDown.step(this.#client.admin, replicas);
+        });
+      });
+      await delay(everyMs);
+    }
+  }
+
+  async #certify(replicas: number): Promise<void> {
+    const at = performance.now();
+    const last = this.#certified;
+    if (replicas === last.replicas && at < last.at + certificatesEveryMs) return;
+    await this.#options.certificates?.step(replicas);
+    this.#certified = { replicas, at };
+  }
+
+  /** @throws {CacheError} until the credentials have reached this pod */
+  #connect(): CacheClient {
+    const { endpoints, credentials: folder } = this.#options;
+    const tls = folder !== undefined && {
+      ca: join(folder, "ca.pem"),
+      cert: join(folder, "client-admin.pem"),
+      key: join(folder, "client-admin.key"),
+    };
+    return new CacheClient({ endpoints, tls });
+  }
+
+  async #attempt(task: string, work: () => Promise<void>): Promise<void> {
+    const reason = await work().then(
+      () => undefined,
+      (error: unknown) => (error instanceof Error ? error.message : String(error)),
+    );
+    if (reason !== this.#troubles.get(task)) this.#options.onTrouble(task, reason);
+    this.#troubles.set(task, reason);
+  }
+}

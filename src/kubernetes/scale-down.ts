@@ -1,0 +1,69 @@
+// Removes the nodes whose pods a StatefulSet no longer wants. Such a pod waits in its preStop hook
+// (ops/docker/leave.mjs) while its copies and its vote go to the others. Scaling up needs no help.
+
+import type { AdminClient, NodeView } from "../sdk/index.js";
+
+export type ScaleDownOptions = {
+  /** The StatefulSet's name: its pods and their nodes are NAME-0, NAME-1, … */
+  readonly name: string;
+  readonly onStep: (step: "draining" | "removed", node: string) => void;
+};
+
+export type ScaleDownAdmin = Pick<AdminClient, "nodes" | "operations" | "setNodeState">;
+
+/** The pods that found the cluster. Fewer replicas than these mean a stop, not a smaller cluster. */
+const founders = 3;
+const reason = "fewer replicas";
+
+export class ScaleDown {
+  readonly #options: ScaleDownOptions;
+  /**
+   * Nodes whose removal has begun. It ends even if the number has risen again, since Kubernetes
+   * takes no termination back; the next pod of that name joins as a new node.
+   */
+  readonly #begun = new Set<string>();
+
+  constructor(options: ScaleDownOptions) {
+    this.#options = options;
+  }
+
+  /** Takes the next step for every superfluous node. @throws {CacheError} the first refusal */
+  async step(admin: ScaleDownAdmin, replicas: number): Promise<void> {
+    if (replicas < founders) return;
+    const drains = (await admin.operations()).filter(({ kind }) => kind === "drain");
+    for (const drain of drains) if (drain.reason === reason) this.#begun.add(drain.node ?? "");
+    const nodes = await admin.nodes();
+    const refusals: unknown[] = [];
+    for (const node of nodes) {
+      // A node that is active again was taken back by an operator, or is a new one.
+      if (node.state === "GONE" || node.state === "ACTIVE") this.#begun.delete(node.id);
+      const isUnwanted = this.#begun.has(node.id) || this.#ordinalOf(node) >= replicas;
+      if (!isUnwanted || node.state === "GONE") continue;
+      const isDraining = drains.some((drain) => drain.node === node.id);
+      await this.#advance(admin, node, isDraining).catch((error) => refusals.push(error));
+    }
+    if (refusals.length > 0) throw refusals[0];
+  }
+
+  async #advance(admin: ScaleDownAdmin, node: NodeView, isDraining: boolean): Promise<void> {
+    const { id, state, primaries, backups } = node;
+    const isEmpty = state === "DRAINING" && !isDraining && primaries + backups === 0;
+    // A node that no longer answers can hand nothing over.
+    if (isEmpty || state === "FENCED") {
+      await admin.setNodeState({ node: id, state: "GONE", reason });
+      this.#begun.delete(id);
+      this.#options.onStep("removed", id);
+    } else if (!isDraining) {
+      await admin.setNodeState({ node: id, state: "DRAINING", reason });
+      this.#begun.add(id);
+      this.#options.onStep("draining", id);
+    }
+  }
+
+  /** −1 for a node that is no pod of this StatefulSet. */
+  #ordinalOf({ id }: NodeView): number {
+    const prefix = `${this.#options.name}-`;
+    const rest = id.startsWith(prefix) ? id.slice(prefix.length) : "";
+    return /^(?:0|[1-9]\d*)$/.test(rest) ? Number(rest) : -1;
+  }
+}

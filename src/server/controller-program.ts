@@ -1,0 +1,76 @@
+// `holdfast controller`: the process that the Helm chart runs beside its StatefulSet.
+
+import { KubernetesApi } from "../kubernetes/api.js";
+import { CertificateSecrets } from "../kubernetes/certificate-secrets.js";
+import { Controller } from "../kubernetes/controller.js";
+import { ScaleDown } from "../kubernetes/scale-down.js";
+import { openPinoLogger } from "../platform/pino-logger.js";
+import { issue, makeAuthority } from "./certificates/authority.js";
+import { defaultDays } from "./certificates/certificate-files.js";
+import { onEndSignal } from "./end-signals.js";
+import { type FlagSpecs, type Flags, helpText, parseFlags, UsageError } from "./flags.js";
+
+const specs: FlagSpecs = {
+  name: { value: "NAME", help: "of the StatefulSet, and of its headless service" },
+  namespace: { value: "NAME", help: "in Kubernetes" },
+  domain: { value: "NAME", help: "of the cluster's DNS, for certificates (default cluster.local)" },
+  credentials: {
+    value: "DIR",
+    help: "holds ca.pem, client-admin.pem and client-admin.key (default: no TLS)",
+  },
+  issue: { value: undefined, help: "fill the secrets NAME-authority, NAME-tls and NAME-admin" },
+  help: { value: undefined, help: "shows this" },
+};
+const summary = "holdfast controller: in Kubernetes, issues certificates and removes spare nodes.";
+
+async function run(words: readonly string[]): Promise<void> {
+  const flags = parseFlags(words, specs);
+  if (flags.has("help")) {
+    process.stdout.write(helpText(summary, specs));
+    return;
+  }
+  const [name, namespace] = [labelIn(flags, "name"), labelIn(flags, "namespace")];
+  const logger = openPinoLogger({ onLost: () => undefined });
+  const api = new KubernetesApi({
+    url: "https://kubernetes.default.svc",
+    namespace,
+    tokenFile: "/var/run/secrets/kubernetes.io/serviceaccount/token",
+  });
+  const certificates = new CertificateSecrets({
+    api,
+    name,
+    namespace,
+    domain: flags.get("domain") ?? "cluster.local",
+    makeAuthority: () => makeAuthority(defaultDays.authority),
+    issue: (authority, subject) => issue(authority, subject, defaultDays.certificate),
+    now: Date.now,
+    onWritten: (secret, files) => logger.info("wrote a secret", { secret, files: files.join() }),
+  });
+  await new Controller({
+    api,
+    name,
+    endpoints: [0, 1, 2].map((pod) => `${name}-${pod}.${name}.${namespace}.svc:7401`),
+    credentials: flags.get("credentials"),
+    certificates: flags.has("issue") ? certificates : undefined,
+    scaleDown: new ScaleDown({ name, onStep: (step, node) => logger.info(step, { node }) }),
+    onTrouble: (task, reason) => {
+      if (reason === undefined) logger.info(`can ${task} again`);
+      else logger.warn(`cannot ${task}`, { reason });
+    },
+  }).run();
+}
+
+/** @throws {UsageError} unless the flag is there and names something in Kubernetes */
+function labelIn(flags: Flags, flag: string): string {
+  const text = flags.get(flag);
+  if (text === undefined) throw new UsageError(`--${flag} NAME is missing; see --help`);
+  if (/^[a-z0-9][a-z0-9-]{0,62}$/.test(text)) return text;
+  throw new UsageError(`--${flag} "${text}" is not 1-63 of a-z 0-9 -`);
+}
+
+for (const stream of [process.stdout, process.stderr]) stream.on("error", () => undefined);
+onEndSignal(() => process.exit(0));
+run(process.argv.slice(3)).catch((error: unknown) => {
+  process.stderr.write(`holdfast: ${error instanceof Error ? error.message : String(error)}\n`);
+  process.exit(error instanceof UsageError ? 2 : 1);
+});

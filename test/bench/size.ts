@@ -1,0 +1,80 @@
+// `npm run bench:size`: what `cachectl size` predicts, beside clusters that were started as it says.
+// They must keep all items, stay within their containers, and take about that processor time.
+
+import { type LoadPlan, SteadyLoad } from "../../cli/load/steady-load.js";
+import { table } from "../../cli/output/table.js";
+import { coresFor, type Demand, sizeOf } from "../../cli/sizing.js";
+import { BenchCluster } from "./cluster.js";
+import { type BenchResult, type BenchWish, runBench, say } from "./command-line.js";
+import { holdfastVersion, processorUsOfThreads, residentBytes } from "./machine.js";
+import { rounded } from "./samples.js";
+
+const mib = 1024 ** 2;
+const usual = { keyBytes: 12, tags: 0, copies: 2, regions: 1, survive: "zone" } as const;
+const cases = [
+  { items: 320_000, valueBytes: 100 },
+  { items: 40_000, valueBytes: 1000 },
+  { items: 4500, valueBytes: 10_000 },
+];
+
+type Row = { valueBytes: number; what: string; predicted: number; measured: number };
+
+async function bench({ basePort, quick }: BenchWish): Promise<BenchResult> {
+  const rows: Row[] = [];
+  for (const one of cases) {
+    const demand = { ...usual, ...one, reads: 0, writes: 0, inFlight: 1, memoryBytesMax: 1e9 };
+    rows.push(...(await measured(demand, { basePort, seconds: quick ? 5 : 15 })));
+  }
+  const heads = ["VALUE", "WHAT", "PREDICTED", "MEASURED"].map((head) => ({ head }));
+  const text = table(heads, rows.map(Object.values));
+  return { versions: { holdfast: holdfastVersion() }, text, record: { rows } };
+}
+
+async function measured(
+  demand: Demand,
+  { basePort, seconds }: { readonly basePort: number; readonly seconds: number },
+): Promise<Row[]> {
+  const { items: keys, valueBytes } = demand;
+  const { itemBytes, maxBytes, regions } = sizeOf(demand);
+  const [home] = regions;
+  if (home === undefined) throw new Error("no region");
+  const { nodes, memoryBytes, containerBytes } = home;
+  say(`${keys} values of ${valueBytes} bytes on ${nodes} nodes of ${memoryBytes / mib} MB`);
+  const memory = `${memoryBytes}`;
+  await using cluster = await BenchCluster.start({ nodes, basePort, memory, leaseMs: 10_000 });
+  const { admin } = cluster.client;
+  const pids = Array.from({ length: nodes }, (_, at) => cluster.program(`n${at + 1}`).pid ?? 0);
+  await admin.setNamespace("default", { max_bytes: `${maxBytes}` });
+  const items = cluster.client.namespace("default");
+  const plan: LoadPlan = { items, keys, valueBytes, seconds, concurrency: 256, reads: 1 };
+  await new SteadyLoad().fill(plan);
+  const [stats] = (await admin.namespaceStats({ name: "default" })).stats;
+  const rows: Row[] = [];
+  const note = (what: string, predicted: number, value: number): void => {
+    rows.push({ valueBytes, what, predicted: rounded(predicted), measured: rounded(value) });
+    say(`  ${what}: ${rounded(value)}`);
+  };
+  note("items kept", keys, stats?.items ?? 0);
+  note("bytes an item", itemBytes, (stats?.bytes ?? 0) / (stats?.items ?? 1));
+  for (const inFlight of [64, 1]) {
+    for (const reads of [1, 0]) {
+      const million = { ...demand, inFlight, reads: reads * 1e6, writes: (1 - reads) * 1e6 };
+      const us = await processorUs(pids, { ...plan, concurrency: inFlight, reads });
+      const what = `µs a ${reads === 1 ? "read" : "write"}, ${inFlight} in flight`;
+      note(what, coresFor(home, nodes, million), us);
+    }
+  }
+  note("container, MB", containerBytes / mib, Math.max(...pids.map(residentBytes)) / mib);
+  return rows;
+}
+
+/** The time of all nodes for one request, once their code is warm. */
+async function processorUs(pids: readonly number[], plan: LoadPlan): Promise<number> {
+  const used = (): number => pids.reduce((sum, pid) => sum + processorUsOfThreads(pid), 0);
+  await new SteadyLoad().run(plan);
+  const [load, before] = [new SteadyLoad(), used()];
+  await load.run(plan);
+  return (used() - before) / load.operations;
+}
+
+runBench("bench:size", bench);

@@ -1,0 +1,63 @@
+// `cachectl size`: its clusters pass the control plane's own check of budgets, with a node missing.
+import fc from "fast-check";
+import { expect, it } from "vitest";
+import { coresFor, type Demand, sizeOf } from "../../cli/sizing.js";
+import { type BudgetBasis, roomFor } from "../../src/control/commands/budget.js";
+import { defaultSettings } from "../../src/model/settings.js";
+import { cachectl, cachectlJson } from "./run-cachectl.js";
+
+const demands: fc.Arbitrary<Demand> = fc.record({
+  items: fc.integer({ min: 0, max: 5_000_000 }),
+  keyBytes: fc.integer({ min: 1, max: 200 }),
+  valueBytes: fc.integer({ min: 0, max: 20_000 }),
+  tags: fc.integer({ min: 0, max: 4 }),
+  reads: fc.integer({ min: 0, max: 500_000 }),
+  writes: fc.integer({ min: 0, max: 50_000 }),
+  inFlight: fc.integer({ min: 1, max: 512 }),
+  copies: fc.integer({ min: 1, max: 4 }),
+  regions: fc.constant(1),
+  survive: fc.constant("zone"),
+  memoryBytesMax: fc.constantFrom(1000 * 1024 ** 2, 8 * 1024 ** 3),
+});
+
+it("gives clusters that keep their budget, copies and pace with one node missing", () => {
+  const property = fc.property(demands, (demand) => {
+    const { maxBytes, regions } = sizeOf(demand);
+    const [home] = regions;
+    if (home === undefined) throw new Error("no home region");
+    const left = home.nodes - 1;
+    const node = { state: "ACTIVE", memoryBytes: home.memoryBytes };
+    const basis = {
+      nodes: new Map(Array.from({ length: left }, (_, at) => [`n${at}`, node])),
+      namespaces: new Map(),
+      settings: { ...defaultSettings, copies: demand.copies },
+    };
+    expect(roomFor("all", basis as unknown as BudgetBasis)).toBeGreaterThanOrEqual(maxBytes);
+    expect(left).toBeGreaterThanOrEqual(Math.max(2, demand.copies));
+    expect(coresFor(home, left, demand) / left).toBeLessThanOrEqual(0.6);
+    expect(home.memoryBytes).toBeLessThanOrEqual(demand.memoryBytesMax);
+  });
+  fc.assert(property, { seed: 47, numRuns: 200 });
+});
+
+it("needs no cluster, and sizes every region", async () => {
+  const words = ["size", "--items", "20m", "--value-bytes", "1kb", "--regions", "2"];
+  const { json } = await cachectlJson([...words, "--survive", "region"]);
+  const region = { copies: 1, nodes: 5, limitedBy: "memory" };
+  const expected = { nodes: 10, itemBytes: 1160, needsWitness: true, regions: [region, region] };
+  expect(json).toMatchObject(expected);
+  expect((await cachectl(words)).out).toMatch(/^home +2 +9 +\d+mb/m);
+});
+
+it.each([
+  [["--items", "many"], "a count such as"],
+  [["--items", "1gb"], "a count such as"],
+  [["--items", "900b"], "a cluster has at most"],
+  [["--items", "1", "--memory", "1mb"], "at least 16mb"],
+  [["--items", "1", "--key-bytes", "1mb"], "--key-bytes is at most"],
+  [["--items", "1", "--survive", "region"], "two regions"],
+  [[], "--items"],
+])("refuses %j", async (words, complaint) => {
+  const { code, err } = await cachectl(["size", "--value-bytes", "100", ...words]);
+  expect([code, err]).toEqual([2, expect.stringContaining(complaint)]);
+});

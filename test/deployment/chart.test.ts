@@ -1,0 +1,147 @@
+// The Helm chart, in the situations that broke the charts of other clusters. The plain manifest is
+// made from it: UPDATE_DOCS=1 npx vitest run test/deployment/chart.test.ts
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { StatefulSet } from "kubernetes-types/apps/v1.js";
+import type { NetworkPolicy } from "kubernetes-types/networking/v1.js";
+import { describe, expect, it } from "vitest";
+import { parse } from "yaml";
+import { parseFlags } from "../../src/server/flags.js";
+import { type NodeConfig, nodeFlags, readNodeConfig } from "../../src/server/node-config.js";
+import { home } from "../house/scratch.js";
+import {
+  chartObjects,
+  chartText,
+  everything,
+  hasHelm,
+  helm,
+  type Installation,
+  objectOf,
+  plainManifest,
+  plainObjects,
+} from "./chart.js";
+
+function statefulSet(installation?: Installation): StatefulSet["spec"] {
+  return objectOf<StatefulSet>(chartObjects(installation), "StatefulSet").spec;
+}
+
+/** What the node of the last of ten pods makes of its flags. */
+function configOf(installation: Installation): NodeConfig {
+  const spec = statefulSet(installation);
+  const words = (spec?.template.spec?.containers[0]?.args ?? [])
+    .filter((word) => !word.startsWith("--config"))
+    .map((word) => word.replace("$(POD_NAME)", `${spec?.serviceName}-9`))
+    .map((word) => word.replace("$(NODE_NAME)", "ip-10-0-1-7.eu-west-1.compute.internal"));
+  return readNodeConfig(parseFlags(words, nodeFlags), "/");
+}
+
+it("keeps in the plain manifest what Kubernetes cannot change in a running StatefulSet", () => {
+  expect(objectOf(plainObjects(), "StatefulSet", "cache")).toMatchObject({
+    metadata: { namespace: "holdfast" },
+    spec: {
+      serviceName: "cache",
+      podManagementPolicy: "Parallel",
+      selector: { matchLabels: { app: "cache" } },
+      volumeClaimTemplates: [
+        { metadata: { name: "data" }, spec: { resources: { requests: { storage: "4Gi" } } } },
+      ],
+    },
+  });
+});
+
+describe.skipIf(!hasHelm)("the chart (needs helm in PATH or HELM_BIN)", () => {
+  it("passes Helm's lint, and has the package's version", () => {
+    expect(helm(["lint", "--strict", "ops/helm"])).toContain("0 chart(s) failed");
+    const { version } = JSON.parse(readFileSync(join(home, "package.json"), "utf8"));
+    expect(parse(helm(["show", "chart", "ops/helm"]))).toMatchObject({ appVersion: version });
+  });
+
+  it("is the source of the plain manifest", () => {
+    const installation = { flags: ["--values", "ops/kubernetes/values.yaml"] };
+    if (process.env["UPDATE_DOCS"] !== undefined) {
+      const head = "# Made from ops/helm and values.yaml; docs/deployment.md says how to use it.\n";
+      writeFileSync(plainManifest, head + chartText(installation).replace(/^# Source.*\n/gm, ""));
+    }
+    expect(plainObjects()).toEqual(chartObjects(installation));
+  });
+
+  it("changes one number for more replicas, so that no pod restarts", () => {
+    const [three, six] = [3, 6].map((count) => chartText({ set: [`replicas=${count}`] }));
+    expect(six?.replace("replicas: 6", "replicas: 3")).toBe(three);
+  });
+
+  it("renders the same for an upgrade, and nothing secret or random", () => {
+    expect(chartText({ flags: ["--is-upgrade"] })).toBe(chartText());
+    const secrets = chartObjects().filter(({ kind }) => kind === "Secret");
+    expect(secrets.map((secret) => "data" in secret)).toEqual([false, false, false]);
+  });
+
+  it("lets no other value reach the fields that Kubernetes cannot change", () => {
+    const set = ["image=other:2,memoryMb=4096,podLabels.version=v2,redis=true,tls.enabled=false"];
+    const [before, after] = [statefulSet(), statefulSet({ set })];
+    expect({ ...after, template: undefined }).toEqual({ ...before, template: undefined });
+  });
+
+  it.each([
+    [{ release: "a".repeat(53) }, /at most 52/],
+    [{ release: "shop.cache" }, /set name to/],
+    [{ release: "1st" }, /beginning with a letter/],
+    [{ set: ["replicas=1"] }, /3 or more/],
+    [{ set: ["replicaCount=6"] }, /replicaCount/],
+    [{ set: ["memoryMb=1gb"] }, /memoryMb/],
+    [{ set: ["podLabels.app=shop"] }, /must not have `app`/],
+    [{ set: ["tls.nodesSecret=own"] }, /tls.adminSecret/],
+    [{ set: ["prometheus.podMonitor=true"] }, /prometheus.tokenSecret/],
+    [{ set: ["prometheus.alerts=alerts.yml"] }, /--set-file/],
+  ])("refuses %j, and says why", (installation, complaint) => {
+    expect(() => chartText(installation)).toThrow(complaint);
+  });
+
+  it("gives the longest name valid objects and nodes, none of which another release has", () => {
+    const release = "a".repeat(52);
+    const names = ["one", "two"].flatMap((namespace) =>
+      chartObjects({ ...everything, release, namespace }).map(({ kind, metadata }) => {
+        if (!kind.startsWith("Cluster")) expect(metadata?.name?.length).toBeLessThanOrEqual(63);
+        return `${kind} ${metadata?.namespace} ${metadata?.name}`;
+      }),
+    );
+    expect(new Set(names).size).toBe(names.length);
+    expect(configOf({ release }).id).toBe(`${release}-9`);
+  });
+
+  it("keeps as text the names that YAML would read as something else", () => {
+    const objects = chartObjects({ ...everything, release: "no", namespace: "2024" });
+    expect(JSON.stringify(objects)).not.toMatch(/"(?:name|namespace|app)":(?:false|2024)/);
+  });
+
+  it("gives nodes flags that they accept: large numbers, IPv6, no TLS, no labels", () => {
+    const flags = ["--set-json", 'memoryMb=2000000,listenHost="[::]"'];
+    const set = ["tls.enabled=false,zonesFromLabels=false,redis=true"];
+    expect(configOf({ flags, set })).toMatchObject({
+      memoryBytes: 2_000_000 * 1024 ** 2,
+      listen: "[::]:7401",
+      redisProxy: "[::]:6379",
+      zone: "ip-10-0-1-7.eu-west-1.compute.internal",
+      rejoins: true,
+    });
+    expect(chartText({ set })).not.toMatch(/ClusterRole|Secret|HTTPS/);
+  });
+
+  it("lets nodes, controller and Prometheus through its network policy, and nobody else", () => {
+    const flags = [...(everything.flags ?? []), "--set-json", "networkPolicy.clients=[]"];
+    const objects = chartObjects({ ...everything, flags });
+    const own = { key: "app", operator: "In", values: ["cache", "cache-controller"] };
+    expect(objectOf<NetworkPolicy>(objects, "NetworkPolicy").spec?.ingress).toEqual([
+      { from: [{ podSelector: { matchExpressions: [own] } }] },
+      { from: [{ namespaceSelector: { matchLabels: { a: "b" } } }], ports: [{ port: 7501 }] },
+    ]);
+  });
+
+  it("hands Prometheus the alerts unchanged, with the labels that it selects by", () => {
+    const objects = chartObjects(everything);
+    const spec = parse(readFileSync(join(home, "ops/prometheus/alerts.yml"), "utf8"));
+    const metadata = { labels: { release: "stack" } };
+    expect(objectOf(objects, "PrometheusRule")).toMatchObject({ metadata, spec });
+    expect(objectOf(objects, "PodMonitor")).toMatchObject({ metadata });
+  });
+});

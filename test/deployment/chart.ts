@@ -1,0 +1,67 @@
+// The objects that Helm makes of ops/helm, and those of ops/kubernetes, which were made so, too.
+import { spawnSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import type { ObjectMeta } from "kubernetes-types/meta/v1.js";
+import { parseAllDocuments } from "yaml";
+import { home } from "../house/scratch.js";
+
+export type KubernetesObject = { kind: string; apiVersion: string; metadata?: ObjectMeta };
+
+export type Installation = {
+  readonly release?: string;
+  readonly namespace?: string;
+  /** Each as after `--set`. */
+  readonly set?: readonly string[];
+  readonly flags?: readonly string[];
+};
+
+const program = process.env["HELM_BIN"] ?? "helm";
+export const hasHelm = spawnSync(program, ["version"]).status === 0;
+export const plainManifest = join(home, "ops/kubernetes/holdfast.yaml");
+
+/** Turns on whatever the chart can make. */
+export const everything: Installation = {
+  set: [
+    "redis=true,storageClass=fast,priorityClassName=high,extraArgs={--client-rate=20000}",
+    "prometheus.podMonitor=true,prometheus.tokenSecret=scraper,prometheus.labels.release=stack",
+    "networkPolicy.enabled=true,networkPolicy.monitoring[0].namespaceSelector.matchLabels.a=b",
+    "podLabels.team=shop,podAnnotations.owner=ana,nodeSelector.pool=cache",
+    "tolerations[0].operator=Exists,imagePullSecrets[0].name=registry",
+  ],
+  flags: ["--set-file", "prometheus.alerts=ops/prometheus/alerts.yml"],
+};
+
+/** Runs Helm in the checkout, and returns what it prints. @throws {Error} with its complaint */
+export function helm(words: readonly string[]): string {
+  const run = spawnSync(program, words, { cwd: home, encoding: "utf8" });
+  if (run.status !== 0) throw new Error(`${run.stderr}${run.stdout}`);
+  return run.stdout;
+}
+
+export function chartText(installation: Installation = {}): string {
+  const { release = "cache", namespace = "holdfast", set = [], flags = [] } = installation;
+  const values = set.flatMap((assignments) => ["--set", assignments]);
+  return helm(["template", release, "ops/helm", "--namespace", namespace, ...values, ...flags]);
+}
+
+export function chartObjects(installation?: Installation): KubernetesObject[] {
+  return objectsIn(chartText(installation));
+}
+
+export function plainObjects(): KubernetesObject[] {
+  return objectsIn(readFileSync(plainManifest, "utf8"));
+}
+
+/** @throws {Error} when there is no such object */
+export function objectOf<T>(objects: readonly KubernetesObject[], kind: string, name?: string): T {
+  const fitting = objects.filter((one) => one.kind === kind);
+  const object = fitting.find(({ metadata }) => name === undefined || metadata?.name === name);
+  if (object === undefined) throw new Error(`there is no ${kind} ${name ?? ""}`);
+  return object as T;
+}
+
+/** Reads YAML as Kubernetes does. */
+function objectsIn(text: string): KubernetesObject[] {
+  return parseAllDocuments(text, { version: "1.1" }).flatMap((each) => each.toJS() ?? []);
+}
