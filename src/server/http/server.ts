@@ -142,7 +142,9 @@ export class HttpServer {
     const listeners = this.#server.listeners("connection");
     this.#server.removeAllListeners("connection");
     const hear = (socket: Socket): void => {
-      for (const listener of listeners) listener.call(this.#server, socket);
+      // A handshake may end after `close`, which would then wait as long as its client goes on.
+      if (!this.#server.listening) socket.destroy();
+      else for (const listener of listeners) listener.call(this.#server, socket);
     };
     this.#server.on("connection", secured(hear));
   }
