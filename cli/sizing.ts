@@ -1,5 +1,5 @@
 // How many nodes of what size a load needs (docs/sizing.md). Memory follows from the engine's own
-// footprints, processor time from what `npm run bench:size` measures. Pure.
+// footprints; `npm run bench:size` compares that and the processor time with real clusters. Pure.
 
 import { footprintOf } from "../src/cache/footprint.js";
 
@@ -54,11 +54,14 @@ const memoryPerBudget = 1.12 / 0.9;
 /** Beyond this part of a core, requests wait for each other. */
 const busyMax = 0.6;
 
-/** Microseconds of a node for a request, for the message that carries it, and for each KiB. */
+/**
+ * Microseconds of a node for a request, for the message that carries it, and for each KiB. Writes
+ * and copies are fitted to the sets of `bench:sdk`; reads and KiB are estimates.
+ */
 const costsUs = {
-  read: { request: 6, message: 130, kib: 2 },
-  write: { request: 12, message: 200, kib: 5 },
-  copy: { request: 6, message: 130, kib: 5 },
+  read: { request: 4, message: 110, kib: 2 },
+  write: { request: 5, message: 220, kib: 5 },
+  copy: { request: 2, message: 150, kib: 5 },
 };
 
 export function sizeOf(demand: Demand): ClusterSize {

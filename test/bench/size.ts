@@ -11,6 +11,7 @@ import { rounded } from "./samples.js";
 
 const mib = 1024 ** 2;
 const usual = { keyBytes: 12, tags: 0, copies: 2, regions: 1, survive: "zone" } as const;
+const patient = { timeoutMs: 60_000 };
 const cases = [
   { items: 320_000, valueBytes: 100 },
   { items: 40_000, valueBytes: 1000 },
@@ -44,11 +45,11 @@ async function measured(
   await using cluster = await BenchCluster.start({ nodes, basePort, memory, leaseMs: 10_000 });
   const { admin } = cluster.client;
   const pids = Array.from({ length: nodes }, (_, at) => cluster.program(`n${at + 1}`).pid ?? 0);
-  await admin.setNamespace("default", { max_bytes: `${maxBytes}` });
+  await admin.setNamespace("default", { max_bytes: `${maxBytes}` }, patient);
   const items = cluster.client.namespace("default");
   const plan: LoadPlan = { items, keys, valueBytes, seconds, concurrency: 256, reads: 1 };
   await new SteadyLoad().fill(plan);
-  const [stats] = (await admin.namespaceStats({ name: "default" })).stats;
+  const [stats] = (await admin.namespaceStats({ name: "default" }, patient)).stats;
   const rows: Row[] = [];
   const note = (what: string, predicted: number, value: number): void => {
     rows.push({ valueBytes, what, predicted: rounded(predicted), measured: rounded(value) });
