@@ -11,7 +11,7 @@ export type ScaleDownOptions = {
 
 export type ScaleDownAdmin = Pick<AdminClient, "nodes" | "operations" | "setNodeState">;
 
-/** The pods that found the cluster. Fewer replicas than these mean a stop, not a smaller cluster. */
+/** The pods that found the cluster. Fewer replicas mean a stop, not a smaller cluster. */
 const founders = 3;
 const reason = "fewer replicas";
 

@@ -1,4 +1,4 @@
-// `npm run bench:size`: what `cachectl size` predicts, beside clusters that were started as it says.
+// `npm run bench:size`: what `cachectl size` predicts, beside clusters started as it says.
 // They must keep all items, stay within their containers, and take about that processor time.
 
 import { type LoadPlan, SteadyLoad } from "../../cli/load/steady-load.js";

@@ -1,4 +1,4 @@
-// The part of Kubernetes' API that pods of ops/ use, for a list of objects. It obeys their roles, so
+// What pods of ops/ use of Kubernetes' API, for a list of objects. It obeys their roles, so
 // a missing right fails here as it would there. An account's token is its name.
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { text } from "node:stream/consumers";

@@ -1,4 +1,4 @@
-// The controller's two tasks, against an API on loopback and a cluster that is only a list of nodes.
+// The controller's two tasks, against an API on loopback and a cluster that is a list of nodes.
 // `npm run check:deployment -- helm` runs it beside real ones.
 import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
@@ -26,7 +26,7 @@ function scratch(): string {
   return folder;
 }
 
-/** The plain manifest's objects, and the chart's three empty secrets with the right to fill them. */
+/** The plain manifest's objects, and the chart's empty secrets with the right to fill them. */
 async function kubernetes(account = "cache-controller") {
   const server = new ApiServer(plainObjects());
   const { rules } = objectOf<{ rules: object[] }>(server.objects, "Role", "cache-controller");

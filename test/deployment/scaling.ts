@@ -69,7 +69,6 @@ async function resize(scene: Scene, { from, to }: { from: number; to: number }):
     const isDone = nodes.length === to && isEven && voters.length === (to < 5 ? 3 : 5);
     return isDone ? undefined : `${summary}\n${kubelet.controllerLog}`;
   });
-  say(
-    `  ${from} to ${to} replicas in ${Math.round((performance.now() - begun) / 1000)} s: ${summary}`,
-  );
+  const seconds = Math.round((performance.now() - begun) / 1000);
+  say(`  ${from} to ${to} replicas in ${seconds} s: ${summary}`);
 }
