@@ -25,12 +25,13 @@ type WaitOption = { wait?: boolean };
 type ChangeOption = WaitOption & { dryRun?: boolean };
 type CreateOption = ChangeOption & { queue?: boolean };
 
-/** What job queues need: nothing is ever dropped, and their scripts may use any key. */
+/** What job queues need: nothing is ever dropped or refused, and their scripts may use any key. */
 const queueSettings = [
   "one_slot=true",
   "eviction=none",
   "write_concern=insync",
   "trusted_outage=none",
+  "max_step_elements=1000000",
 ];
 
 export function addNamespace(program: Command, register: RegisterVerb): void {

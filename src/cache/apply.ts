@@ -24,6 +24,7 @@ import type {
   TouchRecord,
 } from "../model/data-record.js";
 import type { NamespaceId, Sequence, ShardTime } from "../model/ids.js";
+import type { RemovalCause } from "../model/shard-store.js";
 import { neverFresh } from "./expirations.js";
 import { hashOf } from "./key-hash.js";
 import type { LoadLeases } from "./load-leases.js";
@@ -62,7 +63,7 @@ export function applyRecord(state: ShardState, record: DataRecord, context: Appl
       applySoftenKey(state, record, context);
       return;
     case "delete":
-      applyDelete(state, record, sequence);
+      applyDelete(state, record, context, "deleted");
       return;
     case "evict":
       applyEvict(state, record, context);
@@ -223,7 +224,7 @@ function applyGroup(state: ShardState, record: GroupRecord, context: ApplyContex
       state.asked = asked;
       applySet(state, one, context);
     } else if (one.kind === "touch") applyTouch(state, one, context);
-    else applyDelete(state, one, sequence);
+    else applyDelete(state, one, context, undefined);
   }
   for (const { key, item } of written) state.put(used, key, item, sequence, context.now);
   for (const { kind, key } of pages) if (kind === "remove") state.freePage(used, key);
@@ -274,8 +275,14 @@ function applyClean(state: ShardState, record: CleanRecord, sequence: Sequence):
   }
 }
 
-function applyDelete(state: ShardState, record: DeleteRecord, sequence: Sequence): void {
+function applyDelete(
+  state: ShardState,
+  record: DeleteRecord,
+  { sequence, now }: ApplyContext,
+  cause: RemovalCause | undefined,
+): void {
   const item = presentItem(state, record.namespace, record.key);
+  if (item !== none) state.announce(item, cause, now);
   // ⚑ dirty-survives-invalidation
   if (state.dirty.has(record.namespace, record.key)) state.dirty.kill(record.namespace, record.key);
   else if (item !== none) state.take(item, false);
@@ -288,7 +295,7 @@ function applyDelete(state: ShardState, record: DeleteRecord, sequence: Sequence
 /** The item expires now, and loads that began earlier come too late. */
 function applySoftenKey(state: ShardState, record: SoftenKeyRecord, context: ApplyContext): void {
   if (state.dirty.has(record.namespace, record.key)) {
-    applyDelete(state, { ...record, kind: "delete" }, context.sequence);
+    applyDelete(state, { ...record, kind: "delete" }, context, "deleted");
     return;
   }
   const item = presentItem(state, record.namespace, record.key);

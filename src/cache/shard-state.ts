@@ -8,10 +8,10 @@ import { TagFloors } from "../compat/tag-floors.js";
 import type { PagesOf } from "../model/data-record.js";
 import type { NamespaceId, Sequence, ShardTime } from "../model/ids.js";
 import { isPageKey } from "../model/page-key.js";
-import { walkEnd } from "../model/shard-store.js";
+import { type RemovalCause, walkEnd } from "../model/shard-store.js";
 import { DedupeTable } from "./dedupe.js";
 import { DirtyItems } from "./dirty-items.js";
-import { Expirations } from "./expirations.js";
+import { Expirations, neverFresh } from "./expirations.js";
 import { HashIndex } from "./index/hash-index.js";
 import type { ItemContent, ItemFields } from "./item-extras.js";
 import type { ItemLayout } from "./item-layout.js";
@@ -219,6 +219,7 @@ export class ShardState {
       else namespace.order.adopt(item, 1);
       namespace.sampler?.written(namespace, hash, item, writtenAt);
     } else {
+      this.announce(present, undefined, writtenAt);
       const item = this.#replace(namespace, present, key, hash, fields, version);
       if (this.isPage(namespace, item)) return;
       namespace.order.hit(item);
@@ -271,7 +272,25 @@ export class ShardState {
       const ageMs = Math.max(0, now - this.writtenAt(item));
       namespace.countEviction(ageMs, this.isLive(namespace, item, now));
     }
+    this.announce(item, "evicted", now);
     this.take(item, true);
+  }
+
+  /**
+   * Tells the listener that an item is about to leave. One whose time is over has expired, whatever
+   * removes it in the end.
+   * @param cause undefined = a live item goes without a word
+   */
+  announce(item: Handle, cause: RemovalCause | undefined, now: ShardTime): void {
+    const { listener } = this.rules;
+    if (listener === undefined || !this.leads) return;
+    const expiresAt = this.items.expiresAt(item);
+    const reason = expiresAt !== 0 && expiresAt <= now ? "expired" : cause;
+    if (reason === undefined || expiresAt === neverFresh) return;
+    const namespace = this.ownerOf(item);
+    const { name } = namespace.settings;
+    if (!listener.wants(name) || namespace.killOf(item) !== 0) return;
+    listener.removed(name, this.items.key(item), reason);
   }
 
   /** Gives an item to another shard on this node, where it ranks behind earlier ones. */

@@ -32,6 +32,7 @@ export class Sweeper {
   readonly #range: Handle[] = [];
   readonly #expire = (item: Handle) => {
     if (this.#state.counts) this.#state.ownerOf(item).counts.expirations++;
+    this.#state.announce(item, undefined, this.#state.expirations.through);
     this.#state.take(item, false);
   };
 

@@ -1895,6 +1895,15 @@ export namespace cache {
             balanceMinBytes?: (number|null)|undefined;
 
             /**
+             * Elements that one command, script or transaction of Redis may read or change. Absent = an older
+             * node answered, as for the next one.
+             */
+            maxStepElements?: (number|null)|undefined;
+
+            /** The letters of Redis' notify-keyspace-events, or none. */
+            keyspaceEvents?: (string|null)|undefined;
+
+            /**
              * Creates a new NamespaceConfig instance using the specified properties.
              * @param [properties] Properties to set
              * @returns NamespaceConfig instance
@@ -2033,6 +2042,15 @@ export namespace cache {
 
                 /** NamespaceConfig balanceMinBytes */
                 balanceMinBytes?: (number|null)|undefined;
+
+                /**
+                 * Elements that one command, script or transaction of Redis may read or change. Absent = an older
+                 * node answered, as for the next one.
+                 */
+                maxStepElements?: (number|null)|undefined;
+
+                /** The letters of Redis' notify-keyspace-events, or none. */
+                keyspaceEvents?: (string|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -2659,6 +2659,8 @@ export const cache = $root.cache = (() => {
             NamespaceConfig.prototype["import"] = null;
             NamespaceConfig.prototype.balance = null;
             NamespaceConfig.prototype.balanceMinBytes = null;
+            NamespaceConfig.prototype.maxStepElements = null;
+            NamespaceConfig.prototype.keyspaceEvents = null;
 
             let $oneOfFields;
 
@@ -2758,6 +2760,18 @@ export const cache = $root.cache = (() => {
                 set: $util.oneOfSetter($oneOfFields)
             });
 
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(NamespaceConfig.prototype, "_maxStepElements", {
+                get: $util.oneOfGetter($oneOfFields = ["maxStepElements"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(NamespaceConfig.prototype, "_keyspaceEvents", {
+                get: $util.oneOfGetter($oneOfFields = ["keyspaceEvents"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
             NamespaceConfig.create = function(properties) {
                 return new NamespaceConfig(properties);
             };
@@ -2831,6 +2845,10 @@ export const cache = $root.cache = (() => {
                     writer.uint32(306).string(message.balance);
                 if (message.balanceMinBytes != null && $Object.hasOwnProperty.call(message, "balanceMinBytes"))
                     writer.uint32(312).uint64(message.balanceMinBytes);
+                if (message.maxStepElements != null && $Object.hasOwnProperty.call(message, "maxStepElements"))
+                    writer.uint32(400).uint64(message.maxStepElements);
+                if (message.keyspaceEvents != null && $Object.hasOwnProperty.call(message, "keyspaceEvents"))
+                    writer.uint32(410).string(message.keyspaceEvents);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -3109,6 +3127,20 @@ export const cache = $root.cache = (() => {
                                 break;
                             message.balanceMinBytes = reader.uint64();
                             message._balanceMinBytes = "balanceMinBytes";
+                            continue;
+                        }
+                    case 50: {
+                            if (wireType !== 0)
+                                break;
+                            message.maxStepElements = reader.uint64();
+                            message._maxStepElements = "maxStepElements";
+                            continue;
+                        }
+                    case 51: {
+                            if (wireType !== 2)
+                                break;
+                            message.keyspaceEvents = reader.stringVerify();
+                            message._keyspaceEvents = "keyspaceEvents";
                             continue;
                         }
                     }

@@ -1,7 +1,16 @@
 // The settings of a namespace, one row each (PROTOCOL §C2). The row defines type, default, range,
 // encoding, API names and help. To add a setting, append a row and write the code that obeys it.
 
-import { counter, flag, type Shape, type Struct, since, struct, word } from "../base/shape.js";
+import {
+  counter,
+  flag,
+  type Shape,
+  type Struct,
+  since,
+  struct,
+  text,
+  word,
+} from "../base/shape.js";
 import type { ClusterVersion } from "./cluster-version.js";
 import { limits } from "./limits.js";
 
@@ -48,7 +57,9 @@ export type Quantity = Common<number> & {
   readonly noneAllowed: boolean;
 };
 export type Toggle = Common<boolean> & { readonly kind: "toggle" };
-export type NamespaceSetting = Choice | Quantity | Toggle;
+/** Some of these letters, or `none`. */
+export type Letters = Common<string> & { readonly kind: "letters"; readonly letters: string };
+export type NamespaceSetting = Choice | Quantity | Toggle | Letters;
 
 type Range = { readonly min: number; readonly max?: number; readonly noneAllowed?: boolean };
 /** `since` is the cluster version that introduced a setting, if not the first. */
@@ -78,6 +89,13 @@ function quantity(
 function toggle(name: string, spec: SettingSpec<boolean>): Toggle {
   return { kind: "toggle", name, shape: asOf(flag, spec), ...spec };
 }
+
+function letters(name: string, allowed: string, spec: SettingSpec<string>): Letters {
+  return { kind: "letters", name, letters: allowed, shape: asOf(text(), spec), ...spec };
+}
+
+/** Those of Redis' `notify-keyspace-events`, but for `m`: reads cause no events here. */
+export const keyspaceEventLetters = "KEAg$lshzxetdn";
 
 const mib = 1024 * 1024;
 
@@ -270,6 +288,18 @@ const laterSettings = {
     default: 16 * mib,
     since: 3,
     help: "what `balance=auto` leaves it at least",
+  }),
+  maxStepElements: quantity("count", "max_step_elements", {
+    min: 1000,
+    max: 1_000_000,
+    default: 20_000,
+    since: 3,
+    help: "elements that a command, script or transaction of Redis may take while all others wait",
+  }),
+  keyspaceEvents: letters("keyspace_events", keyspaceEventLetters, {
+    default: "none",
+    since: 3,
+    help: "what subscribers of Redis hear of its keys, as `notify-keyspace-events`: `Ex` = expiry",
   }),
 };
 

@@ -4,6 +4,7 @@
 import { limits } from "./limits.js";
 import {
   defaultNamespaceConfig,
+  type Letters,
   type NamespaceConfig,
   type NamespaceSetting,
   type Quantity,
@@ -183,7 +184,8 @@ function problemOf(setting: NamespaceSetting, value: unknown): string | undefine
   const { name } = setting;
   if (setting.kind === "toggle") return undefined;
   if (setting.kind !== "choice") {
-    if (inRange(setting, value)) return undefined;
+    const fits = setting.kind === "letters" ? hasOnly(setting, value) : inRange(setting, value);
+    if (fits) return undefined;
     return `${name}: ${shown(value)} is not ${rangeText(setting)}`;
   }
   const { allowed } = setting;
@@ -197,6 +199,8 @@ function readValue(setting: NamespaceSetting, value: unknown): unknown {
   switch (setting.kind) {
     case "choice":
       return text ?? value;
+    case "letters":
+      return text === "" || text === "none" ? "none" : value;
     case "toggle": {
       const word = text ?? String(value);
       return word === "true" ? true : word === "false" ? false : undefined;
@@ -221,6 +225,11 @@ function readQuantity({ kind, noneAllowed }: Quantity, text: string): number | u
   }
 }
 
+function hasOnly({ letters }: Letters, value: unknown): boolean {
+  if (typeof value !== "string" || value.length > letters.length) return false;
+  return value === "none" || [...value].every((letter) => letters.includes(letter));
+}
+
 function inRange({ min, max, noneAllowed }: Quantity, value: unknown): boolean {
   if (typeof value !== "number" || !Number.isSafeInteger(value)) return false;
   return (value >= min && value <= max) || (noneAllowed && value === 0);
@@ -230,6 +239,7 @@ function inRange({ min, max, noneAllowed }: Quantity, value: unknown): boolean {
 function rangeText(setting: NamespaceSetting): string {
   if (setting.kind === "toggle") return "true or false";
   if (setting.kind === "choice") return `one of ${setting.allowed.join(", ")}`;
+  if (setting.kind === "letters") return `some of the letters ${setting.letters}, or none`;
   const examples = {
     bytes: " bytes, as 64mb",
     ms: " milliseconds, as 10m",

@@ -405,6 +405,8 @@ export type CacheEngine = {
   /** Follows the rules of this cluster version from now on; before the first call, the newest. */
   speak(version: ClusterVersion): void;
   readonly curves: CurveObserver;
+  /** Tells the listener of the items that leave the shards that this node leads. */
+  listen(listener: RemovalListener): void;
   /** The counters of copies that were dropped or emptied. */
   past(): readonly { readonly shard: ShardId; readonly stats: readonly NamespaceStats[] }[];
   /** Σ memory of all items here, in bytes. */
@@ -426,4 +428,15 @@ export type CacheEngine = {
    * dropped ones, and compacts memory. Returns false when there was nothing to do.
    */
   tidy(): boolean;
+};
+
+/** `deleted` = by a request that is no step: the program of a step knows better what it did. */
+export type RemovalCause = "deleted" | "expired" | "evicted";
+
+/** Hears of single items that leave. Those that invalidations kill by the many are left out. */
+export type RemovalListener = {
+  /** Asked for each of them, so it must be cheap. */
+  wants(namespace: string): boolean;
+  /** It must neither keep the key nor use the engine. */
+  removed(namespace: string, key: Uint8Array, cause: RemovalCause): void;
 };

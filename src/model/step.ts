@@ -95,6 +95,8 @@ export type StepItems = PlainItems & {
   wait(wait: StepWait): void;
   /** Lets the step use `limits.longStepChangesMax` keys, although that holds its node longer. */
   allowManyKeys(): void;
+  /** Holds the answer back until all in-sync copies have everything that came before the step. */
+  awaitCopies(): void;
   /** Whether it runs again after a wait. */
   readonly hasWaited: boolean;
 };

@@ -4,6 +4,7 @@
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { table } from "../../cli/output/table.js";
+import { defaultNamespaceConfig } from "../../src/model/namespace-config.js";
 import { BenchCluster } from "./cluster.js";
 import {
   type BenchResult,
@@ -46,7 +47,28 @@ const fills: readonly ((size: number, members: readonly number[]) => Words)[] = 
   (size, members) => ["SADD", `s${size}`, ...members.map(member)],
 ];
 
-const full = { sizes: [10, 100, 1000, 100_000, 1_000_000], requests: 4000, rounds: 3 };
+/**
+ * The longest steps: reads of a whole collection, which go in slices, and commands that take as
+ * many elements as `max_step_elements` allows by default.
+ */
+const stepElements = defaultNamespaceConfig.maxStepElements;
+const [slicedSize, sliceElements] = [100_000, 2000];
+const longSteps: Readonly<Record<string, readonly [words: Words, steps: number]>> = {
+  "smembers, a slice": [["SMEMBERS", `s${slicedSize}`], slicedSize / sliceElements],
+  "hgetall, a slice": [["HGETALL", `h${slicedSize}`], slicedSize / sliceElements],
+  "zrange, a slice": [
+    ["ZRANGE", `z${slicedSize}`, 0, -1, "WITHSCORES"],
+    slicedSize / sliceElements,
+  ],
+  "lpos, at the limit": [["LPOS", `l${slicedSize}`, "absent", "MAXLEN", stepElements], 1],
+  "srandmember, at the limit": [["SRANDMEMBER", `s${slicedSize}`, stepElements], 1],
+  "zrangestore, at the limit": [
+    ["ZRANGESTORE", `{z${slicedSize}}to`, `z${slicedSize}`, 1, stepElements],
+    1,
+  ],
+};
+
+const full = { sizes: [10, 100, 1000, 100_000, 1_000_000], requests: 2000, rounds: 3 };
 const quick = { sizes: [10, 100, 1000, 100_000], requests: 1500, rounds: 1 };
 /** Elements that one request adds while a collection is filled. */
 const filledAtOnce = 500;
@@ -77,6 +99,24 @@ class Client {
     this.#socket.write(`*${words.length}\r\n${parts.join("")}`);
     const [answer] = (await once(this.#socket, "data")) as [Buffer];
     if (answer[0] === "-".charCodeAt(0)) throw new Error(`${words[0]}: ${answer.toString()}`);
+  }
+
+  /** The same for an answer of any length. */
+  async askLong(words: Words): Promise<void> {
+    const end = "+PONG\r\n";
+    let tail = "";
+    const ended = new Promise<void>((resolve) => {
+      const hear = (data: Buffer): void => {
+        tail = (tail + data.subarray(-end.length).toString()).slice(-end.length);
+        if (tail !== end) return;
+        this.#socket.off("data", hear);
+        resolve();
+      };
+      this.#socket.on("data", hear);
+    });
+    const begun = this.ask(words);
+    this.#socket.write("PING\r\n");
+    await Promise.all([begun, ended]);
   }
 
   close(): void {
@@ -156,6 +196,23 @@ async function measure(
   return found;
 }
 
+/** Milliseconds of the node's processor for each of the longest steps, of three runs the middle. */
+async function stepCosts({ port, pid }: Subject): Promise<Record<string, number>> {
+  const client = await Client.open(port);
+  const costs: Record<string, number> = {};
+  for (const [name, [words, steps]] of Object.entries(longSteps)) {
+    const runs: number[] = [];
+    while (runs.length < 3) {
+      const before = processorUsOfThreads(pid);
+      await client.askLong(words);
+      runs.push((processorUsOfThreads(pid) - before) / 1000 / steps);
+    }
+    costs[name] = rounded(median(runs));
+  }
+  client.close();
+  return costs;
+}
+
 /** Bytes that the first node has sent to the other one. */
 async function sentBytes(basePort: number): Promise<number> {
   const answer = await fetch(`http://127.0.0.1:${basePort + httpOffset}/metrics`);
@@ -210,6 +267,8 @@ async function bench(wish: BenchWish, _budget: TimeBudget): Promise<BenchResult>
     };
   }
   const bytesPerChange = await bytesOf(ours, basePort, plan.sizes.at(-1) ?? 0);
+  const stepMs = await stepCosts(ours);
+  const steps = Object.entries(stepMs).map(([name, ms]) => `${name}: ${ms} ms\n`);
   const { holdfast, redis: other } = found;
   const lines = Object.entries({ ...holdfast?.writes, ...holdfast?.reads }).map(([name, costs]) => {
     const isWrite = name in writes;
@@ -228,8 +287,8 @@ async function bench(wish: BenchWish, _budget: TimeBudget): Promise<BenchResult>
   );
   return {
     versions: { holdfast: holdfastVersion(), redis },
-    text: `${text}\n\n${sent}`,
-    record: { redis: other, ...holdfast, bytesPerChange },
+    text: `${text}\n\n${steps.join("")}${sent}`,
+    record: { redis: other, stepMs, ...holdfast, bytesPerChange },
   };
 }
 

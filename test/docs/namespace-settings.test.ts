@@ -14,6 +14,7 @@ function takes(setting: NamespaceSetting): string {
   if (setting.name === "max_bytes") return "a size or `auto`";
   if (setting.kind === "toggle") return "`true`, `false`";
   if (setting.kind === "choice") return setting.allowed.map((word) => `\`${word}\``).join(", ");
+  if (setting.kind === "letters") return `letters of \`${setting.letters}\` or \`none\``;
   return `${kinds[setting.kind]}${setting.noneAllowed ? " or `none`" : ""}`;
 }
 

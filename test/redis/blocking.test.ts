@@ -62,6 +62,13 @@ it("gives nothing to clients that have left, or whose wait was ended", async () 
   expect(await found).toEqual(["q", "x"]);
 });
 
+it("never waits in a script, as in Redis 7.4", async () => {
+  const pop = "return redis.call('BLPOP', KEYS[1], 0)";
+  expect(await redis.eval(pop, 1, "q")).toBeNull();
+  await redis.rpush("q", "1");
+  expect(await redis.eval(pop, 1, "q")).toEqual(["q", "1"]);
+});
+
 it("passes an element on through several lists, and waits on for another type", async () => {
   const [first, second] = [door.client(), door.client()];
   const moved = first.blmove("{q}a", "{q}b", "LEFT", "RIGHT", 0);

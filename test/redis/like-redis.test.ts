@@ -2,22 +2,27 @@
 // redis-server.
 import { execFileSync, spawn } from "node:child_process";
 import { connect as connectTo } from "node:net";
+import { Redis } from "ioredis";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { mix32 } from "../../src/base/hash.js";
 import { connect } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
 import { freePort } from "../server/one-node.js";
 import { type OneDoor, startOneDoor } from "./one-door.js";
 import { repliesIn } from "./resp-text.js";
+import { sameEstimates, sameEvents, sameFieldExpiry, samePlaces } from "./same-extras.js";
 import { sameRequests } from "./same-requests.js";
 import { sameStreams } from "./same-streams.js";
 import { sameTogether } from "./same-together.js";
 import { sameWaits } from "./same-waits.js";
 
-function hasRedis(): boolean {
+/** The minor version of the installed Redis 7; undefined = there is none. */
+function redisMinor(): number | undefined {
   try {
-    return /v=7\./.test(String(execFileSync("redis-server", ["--version"])));
+    const minor = /v=7\.(\d+)/.exec(String(execFileSync("redis-server", ["--version"])))?.[1];
+    return minor === undefined ? undefined : Number(minor);
   } catch {
-    return false;
+    return undefined;
   }
 }
 
@@ -42,7 +47,20 @@ function withoutPlace(reply: string): string {
   return reply.replace(/ script: [0-9a-f]{40}.*$/, "");
 }
 
-describe.skipIf(!hasRedis())("beside redis-server", () => {
+/** Positions with as many digits as a double has: Redis 7 prints more. */
+function withDoubles(reply: string): string {
+  return reply.replace(/-?\d+\.\d{13,17}/g, (digits) => String(Number(digits)));
+}
+
+/** Numbers from 0 to below 1. */
+function seeded(seed: number): () => number {
+  let count = seed;
+  return () => (mix32(count++) >>> 0) / 2 ** 32;
+}
+
+const minor = redisMinor();
+
+describe.skipIf(minor === undefined)("beside redis-server", () => {
   let door: OneDoor;
   let port = 0;
   let redis: ReturnType<typeof spawn>;
@@ -58,14 +76,88 @@ describe.skipIf(!hasRedis())("beside redis-server", () => {
     await door[Symbol.asyncDispose]();
   });
 
-  it.each(Object.entries({ ...sameRequests, ...sameWaits, ...sameStreams }))(
-    "answers alike: %s",
-    async (_name, text) => {
-      const lines = text.trim().split(/\s*\n\s*/);
-      const [theirs, ours] = [await ask(port, lines), await ask(door.proxy, lines)];
-      expect(ours.map(withoutPlace)).toEqual(theirs.map(withoutPlace));
-    },
-  );
+  it.each(
+    Object.entries({
+      ...sameRequests,
+      ...sameWaits,
+      ...sameStreams,
+      ...sameEstimates,
+      ...samePlaces,
+    }),
+  )("answers alike: %s", async (_name, text) => {
+    const lines = text.trim().split(/\s*\n\s*/);
+    // SCAN counts what it passes, also the items that a flush has not freed yet.
+    if (lines[0]?.startsWith("SCAN")) {
+      await ask(door.proxy, []);
+      await eventually(() => expect(door.running.node.options.engine.bytesUsed()).toBe(0));
+    }
+    const [theirs, ours] = [await ask(port, lines), await ask(door.proxy, lines)];
+    const alike = (reply: string) => withDoubles(withoutPlace(reply));
+    expect(ours.map(alike)).toEqual(theirs.map(alike));
+  });
+
+  it.skipIf((minor ?? 0) < 4)("answers like Redis 7.4: fields that expire", async () => {
+    const lines = sameFieldExpiry.trim().split(/\s*\n\s*/);
+    expect(await ask(door.proxy, lines)).toEqual(await ask(port, lines));
+  });
+
+  it("exchanges HyperLogLogs of every size with it, as strings", async () => {
+    const [ours, theirs] = [door.client(), new Redis(port, "127.0.0.1")];
+    for (const size of [0, 1, 70, 1500, 30_000]) {
+      const elements = Array.from({ length: size }, (_, at) => `${"x".repeat(at % 19)}${at}`);
+      const counts: number[] = [];
+      for (const [from, to] of [
+        [ours, theirs],
+        [theirs, ours],
+      ] as const) {
+        await from.del("made");
+        await from.pfadd("made", ...elements);
+        await to.set("moved", (await from.getBuffer("made")) ?? "");
+        expect(await to.pfadd("moved", ...elements)).toBe(0);
+        counts.push(await from.pfcount("made"), await to.pfcount("moved"));
+      }
+      expect(new Set(counts).size).toBe(1);
+    }
+    theirs.disconnect();
+  });
+
+  it("finds the same places and subsequences in random data", async () => {
+    const random = seeded(44);
+    const between = (low: number, high: number) => (low + random() * (high - low)).toFixed(6);
+    const point = () => `${between(-180, 180)} ${between(-85, 85)}`;
+    const text = () =>
+      Array.from({ length: 1 + random() * 150 }, () => "abc"[Math.floor(random() * 3)]).join("");
+    const lines = Array.from({ length: 600 }, (_, at) => `GEOADD g ${point()} p${at}`);
+    for (let round = 0; round < 60; round++) {
+      const area =
+        round % 2 === 0
+          ? `BYRADIUS ${between(1, 3000)}`
+          : `BYBOX ${between(1, 4000)} ${between(1, 4000)}`;
+      // Towards the poles Redis misses points.
+      const centre = `${between(-180, 180)} ${between(-45, 45)}`;
+      lines.push(`GEOSEARCH g FROMLONLAT ${centre} ${area} km ASC WITHDIST WITHHASH`);
+      lines.push(`MSET {s}a ${text()} {s}b ${text()}`, "LCS {s}a {s}b", "LCS {s}a {s}b IDX");
+    }
+    expect(await ask(door.proxy, lines)).toEqual(await ask(port, lines));
+  });
+
+  it("announces the same events", async () => {
+    const lines = sameEvents.trim().split(/\s*\n\s*/);
+    const eventsAt = async (at: number): Promise<string[]> => {
+      const subscriber = new Redis(at, "127.0.0.1");
+      const events: string[] = [];
+      subscriber.on("pmessage", (_pattern, channel, message) =>
+        events.push(`${channel} ${message}`),
+      );
+      await subscriber.psubscribe("__key*");
+      await ask(at, ["CONFIG SET notify-keyspace-events KEAn", ...lines]);
+      await eventually(() => expect(events.at(-1)).toBe("__keyevent@0__:expired {k}last"));
+      await ask(at, ['CONFIG SET notify-keyspace-events ""']);
+      subscriber.disconnect();
+      return events;
+    };
+    expect(await eventsAt(door.proxy)).toEqual(await eventsAt(port));
+  });
 
   it.each(Object.entries(sameTogether))("answers alike with one slot: %s", async (_name, text) => {
     await using client = await connect({ endpoints: [door.endpoint], shared: false });

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Redis, type RedisOptions } from "ioredis";
 import { spokenVersions } from "../../src/model/cluster-version.js";
+import { joined } from "../../src/server/join-cluster.js";
 import { readNodeConfig } from "../../src/server/node-config.js";
 import { type RunningNode, startNode } from "../../src/server/start-node.js";
 import { eventually } from "../eventually.js";
@@ -38,6 +39,7 @@ export async function startOneDoor(more: Readonly<Record<string, string>> = {}):
     await freePort(),
     await freePort(),
   ];
+  const isFounder = more["join"] === undefined;
   const flags = {
     id: "n1",
     data,
@@ -45,17 +47,19 @@ export async function startOneDoor(more: Readonly<Record<string, string>> = {}):
     http: `127.0.0.1:${http}`,
     redis: `127.0.0.1:${cluster}`,
     "redis-proxy": `127.0.0.1:${proxy}`,
-    shards: "8",
     log: join(data, "node.log"),
-    // So long that a busy machine cannot end it: the node shares this process with its clients.
-    "lease-ms": "10000",
+    // The lease is so long that a busy machine cannot end it: the node shares this process with its
+    // clients.
+    ...(isFounder ? { shards: "8", "lease-ms": "10000" } : {}),
     ...more,
   };
-  const running = await startNode(readNodeConfig(new Map(Object.entries(flags)), "/"), (reason) => {
+  const config = await joined(readNodeConfig(new Map(Object.entries(flags)), "/"));
+  const running = await startNode(config, (reason) => {
     throw new Error(reason);
   });
   await eventually(() => {
-    if (running.node.servingShards().length < 8) throw new Error("not every shard serves");
+    if (isFounder && running.node.servingShards().length < 8)
+      throw new Error("not every shard serves");
     if (running.node.state.clusterVersion < spokenVersions.newest) {
       throw new Error("the cluster is not upgraded yet");
     }

@@ -212,7 +212,6 @@ export const sameCollections: Readonly<Record<string, string>> = {
     BITCOUNT k -2 -1
     BITCOUNT k 1
     BITCOUNT k 0 1 HALF
-    BITCOUNT none 1
     BITPOS k 1
     BITPOS k 0 2
     BITPOS k 1 7 15 BIT

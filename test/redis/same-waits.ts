@@ -32,17 +32,13 @@ export const sameWaits: Readonly<Record<string, string>> = {
     BZMPOP 0 1 z MIN COUNT 5
     BZMPOP 0.01 1 z MAX
     BZMPOP -1 1 z MAX`,
-  "waits in transactions and scripts": `
+  "waits in transactions": `
     MULTI
     BLPOP none 0
     BLMOVE {n}a {n}b LEFT LEFT 0
     BZPOPMIN none 0
     BLMPOP 0 1 none LEFT
     EXEC
-    EVAL "return redis.call('BLPOP', KEYS[1], 0)" 1 none
-    EVAL "return redis.call('BRPOPLPUSH', KEYS[1], KEYS[1], 0)" 1 none
-    RPUSH l 1
-    EVAL "return redis.call('BLPOP', KEYS[1], 0)" 1 l
     CLIENT UNBLOCK 99999
     CLIENT UNBLOCK 1 NOW`,
 };

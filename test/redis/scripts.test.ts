@@ -2,10 +2,11 @@
 // itself: see like-redis.test.ts.
 import { describe, expect, it } from "vitest";
 import { fromUtf8 } from "../../src/base/bytes.js";
-import { someOf } from "../../src/server/redis/collections.js";
+import { someOf } from "../../src/server/redis/random-elements.js";
 import { ScriptBudget } from "../../src/server/redis/scripts/budget.js";
 import { checkScript, runScript } from "../../src/server/redis/scripts/run-script.js";
 import { SmallMembers } from "../../src/server/redis/small-collections.js";
+import { Work } from "../../src/server/redis/work.js";
 
 let last = 0;
 const run = (text: string) => {
@@ -78,11 +79,11 @@ it("chooses different names at random, each as often as any other", () => {
   const names = Array.from({ length: 10 }, (_, at) => `${at}`);
   const times = new Map(names.map((name) => [name, 0]));
   for (let round = 0; round < 10_000; round++) {
-    const chosen = someOf(new SmallMembers(names), 3);
+    const chosen = someOf(new SmallMembers(names), 3, new Work(1000));
     expect(new Set(chosen).size).toBe(3);
     for (const name of chosen) times.set(name, (times.get(name) ?? 0) + 1);
   }
   // Ten standard deviations.
   for (const count of times.values()) expect(Math.abs(count - 3000)).toBeLessThan(460);
-  expect(someOf(new SmallMembers(names), 20).sort()).toEqual(names);
+  expect(someOf(new SmallMembers(names), 20, new Work(1000)).sort()).toEqual(names);
 });

@@ -2,6 +2,7 @@
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { connect } from "node:tls";
+import { Redis } from "ioredis";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { allCommands, isOpenCommand } from "../../src/server/redis/all-commands.js";
 import { freePort } from "../server/one-node.js";
@@ -15,10 +16,14 @@ const subcommands: Readonly<Record<string, readonly string[]>> = {
   function: ["flush"],
   "holdfast.lock": ["leave", "1", "1"],
   memory: ["usage", "1"],
+  module: ["list"],
   object: ["encoding", "1"],
   pubsub: ["channels"],
   script: ["exists", "1"],
   select: ["0"],
+  slowlog: ["len"],
+  xgroup: ["destroy", "1", "1"],
+  xinfo: ["groups", "1"],
 };
 const requests = commands.map(({ name, arity }) => {
   const words = Array.from({ length: Math.abs(arity) - 1 }, () => "1");
@@ -95,4 +100,28 @@ it("asks for rights on the database that is open when a command runs", async () 
   const answers = await answersTo([both, ["MULTI"], ["SELECT", "5"], get, set, ["EXEC"]]);
   expect(answers.at(-1)).toBe("-NOPERM");
   expect(await answersTo([both, ["SELECT", "5"], get])).toEqual(["+OK", "+OK", "$-1"]);
+});
+
+it("shows keys in notifications and in SLOWLOG only to readers of their database", async () => {
+  const { admin } = secure.admin;
+  await admin.createNamespace("secrets", { max_bytes: "16mb", redis_db: "6" });
+  const open = async (name: string, grants: Parameters<typeof admin.users.create>[1]) => {
+    await admin.users.create(name, grants);
+    const { token: password } = await admin.users.newToken(name);
+    const tls = { servername: "localhost", ca: readFileSync(secure.authority.ca) };
+    return new Redis(port, "127.0.0.1", { username: name, password, tls });
+  };
+  const writer = await open("keeper", [{ role: "writer", namespaces: "*" }]);
+  const reader = await open("visitor", [{ role: "reader", namespaces: "default" }]);
+  await expect(reader.config("SET", "notify-keyspace-events", "EA")).rejects.toThrow("NOPERM");
+  await writer.config("SET", "notify-keyspace-events", "E$", "slowlog-log-slower-than", 0);
+  const subscriber = reader.duplicate();
+  await subscriber.psubscribe("*");
+  const heard = once(subscriber, "pmessage");
+  await writer.pipeline().select(6).set("hidden", "1").exec();
+  await writer.pipeline().select(0).set("shown", "1").exec();
+  expect(await heard).toEqual(["*", "__keyevent@0__:set", "shown"]);
+  const logged = JSON.stringify(await reader.slowlog("GET", -1));
+  expect([logged.includes("shown"), logged.includes("hidden")]).toEqual([true, false]);
+  for (const client of [writer, reader, subscriber]) client.disconnect();
 });

@@ -224,6 +224,10 @@ class StepView implements StepItems {
     this.awaits = wait;
   }
 
+  awaitCopies(): void {
+    this.#reveal(this.last);
+  }
+
   /** Whether the step is answered only when all in-sync copies have it. */
   needsCopies(): boolean {
     return [...this.#drafts.values()].some(({ change, target }) => {

@@ -145,7 +145,7 @@ const units = {
 
 /** A value as a person would write it, and as the node reads it again: `64mb`, `10m`, `none`. */
 export function settingText(setting: NamespaceSetting, value: string | number | boolean): string {
-  if (typeof value !== "number" || setting.kind === "choice" || setting.kind === "toggle") {
+  if (typeof value !== "number" || !("noneAllowed" in setting)) {
     return String(value);
   }
   if (value === 0) return setting.noneAllowed ? "none" : "0";

@@ -46,6 +46,7 @@ function questionOf(step: RelayedStep): RelayQuestion {
   if (work.kind === "commands") return { ...rest, commands: work.commands };
   if (work.kind === "mixed") throw new Error("unreachable: scripts are relayed one by one");
   if (work.kind === "part") return { ...rest, commands: [work.command] };
+  if (work.kind === "copies") return { ...rest, commands: [] };
   const { source, keys, args, isRead } = work;
   const head = [utf8(isRead ? "EVAL_RO" : "EVAL"), source, utf8(String(keys.length))];
   return { ...rest, commands: [[...head, ...keys, ...args]] };

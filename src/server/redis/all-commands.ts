@@ -7,14 +7,18 @@ import { coordinationCommands } from "./commands/coordination.js";
 import { pubsubCommands } from "./commands/pubsub.js";
 import { scriptingCommands } from "./commands/scripting.js";
 import { serverCommands } from "./commands/server.js";
+import { slowlogCommands } from "./commands/slowlog.js";
 import { tagCommands } from "./commands/tags.js";
 import { transactionCommands } from "./commands/transactions.js";
+import { waitCommands } from "./commands/wait.js";
 import { allItemCommands } from "./item-commands.js";
 
 export const allCommands: readonly Command[] = [
   ...allItemCommands,
   ...connectionCommands,
   ...serverCommands,
+  ...slowlogCommands,
+  ...waitCommands,
   ...clusterCommands,
   ...transactionCommands,
   ...scriptingCommands,
@@ -28,26 +32,16 @@ const served = new Set(allCommands.map(({ name }) => name));
 /** The advice to use something else, and the commands of Redis that it concerns. */
 export const unserved: readonly (readonly [advice: string, commands: string])[] = [
   [
-    "places are no data of a cache; keep them in Redis or a database",
-    `geoadd geodist geohash geopos georadius georadius_ro georadiusbymember
-     georadiusbymember_ro geosearch geosearchstore`,
-  ],
-  [
-    "estimates and comparisons of texts are the client's work here; read the whole string",
-    "lcs pfadd pfcount pfmerge",
-  ],
-  [
     "copies and disks are the cluster's own work; see cachectl status and docs/operating.md",
-    `bgrewriteaof bgsave failover lastsave psync replicaof replconf save shutdown slaveof sync wait
+    `bgrewriteaof bgsave failover lastsave psync replicaof replconf save shutdown slaveof sync
      waitaof dump restore migrate move swapdb`,
   ],
   ["users and their roles are those of the cluster; see cachectl user", "acl"],
   [
     "ask the node's metrics instead; see docs/operating.md",
-    "debug latency monitor slowlog lolwut object-help",
+    "debug latency monitor lolwut object-help",
   ],
   ["use EVAL instead", "fcall fcall_ro"],
-  ["fields have no time to live of their own here", "hexpire hpexpire httl hpttl hpersist"],
 ];
 
 const advice = new Map(

@@ -8,6 +8,7 @@ import type { OwnPast } from "../../service/own-past.js";
 import type { Caller } from "../security/guard.js";
 import type { ClusterView } from "./cluster-view.js";
 import { type Described, helpOf, type ItemCommand, isHelp } from "./command.js";
+import type { CommandStats } from "./command-stats.js";
 import type { Data } from "./data.js";
 import type { Databases } from "./databases.js";
 import type { Keyspace } from "./keyspace.js";
@@ -17,7 +18,9 @@ import type { ScriptStore } from "./script-store.js";
 import type { Settings } from "./settings.js";
 import type { Watched } from "./steps.js";
 import type { Tracker, Tracking } from "./tracking.js";
+import type { Waits } from "./waiting.js";
 import type { Words } from "./words.js";
+import type { WrittenShards } from "./written-shards.js";
 
 /** Commands that wait for EXEC. `failed` = one was refused, so that EXEC refuses all. */
 export type Transaction = {
@@ -38,6 +41,7 @@ export type Services = {
   readonly cluster: ClusterView;
   readonly info: NodeInfo;
   readonly settings: Settings;
+  readonly stats: CommandStats;
   readonly tracking: Tracking;
   readonly commands: readonly Command[];
   /** The present clients, by their number. */
@@ -75,6 +79,9 @@ export type Client = Subscriber & {
   tracker: Tracker | undefined;
   /** What it has written, so that copies never show it its own past. */
   readonly past: OwnPast;
+  readonly written: WrittenShards;
+  /** Its requests that wait. */
+  readonly waits: Waits;
   /** Whether it waits for replies: CLIENT REPLY. It hears what it is told unasked all the same. */
   wantsReplies: "yes" | "no" | "not the next";
   /** The last command, for CLIENT LIST. */
@@ -85,8 +92,6 @@ export type Client = Subscriber & {
   denial(action: Action, namespace: string): ErrorReply | undefined;
   /** Hears how long a result is as soon as it is here, even before it can be sent. */
   received(bytes: number): void;
-  /** Ends its wait for something to do, with an error or as if its time were over. */
-  unblock(withError: boolean): boolean;
   /** Ends the connection, once all replies have left. */
   end(): void;
 };
@@ -135,4 +140,12 @@ export function clientCommands(
       serve: (client, words) => (isHelp(words) ? help : serve(client, words)),
     };
   });
+}
+
+/** Bytes of names, channels, keys and queued commands that a client wants its node to remember. */
+export function keptBytes(client: Client, queuedBytes: number): number {
+  const { name, library, transaction, watched } = client;
+  const names = name.length + library.name.length + library.version.length;
+  const keys = watched.reduce((sum, { key }) => sum + key.length, 0);
+  return names + (transaction === undefined ? 0 : queuedBytes) + keys + client.followedBytes;
 }

@@ -17,8 +17,14 @@ export type Range = { readonly place: number; readonly count: number };
 /** Elements in an order. Places are from 0 on. */
 export interface Elements<E> {
   readonly size: number;
-  /** Up to `count` elements from a place on. */
+  /** If elements that have expired keep their places for a while: how many places there are. */
+  readonly places?: number;
+  /** The elements of up to `count` places. */
   from(place: number, count: number): Iterable<E>;
+}
+
+export function placeCount({ size, places = size }: Elements<unknown>): number {
+  return places;
 }
 
 /** A part of a scan: its elements, and where the next part begins. */
@@ -55,6 +61,8 @@ export interface List extends Elements<Uint8Array> {
 export interface Hash extends Named<readonly [field: string, value: Uint8Array]> {
   get(field: string): Uint8Array | undefined;
   set(field: string, value: Uint8Array): unknown;
+  /** The same, but the field keeps its time to live. */
+  update(field: string, value: Uint8Array): void;
 }
 
 export interface Members extends Named<string> {

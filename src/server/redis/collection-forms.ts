@@ -14,6 +14,7 @@ import {
   encodeScores,
 } from "./collections.js";
 import type { Entry } from "./paged/entry-tree.js";
+import { ExpiringHash } from "./paged/expiring-hash.js";
 import { PagedHash, PagedList, PagedMembers, PagedScores } from "./paged/paged-collections.js";
 import { bytesOfScore, scoreOrder } from "./paged/score-bytes.js";
 import type { Trees } from "./paged/trees.js";
@@ -27,7 +28,8 @@ export type CollectionForm<Any extends Elements<unknown>, Whole extends Any> = {
   /** @throws {DecodeError} when the value is not what its mark says */
   readonly decode: (value: Uint8Array) => Whole;
   readonly encode: (whole: Whole) => Uint8Array;
-  readonly open: (trees: Trees) => Any;
+  /** @param now shard time */
+  readonly open: (trees: Trees, now: number) => Any;
   /** Writes a whole collection into new trees. */
   readonly fill: (trees: Trees, whole: Whole) => void;
   /** How often each element is in the pages. */
@@ -44,7 +46,7 @@ export const hashForm: CollectionForm<Hash, SmallHash> = {
   empty: () => new SmallHash(),
   decode: decodeHash,
   encode: encodeHash,
-  open: (trees) => new PagedHash(trees),
+  open: (trees, now) => (trees.count > 1 ? new ExpiringHash(trees, now) : new PagedHash(trees)),
   fill: (trees, hash) =>
     trees.at(0).fill(entriesOf(hash.keys(), (name) => hash.get(name) ?? emptyBytes)),
   copies: 1,

@@ -3,12 +3,12 @@
 // and the kind comes a small collection as a whole, or where the pages of a large one begin.
 
 import { Reader, Writer } from "../../base/binary.js";
-import type { Elements, Range } from "./collection-access.js";
+import type { Range } from "./collection-access.js";
 import type { TreeState } from "./paged/page-tree.js";
 import type { PagedState } from "./paged/trees.js";
 import { SmallHash, SmallList, SmallMembers, SmallScores } from "./small-collections.js";
 import { WholeTrees } from "./streams/trees.js";
-import { bytesOf, CommandError, textOf } from "./words.js";
+import { bytesOf, textOf } from "./words.js";
 
 /** As TYPE names them. */
 export type ValueKind = "string" | "hash" | "set" | "list" | "zset" | "stream";
@@ -28,12 +28,14 @@ const kinds: readonly (ValueKind | undefined)[] = [
 ];
 /** Added to the kind's code if the collection is in pages. */
 const paged = 0x10;
+/** Added as well if `keyExpiresAt` follows. */
+const expiring = 0x20;
 
 /** The kind of the value at `bytes[start, end)`. Its first bytes are enough. */
 export function kindOf(bytes: Uint8Array, start = 0, end: number = bytes.length): ValueKind {
   if (end - start < headBytes || bytes[start] !== mark[0]) return "string";
   for (let i = 1; i < mark.length; i++) if (bytes[start + i] !== mark[i]) return "string";
-  return kinds[(bytes[start + mark.length] ?? 0) & ~paged] ?? "string";
+  return kinds[(bytes[start + mark.length] ?? 0) & ~(paged | expiring)] ?? "string";
 }
 
 /** Whether a collection is in pages. */
@@ -41,11 +43,17 @@ export function isPaged(value: Uint8Array): boolean {
   return ((value[mark.length] ?? 0) & paged) !== 0;
 }
 
-export function encodePaged(kind: CollectionKind, { nextPage, trees }: PagedState): Uint8Array {
-  const writer = new Writer(64)
-    .raw(mark)
-    .u8(codes[kind] | paged)
-    .varint(nextPage);
+/** Whether an item expires with its last element, whatever the time to live of its key is. */
+export function expiresWithElements(value: Uint8Array): boolean {
+  return kindOf(value) === "hash" && ((value[mark.length] ?? 0) & expiring) !== 0;
+}
+
+export function encodePaged(kind: CollectionKind, state: PagedState): Uint8Array {
+  const { nextPage, trees, keyExpiresAt } = state;
+  const writer = new Writer(64).raw(mark);
+  if (keyExpiresAt === undefined) writer.u8(codes[kind] | paged);
+  else writer.u8(codes[kind] | paged | expiring).f64(keyExpiresAt);
+  writer.varint(nextPage);
   for (const { root, height, size } of trees) writer.varint(root).varint(height).varint(size);
   return writer.finish();
 }
@@ -53,12 +61,13 @@ export function encodePaged(kind: CollectionKind, { nextPage, trees }: PagedStat
 /** @throws {DecodeError} when the value is not what its mark says */
 export function decodePaged(value: Uint8Array): PagedState {
   const reader = new Reader(value.subarray(headBytes));
+  const keyExpiresAt = expiresWithElements(value) ? reader.f64() : undefined;
   const nextPage = reader.varint();
   const trees: TreeState[] = [];
   while (reader.remaining > 0) {
     trees.push({ root: reader.varint(), height: reader.varint(), size: reader.varint() });
   }
-  return { nextPage, trees };
+  return { nextPage, trees, keyExpiresAt };
 }
 
 export function encodeHash(hash: SmallHash): Uint8Array {
@@ -136,59 +145,4 @@ export function placesOf(size: number, start: number, end: number): Range {
   const place = start < 0 ? Math.max(0, size + start) : start;
   const last = Math.min(end < 0 ? size + end : end, size - 1);
   return { place, count: Math.max(0, last - place + 1) };
-}
-
-/** The most elements that may be asked for at random, since some may come several times. */
-const chosenMax = 2 ** 16;
-
-/**
- * Some places, chosen at random. With a negative count, a place may come several times.
- * @throws {CommandError} when those would be too many
- */
-function somePlaces(size: number, count: number): number[] {
-  if (count < -chosenMax) {
-    throw new CommandError(`ERR value is out of range: a negative count is at most ${chosenMax}`);
-  }
-  if (size === 0) return [];
-  const from = (first: number) => first + Math.floor(Math.random() * (size - first));
-  if (count < 0) return Array.from({ length: -count }, () => from(0));
-  const wanted = Math.min(count, size);
-  // As if those that were chosen changed places with the first ones. Most are where they were.
-  const moved = new Map<number, number>();
-  return Array.from({ length: wanted }, (_, at) => {
-    const chosen = from(at);
-    const place = moved.get(chosen) ?? chosen;
-    moved.set(chosen, moved.get(at) ?? at);
-    return place;
-  });
-}
-
-/** Some elements, chosen at random; see {@link somePlaces}. */
-export function someOf<E>(elements: Elements<E>, count: number): E[] {
-  const places = somePlaces(elements.size, count);
-  // Reading a small collection once costs less than finding each place.
-  const all = elements.size <= smallMax ? [...allOf(elements)] : undefined;
-  return places.map((place) => all?.[place] ?? ([...elements.from(place, 1)][0] as E));
-}
-
-const smallMax = 1000;
-
-/** The most elements that one command reads: nobody else is served meanwhile. */
-export const readMax = 100_000;
-
-/**
- * All elements of a collection.
- * @param instead how to read a large one in parts
- * @throws {CommandError} when it is too large
- */
-export function allOf<E>(elements: Elements<E>, instead = "SCAN it in parts"): Iterable<E> {
-  demandFew(elements.size, instead);
-  return elements.from(0, elements.size);
-}
-
-/** @throws {CommandError} when a command would read too many elements */
-export function demandFew(count: number, instead = "SCAN it in parts"): void {
-  if (count <= readMax) return;
-  const text = `ERR this reads ${count} elements at once, and ${readMax} are allowed`;
-  throw new CommandError(`${text}: ${instead}`);
 }

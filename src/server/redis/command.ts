@@ -24,6 +24,8 @@ export type CommandGroup =
   | "sorted-set"
   | "stream"
   | "bitmap"
+  | "hyperloglog"
+  | "geo"
   | "connection"
   | "server"
   | "cluster"
@@ -59,8 +61,6 @@ export type ItemCommand = Described & {
    * @throws {CommandError} when the words name no time
    */
   readonly waitMs?: (words: Words) => number | undefined;
-  /** Whether scripts must not call it. */
-  readonly isForbiddenInScripts?: boolean;
   /** How to join the replies when the keys are in several slots; absent = that is refused. */
   readonly spread?: "list" | "sum" | "ok";
 };

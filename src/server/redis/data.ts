@@ -32,9 +32,11 @@ import { type ItemCommand, keyPlacesOf, keysOf } from "./command.js";
 import type { Databases } from "./databases.js";
 import { itemCommand } from "./item-commands.js";
 import { readLong } from "./long-reads.js";
+import type { Notifications } from "./notifications.js";
 import { decodeResult, encodeCall, type StepCall, type Watched } from "./steps.js";
-import type { Tracker, Tracking } from "./tracking.js";
+import { knowsOwnChanges, type Tracker, type Tracking } from "./tracking.js";
 import { crossSlot, textOf, type Words } from "./words.js";
+import type { WrittenShards } from "./written-shards.js";
 
 /** The parts of a client that matter here. */
 export type DataClient = {
@@ -48,6 +50,8 @@ export type DataClient = {
   received?(bytes: number): void;
   /** What it has written and read; undefined = it reads at primaries only. */
   readonly past?: OwnPast;
+  /** Hears of its writes, for WAIT. */
+  readonly written?: Pick<WrittenShards, "note">;
   /** The mode of its reads outside transactions and scripts; absent = as the namespace says. */
   readonly readMode?: ReadMode | undefined;
   /** Whether it said that it wants to read copies: READONLY. */
@@ -59,8 +63,9 @@ export type DataClient = {
 export type DataOptions = {
   readonly tracking: Pick<Tracking, "keepsNext" | "sends">;
   readonly publish: (channel: Uint8Array, message: Uint8Array) => void;
+  readonly notifications: Pick<Notifications, "announce">;
   readonly cache: Pick<CacheService, "execute">;
-  readonly databases: Pick<Databases, "begin" | "isUnused">;
+  readonly databases: Pick<Databases, "begin" | "isUnused" | "configOf" | "announcesCommands">;
   readonly slots: OneSlots;
   readonly imports: ImportGate;
   readonly clock: Clock;
@@ -242,9 +247,14 @@ export class Data {
     if (present < versionNeeded) {
       return errorOf(needsVersion("this command", { needed: versionNeeded, present }));
     }
-    const isKept = keeps || (!isRead && tracker?.isNoLoop === true);
     const longMs = tag === undefined ? 0 : this.#longScriptMs();
-    const call = encodeCall({ version, watched, isKept, work, tag, longMs }, present);
+    const isKept = keeps || (!isRead && tracker !== undefined && knowsOwnChanges(tracker));
+    const { maxStepElements: elementsMax } = this.options.databases.configOf(namespace);
+    const isAnnounced = !isRead && this.options.databases.announcesCommands(namespace);
+    const call = encodeCall(
+      { version, watched, isKept, work, tag, longMs, elementsMax, isAnnounced },
+      present,
+    );
     const readMode = isForCopies ? client.readMode : "linearizable";
     const { waitMs = 0, waitedMs = 0, identity, caller } = turn ?? {};
     // A read may be repeated without it, and need not be remembered.
@@ -269,7 +279,7 @@ export class Data {
       if (answer instanceof CacheError) return { code: answer.code, ...errorOf(answer) };
       return errorReply("ERR unexpected answer");
     }
-    const { isAborted, replies, isChanged, seen, elsewhere, messages } = decodeResult(
+    const { isAborted, replies, isChanged, seen, elsewhere, messages, events } = decodeResult(
       answer.result,
     );
     if (elsewhere !== undefined && work.kind === "script") {
@@ -282,8 +292,12 @@ export class Data {
     // Whatever the client is told now follows this reply, which has its place already.
     answered?.({ record: { shard, sequence: sequence as Sequence }, isChanged, seen });
     if (tracker && !tracker.isNoLoop && isChanged) {
-      tracker.changed.push({ namespace, keys: writtenBy(work) });
+      // Only the step knows the keys that a script or an option names.
+      const changed = seen.filter((one) => one.version === 0).map((one) => one.key);
+      tracker.changed.push({ namespace, keys: isKept ? changed : writtenBy(work) });
     }
+    if (isChanged) client.written?.note(namespace, answer.fence);
+    for (const event of events) this.options.notifications.announce(namespace, event);
     for (const { channel, message } of messages) publish(channel, message);
     return { isAborted, replies: replies.map((bytes) => ({ kind: "encoded", bytes })) };
   }
@@ -398,7 +412,7 @@ export class Data {
 /** The keys that the work may read. */
 function readBy(work: StepCall["work"]): readonly Uint8Array[] {
   if (work.kind === "script") return work.keys;
-  if (work.kind === "marks") return [];
+  if (work.kind === "marks" || work.kind === "copies") return [];
   const commands = work.kind === "part" ? [work.command] : work.commands;
   return commands.flatMap((words) => {
     const command = itemCommand(textOf(words[0] ?? emptyBytes).toLowerCase());

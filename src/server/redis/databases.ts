@@ -3,10 +3,16 @@
 
 import { after } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
+import type { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
-import { defaultNamespaceConfig, defaultNamespaceName } from "../../model/namespace-config.js";
+import {
+  defaultNamespaceConfig,
+  defaultNamespaceName,
+  type NamespaceConfig,
+} from "../../model/namespace-config.js";
 import type { Clock } from "../../ports/clock.js";
 import type { AdminService } from "../../service/admin/admin-service.js";
+import { announcesCommands } from "./key-events.js";
 
 export type DatabasesOptions = {
   readonly node: Pick<NodeDriver, "state">;
@@ -50,9 +56,40 @@ export class Databases {
     return [[0, defaultNamespaceName] as const, ...others].sort(([a], [b]) => a - b);
   }
 
+  /** The settings of a namespace, or those that it will have. */
+  configOf(namespace: string): NamespaceConfig {
+    const { namespaces } = this.#options.node.state;
+    return namespaces.get(namespace)?.config ?? this.#firstConfig(namespace);
+  }
+
+  /** Whether writes need a step, which tells the events of keyspace notifications. */
+  announcesCommands(namespace: string): boolean {
+    return announcesCommands(this.configOf(namespace).keyspaceEvents);
+  }
+
+  /** The database that a namespace is; undefined = it is none. */
+  numberOf(namespace: string): number | undefined {
+    return namespace === defaultNamespaceName ? 0 : this.configOf(namespace).redisDb || undefined;
+  }
+
+  /** Changes `keyspace_events` of a namespace. Resolves with the reason if that fails. */
+  setKeyspaceEvents(name: string, keyspaceEvents: string): Promise<CacheError | undefined> {
+    const record = this.#options.node.state.namespaces.get(name);
+    if (record === undefined || record.config.keyspaceEvents === keyspaceEvents) {
+      return Promise.resolve(undefined);
+    }
+    const config = { ...record.config, keyspaceEvents };
+    const command = { kind: "set-namespace", name, config, expectVersion: record.version } as const;
+    return new Promise((resolve) => {
+      this.#options.admin.change(command, this.#terms(), (changed) => {
+        resolve(changed.ok ? undefined : changed.error);
+      });
+    });
+  }
+
   /** Whether it is the namespace of a database that has had no item yet. */
   isUnused(namespace: string): boolean {
-    const database = numberOf(namespace);
+    const database = numberInName(namespace);
     if (database === undefined || this.#options.node.state.namespaces.has(namespace)) return false;
     return this.namespaceOf(database) === namespace;
   }
@@ -67,21 +104,34 @@ export class Databases {
   }
 
   #create(name: string): Promise<boolean> {
-    const { admin, clock } = this.#options;
-    const redisDb = numberOf(name) ?? 0;
-    const config = { ...defaultNamespaceConfig, maxBytesPct: partPct, redisDb };
-    const deadline = after(clock.now(), limits.defaultDeadlineMs);
-    const terms = { requestId: "", basisIndex: 0, deadline, by: undefined };
+    const config = this.#firstConfig(name);
     return new Promise((resolve) => {
       // Another node may have been faster.
-      admin.change({ kind: "create-namespace", name, config }, terms, (changed) => {
-        resolve(changed.ok || changed.error.code === "NAMESPACE_EXISTS");
-      });
+      this.#options.admin.change(
+        { kind: "create-namespace", name, config },
+        this.#terms(),
+        (changed) => {
+          resolve(changed.ok || changed.error.code === "NAMESPACE_EXISTS");
+        },
+      );
     });
+  }
+
+  #firstConfig(name: string): NamespaceConfig {
+    const first = this.#options.node.state.namespaces.get(defaultNamespaceName)?.config;
+    // In Redis this setting is the server's.
+    const { keyspaceEvents } = first ?? defaultNamespaceConfig;
+    const redisDb = numberInName(name) ?? 0;
+    return { ...defaultNamespaceConfig, maxBytesPct: partPct, redisDb, keyspaceEvents };
+  }
+
+  #terms(): Parameters<AdminService["change"]>[1] {
+    const deadline = after(this.#options.clock.now(), limits.defaultDeadlineMs);
+    return { requestId: "", basisIndex: 0, deadline, by: undefined };
   }
 }
 
-function numberOf(namespace: string): number | undefined {
+function numberInName(namespace: string): number | undefined {
   const digits = /^db([1-9]\d?)$/.exec(namespace)?.[1];
   return digits === undefined ? undefined : Number(digits);
 }

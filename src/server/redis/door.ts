@@ -30,17 +30,19 @@ import type { Client, Services } from "./client.js";
 import { ClientMemory } from "./client-memory.js";
 import { ClusterView } from "./cluster-view.js";
 import { CommandIndex } from "./command-index.js";
+import { CommandStats } from "./command-stats.js";
 import { lineOf } from "./commands/client.js";
 import { Data } from "./data.js";
 import { Databases } from "./databases.js";
 import { Keyspace } from "./keyspace.js";
-import { NodeInfo } from "./node-info.js";
+import { awaitedKeys, NodeInfo } from "./node-info.js";
+import { Notifications } from "./notifications.js";
 import { type DoorQuestion, Peers, type PeersOptions } from "./peers.js";
 import { PubSub } from "./pubsub.js";
 import { QuickAnswers } from "./quick-answers.js";
 import { ScriptStore } from "./script-store.js";
 import { Session, type SharedParts } from "./session.js";
-import { Settings } from "./settings.js";
+import { liveSettings, Settings } from "./settings.js";
 import { Tracking } from "./tracking.js";
 import type { Visitor, Wire } from "./wire.js";
 import { bytesOf } from "./words.js";
@@ -82,6 +84,7 @@ export class RedisDoors {
   readonly #servers: Server[] = [];
   readonly #open = new Set<Kind>();
   readonly #shared: SharedParts;
+  readonly #connections = { accepted: 0, rejected: 0 };
   /** Another beginning for each node: over the proxy port, clients of all nodes are in one list. */
   #lastId = randomInt(1, 4096) * 2 ** 28;
 
@@ -97,7 +100,7 @@ export class RedisDoors {
       writer,
       quick: new QuickAnswers({ cache, guard, writer }),
       index: new CommandIndex(allCommands),
-      counts: { commands: 0 },
+      traffic: { bytesIn: 0, bytesOut: 0 },
       share: new TurnShare(),
       memory: new ClientMemory(),
     };
@@ -182,6 +185,7 @@ export class RedisDoors {
     // A client that goes away in the middle is no error of ours.
     socket.on("error", () => undefined);
     if (this.#clients.size >= this.#clientsMax) {
+      this.#connections.rejected++;
       socket.end("-ERR max number of clients reached\r\n", () => socket.destroy());
       return;
     }
@@ -191,6 +195,7 @@ export class RedisDoors {
   }
 
   #keep(wire: Wire, session: Session): Session {
+    this.#connections.accepted++;
     this.#clients.set(session.id, session);
     wire.once("close", () => {
       this.#clients.delete(session.id);
@@ -237,7 +242,11 @@ export class RedisDoors {
     );
     const pubsub = new PubSub(peers);
     const databases = new Databases({ node, admin, clock });
+    const notifications = new Notifications({ databases, slots, pubsub });
+    node.options.engine.listen(notifications);
+    const stats = new CommandStats();
     const data = new Data({
+      notifications,
       ...shared,
       cache,
       databases,
@@ -259,30 +268,17 @@ export class RedisDoors {
     const keyspace = new Keyspace({ node, keys, clock, databases, invalidations, statistics });
     const port = Number(advertised.slice(advertised.lastIndexOf(":") + 1)) || 0;
     const scripts = new ScriptStore(peers);
+    const parts = { databases, tracking, scripts, stats, pubsub };
+    const facts = () => this.#facts();
+    const info = new NodeInfo({ ...parts, version, port, notifications, runId: bootId, facts });
+    node.onTick((now) => info.tick(now));
     return {
+      ...parts,
       data,
-      databases,
       keyspace,
-      pubsub,
-      scripts,
       cluster: new ClusterView({ self, map, peers, isServed }),
-      info: new NodeInfo({
-        version,
-        port,
-        databases,
-        tracking,
-        scripts,
-        facts: () => this.#facts(),
-      }),
-      settings: new Settings({
-        "tracking-table-max-keys": {
-          read: () => String(tracking.keysMax),
-          write: (value) => {
-            tracking.keysMax = Number(value);
-          },
-        },
-      }),
-      tracking,
+      info,
+      settings: new Settings(liveSettings(stats, tracking)),
       commands: allCommands,
       clients: this.#clients as ReadonlyMap<number, Client>,
     };
@@ -296,6 +292,10 @@ export class RedisDoors {
         return 0;
       case "publish":
         return pubsub.deliver(question.channel, question.message, question.isSharded);
+      case "publish-all":
+        for (const { channel, message } of question.messages)
+          pubsub.deliver(channel, message, false);
+        return 0;
       case "script":
         scripts.keep(question.source);
         return 0;
@@ -308,23 +308,26 @@ export class RedisDoors {
   #facts(): ReturnType<ConstructorParameters<typeof NodeInfo>[0]["facts"]> {
     const { node, isReady } = this.#options;
     const items = new Map<string, number>();
-    const sums = { hits: 0, misses: 0, evicted: 0 };
+    const sums = { hits: 0, misses: 0, evicted: 0, expired: 0 };
     for (const { leads, stats, times } of countedByRole(node)) {
       sums.hits += stats.hits * times;
       sums.misses += stats.misses * times;
       sums.evicted += stats.evictedForBytes * times;
+      sums.expired += stats.expirations * times;
       if (leads) items.set(stats.name, (items.get(stats.name) ?? 0) + stats.items * times);
     }
     return {
       ...sums,
       items,
-      expired: 0,
+      ...this.#connections,
       clients: this.#clients.size,
-      waiting: [...this.#clients.values()].filter((one) => one.isWaiting).length,
+      waiting: [...this.#clients.values()].filter((one) => one.waits.isWaiting).length,
       clientsMax: this.#clientsMax,
       clientBytes: this.#shared.memory.bytes,
       subscribers: [...this.#clients.values()].filter((one) => one.isSubscriber).length,
-      commands: this.#shared.counts.commands,
+      ...awaitedKeys(this.#clients.values()),
+      watching: [...this.#clients.values()].filter((one) => one.watched.length > 0).length,
+      ...this.#shared.traffic,
       memoryUsed: node.options.engine.bytesUsed(),
       memoryMax: node.options.memoryBytes,
       isReady: isReady(),

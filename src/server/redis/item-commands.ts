@@ -3,7 +3,11 @@
 import { type ItemCommand, itemCommands } from "./command.js";
 import { bitCommands } from "./commands/bits.js";
 import { blockingListCommands, blockingSetCommands } from "./commands/blocking.js";
+import { fieldExpiryCommands } from "./commands/field-expiry.js";
+import { geoCommands } from "./commands/geo.js";
+import { geoSearchCommands } from "./commands/geo-search.js";
 import { hashCommands } from "./commands/hashes.js";
+import { hyperLogLogCommands } from "./commands/hyperloglogs.js";
 import { keyCommands } from "./commands/keys.js";
 import { listCommands } from "./commands/lists.js";
 import { setAlgebraCommands } from "./commands/set-algebra.js";
@@ -16,6 +20,7 @@ import { streamInfoCommands } from "./commands/stream-info.js";
 import { streamReadCommands } from "./commands/stream-reads.js";
 import { streamCommands } from "./commands/streams.js";
 import { set, stringCommands } from "./commands/strings.js";
+import { subsequenceCommands } from "./commands/subsequence.js";
 
 const taggedCommands = itemCommands("tags", {
   "holdfast.set": [
@@ -27,10 +32,13 @@ const taggedCommands = itemCommands("tags", {
 
 export const allItemCommands: readonly ItemCommand[] = [
   ...stringCommands,
+  ...subsequenceCommands,
   ...bitCommands,
+  ...hyperLogLogCommands,
   ...keyCommands,
   ...sortCommands,
   ...hashCommands,
+  ...fieldExpiryCommands,
   ...setCommands,
   ...setAlgebraCommands,
   ...listCommands,
@@ -38,6 +46,8 @@ export const allItemCommands: readonly ItemCommand[] = [
   ...sortedSetCommands,
   ...blockingSetCommands,
   ...sortedSetAlgebraCommands,
+  ...geoCommands,
+  ...geoSearchCommands,
   ...streamCommands,
   ...streamReadCommands,
   ...streamGroupCommands,

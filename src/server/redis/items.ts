@@ -2,8 +2,17 @@
 
 import { DecodeError } from "../../base/binary.js";
 import { limits } from "../../model/limits.js";
+import { slotOf } from "../../model/slot.js";
 import type { StepItem, StepItems, StepWrite } from "../../model/step.js";
-import type { Elements, Hash, List, Members, Range, Scores } from "./collection-access.js";
+import {
+  type Elements,
+  type Hash,
+  type List,
+  type Members,
+  placeCount,
+  type Range,
+  type Scores,
+} from "./collection-access.js";
 import {
   type CollectionForm,
   hashForm,
@@ -15,19 +24,22 @@ import {
   type CollectionKind,
   decodePaged,
   decodeStream,
-  demandFew,
   encodePaged,
   encodeStream,
+  expiresWithElements,
   isPaged,
   kindOf,
   type ValueKind,
 } from "./collections.js";
+import { ExpiringHash } from "./paged/expiring-hash.js";
 import { Trees } from "./paged/trees.js";
+import type { SmallHash } from "./small-collections.js";
 import { type StreamTrees, streamTrees, WholeTrees } from "./streams/trees.js";
-import { bytesOf, CommandError, textOf, wrongType } from "./words.js";
+import { bytesOf, CommandError, crossSlot, textOf, wrongType } from "./words.js";
+import { Work } from "./work.js";
 
 /** Elements in one part of a long answer: a node returns them within a few milliseconds. */
-const partMax = 5000;
+const partMax = 2000;
 
 /** Larger collections are in pages: decoding this much takes as long as changing some pages. */
 const wholeBytesMax = 1536;
@@ -49,7 +61,23 @@ export type SeenKey = {
   readonly ttlMs: number;
 };
 
-type ItemsOptions = { readonly isWatched?: boolean; readonly isTogether?: boolean };
+/** A key that a command has changed. */
+export type ChangedKey = {
+  readonly key: Uint8Array;
+  readonly existed: boolean;
+  /** Events that the command's words do not tell. */
+  readonly events: string[];
+};
+
+type ItemsOptions = {
+  /** Whether {@link Items.seen} will be asked. */
+  readonly isWatched?: boolean;
+  /** Whether {@link Items.ran} must return the keys that a command has changed. */
+  readonly isAnnounced?: boolean;
+  readonly isTogether?: boolean;
+  /** See {@link Work}. */
+  readonly elementsMax?: number;
+};
 
 export class Items {
   /** Milliseconds since 1970. */
@@ -68,26 +96,49 @@ export class Items {
   readonly #read: Map<string, number> | undefined;
   readonly #changed: Map<string, number> | undefined;
 
+  readonly #changedByCommand: Map<string, ChangedKey> | undefined;
+
   /** Whether all keys of the database are in one slot. */
   readonly isTogether: boolean;
+  readonly work: Work;
 
-  /** @param isWatched whether {@link seen} will be asked */
-  constructor(
-    items: StepItems,
-    wall: number,
-    { isWatched = false, isTogether = false }: ItemsOptions = {},
-  ) {
+  constructor(items: StepItems, wall: number, options: ItemsOptions = {}) {
+    const { isWatched, isAnnounced, isTogether = false, elementsMax } = options;
     this.#items = items;
     this.wall = wall;
     this.isTogether = isTogether;
+    this.work = new Work(elementsMax ?? Number.POSITIVE_INFINITY);
     this.#read = isWatched ? new Map() : undefined;
     this.#changed = isWatched ? new Map() : undefined;
+    this.#changedByCommand = isAnnounced ? new Map() : undefined;
   }
 
-  /** Call it when a command has run. @param keys what it has read */
-  ran(keys: readonly Uint8Array[]): void {
+  /** Shard time. */
+  get now(): number {
+    return this.#items.now;
+  }
+
+  /**
+   * Call it when a command has run. Returns what it has changed, if that is announced.
+   * @param keys what it has read
+   */
+  ran(keys: readonly Uint8Array[]): readonly ChangedKey[] {
     for (const key of keys) this.#read?.set(textOf(key), this.#turn);
     this.#turn++;
+    this.work.ran();
+    const changed = [...(this.#changedByCommand?.values() ?? [])];
+    this.#changedByCommand?.clear();
+    return changed;
+  }
+
+  /** Adds an event for keyspace notifications to a key that the command has changed. */
+  announce(key: Uint8Array, event: string): void {
+    this.#changedByCommand?.get(textOf(key))?.events.push(event);
+  }
+
+  /** For keys that only a command's options name. @throws {CommandError} when they are apart */
+  demandSameSlot(key: Uint8Array, other: Uint8Array): void {
+    if (!this.isTogether && slotOf(key) !== slotOf(other)) throw new CommandError(crossSlot);
   }
 
   /** The state of the keys that commands have read or changed. */
@@ -95,7 +146,7 @@ export class Items {
     const [read, changed] = [this.#read ?? new Map(), this.#changed ?? new Map()];
     return [...new Set([...read.keys(), ...changed.keys()])].map((name) => {
       const key = bytesOf(name);
-      const ms = this.ttlOf(key) ?? Number.POSITIVE_INFINITY;
+      const ms = this.#unchangedFor(key);
       const [readAt, changedAt] = [read.get(name), changed.get(name)];
       return {
         key,
@@ -108,6 +159,14 @@ export class Items {
     });
   }
 
+  /** Milliseconds until the item or one of its fields expires. */
+  #unchangedFor(key: Uint8Array): number {
+    const hash = this.kind(key) === "hash" ? this.hash(key) : undefined;
+    const fieldsAt = hash instanceof ExpiringHash ? hash.nextDeadline : undefined;
+    const keyMs = this.ttlOf(key) ?? Number.POSITIVE_INFINITY;
+    return Math.min(keyMs, this.#msUntil(fieldsAt ?? 0));
+  }
+
   /** Whether the command runs again, after it had nothing to do. */
   get hasWaited(): boolean {
     return this.#items.hasWaited;
@@ -116,6 +175,11 @@ export class Items {
   /** Says that the command has nothing to do yet; see {@link StepItems.wait}. */
   wait(keys: readonly Uint8Array[], line: string): void {
     this.#items.wait({ keys, line });
+  }
+
+  /** See {@link StepItems.awaitCopies}. */
+  awaitCopies(): void {
+    this.#items.awaitCopies();
   }
 
   item(key: Uint8Array): StepItem | undefined {
@@ -138,6 +202,18 @@ export class Items {
     return this.#open(key, hashForm);
   }
 
+  /** The same in the form whose fields may expire. @throws {CommandError} during an upgrade */
+  expiringHash(key: Uint8Array): ExpiringHash {
+    const hash = this.hash(key);
+    if ("trees" in hash) return new ExpiringHash(hash.trees as Trees, this.now);
+    if (!this.#items.hasPages) {
+      throw new CommandError("ERR fields can expire once all nodes run this release");
+    }
+    const trees = new Trees(this.#items.newPages());
+    hashForm.fill(trees, hash as SmallHash);
+    return new ExpiringHash(trees, this.now);
+  }
+
   members(key: Uint8Array): Members {
     return this.#open(key, setForm);
   }
@@ -153,12 +229,12 @@ export class Items {
   /**
    * Which elements a command returns that wants so many from a place on: if it is read in parts,
    * those of this part. In reverse, the last ones come first.
-   * @throws {CommandError} when they are too many for one step
+   * @throws {CacheError} when they are too many for one step
    */
   returned(place: number, count: number, isReverse = false): Range {
     const { window } = this;
     if (window === undefined) {
-      demandFew(count);
+      this.work.spend(count, "read it in parts");
       return { place, count };
     }
     const from = Math.min(window.from, count);
@@ -170,7 +246,7 @@ export class Items {
 
   /** All elements that the command returns, or this part of them. */
   all<E>(elements: Elements<E>): Iterable<E> {
-    const { place, count } = this.returned(0, elements.size);
+    const { place, count } = this.returned(0, placeCount(elements));
     return elements.from(place, count);
   }
 
@@ -192,7 +268,7 @@ export class Items {
     const value = this.#valueOf(key, form.kind);
     if (value === undefined) return form.empty();
     return isPaged(value)
-      ? form.open(this.trees(key, form.kind))
+      ? form.open(this.trees(key, form.kind), this.now)
       : decoded(() => form.decode(value));
   }
 
@@ -222,14 +298,34 @@ export class Items {
   }
 
   put(key: Uint8Array, value: Uint8Array, ttl: Ttl, tags: readonly string[] = []): void {
-    this.#items.set(key, value, { ttl, tags });
     this.#note(key);
+    this.#items.set(key, value, { ttl, tags });
   }
 
   // Collections keep their time to live when they change, and are removed when they become empty.
 
   putHash(key: Uint8Array, hash: Hash): void {
-    this.#store(key, hash, hashForm);
+    if (hash instanceof ExpiringHash && hash.size > 0) this.#putExpiring(key, hash);
+    else this.#store(key, hash, hashForm);
+  }
+
+  /**
+   * If all fields expire, the item expires with the last of them, so that nobody has to look for
+   * empty hashes. Its value then remembers the time to live of the key.
+   * @param ownExpiry the key's new expiry, in shard time; 0 = never
+   */
+  #putExpiring(key: Uint8Array, hash: ExpiringHash, ownExpiry?: number): void {
+    hash.removeDue();
+    const { trees, lastDeadline } = hash;
+    const present = this.#items.get(key);
+    const expiresAt = ownExpiry ?? (present === undefined ? 0 : keyExpiryOf(present));
+    const keyExpiresAt = lastDeadline === undefined ? undefined : expiresAt;
+    const value = encodePaged("hash", { ...trees.state, keyExpiresAt });
+    this.#note(key);
+    this.#items.set(key, value, { ttl: "keep", tags: [], pages: trees.pages });
+    if (lastDeadline === undefined && !(present && expiresWithElements(present.value))) return;
+    const ms = Math.min(this.#msUntil(expiresAt), this.#msUntil(lastDeadline ?? 0));
+    this.#items.expire(key, Number.isFinite(ms) ? boundedTtl(Math.floor(ms)) : "none");
   }
 
   putMembers(key: Uint8Array, members: Members): void {
@@ -250,8 +346,8 @@ export class Items {
       return;
     }
     const value = encodePaged(kind, trees.state);
-    this.#items.set(key, value, { ttl: "keep", tags: [], pages: trees.pages });
     this.#note(key);
+    this.#items.set(key, value, { ttl: "keep", tags: [], pages: trees.pages });
   }
 
   #store<Any extends Elements<unknown>, Whole extends Any>(
@@ -286,11 +382,11 @@ export class Items {
     if (item === undefined) return;
     const pages = this.#items.pages(from);
     this.remove(from);
-    this.#items.set(to, item.value, { ...how, pages });
     this.#note(to);
+    this.#items.set(to, item.value, { ...how, pages });
   }
 
-  /** @throws {CommandError} when it is too large to be copied at once */
+  /** @throws {CacheError} when it is too large to be copied at once */
   copy(from: Uint8Array, to: Uint8Array): void {
     const { item, how } = this.#copied(from);
     if (item === undefined) return;
@@ -302,17 +398,18 @@ export class Items {
     const old = this.trees(from, kind);
     const trees = new Trees(this.#items.newPages());
     for (const [at, { size }] of old.state.trees.entries()) {
-      demandFew(size, "read it in parts, and write these");
+      if (at === 0 || kind === "stream") this.work.spend(size, "read it in parts, and write these");
       trees.at(at).fill(old.at(at).entries(0, size));
     }
-    this.#items.set(to, encodePaged(kind, trees.state), { ...how, pages: trees.pages });
+    const value = encodePaged(kind, { ...decodePaged(item.value), ...trees.state });
     this.#note(to);
+    this.#items.set(to, value, { ...how, pages: trees.pages });
   }
 
   #copied(from: Uint8Array): { readonly item: StepItem | undefined; readonly how: StepWrite } {
-    const ms = this.ttlOf(from) ?? Number.POSITIVE_INFINITY;
-    const ttl = ms === Number.POSITIVE_INFINITY ? "none" : ms;
-    return { item: this.#items.get(from), how: { ttl, tags: [] } };
+    const item = this.#items.get(from);
+    const ms = this.#msUntil(item?.expiresAt ?? 0);
+    return { item, how: { ttl: Number.isFinite(ms) ? boundedTtl(ms) : "none", tags: [] } };
   }
 
   /** Returns whether there was one. */
@@ -322,30 +419,44 @@ export class Items {
 
   /** Removes a key, and refuses loads that began before, even if it is absent. */
   invalidate(key: Uint8Array): boolean {
-    const existed = this.#items.delete(key);
     this.#note(key);
-    return existed;
+    return this.#items.delete(key);
   }
 
   /** Milliseconds until it expires; infinite = never, undefined = there is no item. */
   ttlOf(key: Uint8Array): number | undefined {
     const item = this.#items.get(key);
-    if (item === undefined) return undefined;
-    if (item.expiresAt === 0) return Number.POSITIVE_INFINITY;
-    return Math.max(1, item.expiresAt - this.#items.now);
+    return item && this.#msUntil(keyExpiryOf(item));
+  }
+
+  /** @param expiresAt shard time; 0 = never */
+  #msUntil(expiresAt: number): number {
+    return expiresAt === 0 ? Number.POSITIVE_INFINITY : Math.max(1, expiresAt - this.now);
   }
 
   /** Lets it expire after this many milliseconds; at once if there are none left. */
   expireIn(key: Uint8Array, ms: number | "none"): boolean {
     if (ms !== "none" && ms <= 0) return this.remove(key);
-    const exists = this.#items.expire(key, ms === "none" ? ms : boundedTtl(ms));
-    if (exists) this.#note(key);
-    return exists;
+    const item = this.#items.get(key);
+    if (item === undefined) return false;
+    if (expiresWithElements(item.value)) {
+      this.#putExpiring(key, this.expiringHash(key), ms === "none" ? 0 : this.now + boundedTtl(ms));
+      return true;
+    }
+    this.#note(key);
+    return this.#items.expire(key, ms === "none" ? ms : boundedTtl(ms));
   }
 
+  /** Call it before a key is changed. */
   #note(key: Uint8Array): void {
     this.isChanged = true;
     this.#changed?.set(textOf(key), this.#turn);
+    if (this.#changedByCommand?.has(textOf(key)) !== false) return;
+    this.#changedByCommand.set(textOf(key), {
+      key,
+      existed: this.item(key) !== undefined,
+      events: [],
+    });
   }
 
   #valueOf(key: Uint8Array, kind: ValueKind): Uint8Array | undefined {
@@ -353,6 +464,13 @@ export class Items {
     if (value !== undefined && kindOf(value) !== kind) throw new CommandError(wrongType);
     return value;
   }
+}
+
+/** The shard time at which a key expires; 0 = never. */
+function keyExpiryOf({ value, expiresAt }: StepItem): number {
+  return expiresWithElements(value)
+    ? (decoded(() => decodePaged(value)).keyExpiresAt ?? 0)
+    : expiresAt;
 }
 
 /** Redis allows longer times than an item can have. */

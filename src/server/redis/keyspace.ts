@@ -132,6 +132,19 @@ export class Keyspace {
     return new Map(rows.map(({ namespace, counts }) => [namespace, counts.items]));
   }
 
+  /** The same as {@link count} tells for each database. */
+  async exactSizes(): Promise<ReadonlyMap<string, number>> {
+    const sizes = new Map(await this.sizes());
+    for (const [, namespace] of this.#options.databases.all()) {
+      const about = sizes.get(namespace) ?? 0;
+      if (about === 0 || about > countedMax) continue;
+      const client = { kind: "proxy", version: 2, tracker: undefined, namespace } as const;
+      const keys = await this.all(client, everyKeyOf);
+      if (!(keys instanceof CacheError)) sizes.set(namespace, keys.length);
+    }
+    return sizes;
+  }
+
   /**
    * Resolves once emptied namespaces have freed so many items that {@link count} is exact again, or
    * some time has passed.

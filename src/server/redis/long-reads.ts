@@ -3,7 +3,7 @@
 // the collection changes meanwhile, it is read again from the start.
 
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { concatBytes, fromUtf8 } from "../../base/bytes.js";
+import { concatBytes, fromUtf8, utf8 } from "../../base/bytes.js";
 import { type ErrorReply, errorReply, type Reply } from "../../resp/reply.js";
 import type { StepCall } from "./steps.js";
 import type { Words } from "./words.js";
@@ -53,27 +53,29 @@ async function rest(
   first: Part,
   ask: (from: number) => Promise<Part | Reply>,
 ): Promise<Reply | undefined> {
-  const start = first.reply.indexOf(newline) + 1;
-  // Some answers have two items for each element.
-  const items = Number(fromUtf8(first.reply.subarray(1, start - 2))) / first.count;
-  const head = `${String.fromCharCode(first.reply[0] ?? 0)}${items * first.total}\r\n`;
-  const parts = [new TextEncoder().encode(head), first.reply.subarray(start)];
-  let bytes = first.reply.length;
-  for (let from = first.count; from < first.total; ) {
-    await nextTurn();
-    const next = await ask(from);
-    if (!isPart(next)) return next;
-    if (next.mark !== first.mark || next.count === 0) return undefined;
-    parts.push(next.reply.subarray(next.reply.indexOf(newline) + 1));
-    bytes += next.reply.length;
+  const parts: Uint8Array[] = [];
+  let [items, bytes, from] = [0, 0, 0];
+  for (let part = first; ; ) {
+    const start = part.reply.indexOf(newline) + 1;
+    // Some answers have two items for each element, and elements that have expired have none.
+    items += Number(fromUtf8(part.reply.subarray(1, start - 2)));
+    parts.push(part.reply.subarray(start));
+    bytes += part.reply.length;
     if (bytes > bytesMax) {
       return errorReply(
         `ERR the reply has more than ${bytesMax} bytes: read the collection in parts`,
       );
     }
-    from += next.count;
+    from += part.count;
+    if (from >= first.total) break;
+    await nextTurn();
+    const next = await ask(from);
+    if (!isPart(next)) return next;
+    if (next.mark !== first.mark || next.count === 0) return undefined;
+    part = next;
   }
-  return { kind: "encoded", bytes: concatBytes(parts) };
+  const head = utf8(`${String.fromCharCode(first.reply[0] ?? 0)}${items}\r\n`);
+  return { kind: "encoded", bytes: concatBytes([head, ...parts]) };
 }
 
 function isPart(answer: Part | Reply): answer is Part {

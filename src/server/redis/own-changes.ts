@@ -1,5 +1,5 @@
-// A client's own changes, for clients that do not want to hear of them: CLIENT TRACKING with
-// NOLOOP. A write's record is known only when it is answered, and the change may be heard before.
+// A client's own changes, for clients that must not hear of them with those of others: NOLOOP and
+// BCAST. A write's record is known only when it is answered, and the change may be heard before.
 // So changes that are heard while a write is on its way wait for the answer.
 
 import type { Sequence, ShardId } from "../../model/ids.js";
@@ -16,6 +16,11 @@ export class OwnChanges {
   readonly #writes = new Set<number>();
   #last = 0;
   #waiting: { readonly name: string; readonly write: number; readonly tell: () => void }[] = [];
+
+  /** Whether the client has never written. */
+  get isEmpty(): boolean {
+    return this.#records.size + this.#writes.size === 0;
+  }
 
   /** Call it before a write is sent, and the result with its record, if it has changed anything. */
   begin(): (record: LogPlace | undefined) => void {

@@ -29,6 +29,8 @@ const question = union({
   /** Keep this script, since clients may name it by its hash. */
   script: struct({ source: bytes }),
   "forget-scripts": struct({}),
+  /** Pass these on to your subscribers. Since cluster version 3. */
+  "publish-all": struct({ messages: list(struct({ channel: bytes, message: bytes })) }),
 });
 export type DoorQuestion = ValueOf<typeof question>;
 const doorQuestion = message(question);
@@ -176,7 +178,9 @@ export class Peers {
       } as const;
       await new Promise<void>((resolve) => {
         askNodes(calls, others, asked, {
-          take: (_from, found) => all.push(...found),
+          take: (_from, theirs) => {
+            for (const row of theirs) all.push(row);
+          },
           done: () => resolve(),
         });
       });

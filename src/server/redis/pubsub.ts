@@ -20,7 +20,14 @@ export type Subscriber = {
   /** Bytes of the names, with what it costs to keep them. */
   followedBytes: number;
   push(message: Reply): void;
+  /** Whether it may read the keys of a database. */
+  mayRead(database: number): boolean;
 };
+
+export type Published = { readonly channel: Uint8Array; readonly message: Uint8Array };
+
+/** The channels of keyspace notifications, which show the keys of a database. */
+const keyChannel = /^__key(?:space|event)@(\d+)__:/;
 
 export function nothingFollowed(): Followed {
   return { channel: new Set(), pattern: new Set(), shard: new Set() };
@@ -66,11 +73,20 @@ export class PubSub {
     return here + (await this.#peers.tell({ kind: "publish", channel, message, isSharded }));
   }
 
+  /** Sends messages to all nodes. Nobody waits for them, and one that does not arrive is lost. */
+  publishAll(messages: readonly Published[]): void {
+    for (const { channel, message } of messages) this.deliver(channel, message, false);
+    this.#peers.tell({ kind: "publish-all", messages }).catch(() => undefined);
+  }
+
   /** Passes a message on to the subscribers here; returns their number. */
   deliver(channel: Uint8Array, message: Uint8Array, isSharded: boolean): number {
     const name = textOf(channel);
+    const database = keyChannel.exec(name)?.[1];
+    const mayHear = (one: Subscriber) => database === undefined || one.mayRead(Number(database));
     let receivers = 0;
     for (const one of this.#followers[isSharded ? "shard" : "channel"].get(name) ?? []) {
+      if (!mayHear(one)) continue;
       one.push({ kind: "push", items: [isSharded ? "smessage" : "message", channel, message] });
       receivers++;
     }
@@ -79,11 +95,17 @@ export class PubSub {
       const glob = bytesOf(pattern);
       if (!matchesGlob(glob, channel)) continue;
       for (const one of followers) {
+        if (!mayHear(one)) continue;
         one.push({ kind: "push", items: ["pmessage", glob, channel, message] });
         receivers++;
       }
     }
     return receivers;
+  }
+
+  /** How many names of a kind the subscribers here follow. */
+  count(kind: ChannelKind): number {
+    return this.#followers[kind].size;
   }
 
   /** The names that subscribers here follow, or these names, with their numbers of subscribers. */

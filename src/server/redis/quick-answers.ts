@@ -16,6 +16,7 @@ import { kindOf } from "./collections.js";
 import { errorOf } from "./data.js";
 import { boundedTtl } from "./items.js";
 import { wrongType } from "./words.js";
+import type { WrittenShards } from "./written-shards.js";
 
 export type QuickOptions = {
   readonly cache: Pick<CacheService, "readInto" | "setNow">;
@@ -61,6 +62,7 @@ export class QuickAnswers implements ReadSink {
     caller: Caller,
     namespace: string,
     past: OwnPast | undefined,
+    written: WrittenShards,
   ): boolean {
     const { count, bytes, starts, ends } = request;
     const ttl = count === 3 ? "default" : count === 5 ? ttlIn(request) : undefined;
@@ -80,6 +82,7 @@ export class QuickAnswers implements ReadSink {
     if (done === undefined) return false;
     if (done.ok) {
       past?.answered(set, done.reply);
+      if ("fence" in done.reply) written.note(namespace, done.reply.fence);
       this.#writer.ok();
     }
     // It may have taken effect, so it must not run again.

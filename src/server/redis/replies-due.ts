@@ -3,6 +3,7 @@
 
 import type { Reply } from "../../resp/reply.js";
 import type { ReplyWriter } from "../../resp/reply-writer.js";
+import type { Call } from "./command-stats.js";
 
 /** A reply that is due. Without one, its request is still running. */
 export type Due = {
@@ -11,6 +12,8 @@ export type Due = {
   bytes: number;
   /** The client wants no reply: CLIENT REPLY. */
   readonly isUnwanted: boolean;
+  /** The command that is to be counted with its reply. */
+  call: Call | undefined;
 };
 
 export class RepliesDue {
@@ -28,7 +31,7 @@ export class RepliesDue {
 
   /** Keeps a place for the reply to a request of so many bytes. */
   open(bytes: number, isUnwanted: boolean): Due {
-    const due: Due = { reply: undefined, bytes, isUnwanted };
+    const due: Due = { reply: undefined, bytes, isUnwanted, call: undefined };
     this.#all.push(due);
     this.#bytes += bytes;
     return due;
@@ -47,7 +50,7 @@ export class RepliesDue {
 
   /** Puts a message before another reply. */
   insert(reply: Reply, before: Due): void {
-    const due: Due = { reply: undefined, bytes: 0, isUnwanted: false };
+    const due: Due = { reply: undefined, bytes: 0, isUnwanted: false, call: undefined };
     this.#all.splice(this.#all.indexOf(before), 0, due);
     this.complete(due, reply);
   }

@@ -7,14 +7,13 @@ import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 import type { ReadMode } from "../../model/namespace-config.js";
 import type { Logger } from "../../ports/logger.js";
-import { type ErrorReply, errorReply, type Reply } from "../../resp/reply.js";
+import { type ErrorReply, errorReply, ok, type Reply } from "../../resp/reply.js";
 import type { ReplyWriter, RespVersion } from "../../resp/reply-writer.js";
 import { ProtocolError, RequestParser } from "../../resp/request-parser.js";
 import type { CacheService } from "../../service/cache-service.js";
 import { OwnPast } from "../../service/own-past.js";
 import type { ClientBound, ClientBounds } from "../client-bounds.js";
 import type { Caller, DoorGuard } from "../security/guard.js";
-import { certificateOf } from "../security/shown-credentials.js";
 import type { TurnShare } from "../turn-share.js";
 import { notSignedIn, refusalByBound, refusalOf } from "./admission.js";
 import { BusySlots } from "./busy-slots.js";
@@ -23,6 +22,7 @@ import {
   type Client,
   type Command,
   isClientCommand,
+  keptBytes,
   type Services,
   type Transaction,
   type WatchedKey,
@@ -30,15 +30,17 @@ import {
 import type { ClientMemory, Holder } from "./client-memory.js";
 import { type ItemCommand, keysOf } from "./command.js";
 import type { CommandIndex } from "./command-index.js";
+import { type Call, callName } from "./command-stats.js";
 import { errorOf, slotsAtOnce } from "./data.js";
 import { plainReply, plainRequest } from "./plain.js";
 import { type Followed, nothingFollowed } from "./pubsub.js";
 import type { QuickAnswers } from "./quick-answers.js";
 import { type Due, RepliesDue } from "./replies-due.js";
-import type { Tracker } from "./tracking.js";
+import { knowsOwnChanges, type Tracker } from "./tracking.js";
 import { Waits } from "./waiting.js";
-import type { Visitor, Wire } from "./wire.js";
+import { callerOn, takeLeave, type Visitor, type Wire } from "./wire.js";
 import { CommandError, type Words } from "./words.js";
+import { WrittenShards } from "./written-shards.js";
 
 /** The parts of one client. */
 export type SessionOptions = {
@@ -59,7 +61,7 @@ export type SharedParts = {
   readonly index: CommandIndex<Command>;
   /** Shared by all sessions, since only one of them writes at a time. */
   readonly writer: ReplyWriter;
-  readonly counts: { commands: number };
+  readonly traffic: { bytesIn: number; bytesOut: number };
   readonly share: TurnShare;
   readonly memory: ClientMemory;
   readonly logger: Logger;
@@ -75,9 +77,6 @@ const lateChunksMax = 16;
 const overtakenMax = 256;
 /** Requests between two looks at the clock. */
 const requestsPerLook = 8;
-/** Milliseconds that a client has to take its last replies, and then to hang up. */
-const lastReplyMs = 10_000;
-const lingerMs = 1000;
 
 export class Session implements Client, Holder {
   readonly id: number;
@@ -98,6 +97,8 @@ export class Session implements Client, Holder {
   watched: WatchedKey[] = [];
   tracker: Tracker | undefined;
   readonly past = new OwnPast();
+  readonly written = new WrittenShards();
+  readonly waits: Waits;
   lastCommand = "";
   wantsReplies: Client["wantsReplies"] = "yes";
   /** How often something has arrived. */
@@ -113,7 +114,8 @@ export class Session implements Client, Holder {
   #followed: Followed | undefined;
   readonly #due = new RepliesDue();
   readonly #busy = new BusySlots();
-  readonly #waits: Waits;
+  /** The request that is being begun, until it has a reply or a place for one. */
+  #call: Call | undefined;
   /** Bytes that this node's own shards have answered since reading began. */
   #fresh = 0;
   /** Whether a request has to end before the next one begins. */
@@ -133,7 +135,7 @@ export class Session implements Client, Holder {
   #isSkipped = false;
   /** The request whose reply follows what the client is told meanwhile. */
   #answering: Due | undefined;
-  /** Bytes of what its commands made this node keep: see {@link Session.#keptBytes}. */
+  /** Bytes of what its commands made this node keep: see {@link keptBytes}. */
   #kept = 0;
   /** Bytes of the commands that wait for EXEC. */
   #queuedBytes = 0;
@@ -149,7 +151,7 @@ export class Session implements Client, Holder {
     this.kind = kind;
     this.door = door;
     this.services = services;
-    this.#waits = new Waits(`${services.data.options.processName}-${id}`);
+    this.waits = new Waits(`${services.data.options.processName}-${id}`);
     this.address = `${socket.remoteAddress}:${socket.remotePort}`;
     this.namespace = visitor?.namespace ?? services.databases.namespaceOf(0) ?? "";
     this.isImporter = visitor?.isImporter ?? false;
@@ -207,18 +209,15 @@ export class Session implements Client, Holder {
     this.#fresh += bytes;
   }
 
-  get isWaiting(): boolean {
-    return this.#waits.isWaiting;
-  }
-
-  unblock(withError: boolean): boolean {
-    return this.#waits.end(withError ? "error" : "timeout");
+  mayRead(database: number): boolean {
+    const namespace = this.services.databases.namespaceOf(database);
+    return namespace === undefined || this.denial("read", namespace) === undefined;
   }
 
   end(): void {
     this.#isEnding = true;
     // The connection stays until the primary has let go: an element may be on its way.
-    this.#waits.end("silence");
+    this.waits.end("silence");
     this.#wake();
   }
 
@@ -244,7 +243,7 @@ export class Session implements Client, Holder {
   closed(): void {
     this.#isEnding = true;
     this.#hasEnded = true;
-    this.#waits.end("silence");
+    this.waits.end("silence");
     this.#due.clear();
     this.#late.length = 0;
     this.#options.memory.note(this, 0);
@@ -255,12 +254,13 @@ export class Session implements Client, Holder {
   #take(chunk: Uint8Array): void {
     if (this.#isEnding) return;
     this.arrivals++;
+    this.#options.traffic.bytesIn += chunk.length;
     // The parser must be done with its requests before it gets more. Most stops are so short that
     // nothing else arrives.
     if (this.#isStopped) {
       this.#late.push(chunk);
       // Only a socket that is read tells that its client has left.
-      if (this.isWaiting && this.#late.length < lateChunksMax) return;
+      if (this.waits.isWaiting && this.#late.length < lateChunksMax) return;
       this.#isPaused = true;
       this.#socket.pause();
       return;
@@ -336,7 +336,9 @@ export class Session implements Client, Holder {
     if (caller === undefined || this.#due.length > 0 || this.isImporter) return false;
     if (this.transaction !== undefined || this.tracker !== undefined) return false;
     if (this.#isUnwanted() || (this.version === 2 && this.isSubscriber)) return false;
-    const { quick, counts } = this.#options;
+    const { quick } = this.#options;
+    const { stats, databases } = this.services;
+    if (stats.timesAll) return false;
     const { namespace } = this;
     const parser = this.#parser;
     const mode = this.services.keyspace.readModeOf(namespace);
@@ -345,16 +347,18 @@ export class Session implements Client, Holder {
     const isDone =
       name === "get"
         ? mode !== "session" && quick.get(parser, caller, namespace)
-        : name === "set" && quick.set(parser, caller, namespace, past);
+        : name === "set" &&
+          !databases.announcesCommands(namespace) &&
+          quick.set(parser, caller, namespace, past, this.written);
     if (!isDone) return false;
-    counts.commands++;
+    stats.count(name);
     this.lastCommand = name;
     return true;
   }
 
   /** Begins the parser's present request. False = an earlier one has to end first. */
   #begin(): boolean {
-    const { index, counts } = this.#options;
+    const { index } = this.#options;
     const parser = this.#parser;
     if (parser.refusal !== undefined) {
       this.#refuse(undefined, parser.refusal);
@@ -380,9 +384,12 @@ export class Session implements Client, Holder {
     const action = actionOf(command);
     const denied = action && this.denial(action, this.namespace);
     if (denied !== undefined) {
+      this.services.stats.rejected(command, denied);
       this.#answer(denied);
       return true;
     }
+    this.lastCommand = callName(command, words);
+    this.#call = { command, words, client: this, begunAt: performance.now() };
     if (this.transaction !== undefined && !(isClients && command.isImmediate === true)) {
       this.#answer(this.#queue(this.transaction, command, words));
       return true;
@@ -392,10 +399,9 @@ export class Session implements Client, Holder {
       : command.waitMs === undefined
         ? this.#run(command, words)
         : this.#runWaiting(command, words);
-    if (!begun) return false;
-    counts.commands++;
-    this.lastCommand = command.name;
-    return true;
+    if (begun) this.#endCall(undefined);
+    this.#call = undefined;
+    return begun;
   }
 
   /** Keeps a command for EXEC. Returns the reply. */
@@ -413,20 +419,12 @@ export class Session implements Client, Holder {
     // The words are views of what has arrived, which must not be kept whole for them.
     const kept = transaction.failed ? [] : words.map((word) => word.slice());
     transaction.queued.push({ command, words: kept });
-    this.#kept = this.#keptBytes();
+    this.#kept = keptBytes(this, this.#queuedBytes);
     return { kind: "status", text: "QUEUED" };
   }
 
-  /** Bytes of names, channels and keys that the client wants this node to remember. */
-  #keptBytes(): number {
-    const { name, library, transaction, watched } = this;
-    const names = name.length + library.name.length + library.version.length;
-    const queued = transaction === undefined ? 0 : this.#queuedBytes;
-    const keys = watched.reduce((sum, { key }) => sum + key.length, 0);
-    return names + queued + keys + this.followedBytes;
-  }
-
   #refuse(command: Command | undefined, refusal: string): void {
+    this.services.stats.rejected(command, errorReply(refusal));
     if (command?.name === "exec") {
       this.transaction = undefined;
       this.watched = [];
@@ -447,9 +445,11 @@ export class Session implements Client, Holder {
     } catch (error) {
       reply = this.#failure(error);
     }
+    // CLIENT REPLY ON is answered even right after SKIP.
+    if (this.lastCommand === "client|reply" && reply === ok) this.#isSkipped = false;
     // HELLO and RESET change how their own reply is written.
     this.#options.writer.version = this.version;
-    this.#kept = this.#keptBytes();
+    this.#kept = keptBytes(this, this.#queuedBytes);
     if (!(reply instanceof Promise)) {
       if (reply !== undefined) this.#answer(reply);
       return true;
@@ -461,7 +461,7 @@ export class Session implements Client, Holder {
     this.#isBlocked = true;
     this.#await(reply, () => {
       this.#isBlocked = false;
-      this.#kept = this.#keptBytes();
+      this.#kept = keptBytes(this, this.#queuedBytes);
     });
     return true;
   }
@@ -495,9 +495,10 @@ export class Session implements Client, Holder {
       }
     };
     // Only a step tells what a client needs that keeps values.
-    const isKept = this.tracker !== undefined && (!isWrite || this.tracker.isNoLoop);
-    const isPlain = !isKept && !isRelayed && !this.isImporter && slots.length === 1;
-    if (isPlain && this.#runPlainly(command, words, free)) {
+    const isKept = this.tracker !== undefined && (!isWrite || knowsOwnChanges(this.tracker));
+    const isAnnounced = isWrite && this.services.databases.announcesCommands(this.namespace);
+    const needsStep = isKept || isAnnounced || isRelayed || this.isImporter;
+    if (!needsStep && slots.length === 1 && this.#runPlainly(command, words, free)) {
       holdOthers();
       return true;
     }
@@ -520,7 +521,7 @@ export class Session implements Client, Holder {
     // What has arrived is not kept whole for it.
     const asked = { command, words: words.map((word) => word.slice()), ms };
     this.#isBlocked = true;
-    this.#await(this.#waits.run(this.services.data, this, asked), () => {
+    this.#await(this.waits.run(this.services.data, this, asked), () => {
       this.#isBlocked = false;
     });
     return true;
@@ -554,11 +555,13 @@ export class Session implements Client, Holder {
     const changed = command.writes === true ? keysOf(command, words) : undefined;
     if (done !== undefined) {
       if (done.ok) this.past.answered(request, done.reply);
+      this.written.noteResult(request.namespace, done);
       free();
       this.#tellOwn(changed);
       this.#answer(plainReply(done) ?? null);
       return true;
     }
+    const { namespace } = request;
     let due: Due | undefined;
     let early: Reply | undefined;
     if (request.kind === "get") request = { ...request, readMode };
@@ -570,6 +573,7 @@ export class Session implements Client, Holder {
         return;
       }
       free();
+      if (changed !== undefined) this.written.noteResult(namespace, executed);
       this.#tellOwn(changed, due);
       if (due === undefined) early = reply;
       else this.#complete(due, reply);
@@ -613,10 +617,21 @@ export class Session implements Client, Holder {
   }
 
   #open(): Due {
-    return this.#due.open(this.#parser.requestBytes, this.#isUnwanted());
+    const due = this.#due.open(this.#parser.requestBytes, this.#isUnwanted());
+    due.call = this.#call;
+    this.#call = undefined;
+    return due;
+  }
+
+  /** Counts the present request, unless its reply comes later. */
+  #endCall(reply: Reply | undefined): void {
+    if (this.#call !== undefined) this.services.stats.ended(this.#call, reply);
+    this.#call = undefined;
   }
 
   #complete(due: Due, reply: Reply): void {
+    if (due.call !== undefined) this.services.stats.ended(due.call, reply);
+    due.call = undefined;
     this.#due.complete(due, reply);
     this.#wake();
   }
@@ -626,6 +641,7 @@ export class Session implements Client, Holder {
   }
 
   #answer(reply: Reply): void {
+    this.#endCall(reply);
     if (this.#isUnwanted()) return;
     if (this.#due.length > 0) this.#due.push(reply);
     else this.#options.writer.reply(reply);
@@ -649,27 +665,15 @@ export class Session implements Client, Holder {
     this.#due.write(writer);
     const bytes = writer.length > 0 ? writer.take() : undefined;
     if (this.#socket.destroyed) return;
+    this.#options.traffic.bytesOut += bytes?.length ?? 0;
     if (bytes !== undefined) this.#isFull = !this.#socket.write(bytes);
-    if (this.#isEnding && this.#due.length === 0) this.#endSocket();
+    if (this.#isEnding && this.#due.length === 0 && !this.#hasEnded) {
+      this.#hasEnded = true;
+      takeLeave(this.#socket);
+    }
     let held = this.#parser.heldBytes + this.#due.bytes + this.#socket.writableLength + this.#kept;
     for (const chunk of this.#late) held += chunk.length;
     memory.note(this, held);
-  }
-
-  /** Takes leave. A client that does not hang up is cut off. */
-  #endSocket(): void {
-    if (this.#hasEnded) return;
-    this.#hasEnded = true;
-    const socket = this.#socket;
-    const cutAfter = (ms: number) => setTimeout(() => socket.destroy(), ms);
-    let cut = cutAfter(lastReplyMs);
-    socket.end(() => {
-      clearTimeout(cut);
-      if (!socket.destroyed) cut = cutAfter(lingerMs);
-    });
-    // Later requests are read and dropped: with unread bytes, the last reply could be lost.
-    socket.resume();
-    socket.once("close", () => clearTimeout(cut));
   }
 
   #failure(error: unknown): Reply {
@@ -680,15 +684,5 @@ export class Session implements Client, Holder {
       reason: error instanceof Error ? (error.stack ?? error.message) : String(error),
     });
     return errorReply("ERR internal error; the log of the node has the details");
-  }
-}
-
-/** Whom the connection itself names; undefined = it has to sign in. */
-function callerOn(socket: Wire, guard: DoorGuard): Caller | undefined {
-  try {
-    const certificate = certificateOf(socket);
-    return guard.authenticate({ address: socket.remoteAddress ?? "", certificate });
-  } catch {
-    return undefined;
   }
 }

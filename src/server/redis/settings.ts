@@ -2,6 +2,9 @@
 // timers are remembered, since tools and tests set them, but change nothing here.
 
 import { matchesGlob } from "../../model/glob.js";
+import type { Client } from "./client.js";
+import { errorOf } from "./data.js";
+import { settingOfLetters, shownLetters } from "./key-events.js";
 import { bytesOf, CommandError } from "./words.js";
 
 const inNamespaces = "budgets and policies are those of namespaces: see cachectl namespace set";
@@ -14,7 +17,6 @@ const fixed: Readonly<Record<string, readonly [value: string, instead: string]>>
   databases: ["16", "any namespace is a database by its setting redis_db"],
   maxmemory: ["0", inNamespaces],
   "maxmemory-policy": ["allkeys-lfu", inNamespaces],
-  "notify-keyspace-events": ["", "use CLIENT TRACKING, which misses no change in silence"],
   "proto-max-bulk-len": ["8388608", inNodes],
   requirepass: ["", "users sign in with tokens: see cachectl user"],
   timeout: ["0", inNodes],
@@ -28,6 +30,7 @@ const remembered: Readonly<Record<string, string>> = {
   "dynamic-hz": "yes",
   "hash-max-listpack-entries": "512",
   "hash-max-listpack-value": "64",
+  "hll-sparse-max-bytes": "3000",
   hz: "10",
   "latency-monitor-threshold": "0",
   "latency-tracking": "yes",
@@ -42,8 +45,8 @@ const remembered: Readonly<Record<string, string>> = {
   "set-max-intset-entries": "512",
   "set-max-listpack-entries": "128",
   "set-max-listpack-value": "64",
-  "slowlog-log-slower-than": "10000",
-  "slowlog-max-len": "128",
+  "stream-node-max-bytes": "4096",
+  "stream-node-max-entries": "100",
   "tcp-keepalive": "300",
   "zset-max-listpack-entries": "128",
   "zset-max-listpack-value": "64",
@@ -60,51 +63,118 @@ const aliases: Readonly<Record<string, string>> = {
 };
 
 /** A setting that has an effect. */
-type Live = { readonly read: () => string; readonly write: (value: string) => void };
+type LiveSetting = {
+  readonly read: (client: Client) => string;
+  /** Why it cannot have a value; absent = it takes whole numbers. */
+  readonly problem?: (value: string) => string | undefined;
+  /** @throws {CommandError} when that fails */
+  readonly write: (value: string, client: Client) => void | Promise<void>;
+};
+
+/** A whole number of this node. */
+function numberSetting<Name extends string>(
+  holder: Record<Name, number>,
+  name: Name,
+  min = 0,
+): LiveSetting {
+  return {
+    read: () => String(holder[name]),
+    write: (value) => {
+      holder[name] = Math.max(min, Number(value));
+    },
+  };
+}
+
+/** `notify-keyspace-events` is the server's in Redis, so it changes all databases of the client. */
+const keyspaceEventsSetting: LiveSetting = {
+  read: ({ services, namespace }) =>
+    shownLetters(services.databases.configOf(namespace).keyspaceEvents),
+  problem: (value) =>
+    settingOfLetters(value) === undefined
+      ? "Invalid event class character. Use 'Ag$lshzxeKEtdn'."
+      : undefined,
+  write: async (value, client) => {
+    const { databases } = client.services;
+    const denied = client.denial("write", client.namespace);
+    if (denied !== undefined) throw new CommandError(denied.text);
+    if (databases.isUnused(client.namespace)) await databases.begin(client.namespace);
+    for (const [, namespace] of databases.all()) {
+      if (client.denial("write", namespace) !== undefined) continue;
+      const failure = await databases.setKeyspaceEvents(
+        namespace,
+        settingOfLetters(value) ?? "none",
+      );
+      if (failure !== undefined) throw new CommandError(errorOf(failure).text);
+    }
+  },
+};
+
+/** The settings that have an effect. */
+export function liveSettings(
+  stats: Record<"slowUs" | "slowLength", number>,
+  tracking: Record<"keysMax", number>,
+): Record<string, LiveSetting> {
+  return {
+    "notify-keyspace-events": keyspaceEventsSetting,
+    "slowlog-log-slower-than": numberSetting(stats, "slowUs", -1),
+    "slowlog-max-len": numberSetting(stats, "slowLength"),
+    "tracking-table-max-keys": numberSetting(tracking, "keysMax"),
+  };
+}
 
 export class Settings {
-  readonly #live: Readonly<Record<string, Live>>;
+  readonly #live: Readonly<Record<string, LiveSetting>>;
   readonly #values = new Map(Object.entries(remembered));
 
-  constructor(live: Readonly<Record<string, Live>>) {
+  constructor(live: Readonly<Record<string, LiveSetting>>) {
     this.#live = live;
   }
 
   /** Settings with names that match one of the patterns, and their values. */
-  matching(patterns: readonly string[]): (readonly [name: string, value: string])[] {
+  matching(
+    patterns: readonly string[],
+    client: Client,
+  ): (readonly [name: string, value: string])[] {
     const globs = patterns.map((pattern) => bytesOf(pattern.toLowerCase()));
     const names = [fixed, remembered, aliases, this.#live].flatMap((all) => Object.keys(all));
     return names
       .filter((name) => globs.some((glob) => matchesGlob(glob, bytesOf(name))))
       .sort()
-      .map((name) => [name, this.#valueOf(name) ?? ""] as const);
+      .map((name) => [name, this.#valueOf(name, client) ?? ""] as const);
   }
 
-  /** Changes settings: all or none. @throws {CommandError} when one cannot be changed so */
-  change(pairs: readonly (readonly [name: string, value: string])[]): void {
-    for (const [name, value] of pairs) this.#check(name.toLowerCase(), value);
+  /**
+   * Changes settings, unless one is invalid.
+   * @throws {CommandError} when one cannot be changed so
+   */
+  async change(
+    pairs: readonly (readonly [name: string, value: string])[],
+    client: Client,
+  ): Promise<void> {
+    for (const [name, value] of pairs) this.#check(name.toLowerCase(), value, client);
     for (const [given, value] of pairs) {
       const name = aliases[given.toLowerCase()] ?? given.toLowerCase();
-      if (Object.hasOwn(this.#live, name)) this.#live[name]?.write(value);
+      if (Object.hasOwn(this.#live, name)) await this.#live[name]?.write(value, client);
       else if (this.#values.has(name)) this.#values.set(name, value);
     }
   }
 
-  #valueOf(name: string): string | undefined {
+  #valueOf(name: string, client: Client): string | undefined {
     if (Object.hasOwn(fixed, name)) return fixed[name]?.[0];
-    if (Object.hasOwn(this.#live, name)) return this.#live[name]?.read();
+    if (Object.hasOwn(this.#live, name)) return this.#live[name]?.read(client);
     return this.#values.get(aliases[name] ?? name);
   }
 
-  #check(name: string, value: string): void {
-    const present = this.#valueOf(name);
+  #check(name: string, value: string, client: Client): void {
+    const present = this.#valueOf(name, client);
     if (present === undefined) {
       const what = "Unknown option or number of arguments for CONFIG SET";
       throw new CommandError(`ERR ${what} - '${name}'`);
     }
     // Tools set what is true already, to be sure.
     if (present === value) return;
-    const problem = problemOf(name, { present, value });
+    const own = this.#live[name]?.problem;
+    const problem = own === undefined ? problemOf(name, { present, value }) : own(value);
     if (problem === undefined) return;
     const where = `(possibly related to argument '${name}')`;
     throw new CommandError(`ERR CONFIG SET failed ${where} - ${problem}`);

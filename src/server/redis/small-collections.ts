@@ -27,6 +27,10 @@ function* some<E>(all: Iterable<E>, place: number, count: number): Generator<E> 
 
 /** Fields in the order in which they were added. */
 export class SmallHash extends Map<string, Uint8Array> implements Hash {
+  update(field: string, value: Uint8Array): void {
+    this.set(field, value);
+  }
+
   from(place: number, count: number): Iterable<readonly [string, Uint8Array]> {
     return some(this, place, count);
   }
@@ -48,7 +52,7 @@ export class SmallMembers extends Set<string> implements Members {
 }
 
 export class SmallList implements List {
-  readonly elements: Uint8Array[];
+  elements: Uint8Array[];
 
   constructor(elements: Uint8Array[] = []) {
     this.elements = elements;
@@ -67,7 +71,7 @@ export class SmallList implements List {
   }
 
   push(end: End, added: readonly Uint8Array[]): void {
-    if (end === "LEFT") this.elements.unshift(...added.toReversed());
+    if (end === "LEFT") this.elements = added.toReversed().concat(this.elements);
     else for (const one of added) this.elements.push(one);
   }
 

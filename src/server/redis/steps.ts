@@ -28,6 +28,7 @@ import { encodeReplies, type RespVersion } from "../../resp/reply-writer.js";
 import { keysOf, malformed } from "./command.js";
 import { itemCommand } from "./item-commands.js";
 import { Items, type SeenKey } from "./items.js";
+import { eventsOf, type KeyEvent } from "./key-events.js";
 import { ScriptBudget } from "./scripts/budget.js";
 import { runScript } from "./scripts/run-script.js";
 import { headOf } from "./scripts/shebang.js";
@@ -70,9 +71,15 @@ const stepCall = struct({
      * of those fails, nothing has an effect. Since cluster version 3.
      */
     mixed: struct({ commands: list(words), scripts: list(struct({ source: bytes, sha: text() })) }),
+    /** Does nothing, once the copies have all earlier writes. Since cluster version 3. */
+    copies: struct({}),
   }),
   /** What stands before the keys of stored items, where all are in one slot; empty = nothing. */
   tag: laterBytes,
+  /** The namespace's `max_step_elements`. Before there is such a setting, nobody could raise it. */
+  elementsMax: lackable(since(3, counter(), 100_000), 100_000),
+  /** Whether the result names the events of keyspace notifications. */
+  isAnnounced: lackable(since(3, flag, false), false),
   /** Milliseconds that its scripts have, if they may run long; see {@link ScriptBudget}. */
   longMs: lackable(since(3, counter(), 0), 0),
 });
@@ -99,25 +106,29 @@ const seenKey: Shape<SeenKey> = struct({
   ttlMs: signed,
 });
 
-const stepResult = message(
-  struct({
-    /** A watched key has changed. */
-    isAborted: flag,
-    /** One for each command, as bytes for the client. */
-    replies: words,
-    isChanged: flag,
-    /** Only for clients that keep values. */
-    seen: list(seenKey),
-    /** A key in the slot where the script belongs; nothing has happened yet. */
-    elsewhere: optional(bytes),
-    /** The messages that a script has published. */
-    messages: list(struct({ channel: bytes, message: bytes })),
-  }),
-);
-export type StepResult = ReturnType<typeof stepResult.decode>;
+const stepResult = struct({
+  /** A watched key has changed. */
+  isAborted: flag,
+  /** One for each command, as bytes for the client. */
+  replies: words,
+  isChanged: flag,
+  /** Only for clients that keep values. */
+  seen: list(seenKey),
+  /** A key in the slot where the script belongs; nothing has happened yet. */
+  elsewhere: optional(bytes),
+  /** The messages that a script has published. */
+  messages: list(struct({ channel: bytes, message: bytes })),
+  events: since(3, list(struct({ letter: text(), name: text(), key: bytes })), []),
+});
+export type StepResult = ValueOf<typeof stepResult>;
 type Message = StepResult["messages"][number];
+const result = message(stepResult);
+/** Only for calls that ask for events. Others begin with a flag, which is lower. */
+const announcedResult = message(stepResult, { what: "a result", format: newestFormat }, 3);
 
-export const decodeResult = stepResult.decode;
+export function decodeResult(payload: Uint8Array): StepResult {
+  return (payload[0] === newestFormat ? announcedResult : result).decode(payload);
+}
 
 /** A script without keys begins with one of another slot. */
 class ElsewhereError extends Error {
@@ -138,87 +149,93 @@ type Refusal = (name: string) => string;
  */
 export function redisSteps(wall: () => number, refusal: Refusal): StepProgram {
   return (payload, stepItems) => {
-    const { version, watched: marks, work, isKept, tag = emptyBytes, longMs } = decodeCall(payload);
+    const { version, watched: marks, work, isKept, ...later } = decodeCall(payload);
+    const { tag = emptyBytes, longMs, elementsMax = 0, isAnnounced = false } = later;
     const isTogether = tag.length > 0;
     if (isTogether) stepItems.allowManyKeys();
     const view = isTogether ? behindTag(stepItems, tag) : stepItems;
-    const items = new Items(view, wall(), { isWatched: isKept, isTogether });
+    const items = new Items(view, wall(), {
+      isWatched: isKept,
+      isTogether,
+      isAnnounced,
+      elementsMax,
+    });
     const isAborted = marks.some(({ key, mark }) => markOf(items.item(key)) !== mark);
     const messages: Message[] = [];
+    const events: KeyEvent[] = [];
     let replies: Reply[] = [];
     let elsewhere: Uint8Array | undefined;
     try {
-      if (!isAborted) replies = repliesOf(items, work, { messages, refusal, longMs });
+      const budget = () => new ScriptBudget(longMs);
+      if (!isAborted) replies = repliesOf({ items, messages, events, refusal }, work, budget);
     } catch (error) {
       if (!(error instanceof ElsewhereError)) throw error;
       elsewhere = error.key;
     }
-    return stepResult.encode({
+    return (isAnnounced ? announcedResult : result).encode({
       isAborted,
       replies: encodeReplies(replies, version),
       isChanged: items.isChanged,
       seen: isKept ? items.seen() : [],
       elsewhere,
       messages: elsewhere === undefined ? messages : [],
+      events,
     });
   };
 }
 
-/** What the scripts of a step share. */
-type ScriptContext = {
+/** A step while it runs, and what it has to tell once it has succeeded. */
+type Step = {
+  readonly items: Items;
   readonly messages: Message[];
+  readonly events: KeyEvent[];
   readonly refusal: Refusal;
-  readonly budget: ScriptBudget;
 };
 
-function repliesOf(
-  items: Items,
-  work: StepCall["work"],
-  { longMs, messages, refusal }: Omit<ScriptContext, "budget"> & Pick<StepCall, "longMs">,
-): Reply[] {
-  const forScripts = () => ({ messages, refusal, budget: new ScriptBudget(longMs) });
+function repliesOf(step: Step, work: StepCall["work"], budget: () => ScriptBudget): Reply[] {
+  const { items } = step;
   switch (work.kind) {
     case "commands":
-      return work.commands.map((one) => run(items, one));
+      return work.commands.map((one) => run(step, one));
     case "marks":
       return work.keys.map((key) => markOf(items.item(key)));
     case "part": {
       items.window = work.from < 0 ? undefined : { from: work.from, total: 0, count: 0 };
-      const reply = run(items, work.command);
+      const reply = run(step, work.command);
       const { total, count } = items.window ?? { total: 0, count: 0 };
       const [, key = new Uint8Array(0)] = work.command;
       return [reply, `${total}`, `${count}`, markOf(items.item(key))];
     }
     case "script":
-      return [runWhole(items, work, forScripts())];
+      return [runWhole(step, work, budget())];
     case "mixed":
-      return runMixed(items, work, forScripts());
+      return runMixed(step, work, budget());
+    case "copies":
+      items.awaitCopies();
+      return [];
   }
 }
 
 function runMixed(
-  items: Items,
+  step: Step,
   { commands, scripts }: Extract<StepCall["work"], { kind: "mixed" }>,
-  context: ScriptContext,
+  budget: ScriptBudget,
 ): Reply[] {
   return commands.map((one) => {
     const [name = emptyBytes, hash = emptyBytes, count, ...rest] = one;
     const script = textOf(name).toLowerCase().startsWith("evalsha")
       ? scripts.find(({ sha }) => sha === textOf(hash))
       : undefined;
-    if (script === undefined) return run(items, one);
+    if (script === undefined) return run(step, one);
     const keys = rest.splice(0, integerOf(count));
     const isRead = textOf(name).toLowerCase() === "evalsha_ro";
     const home = keys[0] ?? emptyBytes;
-    return runWhole(items, { kind: "script", ...script, keys, args: rest, isRead, home }, context);
+    return runWhole(step, { kind: "script", ...script, keys, args: rest, isRead, home }, budget);
   });
 }
 
-/**
- * Runs one command. If it refuses, it has changed nothing.
- * @param read the keys that it counts as having read, if it reads; absent = its own
- */
-function run(items: Items, [name = new Uint8Array(0), ...rest]: Words, read?: Words): Reply {
+/** Runs one command. If it refuses, it has changed nothing. */
+function run({ items, events }: Step, [name = new Uint8Array(0), ...rest]: Words): Reply {
   const command = itemCommand(textOf(name).toLowerCase());
   if (command === undefined) {
     return errorReply("ERR Unknown Redis command called from script");
@@ -232,16 +249,14 @@ function run(items: Items, [name = new Uint8Array(0), ...rest]: Words, read?: Wo
     if (error instanceof CommandError) return errorReply(error.message);
     throw error;
   } finally {
-    items.ran(command.writes === true ? [] : (read ?? keysOf(command, all)));
+    const changed = items.ran(command.writes === true ? [] : keysOf(command, all));
+    if (changed.length > 0)
+      for (const one of eventsOf(items, command, all, changed)) events.push(one);
   }
 }
 
 /** A script's reply to a command that concerns no items; undefined = it is another command. */
-function ownReply(
-  name: string,
-  words: Words,
-  { items, messages }: { readonly items: Items; readonly messages: Message[] },
-): Reply | undefined {
+function ownReply(name: string, words: Words, { items, messages }: Step): Reply | undefined {
   const [, first, second] = words;
   if (name === "time" && words.length === 1) {
     const { wall } = items;
@@ -257,10 +272,11 @@ function ownReply(
 
 /** Runs a script. If it fails, the whole step is undone. */
 function runWhole(
-  items: Items,
+  step: Step,
   work: Extract<StepCall["work"], { kind: "script" }>,
-  { messages, refusal, budget }: ScriptContext,
+  budget: ScriptBudget,
 ): Reply {
+  const { items, refusal } = step;
   const home = slotOf(work.home);
   const isElsewhere = (key: Uint8Array) => !items.isTogether && slotOf(key) !== home;
   // Otherwise the first command with keys tells where the script belongs.
@@ -271,10 +287,10 @@ function runWhole(
       budget,
       call: (one) => {
         const name = textOf(one[0] ?? new Uint8Array(0)).toLowerCase();
-        const own = ownReply(name, one, { items, messages });
+        const own = ownReply(name, one, step);
         if (own !== undefined) return own;
         const command = itemCommand(name);
-        if (command === undefined || command.isForbiddenInScripts === true) {
+        if (command === undefined) {
           return errorReply(refusal(name));
         }
         if (isRead && command.writes === true) {
@@ -292,8 +308,7 @@ function runWhole(
           throw new ElsewhereError(other);
         }
         isPlaced ||= keys.length > 0;
-        // As in Redis, a script that reads anything has read all the keys that it was given.
-        return run(items, one, work.keys);
+        return run(step, one);
       },
     });
   } catch (error) {
@@ -315,6 +330,7 @@ function behindTag(items: StepItems, tag: Uint8Array): StepItems {
     pages: (key) => items.pages(behind(tag, key)),
     newPages: () => items.newPages(),
     allowManyKeys: () => items.allowManyKeys(),
+    awaitCopies: () => items.awaitCopies(),
     wait: ({ keys, line }) => items.wait({ keys: keys.map((key) => behind(tag, key)), line }),
   };
 }

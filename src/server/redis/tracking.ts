@@ -152,7 +152,7 @@ export class Tracking {
   ): (answer?: StepNews) => void {
     const names = read.map((key) => placeName(namespace, textOf(key)));
     if (tracker.mode !== "bcast") for (const name of names) this.#note(tracker, name);
-    const ended = tracker.isNoLoop ? tracker.own.begin() : undefined;
+    const ended = knowsOwnChanges(tracker) ? tracker.own.begin() : undefined;
     return (answer) => {
       const keeps = new Set(names);
       for (const one of answer?.seen ?? []) {
@@ -369,16 +369,29 @@ function tellOfBeginnings(
 
 function tellFollower(tracker: Tracker, all: readonly ChangedKey[]): void {
   const changed = all.filter(({ namespace }) => hears(tracker, namespace));
-  if (!tracker.isNoLoop) {
+  // Without writes of its own, one message for each beginning is enough.
+  if (tracker.own.isEmpty) {
     tellOfBeginnings(tracker, changed);
     return;
   }
-  for (const { record } of changed.filter(({ record: { sequence } }, at) => {
-    return changed[at - 1]?.record.sequence !== sequence;
-  })) {
-    const together = changed.filter((one) => one.record.sequence === record.sequence);
-    tracker.own.hear(record, () => tellOfBeginnings(tracker, together));
+  const byRecord = new Map<number, ChangedKey[]>();
+  for (const one of changed) {
+    const together = byRecord.get(one.record.sequence);
+    if (together === undefined) byRecord.set(one.record.sequence, [one]);
+    else together.push(one);
   }
+  for (const together of byRecord.values()) {
+    const record = together[0]?.record;
+    if (record !== undefined) tracker.own.hear(record, () => tellOfBeginnings(tracker, together));
+  }
+}
+
+/**
+ * Whether the news of its own writes must not reach a client: it does not want them, or it follows
+ * beginnings and is told with the reply, and would hear them twice.
+ */
+export function knowsOwnChanges({ isNoLoop, mode }: Tracker): boolean {
+  return isNoLoop || mode === "bcast";
 }
 
 function placeName(namespace: string, key: string): string {

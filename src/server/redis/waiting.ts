@@ -1,5 +1,5 @@
-// Lets a client wait until a command finds something. The shard's primary knows who came first. This
-// node asks it again from time to time, since no request lasts for ever.
+// Lets a client wait until a command finds something. The shard's primary knows who came first.
+// This node asks it again from time to time, since no request lasts for ever.
 
 import { emptyBytes } from "../../base/bytes.js";
 import { type ClientId, clientId } from "../../model/ids.js";
@@ -26,7 +26,10 @@ const endings = {
 export class Waits {
   readonly #id: ClientId;
   #lastSeq = 0;
-  #present: { readonly caller: Caller; reply: Reply | undefined } | undefined;
+  #present: { readonly caller: Pick<Caller, "leave">; reply: Reply | undefined } | undefined;
+
+  /** What the present one waits for. */
+  awaited: { readonly command: ItemCommand; readonly words: Words } | undefined;
 
   /** @param name of the client, unlike that of any other of the cluster */
   constructor(name: string) {
@@ -46,6 +49,18 @@ export class Waits {
     return true;
   }
 
+  /** A wait for something else. The signal ends it: after so many milliseconds, unless 0. */
+  begin(ms: number): { readonly signal: AbortSignal; readonly done: () => void } {
+    const ending = new AbortController();
+    const timer = ms === 0 ? undefined : setTimeout(() => ending.abort(), ms);
+    this.#present = { caller: { leave: () => ending.abort() }, reply: undefined };
+    const done = (): void => {
+      clearTimeout(timer);
+      this.#present = undefined;
+    };
+    return { signal: ending.signal, done };
+  }
+
   /** Runs a command until it finds something, or its time is over; 0 = without end. */
   async run(
     data: Data,
@@ -55,12 +70,13 @@ export class Waits {
     const { command, ms } = asked;
     const present = { caller: new Caller(), reply: undefined as Reply | undefined };
     this.#present = present;
+    this.awaited = asked;
     const begun = performance.now();
     try {
       const words = await withLastIds(data, client, asked);
       if ("kind" in words) return words;
-      for (;;) {
-        const waitedMs = Math.floor(performance.now() - begun);
+      // The first turn has not waited, however long it took to get here: it refuses other types.
+      for (let waitedMs = 0; ; waitedMs = Math.ceil(performance.now() - begun)) {
         const left = ms === 0 ? turnMs : Math.min(turnMs, ms - waitedMs);
         if (left <= 0) return timedOut;
         const turn = { ...this.#turn(), waitMs: left, waitedMs, caller: present.caller };
@@ -70,6 +86,7 @@ export class Waits {
         if (!isNothing(reply)) return reply;
       }
     } finally {
+      this.awaited = undefined;
       this.#present = undefined;
     }
   }

@@ -1,7 +1,8 @@
 // What a session needs of its connection: a socket, or whatever another door puts in its place.
 
 import type { ClientBound } from "../client-bounds.js";
-import type { Caller } from "../security/guard.js";
+import type { Caller, DoorGuard } from "../security/guard.js";
+import { certificateOf } from "../security/shown-credentials.js";
 
 export type Wire = {
   readonly remoteAddress?: string | undefined;
@@ -32,3 +33,30 @@ export type Visitor = {
   /** Whether it reaches the cluster's own items while the old Redis of an import decides. */
   readonly isImporter?: boolean;
 };
+
+/** Milliseconds that a client has to take its last replies, and then to hang up. */
+const lastReplyMs = 10_000;
+const lingerMs = 1000;
+
+/** Ends a connection. A client that does not hang up is cut off. */
+export function takeLeave(socket: Wire): void {
+  const cutAfter = (ms: number) => setTimeout(() => socket.destroy(), ms);
+  let cut = cutAfter(lastReplyMs);
+  socket.end(() => {
+    clearTimeout(cut);
+    if (!socket.destroyed) cut = cutAfter(lingerMs);
+  });
+  // Later requests are read and dropped: with unread bytes, the last reply could be lost.
+  socket.resume();
+  socket.once("close", () => clearTimeout(cut));
+}
+
+/** Whom the connection itself names; undefined = it has to sign in. */
+export function callerOn(socket: Wire, guard: DoorGuard): Caller | undefined {
+  try {
+    const certificate = certificateOf(socket);
+    return guard.authenticate({ address: socket.remoteAddress ?? "", certificate });
+  } catch {
+    return undefined;
+  }
+}

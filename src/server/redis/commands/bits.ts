@@ -68,11 +68,9 @@ const bitsOf = Uint8Array.from(
 
 function bitcount(items: Items, words: Words): Reply {
   const [, key = none, start, stop, unit] = words;
-  const value = items.text(key);
-  // As in Redis, the places are not looked at when there is nothing to count.
-  if (value === undefined) return 0;
   if (words.length === 3 || words.length > 5) throw new CommandError(syntaxError);
   const [from, to] = start === undefined ? [0, -1] : [integerOf(start), integerOf(stop)];
+  const value = items.text(key) ?? none;
   let count = 0;
   let [at, end] = bitsBetween(value, { from, to, unit: upper(unit) });
   for (; at < end && (at & 7) !== 0; at++) count += bitAt(value, at);
@@ -85,12 +83,12 @@ function bitpos(items: Items, words: Words): Reply {
   const [, key = none, wanted, start, stop, unit] = words;
   const bit = integerOf(wanted);
   if (bit !== 0 && bit !== 1) throw new CommandError("ERR The bit argument must be 1 or 0.");
-  const value = items.text(key);
-  if (value === undefined) return bit === 1 ? -1 : 0;
   if (words.length > 6) throw new CommandError(syntaxError);
   const from = start === undefined ? 0 : integerOf(start);
   const to = stop === undefined ? -1 : integerOf(stop);
-  const [first, end] = bitsBetween(value, { from, to, unit: upper(unit) });
+  const value = items.text(key);
+  const [first, end] = bitsBetween(value ?? none, { from, to, unit: upper(unit) });
+  if (value === undefined) return bit === 1 ? -1 : 0;
   const without = bit === 1 ? 0x00 : 0xff;
   for (let at = first; at < end; at++) {
     while ((at & 7) === 0 && at + 8 < end && value[at >>> 3] === without) at += 8;
@@ -100,25 +98,48 @@ function bitpos(items: Items, words: Words): Reply {
   return bit === 0 && stop === undefined && first < end ? end : -1;
 }
 
-const operations: Readonly<Record<string, (a: number, b: number) => number>> = {
-  AND: (a, b) => a & b,
-  OR: (a, b) => a | b,
-  XOR: (a, b) => a ^ b,
-  NOT: (a) => a,
-};
+/** Bytes that BITOP joins in about the time of reading one element of a collection. */
+const bytesPerElement = 2048;
+
+/** Changes the words of a result by as many others. */
+const operations = new Map<string, (result: Int32Array, other: Int32Array) => void>([
+  [
+    "AND",
+    (result, other) => {
+      for (let at = 0; at < result.length; at++) result[at] = (result[at] ?? 0) & (other[at] ?? 0);
+    },
+  ],
+  [
+    "OR",
+    (result, other) => {
+      for (let at = 0; at < result.length; at++) result[at] = (result[at] ?? 0) | (other[at] ?? 0);
+    },
+  ],
+  [
+    "XOR",
+    (result, other) => {
+      for (let at = 0; at < result.length; at++) result[at] = (result[at] ?? 0) ^ (other[at] ?? 0);
+    },
+  ],
+]);
 
 function bitop(items: Items, [, name, to = none, ...keys]: Words): Reply {
-  const operation = operations[upper(name)];
+  const isNot = upper(name) === "NOT";
+  const operation = operations.get(isNot ? "XOR" : upper(name));
   if (operation === undefined) throw new CommandError(syntaxError);
-  if (upper(name) === "NOT" && keys.length > 1) {
+  if (isNot && keys.length > 1) {
     throw new CommandError("ERR BITOP NOT must be called with a single source key.");
   }
   const values = keys.map((key) => items.text(key) ?? none);
-  const result = new Uint8Array(Math.max(...values.map(({ length }) => length)));
-  for (let at = 0; at < result.length; at++) {
-    const [first = 0, ...others] = values.map((value) => value[at] ?? 0);
-    result[at] = upper(name) === "NOT" ? ~first : others.reduce(operation, first);
+  const length = values.reduce((most, value) => Math.max(most, value.length), 0);
+  items.work.spend((length * values.length) / bytesPerElement, "join fewer keys at once");
+  const words = new Int32Array(Math.ceil(length / 4)).fill(isNot || upper(name) === "AND" ? -1 : 0);
+  const other = new Int32Array(words.length);
+  for (const value of values) {
+    new Uint8Array(other.fill(0, value.length >> 2).buffer).set(value);
+    operation(words, other);
   }
+  const result = new Uint8Array(words.buffer, 0, length);
   if (result.length === 0) items.remove(to);
   else items.put(to, result, "none");
   return result.length;

@@ -1,5 +1,5 @@
-// Commands that wait until they find something to take. Each first tries what its relative does that
-// does not wait, and says what it would wait for. In transactions nobody waits.
+// Commands that wait until they find something to take. Each first tries what its relative does
+// that does not wait, and says what it would wait for. In transactions and scripts nobody waits.
 
 import { emptyBytes } from "../../../base/bytes.js";
 import type { Reply } from "../../../resp/reply.js";
@@ -16,7 +16,7 @@ type Kind = "list" | "zset";
 
 const relatives = new Map([...listCommands, ...sortedSetCommands].map((one) => [one.name, one]));
 
-function run(items: Items, name: string, ...words: Words): Reply {
+function run(items: Items, name: string, words: Words): Reply {
   return relatives.get(name)?.run(items, [bytesOf(name), ...words]) ?? null;
 }
 
@@ -26,12 +26,11 @@ function run(items: Items, name: string, ...words: Words): Reply {
  */
 function secondsOf(word: Uint8Array = none): number {
   const text = textOf(word);
-  const isNumber = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i.test(text);
+  const isNumber = /^(?:[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?|0x[\da-f]+)$/i.test(text);
   const ms = Math.ceil(Number(text) * 1000);
-  if (!isNumber || !Number.isSafeInteger(ms)) {
-    throw new CommandError("ERR timeout is not a float or out of range");
-  }
+  if (!isNumber) throw new CommandError("ERR timeout is not a float or out of range");
   if (ms < 0) throw new CommandError("ERR timeout is negative");
+  if (ms >= 2 ** 63) throw new CommandError("ERR timeout is out of range");
   return ms;
 }
 
@@ -57,7 +56,7 @@ function take(name: string, kind: Kind): ItemCommand["run"] {
     const keys = words.slice(1, -1);
     for (const key of keys) {
       if (usable(items, [key], kind).length === 0) continue;
-      const reply = run(items, name, key);
+      const reply = run(items, name, [key]);
       return Array.isArray(reply) ? [key, ...reply] : [key, reply];
     }
     return nothingIn(items, keys, kind);
@@ -71,7 +70,7 @@ function takeSome(name: string, kind: Kind): ItemCommand["run"] {
     const { keys, rest } = keysBehind(words, 2);
     const asked = items.hasWaited ? usable(items, keys, kind) : keys;
     const count = bytesOf(String(asked.length));
-    const reply = asked.length === 0 ? null : run(items, name, count, ...asked, ...rest);
+    const reply = asked.length === 0 ? null : run(items, name, [count, ...asked, ...rest]);
     return Array.isArray(reply) ? reply : nothingIn(items, keys, kind);
   };
 }
@@ -82,15 +81,14 @@ function move(name: string): ItemCommand["run"] {
     const [, from = none, ...rest] = words.slice(0, -1);
     secondsOf(words.at(-1));
     const isUsable = usable(items, [from], "list").length > 0;
-    const moved = isUsable ? run(items, name, from, ...rest) : null;
+    const moved = isUsable ? run(items, name, [from, ...rest]) : null;
     if (moved === null) nothingIn(items, [from], "list");
     return moved;
   };
 }
 
-const alone = { writes: true, isForbiddenInScripts: true } as const;
-const last = { ...alone, waitMs: (words: Words) => secondsOf(words.at(-1)) } as const;
-const first = { ...alone, waitMs: (words: Words) => secondsOf(words[1]) } as const;
+const last = { writes: true, waitMs: (words: Words) => secondsOf(words.at(-1)) } as const;
+const first = { writes: true, waitMs: (words: Words) => secondsOf(words[1]) } as const;
 const each = { ...last, keys: { first: 1, last: -2, step: 1 } } as const;
 const two = { ...last, keys: { first: 1, last: 2, step: 1 } } as const;
 const counted = { ...first, keys: { count: 2 } } as const;

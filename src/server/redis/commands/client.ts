@@ -15,11 +15,12 @@ export function nameOf(word: Uint8Array | undefined): string {
   throw new CommandError("ERR Client names cannot contain spaces, newlines or special characters.");
 }
 
-function flagsOf({ followed, transaction, tracker }: Client): string {
+function flagsOf({ followed, transaction, tracker, waits }: Client): string {
   const { channel, pattern, shard } = followed;
   const flags = [
     channel.size + pattern.size + shard.size > 0 ? "P" : "",
     transaction === undefined ? "" : "x",
+    waits.isWaiting ? "b" : "",
     tracker === undefined ? "" : "t",
     tracker?.mode === "bcast" ? "B" : "",
   ];
@@ -145,9 +146,14 @@ async function list(self: Client, words: Words): Promise<Reply> {
   }
   const filters = values.map((value) => filterFor(self, option, value));
   const { clients, pubsub } = self.services;
-  if (filters.length === 0 && self.kind === "proxy") {
-    const rows = await pubsub.clients();
-    return { kind: "text", text: rows.map(({ name }) => `${textOf(name)}\n`).join("") };
+  if (option !== "ID" && self.kind === "proxy") {
+    const types = values.map((value) => value.toLowerCase());
+    const lines = (await pubsub.clients())
+      .map(({ name }) => `${textOf(name)}\n`)
+      .filter(
+        (line) => types.length === 0 || types.includes(/ flags=P/.test(line) ? "pubsub" : "normal"),
+      );
+    return { kind: "text", text: lines.join("") };
   }
   const matches = [...clients.values()].filter(
     (one) => filters.length === 0 || filters.some((fits) => fits(one)),
@@ -171,7 +177,6 @@ function onOrOff(words: Words): Reply {
 }
 
 function client(self: Client, words: Words): Reply | undefined | Promise<Reply> {
-  self.lastCommand = `client|${upper(words[1]).toLowerCase()}`;
   switch (upper(words[1])) {
     case "ID":
       return self.id;
@@ -211,7 +216,11 @@ function unblock({ services }: Client, [, , id, how]: Words): Reply {
   if (!["", "TIMEOUT", "ERROR"].includes(upper(how))) {
     return errorReply("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
   }
-  return services.clients.get(integerOf(id))?.unblock(upper(how) === "ERROR") === true ? 1 : 0;
+  return services.clients
+    .get(integerOf(id))
+    ?.waits.end(upper(how) === "ERROR" ? "error" : "timeout") === true
+    ? 1
+    : 0;
 }
 
 const parts = {

@@ -2,10 +2,10 @@
 
 import { emptyBytes, utf8 } from "../../../base/bytes.js";
 import { ok, type Reply } from "../../../resp/reply.js";
-import { someOf } from "../collections.js";
 import { itemCommands } from "../command.js";
 import { decimalOf, sumText } from "../decimals.js";
 import type { Items } from "../items.js";
+import { someOf } from "../random-elements.js";
 import {
   bigintOf,
   bytesOf,
@@ -42,7 +42,7 @@ function change(
 ): Uint8Array {
   const hash = items.hash(key);
   const value = utf8(next(hash.get(textOf(field))));
-  hash.set(textOf(field), value);
+  hash.update(textOf(field), value);
   items.putHash(key, hash);
   return value;
 }
@@ -61,11 +61,12 @@ function incrby(items: Items, words: Words): Reply {
 function randomFields(items: Items, words: Words): Reply {
   const [, key = none, count, option] = words;
   const hash = items.hash(key);
-  if (count === undefined) return someOf(hash, 1).map(([name]) => bytesOf(name))[0] ?? null;
+  if (count === undefined)
+    return someOf(hash, 1, items.work).map(([name]) => bytesOf(name))[0] ?? null;
   if (words.length > 4 || (option !== undefined && upper(option) !== "WITHVALUES")) {
     throw new CommandError(syntaxError);
   }
-  const chosen = someOf(hash, integerOf(count));
+  const chosen = someOf(hash, integerOf(count), items.work);
   if (option === undefined) return chosen.map(([name]) => bytesOf(name));
   const entries = chosen.map(([name, value]) => [bytesOf(name), value] as const);
   return { kind: "pairs", entries };

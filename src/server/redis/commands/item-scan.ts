@@ -4,7 +4,6 @@ import { emptyBytes } from "../../../base/bytes.js";
 import { matchesGlob } from "../../../model/glob.js";
 import type { Reply } from "../../../resp/reply.js";
 import type { Named } from "../collection-access.js";
-import { readMax } from "../collections.js";
 import { CommandError, integerOf, syntaxError, textOf, upper, type Words } from "../words.js";
 
 /** A name, and what belongs to it. */
@@ -12,6 +11,8 @@ type Shown = readonly [name: Uint8Array, ...rest: Reply[]];
 
 /** Elements that one call returns if the client does not say how many. */
 const usualCount = 10;
+/** A count is only a wish, so a larger one is no error. */
+const countMax = 2000;
 
 /**
  * @param show an element as the client gets it
@@ -42,7 +43,7 @@ export function scanItem<E>(
     if (value === undefined) throw new CommandError(syntaxError);
     if (option === "MATCH") pattern = value;
     else if (option !== "COUNT" || integerOf(value) < 1) throw new CommandError(syntaxError);
-    else count = Math.min(integerOf(value), readMax);
+    else count = Math.min(integerOf(value), countMax);
   }
   const part = all.part(Number(cursor), count);
   const found = Array.from(all.from(part.place, part.count), show);

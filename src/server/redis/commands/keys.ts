@@ -3,7 +3,7 @@
 import { bytesEqual, emptyBytes } from "../../../base/bytes.js";
 import { ok, type Reply } from "../../../resp/reply.js";
 import type { List } from "../collection-access.js";
-import { allOf, isPaged } from "../collections.js";
+import { isPaged } from "../collections.js";
 import { everyKey, itemCommands } from "../command.js";
 import type { Items } from "../items.js";
 import {
@@ -138,9 +138,9 @@ function sizeOf(items: Items, key: Uint8Array, kind: "hash" | "set" | "zset"): n
 }
 
 function namesIn(items: Items, key: Uint8Array, kind: "hash" | "set" | "zset"): string[] {
-  if (kind === "set") return [...allOf(items.members(key))];
-  if (kind === "zset") return Array.from(allOf(items.scores(key)), ([member]) => member);
-  return [...allOf(items.hash(key))].flatMap(([field, value]) => [field, textOf(value)]);
+  if (kind === "set") return [...items.work.all(items.members(key))];
+  if (kind === "zset") return Array.from(items.work.all(items.scores(key)), ([member]) => member);
+  return [...items.work.all(items.hash(key))].flatMap(([field, value]) => [field, textOf(value)]);
 }
 
 function isInteger(text: string): boolean {

@@ -1,12 +1,21 @@
-// Commands on lists. No command waits for a value to come.
+// Commands on lists. Those that wait for a value are in blocking.ts.
 
 import { bytesEqual, emptyBytes } from "../../../base/bytes.js";
 import { ok, type Reply } from "../../../resp/reply.js";
 import type { End, List } from "../collection-access.js";
-import { allOf, demandFew, placesOf } from "../collections.js";
+import { placesOf } from "../collections.js";
 import { type ItemCommand, itemCommands } from "../command.js";
 import type { Items } from "../items.js";
-import { bigintOf, CommandError, integerOf, syntaxError, upper, type Words } from "../words.js";
+import { SmallList } from "../small-collections.js";
+import {
+  bigintOf,
+  CommandError,
+  integerOf,
+  syntaxError,
+  upper,
+  type Words,
+  wrongArity,
+} from "../words.js";
 import { keysBehind } from "./several-keys.js";
 
 const none = emptyBytes;
@@ -27,12 +36,12 @@ function push(end: End, needsList: boolean): ItemCommand["run"] {
 function pop(end: End): ItemCommand["run"] {
   return (items, words) => {
     const [, key = none, wanted] = words;
-    if (words.length > 3) throw new CommandError(syntaxError);
+    if (words.length > 3) throw new CommandError(wrongArity(end === "LEFT" ? "lpop" : "rpop"));
     const count = wanted === undefined ? 1 : Number(bigintOf(wanted, notPositive));
     if (count < 0) throw new CommandError(notPositive);
     const list = items.list(key);
     if (list.size === 0) return wanted === undefined ? null : { kind: "no-list" };
-    demandFew(Math.min(count, list.size), parts);
+    items.work.spend(Math.min(count, list.size), parts);
     const found = list.take(end, count);
     if (found.length > 0) items.putList(key, list);
     return wanted === undefined ? (found[0] ?? null) : found;
@@ -58,7 +67,7 @@ function popFirst(items: Items, words: Words): Reply {
   for (const key of keys) {
     const list = items.list(key);
     if (list.size === 0) continue;
-    demandFew(Math.min(count, list.size), parts);
+    items.work.spend(Math.min(count, list.size), parts);
     const found = list.take(from, count);
     items.putList(key, list);
     return [key, found];
@@ -81,17 +90,41 @@ function move(items: Items, { from, to, ends: [leaves, enters] }: Move): Reply {
   return moved;
 }
 
+/** Elements that a search reads at once: most searches end near the end where they begin. */
+const searchedAtOnce = 32;
+
+type Search = {
+  readonly value: Uint8Array;
+  readonly from: End;
+  /** It ends after so many matches, and after so many elements. */
+  readonly matchesMax: number;
+  readonly lookedMax?: number;
+};
+
+/** The places of a value, in the order in which they are found. */
+function search(items: Items, list: List, wanted: Search): number[] {
+  const { value, from, matchesMax, lookedMax = list.size } = wanted;
+  const end = Math.min(list.size, lookedMax);
+  const places: number[] = [];
+  for (let looked = 0; looked < end && places.length < matchesMax; looked += searchedAtOnce) {
+    const count = Math.min(searchedAtOnce, end - looked);
+    items.work.spend(count, parts);
+    const first = from === "LEFT" ? looked : list.size - looked - count;
+    const matches = [...list.from(first, count)].flatMap((one, at) => {
+      return bytesEqual(one, value) ? [first + at] : [];
+    });
+    places.push(...(from === "LEFT" ? matches : matches.reverse()));
+  }
+  return places.slice(0, matchesMax);
+}
+
 function insert(items: Items, [, key = none, where, pivot = none, value = none]: Words): Reply {
   const side = upper(where);
   if (side !== "BEFORE" && side !== "AFTER") throw new CommandError(syntaxError);
   const list = items.list(key);
   if (list.size === 0) return 0;
-  let at = 0;
-  for (const one of allOf(list, parts)) {
-    if (bytesEqual(one, pivot)) break;
-    at++;
-  }
-  if (at === list.size) return -1;
+  const [at] = search(items, list, { value: pivot, from: "LEFT", matchesMax: 1 });
+  if (at === undefined) return -1;
   list.insert(side === "BEFORE" ? at : at + 1, value);
   items.putList(key, list);
   return list.size;
@@ -100,16 +133,10 @@ function insert(items: Items, [, key = none, where, pivot = none, value = none]:
 function remove(items: Items, [, key = none, wanted, value = none]: Words): Reply {
   const count = integerOf(wanted);
   const list = items.list(key);
-  const most = count === 0 ? list.size : Math.abs(count);
-  const places: number[] = [];
-  let place = 0;
-  for (const one of allOf(list, parts)) {
-    if (bytesEqual(one, value)) places.push(place);
-    place++;
-  }
-  const gone = count < 0 ? places.slice(-most) : places.slice(0, most);
+  const matchesMax = count === 0 ? list.size : Math.abs(count);
+  const gone = search(items, list, { value, from: count < 0 ? "RIGHT" : "LEFT", matchesMax });
   // From the end, so that the places before stay as they are.
-  for (const at of gone.toReversed()) list.remove(at, 1);
+  for (const at of gone.sort((a, b) => b - a)) list.remove(at, 1);
   if (gone.length > 0) items.putList(key, list);
   return gone.length;
 }
@@ -141,21 +168,21 @@ function positions(items: Items, words: Words): Reply {
     else if (option === "MAXLEN") length = notNegative(word, "MAXLEN");
     else throw new CommandError(syntaxError);
     if (rank === 0) throw new CommandError(noRank);
+    if (rank <= -(2 ** 63)) throw new CommandError("ERR value is out of range");
   }
   const list = items.list(key);
-  const looked = Math.min(list.size, length || list.size);
-  demandFew(looked, "say with MAXLEN how many");
-  const first = rank < 0 ? list.size - looked : 0;
-  const places: number[] = [];
-  let at = first;
-  for (const one of list.from(first, looked)) {
-    if (bytesEqual(one, value)) places.push(at);
-    at++;
-  }
-  if (rank < 0) places.reverse();
-  const matches = places.slice(Math.abs(rank) - 1);
-  return count === undefined ? (matches[0] ?? null) : matches.slice(0, count || undefined);
+  const skipped = Math.abs(rank) - 1;
+  const matches = search(items, list, {
+    value,
+    from: rank < 0 ? "RIGHT" : "LEFT",
+    matchesMax: skipped + ((count ?? 1) || list.size),
+    lookedMax: length || list.size,
+  }).slice(skipped);
+  return count === undefined ? (matches[0] ?? null) : matches;
 }
+
+/** A trim that leaves so small a part, and so few elements, writes the list anew. */
+const [rewrittenPart, rewrittenMax] = [32, 5000];
 
 const writes = { writes: true } as const;
 const two = { writes: true, keys: { first: 1, last: 2, step: 1 } } as const;
@@ -258,6 +285,11 @@ export const listCommands = itemCommands("list", {
         if (count === size) return ok;
         if (count === 0) {
           items.remove(key);
+          return ok;
+        }
+        // The pages of a list that is replaced are freed little by little.
+        if (count < size / rewrittenPart && count <= rewrittenMax) {
+          items.putList(key, new SmallList([...list.from(place, count)]));
           return ok;
         }
         list.remove(place + count, size - place - count);

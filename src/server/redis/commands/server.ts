@@ -2,7 +2,7 @@
 
 import { emptyBytes } from "../../../base/bytes.js";
 import { CacheError } from "../../../model/cache-error.js";
-import { literalPrefix } from "../../../model/glob.js";
+import { literalPrefix, matchesGlob } from "../../../model/glob.js";
 import { errorReply, ok, type Reply } from "../../../resp/reply.js";
 import { type Client, type Command, clientCommands, isClientCommand } from "../client.js";
 import type { ValueKind } from "../collections.js";
@@ -10,6 +10,7 @@ import { keyPlacesOf } from "../command.js";
 import { errorOf } from "../data.js";
 import { everyKeyOf, type KeyFilter } from "../keyspace.js";
 import {
+  bytesOf,
   CommandError,
   integerOf,
   syntaxError,
@@ -67,12 +68,12 @@ async function flush(client: Client, words: Words, all: readonly string[]): Prom
   return ok;
 }
 
-function config({ services }: Client, words: Words): Reply {
-  const { settings, info } = services;
+async function config(client: Client, words: Words): Promise<Reply> {
+  const { settings, info } = client.services;
   const rest = words.slice(2).map(textOf);
   switch (upper(words[1])) {
     case "GET":
-      return { kind: "map", entries: settings.matching(rest) };
+      return { kind: "map", entries: settings.matching(rest, client) };
     case "RESETSTAT":
       info.reset();
       return ok;
@@ -82,16 +83,40 @@ function config({ services }: Client, words: Words): Reply {
     default: {
       if (rest.length % 2 === 1) return errorReply(wrongArity("config|set"));
       const names = rest.filter((_, at) => at % 2 === 0);
-      settings.change(names.map((name, at) => [name, rest[2 * at + 1] ?? ""]));
+      await settings.change(
+        names.map((name, at) => [name, rest[2 * at + 1] ?? ""]),
+        client,
+      );
       return ok;
     }
   }
 }
 
+/** Commands whose options may name more keys. */
+const keysInOptions = new Set(["sort", "sort_ro", "georadius", "georadiusbymember"]);
+
+/** COMMAND LIST: commands and their subcommands. A category is a group here. */
+function listed(commands: readonly Command[], words: Words): Reply {
+  const [, , option, by, wanted = none] = words;
+  const filter = upper(by);
+  const isValid = upper(option) === "FILTERBY" && ["MODULE", "ACLCAT", "PATTERN"].includes(filter);
+  if (words.length > 2 && (words.length !== 5 || !isValid)) throw new CommandError(syntaxError);
+  const value = textOf(wanted).toLowerCase();
+  return commands
+    .filter(({ group }) => filter !== "MODULE" && (filter !== "ACLCAT" || group === value))
+    .flatMap(({ name, parts = {} }) => [
+      name,
+      ...Object.keys(parts).map((part) => `${name}|${part}`),
+    ])
+    .filter((name) => filter !== "PATTERN" || matchesGlob(bytesOf(value), bytesOf(name)));
+}
+
 function flagsOf(command: Command): Reply[] {
   const flags = [command.writes === true ? "write" : "readonly"];
   if (isClientCommand(command)) flags.push("noscript");
-  if (command.keys !== undefined && "count" in command.keys) flags.push("movablekeys");
+  const { keys, name } = command;
+  if ((keys !== undefined && !("first" in keys)) || keysInOptions.has(name))
+    flags.push("movablekeys");
   return flags.map((text) => ({ kind: "status", text }));
 }
 
@@ -123,7 +148,7 @@ function command(client: Client, words: Words): Reply {
     case "COUNT":
       return commands.length;
     case "LIST":
-      return commands.map(({ name }) => name);
+      return listed(commands, words);
     case "INFO": {
       if (names.length === 0) return commands.map(described);
       return names.map((name): Reply => {
@@ -141,7 +166,11 @@ function command(client: Client, words: Words): Reply {
       if (command === undefined) return errorReply("ERR Invalid command specified");
       const rest = words.slice(2);
       const keys = keyPlacesOf(command, rest).map((at) => rest[at] ?? none);
-      return keys.length > 0 ? keys : errorReply("ERR The command has no key arguments");
+      const mayHaveNone =
+        keys.length === 0 && command.group === "scripting" && command.keys !== undefined;
+      return keys.length > 0 || mayHaveNone
+        ? keys
+        : errorReply("ERR The command has no key arguments");
     }
   }
 }
@@ -216,10 +245,14 @@ export const serverCommands = clientCommands("server", {
     {
       serve: async (client, words) => {
         const { info, keyspace } = client.services;
-        const items = client.kind === "cluster" ? undefined : await keyspace.sizes();
+        const sections = words.slice(1).map((word) => textOf(word).toLowerCase());
+        // Every client asks for all sections when it connects, which must not count keys.
+        const sizes = () =>
+          sections.includes("keyspace") ? keyspace.exactSizes() : keyspace.sizes();
+        const items = client.kind === "cluster" ? undefined : await sizes();
         // Job queues warn of any other policy.
         const own = keyspace.evicts(client.namespace) ? {} : { maxmemory_policy: "noeviction" };
-        return { kind: "text", text: info.text(words.slice(1).map(textOf), items, own) };
+        return { kind: "text", text: info.text(sections, items, own) };
       },
     },
   ],
@@ -238,7 +271,7 @@ export const serverCommands = clientCommands("server", {
   ],
   time: [1, "Tells the time of the node.", { serve: time }],
   role: [1, "Tells that the node takes writes.", { serve: () => ["master", 0, []] }],
-  module: [-2, "Lists no modules (MODULE LIST).", { serve: () => [] }],
+  module: [-2, "Lists no modules (MODULE LIST).", { parts: { list: 2 }, serve: () => [] }],
   function: [
     -2,
     "Lists no functions (FUNCTION LIST), since there are none.",

@@ -3,30 +3,30 @@
 import { bytesEqual, emptyBytes } from "../../../base/bytes.js";
 import type { Reply } from "../../../resp/reply.js";
 import type { Members } from "../collection-access.js";
-import { allOf } from "../collections.js";
 import { everyKey, type ItemCommand, itemCommands } from "../command.js";
 import type { Items } from "../items.js";
 import { SmallMembers } from "../small-collections.js";
 import { bytesOf, textOf, upper, type Words } from "../words.js";
+import type { Work } from "../work.js";
 import { countLimit, keysBehind } from "./several-keys.js";
 
 const none = emptyBytes;
-type Compare = (first: Members, others: readonly Members[]) => SmallMembers;
+type Compare = (first: Members, others: readonly Members[], work: Work) => SmallMembers;
 
 /** Looks at the members of the smallest set, and for them in the others. */
-const inter: Compare = (first, others) => {
+const inter: Compare = (first, others, work) => {
   const [least = first, ...rest] = [first, ...others].sort((a, b) => a.size - b.size);
-  const common = [...allOf(least)].filter((one) => rest.every((other) => other.has(one)));
+  const common = [...work.all(least)].filter((one) => rest.every((other) => other.has(one)));
   return new SmallMembers(common);
 };
-const union: Compare = (first, others) =>
-  new SmallMembers([first, ...others].flatMap((one) => [...allOf(one)]));
-const diff: Compare = (first, others) =>
-  new SmallMembers([...allOf(first)].filter((one) => !others.some((other) => other.has(one))));
+const union: Compare = (first, others, work) =>
+  new SmallMembers([first, ...others].flatMap((one) => [...work.all(one)]));
+const diff: Compare = (first, others, work) =>
+  new SmallMembers([...work.all(first)].filter((one) => !others.some((other) => other.has(one))));
 
 function compared(items: Items, keys: Words, compare: Compare): SmallMembers {
   const [first = new SmallMembers(), ...others] = keys.map((key) => items.members(key));
-  return compare(first, others);
+  return compare(first, others, items.work);
 }
 
 function shown(compare: Compare): ItemCommand["run"] {

@@ -2,9 +2,9 @@
 
 import { emptyBytes } from "../../../base/bytes.js";
 import type { Reply } from "../../../resp/reply.js";
-import { someOf } from "../collections.js";
 import { itemCommands } from "../command.js";
 import type { Items } from "../items.js";
+import { someOf } from "../random-elements.js";
 import { bigintOf, bytesOf, CommandError, syntaxError, textOf, type Words } from "../words.js";
 import { scanItem } from "./item-scan.js";
 
@@ -18,7 +18,7 @@ function pick(items: Items, words: Words, removes: boolean): Reply {
     count === undefined ? 1 : Number(bigintOf(count, removes ? notPositive : undefined));
   if (removes && wanted < 0) throw new CommandError(notPositive);
   const members = items.members(key);
-  const chosen = someOf(members, wanted);
+  const chosen = someOf(members, wanted, items.work);
   if (removes && chosen.length > 0) {
     for (const one of chosen) members.delete(one);
     items.putMembers(key, members);

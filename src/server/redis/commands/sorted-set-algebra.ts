@@ -2,8 +2,7 @@
 
 import { emptyBytes } from "../../../base/bytes.js";
 import type { Reply } from "../../../resp/reply.js";
-import type { Scored } from "../collection-access.js";
-import { allOf } from "../collections.js";
+import type { Scored, Scores } from "../collection-access.js";
 import { type ItemCommand, itemCommands } from "../command.js";
 import type { Items } from "../items.js";
 import { scoreOf } from "../score-range.js";
@@ -23,9 +22,20 @@ const joins: Readonly<Record<string, Join>> = {
   MAX: Math.max,
 };
 
-function inputOf(items: Items, key: Uint8Array): readonly Scored[] {
-  if (items.kind(key) !== "set") return [...allOf(items.scores(key))];
-  return Array.from(allOf(items.members(key)), (one) => [one, 1] as const);
+/** A set or a sorted set, as far as comparisons read it. */
+type Input = Pick<Scores, "size" | "get"> & { readonly all: () => Iterable<Scored> };
+
+function inputOf(items: Items, key: Uint8Array): Input {
+  if (items.kind(key) !== "set") {
+    const scores = items.scores(key);
+    return { size: scores.size, get: (one) => scores.get(one), all: () => items.work.all(scores) };
+  }
+  const members = items.members(key);
+  return {
+    size: members.size,
+    get: (one) => (members.has(one) ? 1 : undefined),
+    all: () => Array.from(items.work.all(members), (one) => [one, 1] as const),
+  };
 }
 
 type Wish = {
@@ -59,32 +69,32 @@ function wishOf(
   return { weights, join, isScored };
 }
 
-function compared(
-  inputs: readonly (readonly Scored[])[],
-  kind: Kind,
-  { weights, join }: Wish,
-): SmallScores {
-  const [first = new SmallScores(), ...others] = inputs.map((scores, at) => {
-    const weight = weights[at] ?? 1;
-    return new SmallScores(scores.map(([member, score]) => [member, score * weight || 0]));
-  });
-  if (kind === "diff") {
-    return new SmallScores([...first].filter(([member]) => !others.some((one) => one.has(member))));
+/** Only a union reads all inputs: the others look their members up in the large ones. */
+function compared(inputs: readonly Input[], kind: Kind, { weights, join }: Wish): SmallScores {
+  const result = new SmallScores();
+  const add = (member: string, score: number, at: number): void => {
+    const weighted = score * (weights[at] ?? 1) || 0;
+    const present = result.get(member);
+    result.set(member, present === undefined ? weighted : join(present, weighted));
+  };
+  if (kind === "union") {
+    for (const [at, input] of inputs.entries()) {
+      for (const [member, score] of input.all()) add(member, score, at);
+    }
+  } else if (kind === "diff") {
+    const [first, ...others] = inputs;
+    for (const [member, score] of first?.all() ?? []) {
+      if (others.every((other) => other.get(member) === undefined)) add(member, score, 0);
+    }
+  } else {
+    const least = inputs.reduce((a, b) => (b.size < a.size ? b : a));
+    for (const [member, own] of least.all()) {
+      const scores = inputs.map((input) => (input === least ? own : input.get(member)));
+      if (scores.includes(undefined)) continue;
+      for (const [at, score = 0] of scores.entries()) add(member, score, at);
+    }
   }
-  if (kind === "inter") {
-    const common = [...first].filter(([member]) => others.every((one) => one.has(member)));
-    return new SmallScores(
-      common.map(([member, score]) => {
-        return [member, others.reduce((sum, one) => join(sum, one.get(member) ?? 0), score)];
-      }),
-    );
-  }
-  const all = new SmallScores(first);
-  for (const [member, score] of others.flatMap((one) => [...one])) {
-    const present = all.get(member);
-    all.set(member, present === undefined ? score : join(present, score));
-  }
-  return all;
+  return result;
 }
 
 /** @param at the place of the number of keys */

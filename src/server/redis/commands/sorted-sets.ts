@@ -4,9 +4,9 @@ import { emptyBytes } from "../../../base/bytes.js";
 import type { Reply } from "../../../resp/reply.js";
 import { doubleText } from "../../../resp/reply-writer.js";
 import type { Range, Scored, Scores } from "../collection-access.js";
-import { demandFew, someOf } from "../collections.js";
 import { type ItemCommand, itemCommands } from "../command.js";
 import type { Items } from "../items.js";
+import { someOf } from "../random-elements.js";
 import { membersOf, partOf, type RangeWish, scoreOf } from "../score-range.js";
 import { SmallScores } from "../small-collections.js";
 import type { Words } from "../words.js";
@@ -67,7 +67,8 @@ function nextScore(
   return options.has("LT") && score >= present ? undefined : score;
 }
 
-function add(items: Items, words: Words): Reply {
+/** ZADD. */
+export function addScores(items: Items, words: Words): Reply {
   const [, key = none] = words;
   const options = new Set<string>();
   let at = 2;
@@ -162,7 +163,15 @@ function removeRange(by: RangeWish["by"]): ItemCommand["run"] {
     const find = partOf({ by, isReverse: false, from, to });
     const scores = items.scores(key);
     const part = find(scores);
-    take(items, key, scores, part);
+    const { place, count: gone } = part;
+    const left = scores.size - gone;
+    items.work.spend(Math.min(gone, left), "remove a part of them");
+    if (gone <= left) take(items, key, scores, part);
+    else if (gone > 0) {
+      // Writing the rest anew costs less, and the old pages are freed little by little.
+      const rest = [...scores.from(0, place), ...scores.from(place + gone, left)];
+      items.putScores(key, new SmallScores(rest));
+    }
     return part.count;
   };
 }
@@ -173,7 +182,6 @@ function take(items: Items, key: Uint8Array, scores: Scores, { place, count: gon
     items.remove(key);
     return;
   }
-  demandFew(gone, "remove a part of them");
   scores.remove(place, gone);
   items.putScores(key, scores);
 }
@@ -182,7 +190,7 @@ function take(items: Items, key: Uint8Array, scores: Scores, { place, count: gon
 function taken(items: Items, key: Uint8Array, wish: { isMost: boolean; most: number }): Scored[] {
   const scores = items.scores(key);
   const taking = Math.min(wish.most, scores.size);
-  demandFew(taking);
+  items.work.spend(taking, "ask for fewer at a time");
   const part = { place: wish.isMost ? scores.size - taking : 0, count: taking };
   const found = membersOf(scores, part, wish.isMost);
   take(items, key, scores, part);
@@ -242,7 +250,7 @@ function random(items: Items, words: Words): Reply {
   }
   const most = wanted === undefined ? 1 : integerOf(wanted);
   const scores = items.scores(key);
-  const chosen = someOf(scores, most);
+  const chosen = someOf(scores, most, items.work);
   if (wanted !== undefined) return entriesReply(chosen, option !== undefined);
   return chosen[0] === undefined ? null : bytesOf(chosen[0][0]);
 }
@@ -257,14 +265,18 @@ function scan(items: Items, words: Words): Reply {
 }
 
 export const sortedSetCommands = itemCommands("sorted-set", {
-  zadd: [-4, "Adds members with scores, or changes their scores.", { writes: true, run: add }],
+  zadd: [
+    -4,
+    "Adds members with scores, or changes their scores.",
+    { writes: true, run: addScores },
+  ],
   zincrby: [
     4,
     "Adds to the score of a member.",
     {
       writes: true,
       run: (items, [name = none, key = none, by = none, member = none]) =>
-        add(items, [name, key, bytesOf("INCR"), by, member]),
+        addScores(items, [name, key, bytesOf("INCR"), by, member]),
     },
   ],
   zrem: [
@@ -332,7 +344,7 @@ export const sortedSetCommands = itemCommands("sorted-set", {
         const find = partOf(rangeWish(words, 3));
         const scores = items.scores(from);
         const part = find(scores);
-        demandFew(part.count);
+        items.work.spend(part.count, "store a part of them");
         const found = membersOf(scores, part, false);
         items.remove(to);
         items.putScores(to, new SmallScores(found));

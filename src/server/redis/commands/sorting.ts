@@ -1,9 +1,7 @@
 // SORT: the elements of a collection in order, by themselves or by other keys of its slot.
 
 import { emptyBytes } from "../../../base/bytes.js";
-import { slotOf } from "../../../model/slot.js";
 import type { Reply } from "../../../resp/reply.js";
-import { allOf } from "../collections.js";
 import { itemCommands } from "../command.js";
 import type { Items } from "../items.js";
 import { scoreOf } from "../score-range.js";
@@ -11,7 +9,6 @@ import { SmallList } from "../small-collections.js";
 import {
   bytesOf,
   CommandError,
-  crossSlot,
   integerOf,
   syntaxError,
   textOf,
@@ -79,11 +76,11 @@ function elementsOf(items: Items, key: Uint8Array): string[] {
     case "none":
       return [];
     case "list":
-      return Array.from(allOf(items.list(key)), textOf);
+      return Array.from(items.work.all(items.list(key)), textOf);
     case "set":
-      return [...allOf(items.members(key))];
+      return [...items.work.all(items.members(key))];
     case "zset":
-      return Array.from(allOf(items.scores(key)), ([member]) => member);
+      return Array.from(items.work.all(items.scores(key)), ([member]) => member);
     default:
       throw new CommandError(wrongType);
   }
@@ -125,7 +122,7 @@ const sort =
       get.length === 0 ? [bytesOf(one)] : get.map((pattern) => lookUp(items, pattern, one) ?? null),
     );
     if (store === undefined) return found;
-    if (!items.isTogether && slotOf(store) !== slotOf(key)) throw new CommandError(crossSlot);
+    items.demandSameSlot(key, store);
     items.remove(store);
     const list = found.map((one) => one ?? none);
     items.putList(store, new SmallList(list));

@@ -6,7 +6,7 @@ import { itemCommands } from "../command.js";
 import type { Items } from "../items.js";
 import { type Consumer, type Group, Groups, type Pending } from "../streams/groups.js";
 import { entryReply, newStream, openStream, storeStream } from "../streams/replies.js";
-import type { Stream } from "../streams/stream.js";
+import { type Stream, treeOf } from "../streams/stream.js";
 import {
   boundOf,
   highestId,
@@ -177,6 +177,8 @@ function unknownOption(word: Uint8Array | undefined): CommandError {
 
 /** Pending entries that one call looks at, for each that it may claim. */
 const looksPerClaim = 10;
+/** The most of them: the reply says where to go on. */
+const looksMax = 1000;
 
 function claimOld(items: Items, words: Words): Reply {
   const [, key = none, name = none, consumer = none, idle, first] = words;
@@ -188,7 +190,7 @@ function claimOld(items: Items, words: Words): Reply {
     if (option === "JUSTID") isIdOnly = true;
     else if (option === "COUNT" && words[at + 1] !== undefined) {
       count = Number(bigintOf(words[++at], "ERR COUNT must be > 0"));
-      if (count < 1) throw new CommandError("ERR COUNT must be > 0");
+      if (count < 1 || count >= 2 ** 59) throw new CommandError("ERR COUNT must be > 0");
     } else throw new CommandError(syntaxError);
   }
   const opening = opened(items, key, textOf(name));
@@ -196,7 +198,7 @@ function claimOld(items: Items, words: Words): Reply {
   const options = { times: undefined, isForced: false, isIdOnly };
   const how = { consumer: textOf(consumer), minIdle, givenAt: items.wall, ...options };
   const [claimed, gone]: [Reply[], Reply[]] = [[], []];
-  let [looks, next] = [count * looksPerClaim, lowestId];
+  let [looks, next] = [Math.min(count * looksPerClaim, looksMax), lowestId];
   const ids: StreamId[] = [];
   for (const { id } of groups.pendingFrom(group.name, from)) if (ids.push(id) > looks) break;
   for (const id of ids) {
@@ -239,7 +241,7 @@ function changeGroup(items: Items, words: Words): Reply {
   }
   const present = openStream(items, key);
   if (present === undefined && !isMade) throw new CommandError(noKey);
-  const stream = present ?? newStream();
+  const stream = present ?? newStream(items);
   const groups = new Groups(stream);
   const group = groups.get(name);
   if (group === undefined && what !== "CREATE" && what !== "DESTROY") {
@@ -247,8 +249,14 @@ function changeGroup(items: Items, words: Words): Reply {
       `NOGROUP No such consumer group '${name}' for key name '${textOf(key)}'`,
     );
   }
-  const reply = changed({ stream, groups, name, group }, { what, given, entriesRead });
-  storeStream(items, key, stream);
+  const facts = stream.trees.at(treeOf.facts);
+  const rows = facts.size;
+  const reply = changed(
+    { stream, groups, name, group },
+    { what, given, entriesRead, wall: items.wall },
+  );
+  // All but SETID add or remove a row, if they do anything.
+  if (what === "SETID" || facts.size !== rows) storeStream(items, key, stream);
   return reply;
 }
 
@@ -266,17 +274,20 @@ function changed(
     what,
     given,
     entriesRead,
+    wall,
   }: {
     readonly what: string;
     readonly given: Uint8Array;
     readonly entriesRead: number | undefined;
+    readonly wall: number;
   },
 ): Reply {
   const consumer = textOf(given);
   switch (what) {
     case "CREATE":
     case "SETID": {
-      const lastId = consumer === "$" ? stream.lastId : parsedId(given);
+      const lastId =
+        consumer === "$" ? stream.lastId : consumer === "-" ? lowestId : parsedId(given);
       if (what === "CREATE" && group !== undefined) {
         throw new CommandError("BUSYGROUP Consumer Group name already exists");
       }
@@ -287,7 +298,7 @@ function changed(
       return groups.remove(name) ? 1 : 0;
     case "CREATECONSUMER": {
       if (groups.consumer(name, consumer) !== undefined) return 0;
-      groups.putConsumer(name, { name: consumer, seenAt: Date.now(), activeAt: -1, pending: 0 });
+      groups.putConsumer(name, { name: consumer, seenAt: wall, activeAt: -1, pending: 0 });
       return 1;
     }
     // DELCONSUMER

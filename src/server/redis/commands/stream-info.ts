@@ -27,6 +27,9 @@ function mapOf(fields: Readonly<Record<string, Reply>>): Reply {
 /** How many entries a group has not read; null = unknown. */
 function lagOf(stream: Stream, { lastId, entriesRead }: Group): number | null {
   if (stream.entriesAdded === 0) return 0;
+  // Whatever has left before the first entry, all that are there are unread.
+  if (lastId < stream.firstId && stream.maxDeletedId < stream.firstId) return stream.length;
+  if (stream.length === 0) return 0;
   const isKnown = entriesRead !== undefined && !stream.hasGapFrom(lastId);
   const read = isKnown ? entriesRead : stream.countTo(lastId);
   return read === undefined ? null : stream.entriesAdded - read;
@@ -71,13 +74,13 @@ function full(stream: Stream, count: number): Reply {
       const own = pending.filter(({ consumer }) => consumer === one.name);
       const times = { "seen-time": one.seenAt, "active-time": one.activeAt };
       const rows = own.slice(0, most).map((row) => [idText(row.id), row.givenAt, row.times]);
-      return mapOf({ name: latin(one.name), ...times, "pel-count": own.length, pel: rows });
+      return mapOf({ name: latin(one.name), ...times, "pel-count": own.length, pending: rows });
     });
     const rows = pending
       .slice(0, most)
       .map(({ id, consumer, givenAt, times }) => [idText(id), latin(consumer), givenAt, times]);
     const { pending: pelCount, consumers: _count, ...fields } = groupFields(stream, groups, group);
-    return mapOf({ ...fields, "pel-count": pelCount ?? 0, pel: rows, consumers });
+    return mapOf({ ...fields, "pel-count": pelCount ?? 0, pending: rows, consumers });
   });
   const entries = entryReplies(stream.range(lowestId, highestId, most));
   return mapOf({ ...heads(stream), entries, groups: shown });

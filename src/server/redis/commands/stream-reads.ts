@@ -8,7 +8,7 @@ import type { Items } from "../items.js";
 import { type Group, Groups, type Pending } from "../streams/groups.js";
 import { entryReplies, entryReply, openStream, storeStream } from "../streams/replies.js";
 import type { Stream, StreamEntry } from "../streams/stream.js";
-import { highestId, idText, parsedId, type StreamId } from "../streams/stream-id.js";
+import { highestId, idText, lowestId, parsedId, type StreamId } from "../streams/stream-id.js";
 import {
   bigintOf,
   CommandError,
@@ -75,8 +75,14 @@ function wantedBy(words: Words): Wanted {
 }
 
 function unbalanced(name: string, isGroups: boolean): CommandError {
-  const each = `for each stream key an ID or '${isGroups ? ">" : "$"}' must be specified.`;
+  const choices = isGroups ? "an ID or '>'" : "an ID, '+', or '$'";
+  const each = `for each stream key ${choices} must be specified.`;
   return new CommandError(`ERR Unbalanced '${name}' list of streams: ${each}`);
+}
+
+/** A reader that is far behind gets what one step may return, and the rest when it asks again. */
+function countFor({ work }: Stream, { count, keys }: Pick<Wanted, "count" | "keys">): number {
+  return Math.min(count || work.max, Math.max(1, Math.floor(work.max / keys.length)));
 }
 
 function read(items: Items, words: Words): Reply {
@@ -88,14 +94,18 @@ function read(items: Items, words: Words): Reply {
       const text = "The > ID can be specified only when calling XREADGROUP";
       throw new CommandError(`ERR ${text} using the GROUP <group> <consumer> option.`);
     }
-    return given === "$" ? highestId : parsedId(word);
+    return given === "$" ? highestId : given === "+" ? "last" : parsedId(word);
   });
   for (const [at, key] of keys.entries()) {
-    const stream = openStream(items, key);
+    // After a wait, a value of another type is no reason to end.
+    const isOther = items.hasWaited && items.kind(key) !== "stream";
+    const stream = isOther ? undefined : openStream(items, key);
     const start = starts[at] ?? highestId;
-    if (stream === undefined || start >= stream.lastId) continue;
+    if (stream === undefined || (start !== "last" && start >= stream.lastId)) continue;
     const entries = entryReplies(
-      stream.range(start + 1n, highestId, count || Number.POSITIVE_INFINITY),
+      start === "last"
+        ? stream.range(lowestId, highestId, 1, true)
+        : stream.range(start + 1n, highestId, countFor(stream, { count, keys })),
     );
     if (entries.length > 0) replies.push([key, entries]);
   }
@@ -116,10 +126,8 @@ type Reader = {
 
 /** The entries that nobody of the group has read. */
 function readNew({ stream, groups, group, wanted, wall }: Reader): Reply[] {
-  const { consumer: name, count, isAcknowledged } = wanted;
-  const entries = [
-    ...stream.range(group.lastId + 1n, highestId, count || Number.POSITIVE_INFINITY),
-  ];
+  const { consumer: name, isAcknowledged } = wanted;
+  const entries = [...stream.range(group.lastId + 1n, highestId, countFor(stream, wanted))];
   if (entries.length === 0) return [];
   for (const { id } of entries) {
     const isCounted = group.entriesRead !== undefined && !stream.hasGapFrom(id);
@@ -171,6 +179,8 @@ function readAsGroup(items: Items, words: Words): Reply {
           "$ ID would just return an empty result set.",
       );
     }
+    if (text === "+")
+      throw new CommandError("ERR The + ID is meaningless in the context of XREADGROUP");
     return text === ">" ? undefined : parsedId(word);
   });
   const readers = wanted.keys.map((key): Reader => {

@@ -71,7 +71,7 @@ function add(items: Items, words: Words): Reply {
   }
   const present = openStream(items, key);
   if (present === undefined && isOnlyForOld) return null;
-  const stream = present ?? newStream();
+  const stream = present ?? newStream(items);
   const added = stream.add(id, fields, items.wall);
   if (trim !== undefined) stream.trim(trim);
   storeStream(items, key, stream);
@@ -103,7 +103,9 @@ function range(isReverse: boolean) {
     const stream = openStream(items, key);
     if (stream === undefined) return [];
     if (count === 0) return { kind: "no-list" };
-    return entryReplies(stream.range(start, end, count, isReverse));
+    const all = stream.placesOf(start, end, count, isReverse);
+    const part = items.returned(all.place, all.count, isReverse);
+    return entryReplies(stream.entriesAt(part, isReverse));
   };
 }
 
@@ -163,8 +165,12 @@ export const streamCommands = itemCommands("stream", {
     "Counts the entries.",
     { run: (items, [, key = none]) => openStream(items, key)?.length ?? 0 },
   ],
-  xrange: [-4, "Returns entries by their ids.", { run: range(false) }],
-  xrevrange: [-4, "Returns entries by their ids, the last ones first.", { run: range(true) }],
+  xrange: [-4, "Returns entries by their ids.", { isLong: true, run: range(false) }],
+  xrevrange: [
+    -4,
+    "Returns entries by their ids, the last ones first.",
+    { isLong: true, run: range(true) },
+  ],
   xdel: [-3, "Removes entries.", { ...writes, run: remove }],
   xtrim: [-4, "Removes the oldest entries.", { ...writes, run: trimTo }],
   xsetid: [-3, "Changes the last id.", { ...writes, run: setId }],

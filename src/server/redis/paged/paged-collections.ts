@@ -71,6 +71,10 @@ export class PagedHash extends PagedNames implements Hash {
     this.write(field, value);
   }
 
+  update(field: string, value: Uint8Array): void {
+    this.write(field, value);
+  }
+
   *from(place: number, count: number): Generator<readonly [string, Uint8Array]> {
     for (const { key, value } of this.tree.entries(place, count)) {
       yield [textOf(key), value.slice()];

@@ -4,7 +4,15 @@ import type { StepPages } from "../../../model/step.js";
 import { PageTree, type TreeState } from "./page-tree.js";
 
 /** What the collection's item says of its pages. */
-export type PagedState = { readonly nextPage: number; readonly trees: readonly TreeState[] };
+export type PagedState = {
+  readonly nextPage: number;
+  readonly trees: readonly TreeState[];
+  /**
+   * Only if the item expires with its last element: the shard time at which its key would expire
+   * otherwise; 0 = never.
+   */
+  readonly keyExpiresAt?: number | undefined;
+};
 
 const nothing: PagedState = { nextPage: 0, trees: [] };
 
@@ -19,6 +27,11 @@ export class Trees {
     this.pages = pages;
     this.#nextPage = nextPage;
     this.#trees = trees.map((state) => new PageTree(pages, { ...state }, this.#newPage));
+  }
+
+  /** How many trees there are. */
+  get count(): number {
+    return this.#trees.length;
   }
 
   /** The tree with this number, from 0 on. */

@@ -1,6 +1,6 @@
 // The groups of a stream: how far each has read, who reads for it, and the entries that were given
-// to somebody and not acknowledged. They are rows of the stream's trees, so that a change writes few
-// of them.
+// to somebody and not acknowledged. They are rows of the stream's trees, so that a change writes
+// few of them.
 
 import { Reader, Writer } from "../../../base/binary.js";
 import type { EntryTree } from "../paged/entry-tree.js";
@@ -34,7 +34,9 @@ export type Pending = {
   times: number;
 };
 
-/** A key that begins with names, each behind its length, so that none is the beginning of another. */
+/**
+ * A key that begins with names, each behind its length, so that none is the beginning of another.
+ */
 function keyOf(kind: string, ...names: readonly string[]): Uint8Array {
   const writer = new Writer(64).raw(bytesOf(kind));
   for (const name of names) writer.u32(name.length).raw(bytesOf(name));
@@ -67,8 +69,11 @@ function removeAll(tree: EntryTree, head: Uint8Array): number {
 export class Groups {
   readonly #facts: EntryTree;
   readonly #pending: EntryTree;
+  readonly #stream: Stream;
 
-  constructor({ trees }: Stream) {
+  constructor(stream: Stream) {
+    const { trees } = stream;
+    this.#stream = stream;
     this.#facts = trees.at(treeOf.facts);
     this.#pending = trees.at(treeOf.pending);
   }
@@ -107,7 +112,9 @@ export class Groups {
 
   putConsumer(group: string, { name, seenAt, activeAt, pending }: Consumer): void {
     const writer = new Writer(32).f64(seenAt).f64(activeAt).varint(pending);
+    const before = this.#facts.size;
     put(this.#facts, keyOf("c", group, name), writer.finish());
+    if (this.#facts.size > before) this.#stream.hasNewConsumer = true;
   }
 
   /** Removes a consumer and what is pending for it. Returns how much that was. */
@@ -131,7 +138,11 @@ export class Groups {
     const head = keyOf("", group);
     const first = this.#pending.seek(pendingKey(group, from)).place;
     const count = this.#pending.seek(behind(head)).place - first;
-    for (const { key, value } of this.#pending.entries(first, count)) {
+    const entries = this.#pending.entries(first, count);
+    for (const { key, value } of this.#stream.work.each(
+      entries,
+      "acknowledge or claim entries first",
+    )) {
       yield pendingIn(idIn(key, head.length), value);
     }
   }

@@ -9,17 +9,18 @@ import { WholeTrees } from "./trees.js";
 /** @throws {CommandError} when the key has something else */
 export function openStream(items: Items, key: Uint8Array): Stream | undefined {
   const trees = items.streamTrees(key);
-  return trees && new Stream(trees);
+  return trees && new Stream(trees, items.work);
 }
 
-export function newStream(): Stream {
-  return new Stream(new WholeTrees());
+export function newStream({ work }: Items): Stream {
+  return new Stream(new WholeTrees(), work);
 }
 
 /** Stores a stream after it was changed. */
 export function storeStream(items: Items, key: Uint8Array, stream: Stream): void {
   stream.finish();
   items.putStreamTrees(key, stream.trees);
+  if (stream.hasNewConsumer) items.announce(key, "xgroup-createconsumer");
 }
 
 export function entryReply({ id, fields }: StreamEntry): Reply {

@@ -2,9 +2,10 @@
 // groups are in groups.ts.
 
 import { Reader, Writer } from "../../../base/binary.js";
-import { demandFew } from "../collections.js";
+import type { Range } from "../collection-access.js";
 import type { EntryTree } from "../paged/entry-tree.js";
 import { bytesOf, CommandError } from "../words.js";
+import type { Work } from "../work.js";
 import {
   highestId,
   idBytes,
@@ -41,14 +42,18 @@ const factsKey = bytesOf("s");
 
 export class Stream {
   readonly trees: StreamTrees;
+  readonly work: Work;
   readonly #log: EntryTree;
   lastId = lowestId;
   /** The greatest id of an entry that was deleted from within. */
   maxDeletedId = lowestId;
   /** How many entries there ever were. */
   entriesAdded = 0;
+  /** Whether one of its groups has got a consumer since it was opened. */
+  hasNewConsumer = false;
 
-  constructor(trees: StreamTrees) {
+  constructor(trees: StreamTrees, work: Work) {
+    this.work = work;
     this.trees = trees;
     this.#log = trees.at(treeOf.log);
     const facts = trees.at(treeOf.facts);
@@ -107,7 +112,7 @@ export class Stream {
     if (asked.kind === "given" && next === lowestId) {
       throw new CommandError("ERR The ID specified in XADD must be greater than 0-0");
     }
-    if (next <= lastId) {
+    if (next <= lastId || (isSameMs && msOf(next) !== msOf(lastId))) {
       throw new CommandError(
         "ERR The ID specified in XADD is equal or smaller than the target stream top item",
       );
@@ -116,13 +121,22 @@ export class Stream {
   }
 
   /** Up to `count` entries with ids from `from` to `to`, both included. */
-  *range(from: StreamId, to: StreamId, count: number, isReverse = false): Iterable<StreamEntry> {
+  range(from: StreamId, to: StreamId, count: number, isReverse = false): Iterable<StreamEntry> {
+    const places = this.placesOf(from, to, count, isReverse);
+    this.work.spend(places.count, "name a smaller COUNT");
+    return this.entriesAt(places, isReverse);
+  }
+
+  /** The places of those entries. */
+  placesOf(from: StreamId, to: StreamId, count: number, isReverse: boolean): Range {
     const start = this.#placeOf(from);
     const end = to === highestId ? this.length : this.#placeOf(to + 1n);
-    const most = Math.min(count, end - start);
-    if (most <= 0) return;
-    demandFew(most, "name a COUNT");
-    const first = isReverse ? end - 1 : start;
+    const most = Math.max(0, Math.min(count, end - start));
+    return { place: isReverse ? end - most : start, count: most };
+  }
+
+  *entriesAt({ place, count: most }: Range, isReverse: boolean): Iterable<StreamEntry> {
+    const first = isReverse ? place + most - 1 : place;
     for (const { key, value } of this.#log.entries(first, most, isReverse)) {
       yield { id: idIn(key), fields: fieldsIn(value) };
     }
@@ -155,7 +169,9 @@ export class Stream {
     return Math.max(0, count);
   }
 
-  /** Whether an entry above an id was deleted from within, so that counts of entries are unknown. */
+  /**
+   * Whether an entry above an id was deleted from within, so that counts of entries are unknown.
+   */
   hasGapFrom(id: StreamId): boolean {
     return this.length > 0 && this.maxDeletedId !== lowestId && id <= this.maxDeletedId;
   }

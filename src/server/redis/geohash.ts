@@ -1,0 +1,141 @@
+// Points on the earth as scores of a sorted set, as Redis has them: 26 bits of the longitude and of
+// the latitude, interleaved. Points that are near each other mostly share their first bits, so an
+// area is a few ranges of scores.
+
+/** In degrees. */
+export type Point = { readonly longitude: number; readonly latitude: number };
+
+/** What lies around a point, in meters. */
+export type Shape =
+  | { readonly radius: number }
+  | { readonly width: number; readonly height: number };
+
+/** Scores from `min` on, and below `max`. */
+export type ScoreRange = { readonly min: number; readonly max: number };
+
+/** Web maps end here. */
+export const latitudeMax = 85.05112878;
+export const longitudeMax = 180;
+
+const bitsPerAxis = 26;
+const cellsPerAxis = 2 ** bitsPerAxis;
+/** In meters. Distances agree with those of Redis only with its number. */
+const earthRadius = 6_372_797.560856;
+const radiansPerDegree = Math.PI / 180;
+/** Cells that cover an area: more of them fit it better, and each costs two searches. */
+const coverMax = 16;
+const alphabet = "0123456789bcdefghjkmnpqrstuvwxyz";
+
+/** The finest cell of an axis that reaches from −max to max. */
+function cellOf(degrees: number, max: number): number {
+  const cell = Math.floor(((degrees + max) / (2 * max)) * cellsPerAxis);
+  return Math.min(Math.max(cell, 0), cellsPerAxis - 1);
+}
+
+function middleOf(cell: number, max: number): number {
+  const edge = (at: number): number => -max + (at / cellsPerAxis) * (2 * max);
+  return (edge(cell) + edge(cell + 1)) / 2;
+}
+
+function interleaved(column: number, row: number): number {
+  let bits = 0;
+  for (let bit = bitsPerAxis - 1; bit >= 0; bit--) {
+    bits = bits * 4 + ((column >> bit) & 1) * 2 + ((row >> bit) & 1);
+  }
+  return bits;
+}
+
+/** Bits 0, 2, 4 … of a number of 32 bits, side by side. */
+function evenBits(word: number): number {
+  let bits = word & 0x5555_5555;
+  bits = (bits | (bits >>> 1)) & 0x3333_3333;
+  bits = (bits | (bits >>> 2)) & 0x0f0f_0f0f;
+  bits = (bits | (bits >>> 4)) & 0x00ff_00ff;
+  return (bits | (bits >>> 8)) & 0xffff;
+}
+
+export function scoreOfPoint({ longitude, latitude }: Point): number {
+  return interleaved(cellOf(longitude, longitudeMax), cellOf(latitude, latitudeMax));
+}
+
+/** The middle of the cell that a score names. */
+export function pointOf(score: number): Point {
+  const [high, low] = [(score / 2 ** 32) >>> 0, score >>> 0];
+  const axis = (shift: number, max: number): number => {
+    const cell = evenBits(high >>> shift) * 0x1_0000 + evenBits(low >>> shift);
+    return Math.min(middleOf(cell, max), max);
+  };
+  return { longitude: axis(1, longitudeMax), latitude: axis(0, latitudeMax) };
+}
+
+/**
+ * The standard geohash, whose latitudes reach the poles. The last of its 11 letters is always 0.
+ */
+export function geohashOf({ longitude, latitude }: Point): string {
+  const bits = interleaved(cellOf(longitude, longitudeMax), cellOf(latitude, 90));
+  const letter = (_: unknown, at: number) => alphabet[Math.floor(bits / 2 ** (47 - 5 * at)) % 32];
+  return `${Array.from({ length: 10 }, letter).join("")}0`;
+}
+
+/** Meters on a great circle, by the haversine formula. */
+export function distanceOf(from: Point, to: Point): number {
+  const [a, b] = [from.latitude * radiansPerDegree, to.latitude * radiansPerDegree];
+  const east = Math.sin((to.longitude * radiansPerDegree - from.longitude * radiansPerDegree) / 2);
+  if (east === 0) return earthRadius * Math.abs(b - a);
+  const north = Math.sin((b - a) / 2);
+  const haversine = north * north + Math.cos(a) * Math.cos(b) * east * east;
+  return 2 * earthRadius * Math.asin(Math.min(1, Math.sqrt(haversine)));
+}
+
+/** The distance of a point from the centre; undefined = it is outside of the shape. */
+export function distanceWithin(centre: Point, shape: Shape, point: Point): number | undefined {
+  if ("radius" in shape) {
+    const distance = distanceOf(centre, point);
+    return distance <= shape.radius ? distance : undefined;
+  }
+  const corner = { longitude: centre.longitude, latitude: point.latitude };
+  if (distanceOf(centre, corner) > shape.height / 2) return undefined;
+  return distanceOf(point, corner) > shape.width / 2 ? undefined : distanceOf(centre, point);
+}
+
+/** How many degrees a shape reaches in each direction. */
+function reachOf({ latitude }: Point, shape: Shape): Point {
+  const north = ("radius" in shape ? shape.radius : shape.height / 2) / earthRadius;
+  // The angle whose sine is so much larger at a latitude; a half circle if there is none.
+  const widened = (angle: number, at: number): number => {
+    const sine = Math.sin(angle) / Math.cos(at);
+    return angle < Math.PI / 2 && sine < 1 ? Math.asin(sine) : Math.PI;
+  };
+  const middle = Math.abs(latitude) * radiansPerDegree;
+  const farthest = Math.min(middle + north, latitudeMax * radiansPerDegree);
+  const east =
+    "radius" in shape
+      ? widened(north, middle)
+      : 2 * widened(shape.width / 4 / earthRadius, farthest);
+  return { longitude: east / radiansPerDegree, latitude: north / radiansPerDegree };
+}
+
+/** Ranges of scores, ascending and apart, that have all points of a shape. */
+export function rangesAround(centre: Point, shape: Shape): ScoreRange[] {
+  const reach = reachOf(centre, shape);
+  // Columns may lie beyond the date line. One more on each side makes up for rounding.
+  const column = (sign: number): number => {
+    const degrees = centre.longitude + sign * Math.min(reach.longitude, longitudeMax);
+    return Math.floor(((degrees + longitudeMax) / (2 * longitudeMax)) * cellsPerAxis) + sign;
+  };
+  const row = (sign: number) =>
+    cellOf(centre.latitude + sign * (reach.latitude + 1e-6), latitudeMax);
+  const [west, east, south, north] = [column(-1), column(1), row(-1), row(1)];
+  const span = (from: number, to: number, shift: number) => (to >> shift) - (from >> shift) + 1;
+  let shift = 0;
+  while (span(west, east, shift) * span(south, north, shift) > coverMax) shift++;
+  const starts = new Set<number>();
+  for (let x = west >> shift; x <= east >> shift; x++) {
+    for (let y = south >> shift; y <= north >> shift; y++) {
+      starts.add(interleaved(x << shift, y << shift));
+    }
+  }
+  const ranges = [...starts].sort((a, b) => a - b).map((min) => ({ min, max: min + 4 ** shift }));
+  // Redis gives points on the eastern and northern edge of the map one more bit.
+  return [...ranges, { min: cellsPerAxis ** 2, max: 4 * cellsPerAxis ** 2 }];
+}

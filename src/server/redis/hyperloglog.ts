@@ -1,0 +1,199 @@
+// HyperLogLog sketches as the strings that Redis stores, so that GET and SET move them between the
+// two servers. A string is a header of 16 bytes and 16,384 registers, dense or sparse:
+//
+//   "HYLL" | 0 = dense, 1 = sparse | 3 unused | last count (u64; top bit set = outdated)
+//
+// Dense registers have 6 bits each, least significant first. Sparse ones are runs:
+//
+//   00nnnnnn           n + 1 zeros
+//   01nnnnnn nnnnnnnn  n + 1 zeros
+//   1vvvvvnn           n + 1 registers with the value v + 1
+
+import { utf8 } from "../../base/bytes.js";
+import { murmur64 } from "./murmur.js";
+import { CommandError } from "./words.js";
+
+const indexBits = 14;
+const registerCount = 2 ** indexBits;
+/** Bits of a hash that are left for the run of zeros. */
+const rankBits = 64 - indexBits;
+const seed = 0xadc8_3b19;
+
+const magic = utf8("HYLL");
+const headBytes = 16;
+const [encodingAt, countAt, outdatedAt] = [4, 8, 15];
+const [dense, sparse] = [0, 1];
+const denseBytes = headBytes + (registerCount * 6) / 8;
+/** Redis' default for `hll-sparse-max-bytes`. */
+const sparseBytesMax = 3000;
+const sparseValueMax = 32;
+
+const noSketch = "WRONGTYPE Key is not a valid HyperLogLog string value.";
+const corrupted = "INVALIDOBJ Corrupted HLL object detected";
+
+export class Sketch {
+  readonly #registers = new Uint8Array(registerCount);
+  /** A sketch that was dense stays so. */
+  #isDense = false;
+
+  /** Adds all that a stored sketch has seen. @throws {CommandError} when the string is none */
+  merge(value: Uint8Array): void {
+    checkHead(value);
+    if (value[encodingAt] === sparse) {
+      this.#mergeSparse(value);
+      return;
+    }
+    this.#isDense = true;
+    const registers = this.#registers;
+    for (let index = 0, at = headBytes; index < registerCount; at += 3) {
+      let bits = (value[at] ?? 0) | ((value[at + 1] ?? 0) << 8) | ((value[at + 2] ?? 0) << 16);
+      for (const end = index + 4; index < end; index++, bits >>>= 6) {
+        if ((bits & 63) > (registers[index] ?? 0)) registers[index] = bits & 63;
+      }
+    }
+  }
+
+  #mergeSparse(value: Uint8Array): void {
+    const registers = this.#registers;
+    let [index, at] = [0, headBytes];
+    while (at < value.length && index < registerCount) {
+      const code = value[at++] ?? 0;
+      if (code < 0x40) index += code + 1;
+      else if (code < 0x80) index += (((code & 0x3f) << 8) | (value[at++] ?? 0)) + 1;
+      else {
+        const rank = ((code >> 2) & 0x1f) + 1;
+        for (const end = index + (code & 3) + 1; index < end; index++) {
+          if (rank > (registers[index] ?? rank)) registers[index] = rank;
+        }
+      }
+    }
+    if (index !== registerCount || at !== value.length) throw new CommandError(corrupted);
+  }
+
+  /** Returns whether the sketch has changed. */
+  add(element: Uint8Array): boolean {
+    const { index, rank } = registerOf(element);
+    if (rank <= (this.#registers[index] ?? 0)) return false;
+    this.#registers[index] = rank;
+    return true;
+  }
+
+  /** The improved estimator of Ertl, "New cardinality estimation algorithms for HyperLogLog". */
+  count(): number {
+    const histogram = new Uint16Array(64);
+    for (let index = 0; index < registerCount; index++) {
+      const rank = this.#registers[index] ?? 0;
+      histogram[rank] = (histogram[rank] ?? 0) + 1;
+    }
+    const share = (rank: number): number => (histogram[rank] ?? 0) / registerCount;
+    let sum = registerCount * tau(1 - share(rankBits + 1));
+    for (let rank = rankBits; rank >= 1; rank--) sum = (sum + (histogram[rank] ?? 0)) / 2;
+    sum += registerCount * sigma(share(0));
+    const estimate = registerCount ** 2 / (2 * Math.LN2) / sum;
+    return Math.min(Math.round(estimate), Number.MAX_SAFE_INTEGER);
+  }
+
+  encode(): Uint8Array {
+    const value = (this.#isDense ? undefined : this.#sparse()) ?? this.#dense();
+    value.set(magic);
+    value[outdatedAt] = 0x80;
+    return value;
+  }
+
+  /** Undefined = the registers do not fit that form. */
+  #sparse(): Uint8Array | undefined {
+    const registers = this.#registers;
+    const value = new Uint8Array(sparseBytesMax);
+    value[encodingAt] = sparse;
+    let at = headBytes;
+    for (let index = 0; index < registerCount; ) {
+      const rank = registers[index] ?? 0;
+      if (rank > sparseValueMax || at + 2 > sparseBytesMax) return undefined;
+      const end = rank === 0 ? registerCount : Math.min(index + 4, registerCount);
+      let more = 0;
+      while (++index < end && registers[index] === rank) more++;
+      if (rank > 0) value[at++] = 0x80 | ((rank - 1) << 2) | more;
+      else if (more < 0x40) value[at++] = more;
+      else {
+        value[at++] = 0x40 | (more >> 8);
+        value[at++] = more & 0xff;
+      }
+    }
+    return value.slice(0, at);
+  }
+
+  #dense(): Uint8Array {
+    const value = new Uint8Array(denseBytes);
+    for (let index = 0, at = headBytes; index < registerCount; ) {
+      let bits = 0;
+      for (let shift = 0; shift < 24; shift += 6) bits |= (this.#registers[index++] ?? 0) << shift;
+      for (let shift = 0; shift < 24; shift += 8) value[at++] = bits >> shift;
+    }
+    return value;
+  }
+}
+
+/**
+ * Whether a stored sketch would surely stay as it is. In a large one most elements change nothing,
+ * and this tells so without decoding it.
+ * @throws {CommandError} when the string is no sketch
+ */
+export function hasSeen(value: Uint8Array, elements: readonly Uint8Array[]): boolean {
+  checkHead(value);
+  if (value[encodingAt] !== dense) return false;
+  return elements.every((element) => {
+    const { index, rank } = registerOf(element);
+    const at = headBytes + ((index * 6) >> 3);
+    const bits = (value[at] ?? 0) | ((value[at + 1] ?? 0) << 8);
+    return rank <= ((bits >> ((index * 6) & 7)) & 63);
+  });
+}
+
+/** The count that Redis has left in a sketch, if it still holds. */
+export function storedCount(value: Uint8Array): bigint | undefined {
+  checkHead(value);
+  if ((value[outdatedAt] ?? 0) >= 0x80) return undefined;
+  return new DataView(value.buffer, value.byteOffset).getBigUint64(countAt, true);
+}
+
+function checkHead(value: Uint8Array): void {
+  const encoding = value[encodingAt];
+  const fits = encoding === dense ? value.length === denseBytes : encoding === sparse;
+  if (fits && value.length >= headBytes && magic.every((byte, at) => value[at] === byte)) return;
+  throw new CommandError(noSketch);
+}
+
+/** The low bits of the hash choose the register; the rank counts the zeros above them, plus one. */
+function registerOf(element: Uint8Array): { readonly index: number; readonly rank: number } {
+  const { high, low } = murmur64(element, seed);
+  const rest = low >>> indexBits;
+  const zeros = rest === 0 ? 32 - indexBits + trailingZeros(high) : trailingZeros(rest);
+  return { index: low & (registerCount - 1), rank: zeros + 1 };
+}
+
+function trailingZeros(bits: number): number {
+  return bits === 0 ? 32 : 31 - Math.clz32(bits & -bits);
+}
+
+/** The correction for registers that are 0. */
+function sigma(share: number): number {
+  if (share === 1) return Number.POSITIVE_INFINITY;
+  let [sum, power] = [share, share];
+  for (let weight = 1; ; weight *= 2) {
+    power *= power;
+    if (sum + power * weight === sum) return sum;
+    sum += power * weight;
+  }
+}
+
+/** The correction for registers that have their greatest value. */
+function tau(share: number): number {
+  if (share === 0 || share === 1) return 0;
+  let [sum, root] = [1 - share, share];
+  for (let weight = 0.5; ; weight /= 2) {
+    root = Math.sqrt(root);
+    const term = (1 - root) ** 2 * weight;
+    if (sum - term === sum) return sum / 3;
+    sum -= term;
+  }
+}

@@ -1,0 +1,145 @@
+// A hash in which fields expire. Beside the values it has two trees: the deadlines by field, and
+// the fields by deadline. Reads may not change anything, so they only skip the fields that are due;
+// every write removes some of them.
+
+import { emptyBytes } from "../../../base/bytes.js";
+import { bytesOf, textOf } from "../words.js";
+import type { PageTree } from "./page-tree.js";
+import { PagedHash } from "./paged-collections.js";
+import { bytesOfScore, scoreIn, scoreOrder, scoreOrderBytes } from "./score-bytes.js";
+import type { Trees } from "./trees.js";
+
+export type Deadline = {
+  /** Whole milliseconds of shard time, which decides: it never goes back, whoever leads. */
+  readonly at: number;
+  /** The same in milliseconds since 1970, as the client gave it and wants it back. */
+  readonly wall: number;
+};
+
+/** Due fields that a write removes beyond as many as it has given deadlines. */
+const removedPerWrite = 32;
+
+export class ExpiringHash extends PagedHash {
+  readonly #byField: PageTree;
+  readonly #byDeadline: PageTree;
+  readonly #now: number;
+  #deadlinesAdded = 0;
+
+  /** @param now shard time */
+  constructor(trees: Trees, now: number) {
+    super(trees);
+    this.#byField = trees.at(1);
+    this.#byDeadline = trees.at(2);
+    this.#now = now;
+  }
+
+  override get size(): number {
+    return this.tree.size - this.#dueCount();
+  }
+
+  get places(): number {
+    return this.tree.size;
+  }
+
+  /** When the next field expires; undefined = none does. */
+  get nextDeadline(): number | undefined {
+    return this.#deadlineAt(this.#dueCount());
+  }
+
+  /** When no field is left; undefined = some stay. */
+  get lastDeadline(): number | undefined {
+    const { size } = this.#byDeadline;
+    return size === this.tree.size ? this.#deadlineAt(size - 1) : undefined;
+  }
+
+  deadlineOf(field: string): Deadline | undefined {
+    const spot = this.#byField.seek(bytesOf(field));
+    if (!spot.isFound) return undefined;
+    const { value } = this.#byField.at(spot);
+    return { at: scoreIn(value), wall: scoreIn(value.subarray(scoreOrderBytes)) };
+  }
+
+  /** Changes the deadline of a field that is there; undefined = it has none from now on. */
+  setDeadline(field: string, deadline: Deadline | undefined): void {
+    const key = bytesOf(field);
+    const spot = this.#byField.seek(key);
+    if (spot.isFound) {
+      const before = scoreOrder(scoreIn(this.#byField.at(spot).value), key);
+      this.#byDeadline.removeFrom(this.#byDeadline.seek(before), 1);
+    }
+    if (deadline === undefined) {
+      if (spot.isFound) this.#byField.removeFrom(spot, 1);
+      return;
+    }
+    const value = Buffer.concat([bytesOfScore(deadline.at), bytesOfScore(deadline.wall)]);
+    if (spot.isFound) this.#byField.replace(spot, value);
+    else this.#byField.insert(spot, key, value);
+    const order = scoreOrder(deadline.at, key);
+    this.#byDeadline.insert(this.#byDeadline.seek(order), order, emptyBytes);
+    this.#deadlinesAdded++;
+  }
+
+  override has(field: string): boolean {
+    return super.has(field) && !this.#isDue(field);
+  }
+
+  override get(field: string): Uint8Array | undefined {
+    return this.#isDue(field) ? undefined : super.get(field);
+  }
+
+  override set(field: string, value: Uint8Array): void {
+    this.setDeadline(field, undefined);
+    super.set(field, value);
+  }
+
+  override update(field: string, value: Uint8Array): void {
+    if (this.#isDue(field)) this.setDeadline(field, undefined);
+    super.set(field, value);
+  }
+
+  override delete(field: string): boolean {
+    const isDue = this.#isDue(field);
+    this.setDeadline(field, undefined);
+    return super.delete(field) && !isDue;
+  }
+
+  /** Both trees are in the order of the fields, so one pass over each finds those that are due. */
+  override *from(place: number, count: number): Generator<readonly [string, Uint8Array]> {
+    if (this.#dueCount() === 0) {
+      yield* super.from(place, count);
+      return;
+    }
+    const [first] = this.tree.entries(place, 1);
+    const start = this.#byField.seek(first?.key ?? emptyBytes).place;
+    const deadlines = this.#byField.entries(start, count);
+    let next = deadlines.next();
+    for (const entry of super.from(place, count)) {
+      if (next.done === true || textOf(next.value.key) !== entry[0]) yield entry;
+      else {
+        if (scoreIn(next.value.value) > this.#now) yield entry;
+        next = deadlines.next();
+      }
+    }
+  }
+
+  /** Removes some fields that are due. They leave faster than writes can add others. */
+  removeDue(): void {
+    const count = Math.min(this.#dueCount(), removedPerWrite + this.#deadlinesAdded);
+    const entries = this.#byDeadline.entries(0, count);
+    const fields = Array.from(entries, ({ key }) => textOf(key.subarray(scoreOrderBytes)));
+    for (const field of fields) this.delete(field);
+  }
+
+  #isDue(field: string): boolean {
+    return (this.deadlineOf(field)?.at ?? Number.POSITIVE_INFINITY) <= this.#now;
+  }
+
+  #dueCount(): number {
+    return this.#byDeadline.seek(scoreOrder(Math.floor(this.#now) + 1, emptyBytes)).place;
+  }
+
+  #deadlineAt(place: number): number | undefined {
+    const [entry] = this.#byDeadline.entries(place, 1);
+    return entry && scoreIn(entry.key, true);
+  }
+}

@@ -1,0 +1,54 @@
+// What one step may do. Its node serves nobody else meanwhile, so commands count the elements that
+// they read or change beyond those that the request names.
+
+import { CacheError } from "../../model/cache-error.js";
+import { type Elements, placeCount } from "./collection-access.js";
+
+/** Elements that each command has for free: many small commands cost what their requests cost. */
+const freeElements = 128;
+
+export class Work {
+  /** The namespace's `max_step_elements`. */
+  readonly max: number;
+  #spent = 0;
+  /** What the present command has spent. */
+  #own = 0;
+
+  constructor(max: number) {
+    this.max = max;
+  }
+
+  /** Call it when a command has run. */
+  ran(): void {
+    if (this.#own > freeElements) this.#spent += this.#own;
+    this.#own = 0;
+  }
+
+  /**
+   * Counts elements before they are read or changed.
+   * @param instead how to do it in several steps
+   * @throws {CacheError} when they are too many. The whole step then has no effect: a transaction
+   * must not delete a list that it could not read.
+   */
+  spend(elements: number, instead = "SCAN it in parts"): void {
+    this.#own += elements;
+    if (this.#own <= freeElements || this.#spent + this.#own <= this.max) return;
+    const text = `ERR this takes more than ${this.max} elements at once, and has had no effect`;
+    const setting = "raise max_step_elements of the namespace";
+    throw new CacheError("INVALID_ARGUMENT", `${text}: ${instead}, or ${setting}`);
+  }
+
+  /** All elements of a collection; see {@link spend}. */
+  all<E>(elements: Elements<E>, instead?: string): Iterable<E> {
+    this.spend(placeCount(elements), instead);
+    return elements.from(0, placeCount(elements));
+  }
+
+  /** Counts elements one by one, for commands that may stop early; see {@link spend}. */
+  *each<E>(elements: Iterable<E>, instead: string): Generator<E> {
+    for (const element of elements) {
+      this.spend(1, instead);
+      yield element;
+    }
+  }
+}
