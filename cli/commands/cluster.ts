@@ -18,14 +18,14 @@ export function addCluster(program: Command, register: RegisterVerb): void {
   const get = cluster.command("get").description("all settings, or the value of one");
   register(get.argument("[setting]", clusterSettingNames.join(", ")), async (context, call) => {
     const [name] = call.args;
-    const found = await settingsOf(context);
-    if (name === undefined) return show(context, found);
-    const record: Readonly<Record<string, unknown>> = settingsRecord(found);
+    const view = await settingsOf(context);
+    if (name === undefined) return show(context, view);
+    const record: Readonly<Record<string, unknown>> = settingsRecord(view);
     if (!Object.hasOwn(record, name)) {
-      const known = clusterSettingNames.join(", ");
-      throw new UsageError(`unknown setting "${name}"; known are ${known}`);
+      const names = clusterSettingNames.join(", ");
+      throw new UsageError(`unknown setting "${name}"; known are ${names}`);
     }
-    const value = settingTexts(found).find(([setting]) => setting === name)?.[1] ?? "";
+    const value = settingTexts(view).find(([setting]) => setting === name)?.[1] ?? "";
     return context.emit({ [name]: record[name] }, () => String(value));
   });
   addSet(cluster, register);
@@ -100,18 +100,18 @@ function settingsOf(context: Context): Promise<ClusterSettingsView> {
   return context.ask("for the settings", (admin, how) => admin.cluster(how));
 }
 
-function show(context: Context, found: ClusterSettingsView): ExitCode {
-  return context.emit(clusterRecord(found), () => {
-    const next = upgradeText(found);
-    const version = next === undefined ? `${found.version}` : `${found.version}; ${next}`;
-    return facts([["version", version], ...settingTexts(found)]);
+function show(context: Context, view: ClusterSettingsView): ExitCode {
+  return context.emit(clusterRecord(view), () => {
+    const next = upgradeText(view);
+    const version = next === undefined ? `${view.version}` : `${view.version}; ${next}`;
+    return facts([["version", version], ...settingTexts(view)]);
   });
 }
 
 /** The settings as documented for `--output json`. */
-function clusterRecord(found: ClusterSettingsView) {
-  const { version, nextVersion, nextVersionWaitsFor, regions } = found;
-  const all = settingsRecord(found);
+function clusterRecord(view: ClusterSettingsView) {
+  const { version, nextVersion, nextVersionWaitsFor, regions } = view;
+  const all = settingsRecord(view);
   const { lease, copies, auto_upgrade, auto_voters, auto_balance, auto_split, return_wait } = all;
   const automatic = { auto_upgrade, auto_voters, auto_balance, auto_split };
   const general = { lease, copies, ...automatic, return_wait };
@@ -120,13 +120,13 @@ function clusterRecord(found: ClusterSettingsView) {
   return { version, nextVersion, nextVersionWaitsFor, settings };
 }
 
-function settingsRecord({ regions, ...found }: ClusterSettingsView) {
-  const { leaseMs, copies, autoUpgrade, autoVoters, returnWaitMs } = found;
+function settingsRecord({ regions, ...view }: ClusterSettingsView) {
+  const { leaseMs, copies, autoUpgrade, autoVoters, returnWaitMs } = view;
   const settings = { lease: leaseMs, copies, auto_upgrade: autoUpgrade, auto_voters: autoVoters };
   return {
     ...settings,
-    auto_balance: found.autoBalance,
-    auto_split: found.autoSplit,
+    auto_balance: view.autoBalance,
+    auto_split: view.autoSplit,
     return_wait: returnWaitMs,
     home: regions?.home ?? null,
     survive: regions?.survive ?? null,
@@ -138,15 +138,15 @@ function settingsRecord({ regions, ...found }: ClusterSettingsView) {
   };
 }
 
-function settingTexts({ regions, ...found }: ClusterSettingsView): [string, string][] {
-  const { leaseMs, copies, autoUpgrade, autoVoters, returnWaitMs } = found;
+function settingTexts({ regions, ...view }: ClusterSettingsView): [string, string][] {
+  const { leaseMs, copies, autoUpgrade, autoVoters, returnWaitMs } = view;
   const general: [string, string][] = [
     ["lease", durationText(leaseMs)],
     ["copies", `${copies}`],
     ["auto_upgrade", autoUpgrade ? "on" : "off"],
     ["auto_voters", autoVoters ? "on" : "off"],
-    ["auto_balance", found.autoBalance ? "on" : "off"],
-    ["auto_split", found.autoSplit ? "on" : "off"],
+    ["auto_balance", view.autoBalance ? "on" : "off"],
+    ["auto_split", view.autoSplit ? "on" : "off"],
     ["return_wait", durationText(returnWaitMs)],
   ];
   return regions === null ? general : [...general, ...regionTexts(regions)];

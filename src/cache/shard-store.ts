@@ -143,19 +143,19 @@ export class CacheShardStore implements ShardStore {
     const namespace = this.#state.namespace(id);
     if (namespace === undefined) return "miss";
     const item = this.#state.find(namespace, key);
-    const found = staleness(this.#state, namespace, item, now);
-    if (found === "miss" || (found === "stale" && !takesStale)) return "miss";
+    const freshness = staleness(this.#state, namespace, item, now);
+    if (freshness === "miss" || (freshness === "stale" && !takesStale)) return "miss";
     namespace.counts.misses--;
-    namespace.counts[found]++;
+    namespace.counts[freshness]++;
     namespace.order.hit(item);
     this.#state.items.noteRead(item);
     // A stale value is loaded again, so it stays a miss for the curve.
-    if (found === "negative") {
+    if (freshness === "negative") {
       namespace.sampler?.uncount(false);
       namespace.sampler?.read(namespace, this.#state.items.keyHash(item), item, now);
     }
     this.#fill(out, item);
-    return found;
+    return freshness;
   }
 
   hasLeases(): boolean {
@@ -311,9 +311,9 @@ export class CacheShardStore implements ShardStore {
   takeBack(hash: number): boolean {
     const aside = this.#aside;
     if (aside === undefined) return false;
-    const found: Handle[] = [];
-    aside.range(hash, found, 1);
-    const [item] = found;
+    const handles: Handle[] = [];
+    aside.range(hash, handles, 1);
+    const [item] = handles;
     if (item === undefined || aside.items.computeHash(item) !== hash) return false;
     // Only a namespace that is used here can own items.
     if (this.#state.namespace(aside.ownerOf(item).id) === undefined) return false;

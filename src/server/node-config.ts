@@ -269,8 +269,8 @@ function fieldsOf(content: Readonly<Record<string, unknown>>, path: string): Map
     const kind = Object.hasOwn(fileFields, name) ? fileFields[name] : undefined;
     const origin = `${path}: ${name}`;
     if (kind === undefined) {
-      const known = Object.keys(fileFields).join(", ");
-      throw new UsageError(`${path}: unknown field "${name}"; known are ${known}`);
+      const names = Object.keys(fileFields).join(", ");
+      throw new UsageError(`${path}: unknown field "${name}"; known are ${names}`);
     }
     const text = fieldText(kind, value, origin);
     fields.set(name, fieldIn(dirname(path), name, { text, origin }));

@@ -85,8 +85,12 @@ export class LedShards {
 
   send(request: MutationRequest & { readonly key: Uint8Array }): void {
     const shard = this.#shardOf(request.key);
-    const found = shard.store.evaluate(request, { now: this.#time, last: sequence(shard.last) });
-    if (found.kind === "apply") for (const record of found.records) this.#log(shard, record);
+    const evaluation = shard.store.evaluate(request, {
+      now: this.#time,
+      last: sequence(shard.last),
+    });
+    if (evaluation.kind === "apply")
+      for (const record of evaluation.records) this.#log(shard, record);
     if (!this.engine.isCrowded) return;
     for (const one of this.shards) {
       for (const record of one.store.overflow(100_000)) this.#log(one, record);

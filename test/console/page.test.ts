@@ -170,9 +170,9 @@ describe.skipIf(noBrowser !== undefined)("the console's page", () => {
     const [first, second] = [new SimulatedSource(3, 16), new SimulatedSource(3, 16)];
     const [from, to] = [await serve(first), await serve(second)];
     Object.assign(second, { self: "n2" });
-    const known = [from, to].map(({ url }) => ({ address: "", httpAddress: url.slice(7) }));
+    const addresses = [from, to].map(({ url }) => ({ address: "", httpAddress: url.slice(7) }));
     for (const source of [first, second]) {
-      source.nodes = () => known as never;
+      source.nodes = () => addresses as never;
       source.nodeViews[0] = { ...source.nodeViews[0], url: from.url } as never;
       source.nodeViews[1] = { ...source.nodeViews[1], url: to.url } as never;
     }

@@ -224,9 +224,9 @@ class Hosts implements Cluster {
   }
 
   #at(node: number): { machine: Machine; program: Program } {
-    const found = this.#running.get(node);
-    if (found === undefined) throw new Error(`${this.#nameOf(node)} does not run`);
-    return found;
+    const running = this.#running.get(node);
+    if (running === undefined) throw new Error(`${this.#nameOf(node)} does not run`);
+    return running;
   }
 }
 

@@ -13,9 +13,9 @@ export async function untilNothing(
 ): Promise<void> {
   const deadline = performance.now() + patienceMs;
   for (;;) {
-    const found = await obstacle();
-    if (found === undefined) return;
-    if (performance.now() > deadline) throw new Error(`${what}: ${found.trim()}`);
+    const reason = await obstacle();
+    if (reason === undefined) return;
+    if (performance.now() > deadline) throw new Error(`${what}: ${reason.trim()}`);
     await delay(2000);
   }
 }

@@ -63,13 +63,13 @@ function findNodes(
   judge: (node: ts.Node, source: ts.SourceFile) => string | undefined,
 ): Finding[] {
   const source = parse(file);
-  const found: Finding[] = [];
+  const findings: Finding[] = [];
   visit(source, (node) => {
     const message = judge(node, source);
     if (message === undefined) return;
-    found.push({ rule, at: `${file.path}:${lineOf(source, node.getStart())}`, message });
+    findings.push({ rule, at: `${file.path}:${lineOf(source, node.getStart())}`, message });
   });
-  return found;
+  return findings;
 }
 
 /** A file opens with a comment that says what it holds and why it is separate. */
@@ -103,9 +103,9 @@ export const fileName: Rule = (file) => {
 
 /** Only the folders of the floors below src/, and no loose file beside them. */
 export const knownFolder: Rule = (file) => {
-  const known = Object.values(floors).flat();
+  const folders = Object.values(floors).flat();
   const loose = file.path === "src/core-globals.d.ts";
-  if (!file.path.startsWith("src/") || loose || isBelow(file, known)) return [];
+  if (!file.path.startsWith("src/") || loose || isBelow(file, folders)) return [];
   return [{ rule: "known-folder", at: file.path, message: "not a folder of the architecture" }];
 };
 

@@ -275,26 +275,26 @@ it("a report on memory shows keys only to readers, and namespaces only to who se
 
 describe("every gRPC method", () => {
   it("has a rule, and a row on the page", () => {
-    const known = Object.values(doors).flat().map(pathOf);
-    expect([...methods.keys()].filter((path) => !known.includes(path))).toEqual([]);
-    expect(known.filter((path) => accessRuleOf(path) === undefined)).toEqual([]);
+    const listed = Object.values(doors).flat().map(pathOf);
+    expect([...methods.keys()].filter((path) => !listed.includes(path))).toEqual([]);
+    expect(listed.filter((path) => accessRuleOf(path) === undefined)).toEqual([]);
   });
 
   it.each(documented())("lets only the right callers through: $door", async ({ door, allowed }) => {
     const paths = (doors[door] ?? []).map(pathOf).filter((path) => methods.has(path));
     expect(paths.length).toBeGreaterThan(0);
-    const found: string[] = [];
+    const results: string[] = [];
     for (const [name, { column, shown }] of callers) {
       const client = clientAs(secure.node.address, secure.authority.ca, shown);
       for (const path of paths) {
         const method = methods.get(path);
         if (method === undefined) continue;
         const isThrough = await passes(client, method);
-        if (isThrough !== allowed[column]) found.push(`${path} by ${name}: ${isThrough}`);
+        if (isThrough !== allowed[column]) results.push(`${path} by ${name}: ${isThrough}`);
       }
       client.close();
     }
-    expect(found).toEqual([]);
+    expect(results).toEqual([]);
   });
 });
 

@@ -89,6 +89,6 @@ export const directedScenarios: readonly Directed[] = [
 export function directedOf(name: string): Directed {
   const directed = directedScenarios.find((one) => one.name === name);
   if (directed !== undefined) return directed;
-  const known = directedScenarios.map((one) => one.name).join(", ");
-  throw new Error(`there is no directed scenario "${name}"; there are: ${known}`);
+  const names = directedScenarios.map((one) => one.name).join(", ");
+  throw new Error(`there is no directed scenario "${name}"; there are: ${names}`);
 }

@@ -59,11 +59,11 @@ function splitOf(stage: Stage, { shard }: Cast): SplitOperation | undefined {
 /** Demands that earlier acknowledged values are there, in whichever shard has them now. */
 function demandAll(stage: Stage, { upper, lower, values }: Halves): void {
   for (const [at, key] of [upper, lower].entries()) {
-    const found = stage.get(key);
+    const answer = stage.get(key);
     stage.demand(
-      found === values[at],
+      answer === values[at],
       "I10",
-      `${key} is ${found} after a split, not ${values[at]}`,
+      `${key} is ${answer} after a split, not ${values[at]}`,
     );
   }
 }
@@ -237,12 +237,12 @@ const carriesAll: Directed = {
     );
     stage.demand(shards[0] !== shards[1], "I12", "both halves are in one shard");
     for (const { key, value } of loose) {
-      const found = stage.get(key, { namespace: "loose" });
-      stage.demand(found === value, "I20", `${key} is ${found} after a split, not ${value}`);
+      const answer = stage.get(key, { namespace: "loose" });
+      stage.demand(answer === value, "I20", `${key} is ${answer} after a split, not ${value}`);
     }
     for (const key of red) {
-      const found = stage.get(key, { namespace: "tagged" });
-      stage.demand(found === undefined, "I23", `${key} is back after a split: ${found}`);
+      const answer = stage.get(key, { namespace: "tagged" });
+      stage.demand(answer === undefined, "I23", `${key} is back after a split: ${answer}`);
     }
     const again = call(stage, cast.primary, request);
     const versions = [first, again].map((attempt) =>
@@ -351,8 +351,8 @@ const invalidates: Directed = {
     stage.eventually("the end of an invalidation", () => asked.done);
     stage.demand(asked.operation.ending === "ok", "I22", "an invalidation failed during a split");
     for (const key of red) {
-      const found = stage.get(key, { namespace: "tagged" });
-      stage.demand(found === undefined, "I23", `${key} outlived its invalidation: ${found}`);
+      const answer = stage.get(key, { namespace: "tagged" });
+      stage.demand(answer === undefined, "I23", `${key} outlived its invalidation: ${answer}`);
     }
   },
 };
@@ -436,8 +436,8 @@ const byItself: Directed = {
     });
     stage.eventually("a split", () => stage.cluster.shardCount > knobs.shards);
     for (const { key, value } of values) {
-      const found = stage.get(key);
-      stage.demand(found === value, "I10", `${key} is ${found} after a split, not ${value}`);
+      const answer = stage.get(key);
+      stage.demand(answer === value, "I10", `${key} is ${answer} after a split, not ${value}`);
     }
   },
 };

@@ -149,7 +149,7 @@ export class RuleTrials {
    * an order with few requests joins again and again.
    */
   introduce(hash: number, bytes: number, frequency: number): void {
-    for (let known = this.#sketch.estimate(hash); known < frequency; known++) {
+    for (let estimate = this.#sketch.estimate(hash); estimate < frequency; estimate++) {
       this.#sketch.add(hash);
     }
     for (const shadow of this.#shadows) shadow.seed(hash, bytes);

@@ -53,15 +53,15 @@ export class ShadowCache<Order extends EvictionOrder = SegmentedOrder> implement
 
   /** Handles a request for a key with an item of this size. Returns whether the key was there. */
   request(hash: number, bytes: number, capacity: number, keysMax = this.#keysMax): boolean {
-    const found = this.find(hash);
-    if (found !== none) {
-      const grown = bytes - this.bytes(found);
+    const entry = this.find(hash);
+    if (entry !== none) {
+      const grown = bytes - this.bytes(entry);
       if (grown !== 0) {
-        this.order.grew(found, grown);
-        this.#sizes[found] = bytes;
+        this.order.grew(entry, grown);
+        this.#sizes[entry] = bytes;
         this.#bytes += grown;
       }
-      this.order.hit(found);
+      this.order.hit(entry);
       return true;
     }
     this.#makeRoom(capacity - bytes, Math.min(keysMax, this.#keysMax));
@@ -87,8 +87,8 @@ export class ShadowCache<Order extends EvictionOrder = SegmentedOrder> implement
 
   /** The key's item was removed from the real cache, but not evicted. */
   forget(hash: number): void {
-    const found = this.find(hash);
-    if (found !== none) this.#drop(found, false);
+    const entry = this.find(hash);
+    if (entry !== none) this.#drop(entry, false);
   }
 
   /** Removes all keys for which `stays` is false. */

@@ -102,8 +102,8 @@ export function applyBeginDrain(draft: Draft, command: BeginDrain): CommandResul
   if ((isAway && node.leftAt === undefined) || node.state === "GONE") {
     return refused(draft, "CONFLICT", `${node.id} is ${node.state}`);
   }
-  const known = drainOf(draft.underWay, node.id);
-  if (known !== undefined) return done(draft, known.id);
+  const existing = drainOf(draft.underWay, node.id);
+  if (existing !== undefined) return done(draft, existing.id);
   const others = [...draft.nodes.values()].filter(
     ({ id, state }) => id !== node.id && state === "ACTIVE",
   );

@@ -241,8 +241,8 @@ class Board {
    */
   #candidates(kind: "copy" | "role", from: NodeRecord, to: NodeRecord): Candidates {
     const name = `${kind} ${from.id} ${to.id}`;
-    const known = this.#ranked.get(name);
-    if (known !== undefined) return known;
+    const cached = this.#ranked.get(name);
+    if (cached !== undefined) return cached;
     const ranked: { readonly shard: Shard; readonly rank: number }[] = [];
     for (const shard of this.#movableOf(from.id)) {
       const rank = kind === "copy" ? this.#rank(shard, from, to) : this.#roleRank(shard, from, to);
@@ -270,10 +270,10 @@ class Board {
 
   /** The rank of a shard's copy on that node: lower is better, undefined = impossible. */
   #rank(shard: Shard, from: NodeRecord, to: NodeRecord): number | undefined {
-    const place = this.#placements[shard.id];
-    if (place === undefined || place.holders.includes(to.id)) return undefined;
-    const others = place.holders.filter((node) => node !== from.id);
-    if (this.#spread([...others, to.id]) < this.#spread(place.holders)) return undefined;
+    const placement = this.#placements[shard.id];
+    if (placement === undefined || placement.holders.includes(to.id)) return undefined;
+    const others = placement.holders.filter((node) => node !== from.id);
+    if (this.#spread([...others, to.id]) < this.#spread(placement.holders)) return undefined;
     return this.#ringRank(shard.id, to.id);
   }
 
@@ -311,17 +311,17 @@ class Board {
     from: NodeRecord,
     to: NodeRecord,
   ): PlannedMove | undefined {
-    const place = this.#placements[shard.id];
+    const placement = this.#placements[shard.id];
     const member = copiesOf(shard).find(({ node }) => node === from.id);
-    if (place === undefined || member === undefined) return undefined;
-    for (const node of place.holders) this.#movableOf(node).delete(shard);
+    if (placement === undefined || member === undefined) return undefined;
+    for (const node of placement.holders) this.#movableOf(node).delete(shard);
     if (what === "copy") {
-      place.holders = [...place.holders.filter((node) => node !== from.id), to.id];
+      placement.holders = [...placement.holders.filter((node) => node !== from.id), to.id];
       this.#count("copy", from.id, -1);
       this.#count("copy", to.id, 1);
     }
-    if (place.primary === from.id) {
-      place.primary = to.id;
+    if (placement.primary === from.id) {
+      placement.primary = to.id;
       this.#count("role", from.id, -1);
       this.#count("role", to.id, 1);
     }

@@ -132,9 +132,9 @@ export class ClusterAdmin {
   /** Raises the cluster version by one, unless a node does not support the next one. */
   upgrade(reason: string, options: ChangeTerms, respond: (changed: Changed) => void): void {
     const { self, upgrade, state } = this.#node;
-    const known = rememberedOf(state, options.requestId);
-    if (known !== undefined) {
-      respond(known);
+    const remembered = rememberedOf(state, options.requestId);
+    if (remembered !== undefined) {
+      respond(remembered);
       return;
     }
     const next = upgrade.next();

@@ -48,10 +48,11 @@ export class PacedWork<Result> {
   /** Answers with a recent result, or that of the work. OVERLOADED after too many questions. */
   run(question: string, work: Steps<Result>, respond: (result: Result | CacheError) => void): void {
     this.expire();
-    const known = this.#jobs.get(question);
-    if (known?.done !== undefined) respond(known.done.result);
-    else if (known !== undefined && known.waiters.length < waitersMax) known.waiters.push(respond);
-    else if (known !== undefined || this.#creditMs <= 0 || !this.#makeRoom()) {
+    const existing = this.#jobs.get(question);
+    if (existing?.done !== undefined) respond(existing.done.result);
+    else if (existing !== undefined && existing.waiters.length < waitersMax)
+      existing.waiters.push(respond);
+    else if (existing !== undefined || this.#creditMs <= 0 || !this.#makeRoom()) {
       const text = "the memory was looked at too often just now; ask again in a few minutes";
       respond(new CacheError("OVERLOADED", text));
     } else {
