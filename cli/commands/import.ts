@@ -129,7 +129,7 @@ async function followUntilEnd(context: Context, importer: Importer): Promise<Exi
         const status = statuses.find((one) => one.namespace === namespace);
         const text = status ? linesOf(status).join("\n  ") : `${namespace}: waits for its turn`;
         const last = shown.get(namespace) ?? { text: "", at: 0 };
-        const isNews = last.text.replace(/\d+/g, "") !== text.replace(/\d+/g, "");
+        const isNews = gistOf(last.text) !== gistOf(text);
         if (!isNews && (last.text === text || performance.now() - last.at < repeatMs)) continue;
         shown.set(namespace, { text, at: performance.now() });
         context.note(text);
@@ -144,6 +144,11 @@ async function followUntilEnd(context: Context, importer: Importer): Promise<Exi
       ? "the import is finished"
       : "the import goes on, and needs an importer: before the switch requests fail without one",
   );
+}
+
+/** Without what changes all the time: numbers, and the examples behind a colon. */
+function gistOf(text: string): string {
+  return text.replace(/\d+|(?<=\n.*): .*/g, "");
 }
 
 function linesOf(status: ImportStatus): string[] {

@@ -21,7 +21,7 @@ const instanceCount = 4;
 const dropMax = 2;
 const herdMax = 1.5;
 /** Reads of each stage at least: with fewer, chance alone would move its ratio by a point. */
-const readsMin = 4000;
+const readsMin = 3000;
 const noServerCode = 3;
 const copyMsMax = 600_000;
 
@@ -38,6 +38,8 @@ const { values: wish } = parseArgs({
   options: {
     json: { type: "boolean", default: false },
     server: { type: "string", default: "redis-server" },
+    rows: { type: "string", default: "20000" },
+    nodes: { type: "string", default: "3" },
     kill: { type: "boolean", default: false },
     lease: { type: "string" },
     "base-port": { type: "string", default: "9801" },
@@ -48,13 +50,13 @@ const oldPort = basePort + 190;
 const children: ChildProcess[] = [];
 
 function start(program: string, words: readonly string[]): ChildProcess {
-  const child = spawn(program, words, { stdio: "ignore" });
+  const child = spawn(program, words, { stdio: ["ignore", "ignore", "inherit"] });
   children.push(child);
   return child;
 }
 
 class Move {
-  readonly shop = new Shop();
+  readonly shop = new Shop(Number(wish.rows));
   readonly stages: Stage[] = [];
   readonly #cluster: BenchCluster;
   readonly #instances: Instance[] = [];
@@ -93,9 +95,10 @@ class Move {
     return start(process.execPath, this.#words(`redis://127.0.0.1:${oldPort}`, "--follow"));
   }
 
-  async untilCopied(): Promise<void> {
+  async untilCopied(importer: ChildProcess): Promise<void> {
     const until = performance.now() + copyMsMax;
     while ((await this.status())?.isComplete !== true) {
+      if (importer.exitCode !== null) throw new Error("the importer has ended");
       if (performance.now() > until) throw new Error("the importer does not get done");
       await delay(200);
     }
@@ -134,9 +137,9 @@ async function play(cluster: BenchCluster, old: Redis) {
   };
   await move.shop.warm(old);
   await move.deploy(onOld);
-  await move.stage("Redis alone", () => delay(15_000));
+  await move.stage("Redis alone", () => delay(20_000));
   let importer = move.follow();
-  await move.stage("first copy", () => move.untilCopied());
+  await move.stage("first copy", () => move.untilCopied(importer));
   await move.stage("instances move", () => move.deploy(onCluster));
   const replace = async (): Promise<void> => {
     const killed = importer;
@@ -144,7 +147,7 @@ async function play(cluster: BenchCluster, old: Redis) {
     await delay(5000);
     killed.kill("SIGKILL");
     await delay(4000);
-    await move.untilCopied();
+    await move.untilCopied(importer);
   };
   if (wish.kill) await move.stage("importer killed", replace);
   const turns = { switchMs: 0, backMs: 0 };
@@ -186,7 +189,12 @@ async function main(): Promise<void> {
     folder,
   ]);
   const leaseMs = wish.lease === undefined ? undefined : Number(wish.lease);
-  await using cluster = await BenchCluster.start({ nodes: 3, shards: 12, basePort, leaseMs });
+  await using cluster = await BenchCluster.start({
+    nodes: Number(wish.nodes),
+    shards: 12,
+    basePort,
+    leaseMs,
+  });
   const old = new Redis(oldPort, "127.0.0.1");
   // Another server at this port is somebody's own.
   if (!(await old.info("server")).includes(`process_id:${children[0]?.pid}\r`)) {

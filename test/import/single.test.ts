@@ -46,6 +46,30 @@ describe.skipIf(!hasRedis)("a single import (needs redis-server 7 or newer)", ()
     }
   });
 
+  it.each(oldPrograms.filter(({ major }) => major >= 8))(
+    "reads the fields that expire in a file of $name",
+    async ({ program }) => {
+      await using old = await OldRedis.start([], program);
+      const client = old.client();
+      // A long value makes the hash a table.
+      for (const [key, value] of [
+        ["packed", "short"],
+        ["table", "long".repeat(100)],
+      ] as const) {
+        await client.hset(key, "lasts", value, "hour", 1, "day", 2);
+        await client.call("HEXPIRE", key, 3600, "FIELDS", 1, "hour");
+        await client.call("HEXPIRE", key, 86_400, "FIELDS", 1, "day");
+      }
+      using file = new RdbFile(await saved(old));
+      const read = Array.from(file.keys(), ({ parts }) => {
+        const [fields = [], ...lives] = [...parts];
+        const hours = lives.map(([, ms, , , field]) => `${field} ${Math.round(Number(ms) / 36e5)}`);
+        return [fields.length, ...hours.sort()];
+      });
+      expect(read).toEqual([0, 1].map(() => [7, "day 24", "hour 1"]));
+    },
+  );
+
   it("keeps what the cluster has unless told otherwise, and drops what has expired", async () => {
     await using old = await OldRedis.start();
     const [theirs, ours] = [old.client(), door.client()];

@@ -59,6 +59,7 @@ const boardConfig = {
 };
 /** Milliseconds after which a silent importer is replaced. Requests wait longer than that. */
 const claimMs = 3000;
+const claimTriesMax = 3;
 /** Milliseconds for which a wish counts unless its operator repeats it. */
 const wishMs = 5000;
 
@@ -84,12 +85,16 @@ export class Board {
   async claim(status: ImportStatus): Promise<number | undefined> {
     const key = `status:${status.namespace}`;
     const items = this.#items<ImportStatus>();
-    const present = await items.lookup(key);
-    if (present.status === "HIT" && present.value.importer !== status.importer) return undefined;
-    const condition =
-      present.status === "HIT" ? { ifVersion: present.version } : { ifAbsent: true };
-    const { stored, version } = await items.set(key, status, { ttl: claimMs, ...condition });
-    return stored ? version : undefined;
+    // A refused write may only mean that the claim has expired, or that an earlier one came late.
+    for (let tries = 0; tries < claimTriesMax; tries++) {
+      const present = await items.lookup(key);
+      const isHeld = present.status === "HIT";
+      if (isHeld && present.value.importer !== status.importer) return undefined;
+      const condition = isHeld ? { ifVersion: present.version } : { ifAbsent: true };
+      const { stored, version } = await items.set(key, status, { ttl: claimMs, ...condition });
+      if (stored) return version;
+    }
+    throw new CacheError("CONFLICT", "the cluster is too slow to keep the importer's claim");
   }
 
   /** Lets the next importer begin at once. */

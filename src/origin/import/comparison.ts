@@ -12,8 +12,8 @@ export type Sides = { readonly from: RedisServer; readonly to: RedisServer };
 
 /** Larger keys are not compared. */
 const elementsMax = 10_000;
-/** Milliseconds by which the ends of two lives may differ. */
-const expiryMsMax = 5000;
+/** Milliseconds by which a copy may live longer: it, and the questions, took their time. */
+const expiryMsMax = 60_000;
 /** Words of an element, by the command that adds it in any order. */
 const unordered: Readonly<Record<string, number>> = { HSET: 2, ZADD: 2, SADD: 1 };
 

@@ -14,8 +14,11 @@ import type { RedisServer } from "./redis-server.js";
 export type CopierOptions = {
   readonly from: RedisServer;
   readonly to: RedisServer;
-  /** Whether each pass also removes the keys that `from` lacks. Otherwise only `prune` does. */
-  readonly prunes: boolean;
+  /**
+   * Whether `to` is the cluster, which nobody needs before a pass has ended. A pass then comes
+   * before changes, and also removes the keys that `from` lacks. Otherwise only `prune` does that.
+   */
+  readonly isForward: boolean;
   /** Hears of every key that has changed; undefined = any may have. */
   readonly onChange?: (key: Uint8Array | undefined) => void;
 };
@@ -28,6 +31,8 @@ const skippedMax = 10_000;
 /** Milliseconds in which the changes of one key become one copy. */
 const turnMs = 20;
 const checkMs = 1000;
+/** Milliseconds for which a failure is shown. */
+const troubleMs = 6000;
 /** A key whose copy takes longer than this many milliseconds rests five times as long. */
 const slowMs = 250;
 
@@ -36,8 +41,6 @@ export class Copier {
   readonly skipped = new Map<string, string>();
   /** Keys that the present or last pass has seen. */
   scanned = 0;
-  /** Why it cannot go on, while that is so. */
-  trouble: string | undefined;
   /** Why the server tells of no changes; undefined = it does. */
   deafness: string | undefined;
   /** Whether `to` may still have keys that were deleted unheard. */
@@ -52,6 +55,7 @@ export class Copier {
   #doubts = 1;
   #covered = 0;
   #drains = 0;
+  #failure: { readonly reason: string; readonly at: number } | undefined;
 
   constructor(options: CopierOptions) {
     this.#options = options;
@@ -60,6 +64,12 @@ export class Copier {
   /** Whether a pass has covered everything that was not heard. */
   get isComplete(): boolean {
     return this.#covered === this.#doubts;
+  }
+
+  /** Why something has just failed. */
+  get trouble(): string | undefined {
+    const { reason, at = 0 } = this.#failure ?? {};
+    return performance.now() - at < troubleMs ? reason : undefined;
   }
 
   /** Changed keys that are not copied yet. */
@@ -169,6 +179,11 @@ export class Copier {
     if (doubts === this.#doubts) this.mayKeepDeleted = false;
   }
 
+  #failed(reason: string): string {
+    this.#failure = { reason, at: performance.now() };
+    return reason;
+  }
+
   async #repeat(pauseMs: number, work: () => Promise<void> | void): Promise<void> {
     const { signal } = this.#end;
     while (!signal.aborted) {
@@ -176,7 +191,7 @@ export class Copier {
         await work();
         await delay(pauseMs, undefined, { signal });
       } catch (error) {
-        this.trouble = messageOf(error);
+        this.#failed(messageOf(error));
         await delay(checkMs, undefined, { signal }).catch(() => undefined);
       }
     }
@@ -189,9 +204,8 @@ export class Copier {
       if (from.isCluster) await from.discover();
       if (this.#watch === undefined && this.deafness === undefined) await this.#beginWatch();
       await this.heard();
-      if (this.pending === 0) this.trouble = undefined;
     } catch (error) {
-      this.trouble = messageOf(error);
+      this.#failed(messageOf(error));
       if (this.#watch === undefined) this.doubt();
     }
   }
@@ -220,7 +234,7 @@ export class Copier {
       await this.#copySoon(textOf(key));
       this.scanned++;
     });
-    if (this.#options.prunes) await this.prune();
+    if (this.#options.isForward) await this.prune();
     this.#covered = doubts;
   }
 
@@ -241,6 +255,9 @@ export class Copier {
   }
 
   async #copyChanged(): Promise<void> {
+    // Keys that change all the time would hold the pass up.
+    const mayWait = this.#options.isForward && this.#changed.size < changedMax / 2;
+    if (mayWait && !this.isComplete) return;
     const now = performance.now();
     for (const [name, until] of this.#restsUntil) if (until <= now) this.#restsUntil.delete(name);
     let left = this.#changed.size;
@@ -260,8 +277,7 @@ export class Copier {
       () => undefined,
       (error: unknown) => {
         this.#changed.add(name);
-        this.trouble = `${shownKey(Buffer.from(name, "latin1"))}: ${messageOf(error)}`;
-        return this.trouble;
+        return this.#failed(`${shownKey(Buffer.from(name, "latin1"))}: ${messageOf(error)}`);
       },
     );
     const ended = copying.then((trouble) => {

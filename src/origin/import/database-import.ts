@@ -290,7 +290,7 @@ export class DatabaseImport {
       if (phase === "following") this.relay.items.changed(key);
     };
     // If the cluster loses its items, the old server keeps them until an operator goes back.
-    return new Copier({ ...this.#sides(phase), prunes: phase === "following", onChange });
+    return new Copier({ ...this.#sides(phase), isForward: phase === "following", onChange });
   }
 
   async #itemCount(): Promise<number> {

@@ -38,7 +38,7 @@ export async function readKey(
   server: RedisServer,
   key: Uint8Array,
 ): Promise<KeyContent | undefined> {
-  // Counted from before the question, a copy never outlives its original.
+  // Counted from before the question, the end of its life is never too late.
   const askedAt = Date.now();
   const [type, ttlMs] = (
     await server.run(key, [

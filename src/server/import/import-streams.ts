@@ -67,7 +67,10 @@ export class ImportStreams {
     }
     if (!this.#calls.has(call)) return;
     const isImporter = opening.term > 0;
-    const visitor = { caller, bound: undefined, isBrief: false, namespace, isImporter };
+    // An importer sends nothing for a key before the last reply, and transactions in a row would
+    // each cost it a round trip to the copies.
+    const terms = { bound: undefined, isBrief: false, isUnordered: true };
+    const visitor = { caller, namespace, isImporter, ...terms };
     call.write({});
     if (this.#backend.redis.open(wireOf(call), "import", visitor) === undefined) {
       throw new CacheError("OVERLOADED", "this node has too many clients of Redis");

@@ -107,6 +107,7 @@ export class Session implements Client, Holder {
   followedBytes = 0;
   readonly isBrief: boolean;
   readonly isImporter: boolean;
+  readonly #isOrdered: boolean;
   readonly #options: SharedParts;
   readonly #socket: Wire;
   #bound: ClientBound | undefined;
@@ -155,6 +156,7 @@ export class Session implements Client, Holder {
     this.address = `${socket.remoteAddress}:${socket.remotePort}`;
     this.namespace = visitor?.namespace ?? services.databases.namespaceOf(0) ?? "";
     this.isImporter = visitor?.isImporter ?? false;
+    this.#isOrdered = visitor?.isUnordered !== true;
     this.isBrief = visitor?.isBrief ?? false;
     this.caller = visitor?.caller ?? callerOn(socket, guard);
     this.#parser.isTrusted = this.caller !== undefined;
@@ -438,7 +440,7 @@ export class Session implements Client, Holder {
 
   /** Runs a command of this node. False = earlier requests have to end first. */
   #serve(command: Extract<Command, { serve: unknown }>, words: Words): boolean {
-    if (!this.#busy.isEmpty && command.group !== "connection") return false;
+    if (this.#isOrdered && !this.#busy.isEmpty && command.group !== "connection") return false;
     let reply: Reply | undefined | Promise<Reply>;
     try {
       reply = command.serve(this, words);
@@ -458,7 +460,7 @@ export class Session implements Client, Holder {
       this.#await(reply, () => undefined);
       return true;
     }
-    this.#isBlocked = true;
+    this.#isBlocked = this.#isOrdered;
     this.#await(reply, () => {
       this.#isBlocked = false;
       this.#kept = keptBytes(this, this.#queuedBytes);
@@ -471,7 +473,7 @@ export class Session implements Client, Holder {
     const keys = keysOf(command, words);
     const slots = keys.map(this.services.data.options.slots.slotsOf(this.namespace));
     const isWrite = command.writes === true;
-    if (slots.some((slot) => this.#busy.holdsUp(slot, isWrite))) return false;
+    if (this.#isOrdered && slots.some((slot) => this.#busy.holdsUp(slot, isWrite))) return false;
     const { servesHere, writesInWait, imports } = this.services.data.options;
     // A request of many slots takes several turns, even if all of them are here, and so does the
     // first one of a database, and one that the old server of an import answers.
@@ -588,7 +590,7 @@ export class Session implements Client, Holder {
     // What it compares with its next transaction must be the latest value. What it keeps, it keeps
     // until the primary's news.
     const isPrimarys = this.watched.length > 0 || this.isExecuting || this.tracker !== undefined;
-    if (isPrimarys) return "linearizable";
+    if (isPrimarys || this.isImporter) return "linearizable";
     if (this.services.keyspace.isReadNearby(this.namespace)) return undefined;
     return this.readsCopies ? "any" : "linearizable";
   }

@@ -32,6 +32,8 @@ export type Visitor = {
   readonly namespace?: string;
   /** Whether it reaches the cluster's own items while the old Redis of an import decides. */
   readonly isImporter?: boolean;
+  /** Whether its requests and transactions may overtake each other. Replies keep their order. */
+  readonly isUnordered?: boolean;
 };
 
 /** Milliseconds that a client has to take its last replies, and then to hang up. */

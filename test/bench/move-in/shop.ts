@@ -16,8 +16,6 @@ export type Tally = {
   wrong: number;
 };
 
-/** Rows that exist; those with low numbers are read most. */
-const rowCount = 20_000;
 /** Of all requests. The rest counts, and reads and changes profiles. */
 const readShare = 0.75;
 const changeShare = 0.03;
@@ -25,8 +23,10 @@ const counterCount = 20;
 const profileCount = 200;
 const loadMs = 2;
 /** Pause of each caller between two requests, so that the load is the same on either side. */
-const thinkMs = 10;
-const callersPerInstance = 4;
+const thinkMs = 200;
+const callersPerInstance = 24;
+
+type Caller = { readonly redis: Redis; readonly cache: CacheClient | undefined };
 
 export class Shop {
   readonly tally: Tally = { reads: 0, hits: 0, loads: 0, writes: 0, errors: 0, wrong: 0 };
@@ -34,8 +34,8 @@ export class Shop {
   readonly findings: string[] = [];
   /** Milliseconds of the slowest request since somebody has reset it. */
   slowestMs = 0;
-  /** The database: the version of each row. */
-  readonly #rows = new Uint32Array(rowCount);
+  /** The database: the version of each row. Those with low numbers are read most. */
+  readonly #rows: Uint32Array;
   /** The least that a reader may get for a key. */
   readonly #floors = new Map<string, number>();
   /** The greatest that a counter may have: its increments, answered or not. */
@@ -46,10 +46,14 @@ export class Shop {
    */
   readonly #busy = new Map<string, number>();
 
+  constructor(rowCount: number) {
+    this.#rows = new Uint32Array(rowCount);
+  }
+
   /** Fills the cache as after a long time: a row is missing if it was last changed, not read. */
   async warm(redis: Redis): Promise<void> {
     const all = redis.pipeline();
-    for (let row = 0; row < rowCount; row++) {
+    for (let row = 0; row < this.#rows.length; row++) {
       const isMissing = Math.random() < changeShare / (readShare + changeShare);
       if (!isMissing) all.set(`row:${row}`, rowText(0), "EX", 3600);
     }
@@ -57,15 +61,15 @@ export class Shop {
   }
 
   /** One request of a random kind. Never rejects. */
-  async serve(instance: Instance): Promise<void> {
+  async serve(caller: Caller): Promise<void> {
     const choice = Math.random();
-    const row = Math.floor(rowCount * Math.random() ** 3);
+    const row = Math.floor(this.#rows.length * Math.random() ** 3);
     const begunAt = performance.now();
     try {
-      if (choice < readShare) await this.#read(instance, row);
-      else if (choice < readShare + changeShare) await this.#change(instance, row);
-      else if (choice < 0.88) await this.#count(instance.redis, `count:${row % counterCount}`);
-      else await this.#profile(instance.redis, `profile:${row % profileCount}`, choice < 0.92);
+      if (choice < readShare) await this.#read(caller, row);
+      else if (choice < readShare + changeShare) await this.#change(caller, row);
+      else if (choice < 0.88) await this.#count(caller.redis, `count:${row % counterCount}`);
+      else await this.#profile(caller.redis, `profile:${row % profileCount}`, choice < 0.92);
     } catch (error) {
       if (this.tally.errors++ < 5) this.findings.push(`error: ${error}`);
     }
@@ -81,7 +85,7 @@ export class Shop {
     }
   }
 
-  async #read({ redis, cache }: Instance, row: number): Promise<void> {
+  async #read({ redis, cache }: Caller, row: number): Promise<void> {
     const key = `row:${row}`;
     const floor = this.#floors.get(key) ?? 0;
     let isHit = true;
@@ -109,7 +113,7 @@ export class Shop {
     }
   }
 
-  async #change({ redis }: Instance, row: number): Promise<void> {
+  async #change({ redis }: Caller, row: number): Promise<void> {
     const key = `row:${row}`;
     await this.#alone(key, async () => {
       const version = (this.#rows[row] ?? 0) + 1;
@@ -173,18 +177,20 @@ function rowText(version: number): string {
 /** Where an instance finds its cache. With `endpoints` it reads rows by the SDK. */
 export type Address = { readonly port: number; readonly endpoints?: readonly string[] };
 
-/** One process of the shop. */
+/** One process of the shop. Each of its callers has a connection of its own. */
 export class Instance {
-  readonly redis: Redis;
-  readonly cache: CacheClient | undefined;
+  readonly #cache: CacheClient | undefined;
   readonly #callers: Promise<unknown>;
   #isStopped = false;
 
   private constructor(shop: Shop, port: number, cache: CacheClient | undefined) {
-    this.redis = new Redis(port, "127.0.0.1");
-    this.cache = cache;
+    this.#cache = cache;
     const call = async (): Promise<void> => {
-      while (!this.#isStopped) await Promise.all([shop.serve(this), delay(thinkMs)]);
+      const redis = new Redis(port, "127.0.0.1");
+      while (!this.#isStopped) {
+        await Promise.all([shop.serve({ redis, cache }), delay(2 * thinkMs * Math.random())]);
+      }
+      redis.disconnect();
     };
     this.#callers = Promise.all(Array.from({ length: callersPerInstance }, call));
   }
@@ -196,7 +202,6 @@ export class Instance {
   async stop(): Promise<void> {
     this.#isStopped = true;
     await this.#callers;
-    this.redis.disconnect();
-    await this.cache?.close();
+    await this.#cache?.close();
   }
 }
