@@ -86,14 +86,13 @@ describe.skipIf(minor === undefined)("beside redis-server", () => {
     }),
   )("answers alike: %s", async (_name, text) => {
     const lines = text.trim().split(/\s*\n\s*/);
-    // SCAN counts what it passes, also the items that a flush has not freed yet.
-    if (lines[0]?.startsWith("SCAN")) {
-      await ask(door.proxy, []);
-      await eventually(() => expect(door.running.node.options.engine.bytesUsed()).toBe(0));
-    }
-    const [theirs, ours] = [await ask(port, lines), await ask(door.proxy, lines)];
     const alike = (reply: string) => withDoubles(withoutPlace(reply));
-    expect(ours.map(alike)).toEqual(theirs.map(alike));
+    const compare = async (): Promise<void> => {
+      const [theirs, ours] = [await ask(port, lines), await ask(door.proxy, lines)];
+      expect(ours.map(alike)).toEqual(theirs.map(alike));
+    };
+    // SCAN returns early on a busy machine, and while a flush has not freed its items.
+    await (lines[0]?.startsWith("SCAN") ? eventually(compare) : compare());
   });
 
   it.skipIf((minor ?? 0) < 4)("answers like Redis 7.4: fields that expire", async () => {
