@@ -427,12 +427,12 @@ export class ShardState {
       namespace.isSuspect = isCrowded && !namespace.budget.isCommon;
       return namespace.isSuspect;
     });
-    const found = [...this.#suspects];
+    const suspects = [...this.#suspects];
     for (const budget of crowded) {
       const namespace = this.namespaces.get(budget.namespace);
-      if (namespace?.budget === budget && namespace.isCrowded()) found.push(namespace);
+      if (namespace?.budget === budget && namespace.isCrowded()) suspects.push(namespace);
     }
-    return found;
+    return suspects;
   }
 
   /** Removes everything. The items' memory is freed gradually. */

@@ -28,7 +28,7 @@ async function waiting(count: number): Promise<void> {
 async function waitBehind(others: number, served: string[], name: string): Promise<void> {
   const client = door.client();
   client.blpop("{q}", 0).then(
-    (found) => served.push(`${name} ${found?.[1]}`),
+    (reply) => served.push(`${name} ${reply?.[1]}`),
     () => undefined,
   );
   await waiting(others + 1);
@@ -52,14 +52,14 @@ it("gives nothing to clients that have left, or whose wait was ended", async () 
   const id = await ended.client("ID");
   const failed = ended.brpop("q", 0).catch((error: Error) => error.message);
   await waiting(2);
-  const found = last.brpop("q", 0);
+  const reply = last.brpop("q", 0);
   await waiting(3);
   gone.disconnect();
   expect(await redis.call("CLIENT", "UNBLOCK", String(id), "ERROR")).toBe(1);
   expect(await failed).toContain("UNBLOCKED");
   await waiting(1);
   await redis.lpush("q", "x");
-  expect(await found).toEqual(["q", "x"]);
+  expect(await reply).toEqual(["q", "x"]);
 });
 
 it("never waits in a script, as in Redis 7.4", async () => {
@@ -84,10 +84,10 @@ it("passes an element on through several lists, and waits on for another type", 
 it("lets a client wait for members of sorted sets, and for some time only", async () => {
   const client = door.client();
   expect(await client.bzpopmin("z", 0.05)).toBeNull();
-  const found = client.bzpopmax("z", 0);
+  const reply = client.bzpopmax("z", 0);
   await waiting(1);
   await redis.zadd("z", 1, "a", 2, "b");
-  expect(await found).toEqual(["z", "b", "2"]);
+  expect(await reply).toEqual(["z", "b", "2"]);
   expect(await client.zrange("z", 0, -1)).toEqual(["a"]);
 });
 

@@ -264,15 +264,15 @@ class StepView implements StepItems {
 
   /** The changes of the pages that belong to written items. */
   pageChanges(): WrittenChange[] {
-    const found: WrittenChange[] = [];
+    const written: WrittenChange[] = [];
     for (const { change, pages } of this.#drafts.values()) {
       if (change !== "set" || pages === undefined) continue;
       for (const one of pages.changes()) {
-        found.push(one);
+        written.push(one);
         this.#count(sizeOf(one.change));
       }
     }
-    return found;
+    return written;
   }
 
   /** Counts bytes that the step writes. */
@@ -303,8 +303,8 @@ class StepView implements StepItems {
 
   #draftOf(key: Uint8Array): Draft {
     const id = byteText(key);
-    const known = this.#drafts.get(id);
-    if (known !== undefined) return known;
+    const existing = this.#drafts.get(id);
+    if (existing !== undefined) return existing;
     const refusal = checkKey(key);
     if (refusal !== undefined) throw new CacheError(refusal.code, refusal.message);
     if (slotOf(key) !== this.#slot) {

@@ -164,9 +164,9 @@ export class Data {
     const slotOfKey = this.options.slots.slotsOf(client.namespace);
     for (const at of places) {
       const slot = slotOfKey(words[at] ?? emptyBytes);
-      const known = bySlot.get(slot);
-      if (known === undefined) bySlot.set(slot, [at]);
-      else known.push(at);
+      const existing = bySlot.get(slot);
+      if (existing === undefined) bySlot.set(slot, [at]);
+      else existing.push(at);
     }
     const isRead = command.writes !== true;
     // Only primaries know who waits.

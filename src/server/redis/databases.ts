@@ -96,8 +96,8 @@ export class Databases {
 
   /** Makes the namespace of an unused database. Resolves with whether it is there. */
   begin(namespace: string): Promise<boolean> {
-    const known = this.#beginning.get(namespace);
-    if (known !== undefined) return known;
+    const pending = this.#beginning.get(namespace);
+    if (pending !== undefined) return pending;
     const begun = this.#create(namespace).finally(() => this.#beginning.delete(namespace));
     this.#beginning.set(namespace, begun);
     return begun;

@@ -91,8 +91,8 @@ export class Keyspace {
     });
     if (answer instanceof CacheError) return answer;
     const isAny = kind === undefined || answer.isOfType === true;
-    const found = answer.found.filter(({ head }) => isAny || kindOf(head) === kind);
-    return { cursor: answer.cursor, keys: found.map(({ key }) => key) };
+    const entries = answer.found.filter(({ head }) => isAny || kindOf(head) === kind);
+    return { cursor: answer.cursor, keys: entries.map(({ key }) => key) };
   }
 
   /** All keys that fit. */

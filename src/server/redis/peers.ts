@@ -96,7 +96,7 @@ export class Peers {
   readonly #silent = new Set<NodeId>();
   #askedAt: Instant = longAgo;
   /** A map of whose nodes all have told their address. */
-  #known: ShardMap | undefined;
+  #lastMap: ShardMap | undefined;
 
   constructor(options: PeersOptions) {
     this.#options = options;
@@ -135,11 +135,11 @@ export class Peers {
   tick(now: Instant): void {
     for (const node of this.#addresses.keys()) this.#isMissed(node);
     const map = this.#options.map();
-    const isSettled = map === this.#known && this.#silent.size === 0;
+    const isSettled = map === this.#lastMap && this.#silent.size === 0;
     if (isSettled || now < this.#askedAt + roundMs) return;
     const unknown = [...new Set([...this.#unknown(), ...this.#silent])];
     if (unknown.length === 0) {
-      this.#known = map;
+      this.#lastMap = map;
       return;
     }
     this.#askedAt = now;

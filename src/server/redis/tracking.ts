@@ -315,9 +315,9 @@ export class Tracking {
   #clear(tracker: Tracker): void {
     if (this.#clearing.size === 0) {
       queueMicrotask(() => {
-        const told = [...this.#clearing];
+        const recipients = [...this.#clearing];
         this.#clearing.clear();
-        for (const one of told) one.forget(null);
+        for (const one of recipients) one.forget(null);
       });
     }
     this.#clearing.add(tracker);

@@ -116,8 +116,8 @@ async function withLastIds(
     if (isError(answer)) return answer;
     const reply = encodedIn(answer) ?? emptyBytes;
     // The entry is a list that begins with its id.
-    const found = /^\*1\r\n\*2\r\n\$\d+\r\n(\d+-\d+)\r/.exec(textOf(reply.subarray(0, 64)));
-    fixed[from] = bytesOf(found?.[1] ?? "0-0");
+    const match = /^\*1\r\n\*2\r\n\$\d+\r\n(\d+-\d+)\r/.exec(textOf(reply.subarray(0, 64)));
+    fixed[from] = bytesOf(match?.[1] ?? "0-0");
   }
   return fixed;
 }

@@ -42,9 +42,9 @@ function pop(end: End): ItemCommand["run"] {
     const list = items.list(key);
     if (list.size === 0) return wanted === undefined ? null : { kind: "no-list" };
     items.work.spend(Math.min(count, list.size), parts);
-    const found = list.take(end, count);
-    if (found.length > 0) items.putList(key, list);
-    return wanted === undefined ? (found[0] ?? null) : found;
+    const elements = list.take(end, count);
+    if (elements.length > 0) items.putList(key, list);
+    return wanted === undefined ? (elements[0] ?? null) : elements;
   };
 }
 
@@ -68,9 +68,9 @@ function popFirst(items: Items, words: Words): Reply {
     const list = items.list(key);
     if (list.size === 0) continue;
     items.work.spend(Math.min(count, list.size), parts);
-    const found = list.take(from, count);
+    const elements = list.take(from, count);
     items.putList(key, list);
-    return [key, found];
+    return [key, elements];
   }
   return { kind: "no-list" };
 }

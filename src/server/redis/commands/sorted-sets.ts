@@ -192,9 +192,9 @@ function taken(items: Items, key: Uint8Array, wish: { isMost: boolean; most: num
   const taking = Math.min(wish.most, scores.size);
   items.work.spend(taking, "ask for fewer at a time");
   const part = { place: wish.isMost ? scores.size - taking : 0, count: taking };
-  const found = membersOf(scores, part, wish.isMost);
+  const entries = membersOf(scores, part, wish.isMost);
   take(items, key, scores, part);
-  return found;
+  return entries;
 }
 
 function rank(isReverse: boolean): ItemCommand["run"] {
@@ -218,9 +218,9 @@ function pop(isMost: boolean): ItemCommand["run"] {
     if (words.length > 3) throw new CommandError(syntaxError);
     const most = wanted === undefined ? 1 : Number(bigintOf(wanted, notPositive));
     if (most < 0) throw new CommandError(notPositive);
-    const found = taken(items, key, { isMost, most });
-    if (wanted !== undefined) return entriesReply(found, true);
-    return found.flatMap(([member, score]) => [bytesOf(member), double(score)]);
+    const entries = taken(items, key, { isMost, most });
+    if (wanted !== undefined) return entriesReply(entries, true);
+    return entries.flatMap(([member, score]) => [bytesOf(member), double(score)]);
   };
 }
 
@@ -236,9 +236,9 @@ function popFirst(items: Items, words: Words): Reply {
   const most = given === undefined ? 1 : Number(bigintOf(given, none));
   if (most < 1) throw new CommandError(none);
   for (const key of keys) {
-    const found = taken(items, key, { isMost, most });
-    if (found.length === 0) continue;
-    return [key, found.map(([member, score]) => [bytesOf(member), double(score)])];
+    const entries = taken(items, key, { isMost, most });
+    if (entries.length === 0) continue;
+    return [key, entries.map(([member, score]) => [bytesOf(member), double(score)])];
   }
   return { kind: "no-list" };
 }
@@ -328,8 +328,8 @@ export const sortedSetCommands = itemCommands("sorted-set", {
       run: (items, words) => {
         const wish = rangeWish(words, 2);
         const find = partOf(wish);
-        const found = returned(items, words[1] ?? none, find, wish.isReverse);
-        return entriesReply(found, wish.withScores);
+        const entries = returned(items, words[1] ?? none, find, wish.isReverse);
+        return entriesReply(entries, wish.withScores);
       },
     },
   ],
@@ -345,10 +345,10 @@ export const sortedSetCommands = itemCommands("sorted-set", {
         const scores = items.scores(from);
         const part = find(scores);
         items.work.spend(part.count, "store a part of them");
-        const found = membersOf(scores, part, false);
+        const entries = membersOf(scores, part, false);
         items.remove(to);
-        items.putScores(to, new SmallScores(found));
-        return found.length;
+        items.putScores(to, new SmallScores(entries));
+        return entries.length;
       },
     },
   ],

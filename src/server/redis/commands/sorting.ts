@@ -118,13 +118,13 @@ const sort =
       const from = Math.max(0, limit[0]);
       elements = elements.slice(from, limit[1] < 0 ? undefined : from + limit[1]);
     }
-    const found = elements.flatMap((one) =>
+    const values = elements.flatMap((one) =>
       get.length === 0 ? [bytesOf(one)] : get.map((pattern) => lookUp(items, pattern, one) ?? null),
     );
-    if (store === undefined) return found;
+    if (store === undefined) return values;
     items.demandSameSlot(key, store);
     items.remove(store);
-    const list = found.map((one) => one ?? none);
+    const list = values.map((one) => one ?? none);
     items.putList(store, new SmallList(list));
     return list.length;
   };

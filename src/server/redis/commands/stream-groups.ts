@@ -68,14 +68,14 @@ function pending(items: Items, words: Words): Reply {
     : [boundOf(first, true), boundOf(last, false)];
   const { groups, group } = opened(items, key, textOf(name));
   if (isSummary) return summary(groups, group);
-  const found: Reply[] = [];
+  const replies: Reply[] = [];
   for (const one of groups.pendingFrom(group.name, from)) {
-    if (one.id > to || found.length >= count) break;
+    if (one.id > to || replies.length >= count) break;
     if (consumer !== undefined && one.consumer !== textOf(consumer)) continue;
     const idle = idleOf(one, items);
-    if (idle >= minIdle) found.push([idText(one.id), latin(one.consumer), idle, one.times]);
+    if (idle >= minIdle) replies.push([idText(one.id), latin(one.consumer), idle, one.times]);
   }
-  return found;
+  return replies;
 }
 
 function latin(name: string): Uint8Array {
@@ -126,9 +126,9 @@ function claimOne(
   groups.settle(group.name, id);
   const times = claim.times ?? (present?.times ?? 0) + (isIdOnly ? 0 : 1);
   groups.putPending(group.name, { id, consumer: name, givenAt, times });
-  const known = groups.consumer(group.name, name);
+  const existing = groups.consumer(group.name, name);
   const own: Consumer = { name, seenAt: items.wall, activeAt: items.wall, pending: 1 };
-  groups.putConsumer(group.name, { ...own, pending: (known?.pending ?? 0) + 1 });
+  groups.putConsumer(group.name, { ...own, pending: (existing?.pending ?? 0) + 1 });
   return isIdOnly ? idText(id) : entryReply(entry);
 }
 

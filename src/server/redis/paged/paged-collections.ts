@@ -12,7 +12,7 @@ import type { Trees } from "./trees.js";
 class PagedNames {
   readonly trees: Trees;
   protected readonly tree: PageTree;
-  #found: { readonly name: string; readonly spot: PathSpot } | undefined;
+  #lastSought: { readonly name: string; readonly spot: PathSpot } | undefined;
 
   constructor(trees: Trees) {
     this.trees = trees;
@@ -30,15 +30,15 @@ class PagedNames {
   delete(name: string): boolean {
     const spot = this.find(name);
     if (spot.isFound) this.tree.removeFrom(spot, 1);
-    this.#found = undefined;
+    this.#lastSought = undefined;
     return spot.isFound;
   }
 
   /** Most commands look for a name before they change it, and need not look twice. */
   protected find(name: string): PathSpot {
-    if (this.#found?.name === name) return this.#found.spot;
+    if (this.#lastSought?.name === name) return this.#lastSought.spot;
     const spot = this.tree.seek(bytesOf(name));
-    this.#found = { name, spot };
+    this.#lastSought = { name, spot };
     return spot;
   }
 
@@ -46,7 +46,7 @@ class PagedNames {
     const spot = this.find(name);
     if (spot.isFound) this.tree.replace(spot, value);
     else this.tree.insert(spot, bytesOf(name), value);
-    this.#found = undefined;
+    this.#lastSought = undefined;
   }
 
   /** Whole pages, since the cursor names one: changes in between move entries to other places. */
@@ -124,9 +124,9 @@ export class PagedList implements List {
   take(end: End, count: number): Uint8Array[] {
     const wanted = Math.min(count, this.size);
     const place = end === "LEFT" ? 0 : this.size - wanted;
-    const found = [...this.from(place, wanted)];
+    const elements = [...this.from(place, wanted)];
     this.remove(place, wanted);
-    return end === "LEFT" ? found : found.reverse();
+    return end === "LEFT" ? elements : elements.reverse();
   }
 
   set(place: number, value: Uint8Array): void {
