@@ -3,16 +3,16 @@
 // bench:resp.
 
 import type { Reply } from "../../resp/reply.js";
-import type { Client, Command } from "./client.js";
+import type { Described } from "./command.js";
 import { bytesOf, textOf, type Words } from "./words.js";
 
 export type CommandCounts = { calls: number; us: number; rejected: number; failed: number };
 
 /** A command that runs. */
 export type Call = {
-  readonly command: Command;
+  readonly command: Described;
   readonly words: Words;
-  readonly client: Pick<Client, "address" | "name" | "namespace">;
+  readonly client: { readonly address: string; readonly name: string; readonly namespace: string };
   /** As `performance.now` has it. */
   readonly begunAt: number;
 };
@@ -80,7 +80,7 @@ export class CommandStats {
   }
 
   /** A request was refused before it could run. */
-  rejected(command: Command | undefined, reply: Reply): void {
+  rejected(command: Described | undefined, reply: Reply): void {
     if (command !== undefined) this.#countsOf(command.name).rejected++;
     this.#noteError(reply);
   }
@@ -121,14 +121,14 @@ function errorTextOf(reply: Reply): string | undefined {
 }
 
 /** With its subcommand. Unknown ones never run, so there are only so many names. */
-export function callName({ name, parts }: Command, [, second]: Words): string {
+export function callName({ name, parts }: Described, [, second]: Words): string {
   return parts === undefined || second === undefined
     ? name
     : `${name}|${textOf(second).toLowerCase()}`;
 }
 
 /** The words for the log: shortened copies, and none that may be a secret. */
-function keptOf({ name }: Command, words: Words): Words {
+function keptOf({ name }: Described, words: Words): Words {
   const isSecret = (at: number): boolean =>
     name === "config"
       ? at > 2 && /pass|auth/i.test(textOf(words[at - 1] ?? bytesOf("")))

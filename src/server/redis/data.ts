@@ -36,7 +36,6 @@ import type { Notifications } from "./notifications.js";
 import { decodeResult, encodeCall, type StepCall, type Watched } from "./steps.js";
 import { knowsOwnChanges, type Tracker, type Tracking } from "./tracking.js";
 import { crossSlot, textOf, type Words } from "./words.js";
-import type { WrittenShards } from "./written-shards.js";
 
 /** The parts of a client that matter here. */
 export type DataClient = {
@@ -51,7 +50,7 @@ export type DataClient = {
   /** What it has written and read; undefined = it reads at primaries only. */
   readonly past?: OwnPast;
   /** Hears of its writes, for WAIT. */
-  readonly written?: Pick<WrittenShards, "note">;
+  readonly written?: { note(namespace: string, at: { shard: number; sequence: number }): void };
   /** The mode of its reads outside transactions and scripts; absent = as the namespace says. */
   readonly readMode?: ReadMode | undefined;
   /** Whether it said that it wants to read copies: READONLY. */

@@ -2,7 +2,6 @@
 
 import { createHash } from "node:crypto";
 import { totalmem } from "node:os";
-import type { Client } from "./client.js";
 import { keysOf } from "./command.js";
 import type { CommandStats } from "./command-stats.js";
 import type { Databases } from "./databases.js";
@@ -11,6 +10,7 @@ import type { PubSub } from "./pubsub.js";
 import type { ScriptStore } from "./script-store.js";
 import type { Tracking } from "./tracking.js";
 import { redisVersion } from "./version.js";
+import type { Waits } from "./waiting.js";
 import { textOf } from "./words.js";
 
 export type NodeInfoOptions = {
@@ -249,7 +249,7 @@ export class NodeInfo {
 
 /** Counts the keys that clients wait for. */
 export function awaitedKeys(
-  clients: Iterable<Client>,
+  clients: Iterable<{ readonly namespace: string; readonly waits: Pick<Waits, "awaited"> }>,
 ): Pick<Facts, "awaitedKeys" | "awaitedStreams"> {
   const [all, ofGroups] = [new Set<string>(), new Set<string>()];
   for (const {

@@ -1,9 +1,11 @@
 // The settings of CONFIG GET and CONFIG SET. Those by which Redis tunes its memory, its log and its
 // timers are remembered, since tools and tests set them, but change nothing here.
 
+import type { Action } from "../../model/access.js";
 import { matchesGlob } from "../../model/glob.js";
-import type { Client } from "./client.js";
+import type { ErrorReply } from "../../resp/reply.js";
 import { errorOf } from "./data.js";
+import type { Databases } from "./databases.js";
 import { settingOfLetters, shownLetters } from "./key-events.js";
 import { bytesOf, CommandError } from "./words.js";
 
@@ -60,6 +62,13 @@ const aliases: Readonly<Record<string, string>> = {
   "lua-time-limit": "busy-reply-threshold",
   "zset-max-ziplist-entries": "zset-max-listpack-entries",
   "zset-max-ziplist-value": "zset-max-listpack-value",
+};
+
+/** What a setting needs to know of the client that reads or changes it. */
+type Client = {
+  readonly namespace: string;
+  readonly services: { readonly databases: Databases };
+  denial(action: Action, namespace: string): ErrorReply | undefined;
 };
 
 /** A setting that has an effect. */
