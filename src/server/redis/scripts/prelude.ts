@@ -2,11 +2,17 @@
 // since making it takes longer than most of them run. As in Redis, none can change it.
 
 /**
- * Lua code that is given libraries by name and `setSealed(table, isSealed)`. It returns a function
- * from `KEYS` and `ARGV` to the environment of the next script.
+ * Lua code that is given libraries by name, `setSealed(table, isSealed)` and `spendError()`. It
+ * returns a function from `KEYS` and `ARGV` to the environment of the next script.
  */
 export const prelude = `
-local libraries, setSealed = ...
+local libraries, setSealed, spendError = ...
+local function caught(isDone, ...)
+  if not isDone then spendError() end
+  return isDone, ...
+end
+local function counted(protected) return function(...) return caught(protected(...)) end end
+local pcall, xpcall = counted(pcall), counted(xpcall)
 local base = { assert = assert, error = error, ipairs = ipairs, next = next, pairs = pairs,
   pcall = pcall, rawequal = rawequal, rawget = rawget, rawset = rawset, rawlen = rawlen,
   select = select, getmetatable = getmetatable, setmetatable = setmetatable,

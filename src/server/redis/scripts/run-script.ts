@@ -7,7 +7,16 @@ import { redisVersion } from "../version.js";
 import { CommandError, type Words } from "../words.js";
 import { bitFunctions } from "./bit-library.js";
 import { type ScriptBudget, ScriptLimitError } from "./budget.js";
-import { failLua, type LuaState, lauxlib, limited, lua, lualib, setSealed } from "./interpreter.js";
+import {
+  failLua,
+  type LuaState,
+  lauxlib,
+  limited,
+  lua,
+  lualib,
+  setSealed,
+  spendSteps,
+} from "./interpreter.js";
 import { jsonFunctions, jsonNull, resetJson } from "./json.js";
 import { packFunctions } from "./message-pack.js";
 import { prelude } from "./prelude.js";
@@ -39,6 +48,9 @@ let run = noRun;
 const compiledMax = 256;
 const compiledBytesMax = 1024 * 1024;
 
+/** An error that a script catches takes as long as so many instructions. */
+const instructionsPerError = 50;
+
 /** A compiled script: its place in the table at index 2, and the bytes of its source. */
 type Compiled = { readonly place: number; readonly bytes: number };
 
@@ -63,7 +75,11 @@ class Interpreter {
       setSealed(at, 1, lua.lua_toboolean(at, 2));
       return 0;
     });
-    lua.lua_call(state, 2, 1);
+    lua.lua_pushjsfunction(state, () => {
+      spendSteps(instructionsPerError);
+      return 0;
+    });
+    lua.lua_call(state, 3, 1);
     lua.lua_newtable(state);
   }
 
