@@ -34,7 +34,7 @@ function founder() {
         done({ kind: "answered", answer: world.word }),
     },
     state: () => ({}),
-    found: { agreed: voters, gone: [] },
+    recovered: { agreed: voters, gone: [] },
     onFatal: () => undefined,
   } as unknown as ConstructorParameters<typeof FoundingDriver>[0]);
   return { driver, world, writes };
