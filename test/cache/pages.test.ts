@@ -5,7 +5,7 @@ import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import type { StepRequest } from "../../src/model/data-request.js";
 import { namespaceId, sequence, shardId, shardTime, slot } from "../../src/model/ids.js";
 import { isPageKey } from "../../src/model/page-key.js";
-import type { ItemCopy } from "../../src/model/shard-store.js";
+import { type ItemCopy, walkEnd } from "../../src/model/shard-store.js";
 import { slotOfText } from "../../src/model/slot.js";
 import { type LoneOptions, LoneShard } from "./lone-shard.js";
 import { deleteRequest, emptyResult, setRequest } from "./requests.js";
@@ -121,6 +121,35 @@ describe("pages", () => {
     expect(run(copy, "notes {k}a")).toBe(`${notes},more`);
     expect(pagesIn(copy)).toHaveLength(pagesIn(shard).length);
     expect(copy.store.digest(shardTime(copy.now))).toBe(shard.store.digest(shardTime(shard.now)));
+  });
+
+  it("are taken back by a copy that is filled anew, whether their item has changed or not", () => {
+    const shard = shardWith();
+    const keys = Array.from({ length: 8 }, (_, at) => `{k}${at}`);
+    const notes = keys.map((key) => fill(shard, key, 30));
+    const copy = shardWith();
+    for (const { record } of shard.records.slice(copy.records.length)) copy.log(record);
+    for (const key of keys.slice(4)) run(shard, `note more ${key}`);
+    expect(copy.store.setAside()).toBe(true);
+    copy.store.importTables(shard.store.exportTables());
+    copy.last = shard.last;
+    const kept = new Map(copy.store.aside(0, 1e6).items.map((one) => [one.hash, one.version]));
+    const isKnown = (hash: number, version: number) => kept.get(hash) === version;
+    for (let from = 0; from < walkEnd; ) {
+      const chunk = shard.store.walk(from, 100, { to: walkEnd, isKnown });
+      for (const item of chunk.items) copy.store.seed(item);
+      for (const hash of chunk.known) expect(copy.store.takeBack(hash)).toBe(true);
+      copy.store.sweep(sequence(copy.last), 1000);
+      from = chunk.to;
+    }
+    copy.store.complete(sequence(copy.last));
+    while (copy.engine.tidy());
+    copy.store.sweep(sequence(copy.last), 1000);
+    const expected = notes.map((all, at) => (at < 4 ? all : `${all},more`));
+    expect(keys.map((key) => run(copy, `notes ${key}`))).toEqual(expected);
+    expect(copy.store.walk(0, Number.POSITIVE_INFINITY).items).toHaveLength(
+      everything(shard).length,
+    );
   });
 
   it("go with their item when a shard is split, whoever asks first", () => {
