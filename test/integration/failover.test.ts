@@ -82,7 +82,15 @@ async function expectExplained(victim: Victim, since: number): Promise<void> {
   const { rows, losses } = await recordsAfter(since);
   const failovers = rows.filter((row) => row.kind === "failover" && row.from === victim.id);
   const moved = new Set(failovers.flatMap((row) => row.shards));
-  expect([...moved].sort((a, b) => a - b)).toEqual(victim.led);
+  // Primaries return to a node by themselves, perhaps just before the kill.
+  const led = new Set(victim.led);
+  for (const { kind, shards, from, to } of rows) {
+    for (const shard of kind === "hand-over" ? shards : []) {
+      if (from === victim.id) led.delete(shard);
+      if (to === victim.id) led.add(shard);
+    }
+  }
+  expect(moved).toEqual(led);
   for (const { to, reason } of failovers) {
     expect(to).toMatch(/^n[123]$/);
     expect(to).not.toBe(victim.id);
@@ -90,7 +98,7 @@ async function expectExplained(victim: Victim, since: number): Promise<void> {
   }
   expect(rows.some((row) => row.kind === "fence" && row.from === victim.id)).toBe(true);
   const listed = new Set(losses.filter((loss) => !loss.clean).map((loss) => loss.shard));
-  expect(victim.led.filter((shard) => !listed.has(shard))).toEqual([]);
+  expect([...led].filter((shard) => !listed.has(shard))).toEqual([]);
 }
 
 /** Every shard serves again although the victim is away. */
@@ -106,8 +114,8 @@ async function untilServing(victim: Victim): Promise<void> {
 const ledgers: LedgerLoad[] = [];
 
 async function killUnderLoad(kind: "most-primaries" | "leader"): Promise<void> {
+  const { appliedIndex } = await cluster.untilWhole();
   const victim = await pick(kind);
-  const { appliedIndex } = await cluster.client.admin.status();
   const items = cluster.client.namespace("ledger", { codec: text });
   const load = new LedgerLoad({ items, prefix: kind, keys });
   ledgers.push(load);

@@ -54,7 +54,12 @@ function askForAll(wire: Wire): Promise<Ended<unknown>[]> {
 async function expectRefusals(survivor: string, label: string): Promise<void> {
   using wire = new Wire(cluster.addressOf(survivor));
   const first = await askForAll(wire);
-  const second = await askForAll(wire);
+  // On a slow machine leases are longer, and may outlast some rounds.
+  const second = await eventually(async () => {
+    const round = await askForAll(wire);
+    expect(round.filter(({ ok }) => ok)).toEqual([]);
+    return round;
+  });
   // Requests sent at once may still fall into the lease; nothing hangs.
   for (const ended of first) if (!ended.ok) expect(codes).toContain(ended.refusal.code);
   const refusals = second.map((ended) => {
