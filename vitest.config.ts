@@ -54,7 +54,8 @@ export default defineConfig(({ mode }) => ({
     exclude: [...configDefaults.exclude, ...(mode === "short" ? longFiles : [])],
     pool: "forks",
     isolate: false,
-    maxWorkers: 2 * availableParallelism(),
+    // A long file's cluster fills a core by itself, and starved nodes fail over.
+    maxWorkers: (mode === "long" ? 1 : 2) * availableParallelism(),
     // The simulated world makes much garbage that dies young.
     execArgv: ["--max-semi-space-size=32"],
     sequence: { sequencer: WaitingFirst },

@@ -119,13 +119,18 @@ it("answers over one node's port for the keys of another that dies or restarts",
 
 it("serves those who wait in their order, after a failover and a hand-over", async () => {
   const proxyOf = (node: string) => new Redis(cluster.redisPort(node, "proxy"), "127.0.0.1");
-  const shards = (await cluster.client.admin.shards()).map(({ record }) => record);
+  // It has just returned, and gets its primaries back a few at a time.
+  const shards = await eventually(async () => {
+    const records = (await cluster.client.admin.shards()).map(({ record }) => record);
+    expect(records.filter(({ primary }) => primary?.node === "n2").length).toBeGreaterThan(10);
+    return records;
+  }, 200);
   const isAtN2 = (key: string): boolean => {
     const slot = slotOf(utf8(key));
     const home = shards.find(({ slots }) => slots.lo <= slot && slot <= slots.hi);
     return home?.primary?.node === "n2";
   };
-  const key = Array.from({ length: 100 }, (_, at) => `queue:${at}`).find(isAtN2) ?? "";
+  const key = Array.from({ length: 1000 }, (_, at) => `queue:${at}`).find(isAtN2) ?? "";
   const [pusher, gone] = [proxyOf("n1"), proxyOf("n3")];
   const takers = ["n3", "n1", "n3"].map(proxyOf);
   const taken: Promise<unknown>[] = [];

@@ -9,7 +9,10 @@ import { RealCluster } from "./real-cluster.js";
 const home = ["n1", "n2"];
 /** In the slots of different shards, so that either node abroad has some of the copies. */
 const tags = ["{a}", "{b}", "{c}", "{d}", "{e}", "{f}"];
-/** T = a text, H = a hash, S = a set, L = a list, Z = a sorted set, each with one member. */
+/**
+ * T = a text, H = a hash, S = a set, L = a list, Z = a sorted set, P = an estimate, X = a stream,
+ * each with one member.
+ */
 const reads = `
   GET T|STRLEN T|GETRANGE T 0 1|SUBSTR T 0 1|MGET T T|GETBIT T 1|BITCOUNT T|BITPOS T 1
   BITFIELD_RO T GET u4 0|EXISTS T H|TOUCH T|TYPE Z|TTL T|PTTL T|EXPIRETIME T|PEXPIRETIME T
@@ -19,10 +22,18 @@ const reads = `
   SDIFF S|LLEN L|LRANGE L 0 -1|LINDEX L 0|LPOS L m|ZCARD Z|ZSCORE Z m|ZMSCORE Z m x|ZRANK Z m
   ZREVRANK Z m|ZCOUNT Z 0 9|ZLEXCOUNT Z - +|ZRANGE Z 0 -1|ZREVRANGE Z 0 -1|ZRANGEBYSCORE Z 0 9
   ZREVRANGEBYSCORE Z 9 0|ZRANGEBYLEX Z - +|ZREVRANGEBYLEX Z + -|ZRANDMEMBER Z|ZSCAN Z 0
-  ZINTER 1 Z|ZINTERCARD 1 Z|ZUNION 1 Z|ZDIFF 1 Z`
+  ZINTER 1 Z|ZINTERCARD 1 Z|ZUNION 1 Z|ZDIFF 1 Z|LCS T T|PFCOUNT P|HTTL H FIELDS 1 m
+  HPTTL H FIELDS 1 m|HEXPIRETIME H FIELDS 1 m|HPEXPIRETIME H FIELDS 1 m|GEODIST Z m m|GEOHASH Z m
+  GEOPOS Z m|GEORADIUS_RO Z 0 0 1 km|GEORADIUSBYMEMBER_RO Z m 1 km
+  GEOSEARCH Z FROMMEMBER m BYRADIUS 1 km|XLEN X|XRANGE X - +|XREVRANGE X + -|XREAD STREAMS X 0
+  XPENDING X g|XINFO GROUPS X`
   .split(/[\n|]/)
   .map((line) => line.trim().split(" "))
   .filter(([name]) => name);
+const writes = [
+  ...["SET T text", "HSET H m 1", "SADD S m", "RPUSH L m", "ZADD Z 1 m", "PFADD P m"],
+  ...["XADD X 1-1 m 1", "XGROUP CREATE X g 0"],
+];
 
 let cluster: RealCluster;
 let near: Redis;
@@ -40,7 +51,7 @@ afterAll(async () => {
 });
 
 const ask = async (client: Redis, tag: string, [name = "", ...words]: readonly string[]) =>
-  client.call(name, ...words.map((word) => (/^[THSLZ]$/.test(word) ? `${tag}${word}` : word)));
+  client.call(name, ...words.map((word) => (/^[THSLZPX]$/.test(word) ? `${tag}${word}` : word)));
 
 it("knows an example of every command on items that only reads", () => {
   const named = new Set(reads.map(([name = ""]) => name.toLowerCase()));
@@ -52,9 +63,7 @@ it("answers them near by while home stands still, and no transaction", async () 
   const writer = new Redis(cluster.redisPort("n1", "proxy"), "127.0.0.1");
   const expected = new Map<string, unknown>();
   for (const tag of tags) {
-    for (const write of ["SET T text", "HSET H m 1", "SADD S m", "RPUSH L m", "ZADD Z 1 m"]) {
-      await ask(writer, tag, write.split(" "));
-    }
+    for (const write of writes) await ask(writer, tag, write.split(" "));
     for (const read of reads) expected.set(`${tag} ${read}`, await ask(writer, tag, read));
   }
   writer.disconnect();
@@ -69,8 +78,8 @@ it("answers them near by while home stands still, and no transaction", async () 
   for (const node of home) cluster.signal(node, "SIGSTOP");
   try {
     expect(await readAll()).toEqual(expected);
-    expect(await near.keys("*")).toHaveLength(5 * tags.length);
-    await expect(near.multi().get("{a}T").exec()).rejects.toThrow("NO_PRIMARY");
+    expect(await near.keys("*")).toHaveLength(7 * tags.length);
+    await expect(near.multi().get("{a}T").exec()).rejects.toThrow("CLUSTERDOWN");
   } finally {
     for (const node of home) cluster.signal(node, "SIGCONT");
   }
