@@ -48,6 +48,8 @@ beforeAll(async () => {
 });
 afterEach(async () => {
   for (const worker of workers.splice(0)) await worker.close();
+  // Workers are awaited for a moment after they have left.
+  await eventually(() => cache.namespace("default").invalidateTags(["none"], { wait: "all" }));
 });
 afterAll(async () => {
   for (const program of programs) {
@@ -99,7 +101,10 @@ async function run(program: string, words: readonly string[], port: number): Pro
 const bodyOf = async (url: string) => (await fetch(url)).text();
 
 /** Whatever the cache is: a page stays until one of its tags is invalidated, and others stay. */
-async function keepsRight(url: string): Promise<void> {
+async function keepsRight(url: string, front: FrontOptions): Promise<void> {
+  const { lines } = await follow(front);
+  // A new worker cannot know what it has missed.
+  await eventually(() => expect(lines).toContain("purged all"));
   const [first, other] = [`${url}/product:7+a.b`, `${url}/product:77+a-b`];
   const before = [await bodyOf(first), await bodyOf(other)];
   expect([await bodyOf(first), await bodyOf(other)]).toEqual(before);
@@ -130,8 +135,7 @@ describe.skipIf(!existsSync("/usr/sbin/varnishd"))("Varnish", () => {
     writeFileSync(vcl, example.replace('.port = "3000"', `.port = "${pagesPort}"`));
     const words = ["-F", "-a", `127.0.0.1:${port}`, "-f", vcl, "-n", join(folder, `varnish-${by}`)];
     const url = await run("/usr/sbin/varnishd", [...words, "-s", "malloc,16m", "-T", "none"], port);
-    await follow({ varnish: url, by });
-    await keepsRight(url);
+    await keepsRight(url, { varnish: url, by });
     const shown = await fetch(`${url}/product:7`);
     for (const name of ["surrogate-key", "xkey"]) expect(shown.headers.get(name)).toBeNull();
   });
@@ -153,8 +157,7 @@ describe.skipIf(!existsSync("/usr/sbin/nginx"))("nginx", () => {
       .join(" ");
     writeFileSync(config, own + example.replace("http {", `http { access_log off; ${temporary}`));
     const url = await run("/usr/sbin/nginx", ["-p", root, "-c", config], port);
-    await follow({ nginx: join(root, "pages") });
-    await keepsRight(url);
+    await keepsRight(url, { nginx: join(root, "pages") });
   });
 });
 
@@ -243,7 +246,6 @@ describe("content delivery networks", () => {
     await eventually(() => expect(lines.join()).toContain("HTTP 503"));
     const unconfirmed = cache.namespace("default").invalidateTags(["page"], { wait: "all" });
     await expect(unconfirmed).rejects.toThrow("near cache purge");
-    // The workers of earlier tests are awaited for a moment after they have left.
     await eventually(() => cache.namespace("queries").invalidateTags(["row"], { wait: "all" }));
     refusals.length = 0;
     await cache.namespace("default").invalidateTags(["last"]);
