@@ -41,6 +41,7 @@ const config = fc.record({
   staleIfCutOff: fc.boolean(),
   balance: fc.constantFrom("manual", "auto"),
   oneSlot: fc.boolean(),
+  keyspaceEvents: fc.constantFrom("none", "Ex"),
   import: fc.constantFrom("none", "following", "finished"),
 });
 const items = <T>(fields: { [K in keyof T]: fc.Arbitrary<T[K]> }) =>
