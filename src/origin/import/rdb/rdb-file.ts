@@ -1,5 +1,4 @@
-// The keys of an RDB file, as Redis 2.6 to 8.8 and Valkey up to 9 write it. The parsers on npm end
-// before the encodings of Redis 7.
+// The keys of an RDB file, as Redis 2.6 to 8.8 and Valkey up to 9 write it.
 
 import { CacheError } from "../../../model/cache-error.js";
 import { messageOf, shownKey } from "../connection.js";
