@@ -33,6 +33,41 @@ afterAll(async () => {
   await cluster[Symbol.asyncDispose]();
 });
 
+// First, while n2 still leads its share.
+it("serves those who wait in their order, after a failover and a hand-over", async () => {
+  const proxyOf = (node: string) => new Redis(cluster.redisPort(node, "proxy"), "127.0.0.1");
+  const shards = (await cluster.client.admin.shards()).map(({ record }) => record);
+  const isAtN2 = (key: string): boolean => {
+    const slot = slotOf(utf8(key));
+    const home = shards.find(({ slots }) => slots.lo <= slot && slot <= slots.hi);
+    return home?.primary?.node === "n2";
+  };
+  const key = Array.from({ length: 1000 }, (_, at) => `queue:${at}`).find(isAtN2) ?? "";
+  const [pusher, gone] = [proxyOf("n1"), proxyOf("n3")];
+  const takers = ["n3", "n1", "n3"].map(proxyOf);
+  const taken: Promise<unknown>[] = [];
+  for (const taker of [gone, ...takers]) {
+    const other = taker.duplicate();
+    const before = /blocked_clients:(\d+)/.exec(await other.info("clients"))?.[1];
+    taken.push(taker.blpop(key, 0).catch((error: Error) => error.message));
+    await eventually(async () => {
+      expect(await other.info("clients")).toContain(`blocked_clients:${Number(before) + 1}\r`);
+    });
+    // Nodes tell each other in whole milliseconds how long a client has waited, and not at once.
+    await delay(500);
+    other.disconnect();
+  }
+  cluster.signal("n2", "SIGKILL");
+  gone.disconnect();
+  await eventually(() => pusher.llen(key));
+  cluster.restart("n2");
+  await cluster.untilWhole();
+  await pusher.rpush(key, "a", "b", "c", "d");
+  expect(await Promise.all(taken.slice(1))).toEqual(["a", "b", "c"].map((one) => [key, one]));
+  expect(await pusher.lrange(key, 0, -1)).toEqual(["d"]);
+  for (const one of [pusher, ...takers]) one.disconnect();
+});
+
 /** Each step adds one to both of its keys; a half of one would show. The client may repeat it. */
 async function count(place: number): Promise<void> {
   const keys = [`{${place}}:a`, `{${place}}:b`] as const;
@@ -115,45 +150,6 @@ it("answers over one node's port for the keys of another that dies or restarts",
   // On a busy machine a request may end first. Its error then says that it may be sent again.
   for (const error of errors)
     expect(error).toMatch(/^(CLUSTERDOWN|INDETERMINATE|TIMEOUT|TRYAGAIN) /);
-});
-
-it("serves those who wait in their order, after a failover and a hand-over", async () => {
-  const proxyOf = (node: string) => new Redis(cluster.redisPort(node, "proxy"), "127.0.0.1");
-  // It has just returned, and gets its primaries back a few at a time.
-  const shards = await eventually(async () => {
-    const records = (await cluster.client.admin.shards()).map(({ record }) => record);
-    expect(records.filter(({ primary }) => primary?.node === "n2").length).toBeGreaterThan(10);
-    return records;
-  }, 200);
-  const isAtN2 = (key: string): boolean => {
-    const slot = slotOf(utf8(key));
-    const home = shards.find(({ slots }) => slots.lo <= slot && slot <= slots.hi);
-    return home?.primary?.node === "n2";
-  };
-  const key = Array.from({ length: 1000 }, (_, at) => `queue:${at}`).find(isAtN2) ?? "";
-  const [pusher, gone] = [proxyOf("n1"), proxyOf("n3")];
-  const takers = ["n3", "n1", "n3"].map(proxyOf);
-  const taken: Promise<unknown>[] = [];
-  for (const taker of [gone, ...takers]) {
-    const other = taker.duplicate();
-    const before = /blocked_clients:(\d+)/.exec(await other.info("clients"))?.[1];
-    taken.push(taker.blpop(key, 0).catch((error: Error) => error.message));
-    await eventually(async () => {
-      expect(await other.info("clients")).toContain(`blocked_clients:${Number(before) + 1}\r`);
-    });
-    // Nodes tell each other in whole milliseconds how long a client has waited, and not at once.
-    await delay(500);
-    other.disconnect();
-  }
-  cluster.signal("n2", "SIGKILL");
-  gone.disconnect();
-  await eventually(() => pusher.llen(key));
-  cluster.restart("n2");
-  await cluster.untilWhole();
-  await pusher.rpush(key, "a", "b", "c", "d");
-  expect(await Promise.all(taken.slice(1))).toEqual(["a", "b", "c"].map((one) => [key, one]));
-  expect(await pusher.lrange(key, 0, -1)).toEqual(["d"]);
-  for (const one of [pusher, ...takers]) one.disconnect();
 });
 
 it("tells over any node's proxy port who follows what on the others", async () => {
