@@ -74,13 +74,16 @@ it("answers them near by while home stands still, and no transaction", async () 
     }
     return answers;
   };
-  await eventually(async () => expect(await readAll()).toEqual(expected));
-  for (const node of home) cluster.signal(node, "SIGSTOP");
-  try {
-    expect(await readAll()).toEqual(expected);
-    expect(await near.keys("*")).toHaveLength(7 * tags.length);
-    await expect(near.multi().get("{a}T").exec()).rejects.toThrow("CLUSTERDOWN");
-  } finally {
-    for (const node of home) cluster.signal(node, "SIGCONT");
-  }
+  // Until its copies are filled, the region passes reads on to home.
+  await eventually(async () => {
+    await eventually(async () => expect(await readAll()).toEqual(expected));
+    for (const node of home) cluster.signal(node, "SIGSTOP");
+    try {
+      expect(await readAll()).toEqual(expected);
+      expect(await near.keys("*")).toHaveLength(7 * tags.length);
+      await expect(near.multi().get("{a}T").exec()).rejects.toThrow("CLUSTERDOWN");
+    } finally {
+      for (const node of home) cluster.signal(node, "SIGCONT");
+    }
+  }, 2000);
 });
