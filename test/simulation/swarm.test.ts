@@ -20,4 +20,4 @@ it(`keeps every invariant over ${seeds} seeds of all faults, and the faults bite
   });
   expect(failures.join("\n\n")).toBe("");
   expect(Object.entries(reached).filter(([, count]) => count === 0)).toEqual([]);
-}, 1_500_000);
+});
