@@ -92,6 +92,13 @@ export const restartMutants: readonly Mutant[] = [
     test: "test/replication/sealed-copy.test.ts",
   },
   {
+    name: "restored-copy-rewinds-tags",
+    rule: "§12 a copy that was read from a file does not rewind across a tag's invalidation",
+    at: "restored-tags-stay",
+    change: replaced(", tagChangedAt", ""),
+    test: "test/replication/sealed-copy.test.ts",
+  },
+  {
     name: "given-up-copy-comes-back",
     rule: "§12 a copy from before its shard began empty counts for nothing",
     at: "sealed-before-a-cold-start",

@@ -119,11 +119,17 @@ export function restoreInto(copy: ShardCopy, from: RestoredCopy, now: Instant): 
   copy.startAt(from.lineage, from.last, walkEnd);
   copy.store.complete(from.last);
   log.reset(from.log.floor);
+  let tagChangedAt = noSequence;
   for (const { encoded, unnamed } of from.log.records) {
-    log.push(decodeStreamRecord(new Reader(encoded)), { previous: log.last, unnamed });
+    const entry = decodeStreamRecord(new Reader(encoded));
+    log.push(entry, { previous: log.last, unnamed });
+    const { kind } = entry.record;
+    if (kind === "invalidate-tag" || kind === "tag-floor") tagChangedAt = entry.sequence;
   }
   if (log.last !== from.last) log.reset(from.last);
-  copy.namesFrom = Math.max(from.namesFrom, log.floor) as Sequence;
+  // The tables have the last stamp of each tag, not the one before it that a rewind would need.
+  // ⚑ restored-tags-stay
+  copy.namesFrom = Math.max(from.namesFrom, log.floor, tagChangedAt) as Sequence;
   copy.splitAt = from.splitAt;
   for (const epoch of from.led) copy.led.add(epoch);
   copy.outageMs = from.outageMs;

@@ -3,8 +3,12 @@ import { expect, it } from "vitest";
 import { instant } from "../../src/base/time.js";
 import { createCacheEngine } from "../../src/cache/cache-engine.js";
 import { shardId } from "../../src/model/ids.js";
+import type { Member } from "../../src/model/shard-map.js";
 import type { ShardStore } from "../../src/model/shard-store.js";
-import { CopyReader } from "../../src/replication/sealed-copy.js";
+import { LogMemory } from "../../src/replication/log-memory.js";
+import { CopyReader, restoreInto } from "../../src/replication/sealed-copy.js";
+import { ShardCopy } from "../../src/replication/shard-copy.js";
+import { lostSuffix } from "../../src/replication/staging.js";
 import { identityOf, invalidateRequest, setRequest } from "../cache/requests.js";
 import { primary } from "../driver/lone-primary.js";
 
@@ -26,4 +30,29 @@ it("has what an invalidation killed that may still be undone", () => {
   const [store] = restored;
   expect(store?.walk(0, 10_000).items).toHaveLength(1);
   expect(store?.walkAll(0, 10_000).items).toHaveLength(2);
+});
+
+it("rewinds to its last invalidation of a tag, and no further", () => {
+  const { driver, send } = primary();
+  const namespace = "loose";
+  send(setRequest("tagged", "v", { namespace, tags: ["green"], identity: identityOf("c", 1) }));
+  const beforeInvalidation = driver.replica.last();
+  send(invalidateRequest(["green"], namespace));
+  const invalidation = driver.replica.last();
+  send(setRequest("plain", "v", { namespace, identity: identityOf("c", 2) }));
+
+  const log = { recordsMax: 100, memory: new LogMemory() };
+  const copies: ShardCopy[] = [];
+  const reader = new CopyReader(
+    () => createCacheEngine().open(shardId(0)),
+    (store, restored) => {
+      const copy = new ShardCopy(driver.record?.primary as Member, store, log);
+      restoreInto(copy, restored, instant(30));
+      copies.push(copy);
+    },
+  );
+  for (const part of driver.seal(instant(20)) ?? []) reader.take(part);
+  const copy = copies[0] as ShardCopy;
+  expect(lostSuffix(copy, invalidation)?.names).toHaveLength(1);
+  expect(lostSuffix(copy, beforeInvalidation)).toBeUndefined();
 });
