@@ -37,6 +37,13 @@ export const stepMutants: readonly Mutant[] = [
     seedsMax: 3,
   },
   {
+    name: "kept-pages-freed-for-a-lost-delete",
+    rule: "§18 pages that a copy takes back wait for their item, whatever became of it there",
+    at: "kept-pages-await-their-item",
+    change: replaced("isContinued && ", ""),
+    test: "test/cache/pages.test.ts",
+  },
+  {
     name: "pages-freed-at-once",
     rule: "§18 pages are freed only when nobody can take back the record that removed their item",
     at: "pages-outlive-their-item",

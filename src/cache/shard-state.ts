@@ -293,8 +293,12 @@ export class ShardState {
     listener.removed(name, this.items.key(item), reason);
   }
 
-  /** Gives an item to another shard on this node, where it ranks behind earlier ones. */
-  give(item: Handle, to: ShardState): void {
+  /**
+   * Gives an item to another shard on this node, where it ranks behind earlier ones.
+   * @param isContinued whether that shard goes on from this one's records. If not, an item that has
+   * left here may still be there, and need its pages.
+   */
+  give(item: Handle, to: ShardState, isContinued: boolean): void {
     const from = this.ownerOf(item);
     const namespace = to.namespaces.get(from.id);
     if (namespace === undefined) {
@@ -304,7 +308,10 @@ export class ShardState {
     const hash = this.items.keyHash(item);
     const isPage = this.isPage(from, item);
     const frequency = isPage ? 0 : from.order.frequency(item);
-    const leftAt = isPage ? this.pages.of(this.items.key(item))?.leftAt : undefined;
+    // ⚑ kept-pages-await-their-item
+    const isAlone = isContinued && isPage && this.#hasItemLeft(item);
+    // The item may have gone there first, and have left by a record that can still be undone.
+    const leftAt = isAlone ? (Math.max(this.last, to.last) as Sequence) : undefined;
     const pages = isPage ? undefined : this.#pagesOf(item);
     if (isPage) to.#ownPages(namespace);
     else to.own(namespace);
@@ -315,6 +322,10 @@ export class ShardState {
     to.#enter(namespace, item, hash, leftAt);
     if (pages !== undefined) to.pages.claim(namespace, pages, this.items.key(item));
     if (!isPage) namespace.order.seed(item, frequency);
+  }
+
+  #hasItemLeft(page: Handle): boolean {
+    return this.pages.of(this.items.key(page))?.leftAt !== undefined;
   }
 
   /** Takes over all state of another shard, except its items. */

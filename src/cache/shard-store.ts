@@ -317,7 +317,7 @@ export class CacheShardStore implements ShardStore {
     if (item === undefined || aside.items.computeHash(item) !== hash) return false;
     // Only a namespace that is used here can own items.
     if (this.#state.namespace(aside.ownerOf(item).id) === undefined) return false;
-    aside.give(item, this.#state);
+    aside.give(item, this.#state, false);
     return true;
   }
 

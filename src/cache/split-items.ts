@@ -104,7 +104,7 @@ export class SplitItems implements UndividedItems {
       this.#left.take(item, false);
       return undefined;
     }
-    this.#left.give(item, child);
+    this.#left.give(item, child, true);
     return child;
   }
 

@@ -123,12 +123,14 @@ describe("pages", () => {
     expect(copy.store.digest(shardTime(copy.now))).toBe(shard.store.digest(shardTime(shard.now)));
   });
 
-  it("are taken back by a copy that is filled anew, whether their item has changed or not", () => {
+  it("are taken back by a copy that is filled anew, whatever became of their item there", () => {
     const shard = shardWith();
     const keys = Array.from({ length: 8 }, (_, at) => `{k}${at}`);
     const notes = keys.map((key) => fill(shard, key, 30));
     const copy = shardWith();
     for (const { record } of shard.records.slice(copy.records.length)) copy.log(record);
+    // Only the copy has these deletes: a failover has lost them.
+    for (const key of keys.slice(2, 6)) copy.send(deleteRequest(key));
     for (const key of keys.slice(4)) run(shard, `note more ${key}`);
     expect(copy.store.setAside()).toBe(true);
     copy.store.importTables(shard.store.exportTables());
@@ -200,6 +202,23 @@ describe("pages", () => {
     const pages = stores.flatMap((store) => store.walkAll(0, Number.POSITIVE_INFINITY).items);
     const needed = [...notes.values()].reduce((sum, { length }) => sum + Math.ceil(length / 3), 0);
     expect(pages.filter(({ key }) => isPageKey(key))).toHaveLength(needed);
+  });
+
+  it("stay in the half of a split until the delete of their item is acknowledged", () => {
+    const shard = shardWith();
+    const notes = fill(shard, "{k}a", 10);
+    const name = { namespace: namespaceId(7), key: utf8("{k}a") };
+    const item = shard.store.copyOf(name) as ItemCopy;
+    const splitAt = sequence(shard.last);
+    const cut = slotOfText("k");
+    const upper = { shard: shardId(1), slots: { lo: slot(cut + 1), hi: slot(16_383) } };
+    shard.engine.fork(shardId(0), { lo: slot(0), hi: slot(cut) }, [upper]);
+    shard.send(deleteRequest("{k}a"));
+    while (shard.engine.tidy());
+    shard.store.sweep(splitAt, 1000);
+    // A rewind brings only the item back.
+    shard.store.install(item);
+    expect(run(shard, "notes {k}a")).toBe(notes);
   });
 
   it("cannot be reached by keys of clients, nor made before all nodes know them", () => {
