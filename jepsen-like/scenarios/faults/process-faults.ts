@@ -82,10 +82,16 @@ export function stopAndWipe(context: FaultContext, node: SimNode): Begun {
   const begun = stopAndReturn(context, [node]);
   if (begun === undefined) return undefined;
   const { cluster, random } = context;
+  let isOver = false;
   cluster.scheduler.after(400 + random.float() * 4000, () => {
-    if (node.startEmpty()) cluster.facts.emptyRestarts++;
+    // Afterwards nobody would put the old disk back.
+    if (!isOver && node.startEmpty()) cluster.facts.emptyRestarts++;
   });
-  return { ...begun, undo: () => bringBack(node) };
+  const undo = (): void => {
+    isOver = true;
+    bringBack(node);
+  };
+  return { ...begun, undo };
 }
 
 /**
