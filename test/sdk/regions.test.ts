@@ -292,6 +292,16 @@ it("asks its own region after a far node was silent, since that knows what is cu
   expect(world.places()).toEqual(["us1:1"]);
 });
 
+it("sends no read abroad once all nodes of its region have said that it is cut off", async () => {
+  const world = new World("bounded", { us2: "us", ap1: "ap" });
+  world.answer = ({ at }) => (at.startsWith("us") ? "cut off" : "silent");
+  // Each has its first refusal before any of them asks again.
+  const reads = Array.from({ length: 8 }, () => world.items.get("k").catch(({ code }) => code));
+  await vi.advanceTimersByTimeAsync(900);
+  expect(await Promise.all(reads)).toEqual(reads.map(() => "NO_PRIMARY"));
+  expect(new Set(world.places())).toEqual(new Set(["us1:1", "us2:1"]));
+});
+
 it("keeps what it loads without the cache for as long as readers accept, and no longer", async () => {
   const world = new World("bounded");
   world.answer = () => "cut off";

@@ -155,6 +155,7 @@ export class OperationRun<Result> implements AttemptOwner {
   overdue(attempt: Attempt): void {
     const waited = this.#parts.now() - attempt.startedAt;
     if (this.#waiting !== undefined) this.#excuse(attempt);
+    this.#isCutOffThere = false;
     const failure = silentError(`${attempt.address} has not answered for ${Math.round(waited)} ms`);
     const delay = this.#delayAfter(failure, attempt);
     if (delay !== undefined) this.#schedule(delay, failure);
@@ -271,8 +272,8 @@ export class OperationRun<Result> implements AttemptOwner {
     const { router, isolation } = this.#parts;
     const address = isolation?.entry;
     if (address === undefined) return undefined;
-    if (this.#attempts > 0) {
-      // The entry did not answer either.
+    // The entry did not answer either. Silence elsewhere says nothing against it.
+    if (this.#last?.address === address && !this.#isCutOffThere) {
       isolation?.end();
       return undefined;
     }
