@@ -17,11 +17,13 @@ type Write = { readonly operation: Operation; readonly ttlMs: number };
  * Checks the operations on one key that is only set (with TTLs) and read.
  * @param coldStarts when its shard started empty
  * @param clockSlackMs how long nodes stood still: shard time may be behind by as much
+ * @param shiftedMs how far it may have jumped, in either direction
  */
 export function checkExpiry(
   operations: readonly Operation[],
   coldStarts: readonly number[],
   clockSlackMs: number,
+  shiftedMs = 0,
 ): void {
   const writes: Write[] = [];
   for (const operation of operations) {
@@ -33,8 +35,8 @@ export function checkExpiry(
   for (const read of operations) {
     if (read.action.f !== "get" || read.ending !== "ok" || !read.linearizable) continue;
     const value = read.answer?.value;
-    if (value === undefined) checkMiss(read, writes, coldStarts);
-    else checkHit(read, byValue.get(value), clockSlackMs);
+    if (value === undefined) checkMiss(read, writes, coldStarts, shiftedMs);
+    else checkHit(read, byValue.get(value), clockSlackMs + shiftedMs);
   }
 }
 
@@ -51,7 +53,12 @@ function checkHit(read: Operation, write: Write | undefined, clockSlackMs: numbe
 }
 
 /** A miss is wrong if every write that could be the last one is surely still alive. */
-function checkMiss(read: Operation, writes: readonly Write[], coldStarts: readonly number[]): void {
+function checkMiss(
+  read: Operation,
+  writes: readonly Write[],
+  coldStarts: readonly number[],
+  shiftedMs: number,
+): void {
   const sure = writes.findLast(
     ({ operation }) => operation.ending === "ok" && operation.endedAt < read.invokedAt,
   );
@@ -62,7 +69,8 @@ function checkMiss(read: Operation, writes: readonly Write[], coldStarts: readon
     ({ operation }) => operation.endedAt >= since && operation.invokedAt <= read.endedAt,
   );
   const allAlive = candidates.every(
-    ({ operation, ttlMs }) => read.endedAt < operation.invokedAt + ttlMs / drift - graceMs,
+    ({ operation, ttlMs }) =>
+      read.endedAt + shiftedMs < operation.invokedAt + ttlMs / drift - graceMs,
   );
   demand(!allAlive, "expiry", () => {
     return `${operationText(read)} misses what lives: ${operationText(sure.operation)}`;

@@ -30,6 +30,8 @@ export type WorldFacts = {
   coldStarts(namespace: string, key: string): readonly number[];
   /** How long clocks may have stood still or messages been delayed, in true milliseconds. */
   readonly clockSlackMs: number;
+  /** How far the time of shards may have jumped, in either direction. */
+  readonly shiftedMs?: number;
   /**
    * How long the network held messages back. A shard's time is that of its primary's last message:
    * if this one comes late and the primary is lost, items live longer by as much.
@@ -68,7 +70,8 @@ function checkByKind(
   { cold, facts }: { readonly cold: readonly number[]; readonly facts: WorldFacts },
 ): void {
   if (kind === "counter") checkCounterBounds(operations, insync ? cold : undefined);
-  if (kind === "mortal") checkExpiry(operations, cold, facts.clockSlackMs + (facts.heldMs ?? 0));
+  const { clockSlackMs, heldMs = 0, shiftedMs = 0 } = facts;
+  if (kind === "mortal") checkExpiry(operations, cold, clockSlackMs + heldMs, shiftedMs);
   if (kind !== "register" && kind !== "counter") return;
   const model = kind === "register" ? registerModel : counterModel;
   if (insync) {

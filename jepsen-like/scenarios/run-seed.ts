@@ -92,6 +92,8 @@ class Run {
   #stoodStillMs = 0;
   /** Total time for which the network held messages back, to deliver them late. */
   #heldMs = 0;
+  /** How far wall clocks jumped while nothing else counted the time of a node's copies. */
+  #shiftedMs = 0;
 
   constructor(plan: Plan, { print, recording }: RunWatch) {
     this.#plan = plan;
@@ -143,6 +145,7 @@ class Run {
       coldStarts: (_namespace, key) => cluster.coldStartsOf(slotOf(utf8(key))),
       clockSlackMs: this.#stoodStillMs,
       heldMs: this.#heldMs,
+      shiftedMs: this.#shiftedMs,
       losses: cluster.lossesSeen(),
     });
     cluster.checkNearAnswers();
@@ -250,6 +253,7 @@ class Run {
         const lastsMs = begun.lastsMs ?? duration;
         if (/suspend|pause|stall/.test(name)) this.#stoodStillMs += lastsMs;
         if (begun.whom.endsWith("(hold)")) this.#heldMs += lastsMs;
+        this.#shiftedMs += begun.shiftsTimeMs ?? 0;
         trace.event(cluster.now, `fault ${name} ${begun.whom} for ${Math.round(lastsMs)} ms`);
         const ended = this.#recording?.fault(name, begun.whom, cluster.now);
         const span = { name, from: cluster.now, until: cluster.now + lastsMs };

@@ -229,6 +229,10 @@ export class NodeDriver {
     for (const listener of this.#stopListeners) listener();
   }
 
+  get stopped(): boolean {
+    return this.#stopped;
+  }
+
   /**
    * Hands over everything that this node leads, including the control plane. Calls `done` when that
    * is complete, or its patience is over. The node is still running then.

@@ -20,6 +20,8 @@ export type Struck = {
   readonly undo: () => void;
   /** How long it lasts if the plan does not decide that; true milliseconds. */
   readonly lastsMs?: number;
+  /** How far it may move the time of shards, in either direction. */
+  readonly shiftsTimeMs?: number;
 };
 
 /** undefined = there was no victim. */

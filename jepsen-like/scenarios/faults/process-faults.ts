@@ -64,10 +64,13 @@ export function stopAndReturn(context: FaultContext, targets: readonly SimNode[]
   const { cluster, random } = context;
   const stopped = targets.filter(({ running }) => running !== undefined);
   if (stopped.length === 0) return undefined;
+  let isOver = false;
   for (const node of stopped) {
-    cluster.scheduler.after(random.float() * 400, () => node.terminate());
+    // Afterwards nobody would start it again.
+    cluster.scheduler.after(random.float() * 400, () => isOver || node.terminate());
   }
   const undo = (): void => {
+    isOver = true;
     for (const node of stopped) {
       // The world does not wait for ever for a process to end.
       if (node.leaving) node.kill();
@@ -278,5 +281,8 @@ export function changeRelease({ cluster }: FaultContext, node: SimNode): Begun {
 export function jumpWall(context: FaultContext): Begun {
   const node = anyNode(context);
   const by = node.jumpWall(context.random.between(-20_000, 20_000));
-  return { whom: `${node.id} by ${by} ms`, undo: nothingToUndo };
+  // Only the wall clock tells a process how old the copies are that the last one has left.
+  const isBetweenProcesses = node.leaving || node.running?.driver.member === undefined;
+  const shiftsTimeMs = isBetweenProcesses ? Math.abs(by) : 0;
+  return { whom: `${node.id} by ${by} ms`, undo: nothingToUndo, shiftsTimeMs };
 }

@@ -465,6 +465,7 @@ export class SimCluster {
     const member = driver?.member;
     // A process that was asked to stop, or cannot continue, forgets everything.
     if (driver?.leaving !== false || record === undefined || member === undefined) return;
+    if (driver.stopped) return;
     const processes = this.nodes.get(driver.self)?.processes() ?? [];
     if (processes.find((one) => one.driver === driver)?.process.doomed === true) return;
     const named = hasMember(holdersOf(record), member);
