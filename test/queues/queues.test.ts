@@ -34,6 +34,7 @@ describe.concurrent("each program", () => {
       const account = ledger.beginStage();
       await ledger.produce(1, () => account.added < 12);
       await eventually(() => expect([...account.open], account.errors.join("\n")).toEqual([]));
+      expect(account.unsure, account.errors.join("\n")).toBe(0);
       await ledger.verify();
     });
   }

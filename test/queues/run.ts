@@ -113,6 +113,8 @@ async function runStage(stage: Stage, ledgers: readonly JobLedger[]): Promise<Ro
 }
 
 function isBroken({ stage: { cuts, isPlanned }, program, account }: Row): boolean {
+  // The server has refused something that Redis would have done.
+  if (account.errors.some((text) => /\b(ERR|WRONGTYPE|CROSSSLOT) /.test(text))) return true;
   if (account.repeated > cuts * program.perCut.repeated) return true;
   if (cuts > 0 && program.isSubscriber === true) return false;
   if (isPlanned === true && program.bearsRestarts === true) return account.open.size > 0;

@@ -32,6 +32,26 @@ export const sameScripts: Readonly<Record<string, string>> = {
     EVAL "return {tostring(1e15), tostring(123456789012), tostring(0.1)}" 0
     EVAL "return {tostring(1e-5), tostring(-1.5e300)}" 0
     EVAL "return {1e15 .. '', 2^53 .. '', 10/4 .. '', 100 .. ''}" 0`,
+  "the numbers of scripts": `
+    EVAL "return {0x100000000, 0xFFFFFFFF, -0x80000000, 2 * 0x100000000 + 5 % 0x100000000}" 0
+    EVAL "return {tonumber('0x100000000'), '0x1FFFFFFFF' + 0, tonumber('ffffffffffff', 16)}" 0
+    EVAL "return {tonumber('0xff', 16), tonumber(11, 2), tonumber('zz', 36), tonumber('12', 2)}" 0
+    EVAL "return {tonumber('inf') == math.huge, tonumber('-inf') < 0, tonumber('info')}" 0
+    EVAL "local s = string.rep('a', 70000) return {#s * #s, s:len() * s:len()}" 0
+    EVAL "for k in pairs({[70000]=1}) do return k * k end" 0
+    EVAL "local n = 3 for i in ipairs({1,2,3}) do n = n * n * n * i end return n" 0
+    EVAL "local s = 'abcdef' return {s:sub(1, 5/2), s:sub(1.9), s:sub(-1e10, 1e10), s:rep(1.5)}" 0
+    EVAL "return {select(1.5, 'a'), table.concat({1,2,3}, ',', 1, 2.5), unpack({1,2,3}, 2.5)}" 0
+    EVAL "return {math.max(ARGV[1], 9), math.min(ARGV[1], ARGV[2]), math.floor('3.7')}" 0 10 9
+    EVAL "return {math.log10(1000), math.ldexp(1, 4), math.fmod(-7, 2), math.frexp(8)}" 0
+    EVAL "return {table.maxn({[5]=1}), table.foreachi({7}, function(_, v) return v end)}" 0
+    EVAL "redis.call('set', 'n', 1/0) return redis.call('get', 'n')" 1 n
+    EVAL "return string.format('%x %08X %o %u %#x', 2^32, 3735928559, 2^33, 2^33, 255.7)" 0
+    EVAL "return string.format('%d %05d %.3d %+d %-4d|%c', 2^53, -42.7, 4, 1, -0.5, 65.2)" 0
+    EVAL "return string.format('%.17g %g %g %g %g %G', 0.1, 1e20, 1e5, 1.234e-5, 0, 1e-10)" 0
+    EVAL "return string.format('%e %.0e %.2e %f %5.1f', 12345.678, 9.6, 0, 1/0, -0.04)" 0
+    EVAL "return string.format('%.0f %.0f %.2f %.0f %g', 2.5, 3.5, 2.675, 1e21, 5e-324)" 0
+    EVAL "return string.format('%5s|%-5s|%.2s|%q|%%', 1, 2.5, 'abc', 'a\\\\nb')" 0`,
   "patterns of scripts": `
     EVAL "return {string.find('hello world', 'o w')}" 0
     EVAL "return {string.find('hello', 'l+')}" 0

@@ -6,6 +6,8 @@ import { createRequire } from "node:module";
 import { fromUtf8, utf8 } from "../../../base/bytes.js";
 import { textOf } from "../words.js";
 import type { ScriptBudget } from "./budget.js";
+import { cutOffFractions, useDoublesOnly } from "./doubles.js";
+import { formatNumber } from "./number-format.js";
 
 /** A state of the interpreter; its content is the interpreter's own. */
 export type LuaState = { readonly brand: "lua" };
@@ -57,12 +59,14 @@ type Lua = {
   lua_typename(state: LuaState, type: number): Uint8Array;
 };
 type Auxiliary = {
+  luaL_checkany(state: LuaState, index: number): void;
+  luaL_checklstring(state: LuaState, index: number): Uint8Array;
+  luaL_checknumber(state: LuaState, index: number): number;
+  luaL_tolstring(state: LuaState, index: number): Uint8Array | null;
   luaL_newstate(): LuaState;
   luaL_where(state: LuaState, level: number): void;
   luaL_loadbuffer(state: LuaState, source: Uint8Array, length: number, name: Uint8Array): number;
 };
-type Value = { ttisinteger(): boolean; setfltvalue(value: number): void; readonly value: number };
-type Objects = { luaO_str2num(text: Uint8Array, value: Value): number };
 type Settings = { lua_number2str(value: number): string };
 /** How the library `table` reads and writes elements. */
 type Elements = {
@@ -88,7 +92,7 @@ type Calls = { adjust_top(state: { top: number; stack: unknown[] }, top: number)
 /** How an instruction fails. */
 type Errors = { luaG_runerror(state: LuaState, text: Uint8Array): never };
 /** How every assignment reaches a table. */
-type Tables = { luaH_setfrom(state: LuaState, table: object, key: Value, value: Value): void };
+type Tables = { luaH_setfrom(state: LuaState, table: object, key: object, value: object): void };
 
 /** Instructions are counted in portions of this size. */
 const portion = 100;
@@ -96,6 +100,9 @@ const portion = 100;
 const bytesPerInstruction = 256;
 /** Elements that the library `table` reads or writes in the time of one instruction. */
 const elementsPerInstruction = 4;
+
+/** Instructions in whose time a number with a fraction becomes text. */
+const instructionsPerFraction = 20;
 
 /** Of the script that runs now. */
 let budget: ScriptBudget | undefined;
@@ -119,16 +126,11 @@ export function spendSteps(instructions: number): void {
 
 /** A number as scripts write it: with 14 digits, as by "%.14g" in C. */
 export function numberText(value: number, precision = 14): string {
-  if (Number.isInteger(value) && Math.abs(value) < 10 ** precision) return String(value);
-  if (!Number.isFinite(value)) return Number.isNaN(value) ? "nan" : value > 0 ? "inf" : "-inf";
-  const [digits = "", power = "0"] = value.toExponential(precision - 1).split("e");
-  const exponent = Number(power);
-  const trimmed = (text: string) => (text.includes(".") ? text.replace(/\.?0+$/, "") : text);
-  if (exponent >= -4 && exponent < precision) {
-    return trimmed(value.toFixed(precision - 1 - exponent));
-  }
-  const size = String(Math.abs(exponent)).padStart(2, "0");
-  return `${trimmed(digits)}e${exponent < 0 ? "-" : "+"}${size}`;
+  const isShort = Number.isInteger(value) && Math.abs(value) < 10 ** precision;
+  if (isShort && !Object.is(value, -0)) return String(value);
+  // Exact digits take some microseconds.
+  spendSteps(instructionsPerFraction);
+  return formatNumber(value, { kind: "g", flags: "", precision }, 0);
 }
 
 function load(): { readonly lua: Lua; readonly lauxlib: Auxiliary; readonly lualib: LuaLibraries } {
@@ -156,7 +158,9 @@ function load(): { readonly lua: Lua; readonly lauxlib: Auxiliary; readonly lual
     text.hash ??= strings.luaS_hash(text.getstr());
     return text.hash;
   };
+  useDoublesOnly(require);
   meterTableLibrary(require);
+  cutOffFractions(require);
   const tables = require("fengari/src/ltable.js") as Tables;
   const { luaH_setfrom: assign } = tables;
   const { luaG_runerror: raise } = require("fengari/src/ldebug.js") as Errors;
@@ -172,14 +176,6 @@ function load(): { readonly lua: Lua; readonly lauxlib: Auxiliary; readonly lual
     while (state.top > top) state.stack[--state.top] = undefined;
   };
   const loaded = require("fengari");
-  const objects = require("fengari/src/lobject.js") as Objects;
-  const { luaO_str2num: parse } = objects;
-  // Its integers have 32 bits, and a time in milliseconds has more.
-  objects.luaO_str2num = (text, value) => {
-    const length = parse(text, value);
-    if (length > 0 && value.ttisinteger()) value.setfltvalue(value.value);
-    return length;
-  };
   if (before === undefined) delete process.env["FENGARICONF"];
   else process.env["FENGARICONF"] = before;
   return loaded;

@@ -16,8 +16,9 @@ local pcall, xpcall = counted(pcall), counted(xpcall)
 local base = { assert = assert, error = error, ipairs = ipairs, next = next, pairs = pairs,
   pcall = pcall, rawequal = rawequal, rawget = rawget, rawset = rawset, rawlen = rawlen,
   select = select, getmetatable = getmetatable, setmetatable = setmetatable,
-  tonumber = tonumber, tostring = tostring, type = type, xpcall = xpcall, unpack = table.unpack }
-local floor, ceil, format, load, rep = math.floor, math.ceil, string.format, load, string.rep
+  tostring = tostring, type = type, xpcall = xpcall, unpack = table.unpack,
+  _VERSION = "Lua 5.1", collectgarbage = function() return 0 end }
+local load, rep = load, string.rep
 local most = 16 * 1024 * 1024
 
 string.rep = function(s, n, separator)
@@ -37,28 +38,44 @@ local frozen = {
   __metatable = false,
 }
 
-local function whole(name, ...)
-  local values = { ... }
-  local at = 0
-  local text = name:gsub("%%([-+ #0]*)(%d*)(%.?%d*)(.)", function(flags, width, precision, kind)
-    if kind == "%" then return end
-    at = at + 1
-    if kind ~= "d" and kind ~= "i" then return end
-    local value = tonumber(values[at])
-    if value == nil then return end
-    values[at] = value < 0 and ceil(value) or floor(value)
-    return "%" .. flags .. width .. ".0f"
-  end)
-  return format(text, table.unpack(values, 1, select("#", ...)))
+local function numberInBase(text, base)
+  if base == nil or base == 10 then return tonumber(text) end
+  if base < 2 or base > 36 then error("bad argument #2 to 'tonumber' (base out of range)", 2) end
+  local sign, digits = string.match(text, "^%s*([+-]?)(%w+)%s*$")
+  if digits == nil then return nil end
+  if base == 16 then digits = string.match(digits, "^0[xX](.+)") or digits end
+  local value = 0
+  for at = 1, #digits do
+    local digit = tonumber(string.sub(digits, at, at), 36)
+    if digit >= base then return nil end
+    value = value * base + digit
+  end
+  return sign == "-" and -value or value
+end
+
+local function visitor(entries)
+  return function(list, visit)
+    for key, value in entries(list) do
+      local result = visit(key, value)
+      if result ~= nil then return result end
+    end
+  end
+end
+
+local function maxn(list)
+  local last = 0
+  for key in pairs(list) do
+    if type(key) == "number" and key > last then last = key end
+  end
+  return last
 end
 
 local env = copy(libraries, base)
 env.string = copy(string, { gfind = string.gmatch })
-env.string.format = whole
-env.table = copy(table, { getn = function(list) return #list end })
-env.math = copy(math, { pow = function(x, y) return x ^ y end, mod = math.fmod })
-env.math.floor = function(x) return floor(x) + 0.0 end
-env.math.ceil = function(x) return ceil(x) + 0.0 end
+env.tonumber = numberInBase
+env.table = copy(table, { getn = function(list) return #list end, maxn = maxn,
+  foreach = visitor(pairs), foreachi = visitor(ipairs) })
+env.math = copy(math, {})
 env.loadstring = function(text, name) return load(text, name, "t", env) end
 for _, library in pairs(env) do
   if type(library) == "table" then setSealed(setmetatable(library, frozen), true) end

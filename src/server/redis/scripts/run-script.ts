@@ -3,6 +3,7 @@
 import { createHash } from "node:crypto";
 import { utf8 } from "../../../base/bytes.js";
 import { errorReply, isError, type Reply } from "../../../resp/reply.js";
+import { doubleText } from "../../../resp/reply-writer.js";
 import { redisVersion } from "../version.js";
 import { CommandError, type Words } from "../words.js";
 import { bitFunctions } from "./bit-library.js";
@@ -18,9 +19,11 @@ import {
   spendSteps,
 } from "./interpreter.js";
 import { jsonFunctions, jsonNull, resetJson } from "./json.js";
+import { mathFunctions } from "./math-library.js";
 import { packFunctions } from "./message-pack.js";
 import { prelude } from "./prelude.js";
 import { headOf } from "./shebang.js";
+import { format } from "./string-format.js";
 import { searchFunctions } from "./string-library.js";
 import { structFunctions } from "./struct-library.js";
 import { pushReply, pushTable, replyAt, type ScriptMode, textAt } from "./values.js";
@@ -66,8 +69,10 @@ class Interpreter {
     const { state } = this;
     lualib.luaL_openlibs(state);
     lua.lua_getglobal(state, utf8("string"));
-    setFunctions(state, searchFunctions);
-    lua.lua_pop(state, 1);
+    setFunctions(state, { ...searchFunctions, format });
+    lua.lua_getglobal(state, utf8("math"));
+    setFunctions(state, mathFunctions);
+    lua.lua_pop(state, 2);
     const source = utf8(prelude);
     lauxlib.luaL_loadbuffer(state, source, source.length, utf8("@prelude"));
     pushLibraries(state);
@@ -299,7 +304,7 @@ function argumentsOf(state: LuaState): Uint8Array[] | undefined {
   const words: Uint8Array[] = [];
   for (let at = 1; at <= lua.lua_gettop(state); at++) {
     const type = lua.lua_type(state, at);
-    if (type === lua.LUA_TNUMBER) words.push(utf8(String(lua.lua_tonumber(state, at))));
+    if (type === lua.LUA_TNUMBER) words.push(utf8(doubleText(lua.lua_tonumber(state, at))));
     else if (type === lua.LUA_TSTRING) {
       words.push((lua.lua_tostring(state, at) ?? new Uint8Array(0)).slice());
     } else return undefined;

@@ -1,0 +1,65 @@
+// The functions of the library `math` that Lua 5.1 has and later versions lack, or have otherwise.
+// All of them take texts for numbers, as scripts get them in `ARGV`.
+
+import { type LuaState, lauxlib, lua } from "./interpreter.js";
+
+type Run = (state: LuaState) => number;
+
+function ofNumbers(count: number, compute: (...numbers: number[]) => number): Run {
+  return (state) => {
+    const numbers = Array.from({ length: count }, (_, at) => {
+      return lauxlib.luaL_checknumber(state, at + 1);
+    });
+    lua.lua_pushnumber(state, compute(...numbers));
+    return 1;
+  };
+}
+
+function extreme(isBeyond: (one: number, other: number) => boolean): Run {
+  return (state) => {
+    let best = lauxlib.luaL_checknumber(state, 1);
+    for (let at = 2; at <= lua.lua_gettop(state); at++) {
+      const one = lauxlib.luaL_checknumber(state, at);
+      if (isBeyond(one, best)) best = one;
+    }
+    lua.lua_pushnumber(state, best);
+    return 1;
+  };
+}
+
+/** In two steps, since the power alone may lie beyond what a double holds. */
+function timesPowerOfTwo(value: number, exponent: number): number {
+  const half = Math.trunc(exponent / 2);
+  return value * 2 ** half * 2 ** (Math.trunc(exponent) - half);
+}
+
+const frexp: Run = (state) => {
+  const value = lauxlib.luaL_checknumber(state, 1);
+  const hasParts = value !== 0 && Number.isFinite(value);
+  let exponent = hasParts ? Math.floor(Math.log2(Math.abs(value))) : 0;
+  // The logarithm is rounded.
+  while (hasParts && Math.abs(timesPowerOfTwo(value, -exponent)) >= 1) exponent++;
+  lua.lua_pushnumber(state, timesPowerOfTwo(value, -exponent));
+  lua.lua_pushnumber(state, exponent);
+  return 2;
+};
+
+const remainder = ofNumbers(2, (one, other) => one % other);
+
+/** By name in the library `math`. */
+export const mathFunctions: Readonly<Record<string, Run>> = {
+  atan2: ofNumbers(2, Math.atan2),
+  ceil: ofNumbers(1, Math.ceil),
+  cosh: ofNumbers(1, Math.cosh),
+  floor: ofNumbers(1, Math.floor),
+  fmod: remainder,
+  frexp,
+  ldexp: ofNumbers(2, timesPowerOfTwo),
+  log10: ofNumbers(1, Math.log10),
+  max: extreme((one, other) => one > other),
+  min: extreme((one, other) => one < other),
+  mod: remainder,
+  pow: ofNumbers(2, Math.pow),
+  sinh: ofNumbers(1, Math.sinh),
+  tanh: ofNumbers(1, Math.tanh),
+};

@@ -1,0 +1,96 @@
+// Numbers as `printf` of C writes them. JavaScript rounds halves in another way, writes exponents
+// with fewer digits, and ends at 10^21.
+
+/** One conversion, such as `%08.3f`, without its width. */
+export type Conversion = {
+  readonly kind: string;
+  readonly flags: string;
+  readonly precision: number | undefined;
+};
+
+const bases: Readonly<Record<string, number>> = { d: 10, i: 10, u: 10, o: 8, x: 16, X: 16 };
+const usualPrecision = 6;
+
+export function isNumberKind(kind: string): boolean {
+  return kind !== "" && "diuoxXeEfgG".includes(kind);
+}
+
+/** The number, at least `width` characters long. */
+export function formatNumber(value: number, conversion: Conversion, width: number): string {
+  const { kind, flags, precision } = conversion;
+  const isWhole = bases[kind] !== undefined;
+  const [head, digits] = isWhole ? wholeParts(value, conversion) : realParts(value, conversion);
+  const hasZeros = isWhole ? precision === undefined : Number.isFinite(value);
+  let text = (head + digits).padStart(width);
+  if (flags.includes("-")) text = (head + digits).padEnd(width);
+  else if (flags.includes("0") && hasZeros) text = head + digits.padStart(width - head.length, "0");
+  return kind === kind.toLowerCase() ? text : text.toUpperCase();
+}
+
+function signOf(isNegative: boolean, flags: string): string {
+  if (isNegative) return "-";
+  return ["+", " "].find((sign) => flags.includes(sign)) ?? "";
+}
+
+function wholeParts(value: number, { kind, flags, precision = 1 }: Conversion): [string, string] {
+  const isSigned = kind === "d" || kind === "i";
+  const isHeld = Math.abs(value) < 2 ** (isSigned ? 63 : 64);
+  const given = isHeld ? BigInt(Math.trunc(value)) : -(2n ** 63n);
+  const whole = isSigned ? given : BigInt.asUintN(64, given);
+  const plain = whole === 0n ? "" : (whole < 0n ? -whole : whole).toString(bases[kind]);
+  const digits = plain.padStart(precision, "0");
+  if (isSigned) return [signOf(whole < 0n, flags), digits];
+  if (!flags.includes("#") || whole === 0n || kind === "u") return ["", digits];
+  return [kind === "o" ? "0" : "0x", digits];
+}
+
+function realParts(value: number, conversion: Conversion): [string, string] {
+  const { flags, precision = usualPrecision } = conversion;
+  const sign = signOf(value < 0 || Object.is(value, -0), flags);
+  const size = Math.abs(value);
+  if (!Number.isFinite(size)) return [sign, Number.isNaN(size) ? "nan" : "inf"];
+  const kind = conversion.kind.toLowerCase();
+  if (kind === "f") return [sign, fixed(size, precision)];
+  if (kind === "e") return [sign, scientific(size, precision).join("")];
+  const digits = Math.max(1, precision);
+  const [mantissa, suffix] = scientific(size, digits - 1);
+  const exponent = Number(suffix.slice(1));
+  const isPlain = exponent >= -4 && exponent < digits;
+  const text = isPlain ? fixed(size, digits - 1 - exponent) : mantissa;
+  const isTrimmed = text.includes(".") && !flags.includes("#");
+  return [sign, (isTrimmed ? text.replace(/\.?0+$/, "") : text) + (isPlain ? "" : suffix)];
+}
+
+function fixed(size: number, decimals: number): string {
+  return withPoint(scaled(size, decimals).toString(), decimals);
+}
+
+/** The digits, and the exponent with its letter. */
+function scientific(size: number, decimals: number): [string, string] {
+  // So many digits are never rounded up to the next power of ten.
+  let exponent = Number(size.toExponential(20).split("e")[1]);
+  let digits = scaled(size, decimals - exponent).toString();
+  if (digits.length > decimals + 1) [digits, exponent] = [digits.slice(0, -1), exponent + 1];
+  const power = String(Math.abs(exponent)).padStart(2, "0");
+  return [withPoint(digits, decimals), `e${exponent < 0 ? "-" : "+"}${power}`];
+}
+
+function withPoint(digits: string, decimals: number): string {
+  if (decimals === 0) return digits;
+  const all = digits.padStart(decimals + 1, "0");
+  return `${all.slice(0, -decimals)}.${all.slice(-decimals)}`;
+}
+
+/** The whole number next to `size · 10^power`; of two, the even one. */
+function scaled(size: number, power: number): bigint {
+  const bits = new BigUint64Array(new Float64Array([size]).buffer)[0] ?? 0n;
+  const [biased, fraction] = [Number(bits >> 52n), BigInt.asUintN(52, bits)];
+  const twos = Math.max(1, biased) - 1075;
+  const part = (base: bigint, exponent: number): bigint => base ** BigInt(Math.max(0, exponent));
+  const mantissa = biased === 0 ? fraction : fraction | (1n << 52n);
+  const above = mantissa * part(2n, twos) * part(10n, power);
+  const below = part(2n, -twos) * part(10n, -power);
+  const [whole, twiceRest] = [above / below, 2n * (above % below)];
+  const isUp = twiceRest > below || (twiceRest === below && whole % 2n === 1n);
+  return isUp ? whole + 1n : whole;
+}
