@@ -120,7 +120,7 @@ export const nodeFlags: FlagSpecs = {
   witness: { value: undefined, help: "only vote, and hold no items" },
   region: { value: "NAME", help: "default: local" },
   zone: { value: "NAME", help: "default: the node's name" },
-  shards: { value: "N", help: "shards of a new cluster (default 64)" },
+  shards: { value: "N", help: `shards of a new cluster (default ${limits.shardsAtFirst})` },
   nodes: { value: "N", help: "nodes a new cluster waits for (default: as many as voters)" },
   "split-above": {
     value: "TIMES",
@@ -376,7 +376,7 @@ function checked(given: Given): NodeConfig {
     leaseMs: leaseOf(text("leaseMs") ?? "1000", origin("leaseMs")),
     region: text("region") ?? "local",
     zone: text("zone") ?? id,
-    shards: number("shards", 64, 1, limits.shardsMax),
+    shards: number("shards", limits.shardsAtFirst, 1, limits.shardsMax),
     nodes: number("nodes", Math.max(1, votersCount), 1, limits.nodesMax),
     splitAbove: text("splitAbove") === undefined ? undefined : number("splitAbove", 2, 2, 1000),
     autoUpgrade: isOn(text("autoUpgrade") ?? "on", origin("autoUpgrade")),

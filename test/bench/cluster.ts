@@ -5,6 +5,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { limits } from "../../src/model/limits.js";
 import {
   type CacheClient,
   CacheError,
@@ -39,8 +40,6 @@ export type BenchClusterOptions = {
   readonly secure?: boolean | undefined;
 };
 
-/** The product's default number of shards. */
-const shardCount = 64;
 /** Milliseconds until a cluster must be whole, on a machine that is busy with other things. */
 const wholeMsMax = 180_000;
 const lookMs = 25;
@@ -72,7 +71,7 @@ export class BenchCluster implements AsyncDisposable {
   /** Starts a cluster and waits until it is whole. */
   static async start(options: BenchClusterOptions): Promise<BenchCluster> {
     const { nodes, basePort, leaseMs, zones = [], memory = "256mb" } = options;
-    const { shards = shardCount, secure = false } = options;
+    const { shards = limits.shardsAtFirst, secure = false } = options;
     const data = mkdtempSync(join(tmpdir(), "holdfast-bench-"));
     removeOnExit(data);
     zones.forEach((zone, at) => {

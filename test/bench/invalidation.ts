@@ -52,7 +52,7 @@ type Part = {
 async function bench(wish: BenchWish, budget: TimeBudget): Promise<BenchResult> {
   const size = wish.quick ? quick : full;
   say("starting 3 nodes");
-  const options = { nodes: 3, basePort: wish.basePort, memory: "768mb" };
+  const options = { nodes: 3, basePort: wish.basePort, memory: "768mb", shards: shardCount };
   await using cluster = await BenchCluster.start(options);
   const { admin } = cluster.client;
   const { index } = await admin.createNamespace(namespace, { max_bytes: "512mb" });

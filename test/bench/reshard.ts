@@ -179,7 +179,12 @@ async function bench(wish: BenchWish, budget: TimeBudget): Promise<BenchResult> 
   const megabytes = wish.megabytes || defaultMegabytes[size];
   const version = redisVersion();
   const memory = `${256 + 8 * megabytes}mb`;
-  await using own = await BenchCluster.start({ nodes: 3, basePort: wish.basePort, memory });
+  await using own = await BenchCluster.start({
+    nodes: 3,
+    basePort: wish.basePort,
+    memory,
+    shards: shardsOfCluster,
+  });
   const { subject, shards } = await holdfast(own, megabytes);
   if (shards === 0) throw new Error("n1 leads no shard that could go to n3");
   const slots = shards * slotsOfShard;

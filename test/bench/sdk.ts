@@ -8,6 +8,7 @@ import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { limits } from "../../src/model/limits.js";
 import { BenchCluster } from "./cluster.js";
 import {
   type BenchResult,
@@ -31,7 +32,6 @@ const quick = { runs: 3, ms: 600, warmUpMs: 1500 };
 /** Ports of the peers, counted from the cluster's first one. */
 const redisOffset = 150;
 const echoOffset = 160;
-const shardCount = 64;
 
 async function bench(wish: BenchWish, budget: TimeBudget): Promise<BenchResult> {
   if (wish.tls) return await benchTls(wish, wish.quick ? quick : full, budget);
@@ -99,7 +99,7 @@ async function measureGets(wish: BenchWish, hasRedis: boolean, budget: TimeBudge
 async function measureSets(wish: BenchWish, hasRedis: boolean, budget: TimeBudget): Promise<Row[]> {
   say("sets: one primary and one backup each");
   await using cluster = await BenchCluster.start({ nodes: 2, basePort: wish.basePort });
-  await cluster.letLead("n1", shardCount);
+  await cluster.letLead("n1", limits.shardsAtFirst);
   await evictNothing(cluster);
   await using subjects = new Together();
   const redisPort = wish.basePort + redisOffset;

@@ -65,6 +65,13 @@ it("splits a hot shard at the third look, until its parts are like the others", 
   expect(splits).toHaveLength(7);
 });
 
+it("splits evenly busy shards until a grown cluster has four for each node", () => {
+  const load: Situation["load"] = (lo, hi) => ({ requestsPerSecond: (hi - lo + 1) * 20 });
+  expect(splitsIn({ load, nodes: 20 })).toHaveLength(4 * 20 - 64);
+  expect(splitsIn({ load, nodes: 16 })).toEqual([]);
+  expect(splitsIn({ load, nodes: 20, isStrained: false })).toEqual([]);
+});
+
 it("does not split for bursts, for an idle node, or with auto_split=off", () => {
   const bursts: Situation["load"] = (lo, hi, look) => (look % 3 ? hotRange(lo, hi, look) : {});
   expect(splitsIn({ load: bursts })).toEqual([]);

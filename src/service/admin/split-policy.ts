@@ -42,6 +42,8 @@ const looksNeeded = 3;
 const hotTimes = 4;
 /** A node must have room for this many shards, or it cannot be given its exact share. */
 const shardsPerMemory = 8;
+/** With fewer shards for each node, a busy node cannot share its work evenly. */
+const shardsPerNodeMin = 4;
 /** No automatic split leads to more shards than this. */
 const shardsMax = { perNode: 32, atLeast: 128 };
 /** If a half keeps this share of the requests, they are for a single slot: no split can help. */
@@ -65,7 +67,12 @@ export class SplitPolicy {
 
   /** The shard to split now. The new shard is expected to get the next free id. */
   next(look: Look): SplitChoice | undefined {
-    const needs = [...this.#aboveMean(look), ...this.#hot(look), ...this.#large(look)]
+    const needs = [
+      ...this.#aboveMean(look),
+      ...this.#hot(look),
+      ...this.#few(look),
+      ...this.#large(look),
+    ]
       .filter((need) => this.#canHelp(need, look))
       .sort((a, b) => b.excess - a.excess);
     this.#looks = new Map(needs.map(({ shard }) => [shard, (this.#looks.get(shard) ?? 0) + 1]));
@@ -105,6 +112,14 @@ export class SplitPolicy {
     const reason = `it has at least ${hotTimes} times the mean requests, on a busy node`;
     const strained = look.loads.filter(({ isStrained }) => isStrained);
     return beyond(strained, { measure, limit, reason });
+  }
+
+  #few({ isAutomatic, loads, memories }: Look): readonly Need[] {
+    if (!isAutomatic || loads.length >= shardsPerNodeMin * memories.length) return [];
+    const measure = "requestsPerSecond";
+    const reason = `its node is busy, and there are fewer than ${shardsPerNodeMin} shards a node`;
+    const strained = loads.filter(({ isStrained }) => isStrained);
+    return beyond(strained, { measure, limit: meanOf(loads, measure), reason });
   }
 
   #large(look: Look): readonly Need[] {
