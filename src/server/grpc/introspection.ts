@@ -26,7 +26,9 @@ export function addReflection(server: Services): void {
   const includeDirs = [protoRoot(), dirname(healthProto)];
   const files = [...protoFiles, healthProto];
   const loaded = loadSync(files, { keepCase: true, longs: String, includeDirs });
-  new ReflectionService(loaded).addToServer(server as Server);
+  // Every message carries the descriptions of all files, and each would be decoded anew.
+  const [first] = Object.entries(loaded).filter(([, one]) => "fileDescriptorProtos" in one);
+  new ReflectionService(Object.fromEntries(first ? [first] : [])).addToServer(server as Server);
 }
 
 export class HealthService {
