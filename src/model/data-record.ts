@@ -126,8 +126,7 @@ export const namespaceSettings = struct({
 
 export const keyName = struct({ namespace, key: itemKey });
 
-/** One item, as catch-up and rewind transfer it. */
-export const itemCopy = joined(
+const itemCopyFields = joined(
   struct({
     namespace,
     key: itemKey,
@@ -140,6 +139,46 @@ export const itemCopy = joined(
   }),
   rareFields,
 );
+
+/**
+ * One item, as catch-up and rewind transfer it. By hand, since a node reads and writes millions at
+ * once: name new rare fields here, too.
+ */
+export const itemCopy: Shape<ValueOf<typeof itemCopyFields>> = {
+  ...itemCopyFields,
+  write(writer, item) {
+    writer.varint(item.namespace).bytes(item.key).bytes(item.value);
+    writer.varint(item.version).varint(item.stamp);
+    recordTime.write(writer, item.writtenAt);
+    bits8.write(writer, item.frequency);
+    rareFields.write(writer, item);
+  },
+  read(reader) {
+    const id = namespace.read(reader);
+    const key = itemKey.read(reader);
+    const value = itemValue.read(reader);
+    const version = stamp.read(reader);
+    const loadStamp = stamp.read(reader);
+    const writtenAt = recordTime.read(reader);
+    const frequency = bits8.read(reader);
+    const rare = rareFields.read(reader);
+    return {
+      namespace: id,
+      key,
+      value,
+      version,
+      stamp: loadStamp,
+      writtenAt,
+      frequency,
+      expiresAt: rare.expiresAt,
+      tags: rare.tags,
+      graceMs: rare.graceMs,
+      sourceVersion: rare.sourceVersion,
+      insync: rare.insync,
+      pages: rare.pages,
+    };
+  },
+};
 
 /** One change of a group, in the group's namespace. */
 const change = union({

@@ -74,23 +74,31 @@ async function readParts(
 ): Promise<void> {
   const file = await open(path, "r");
   try {
-    const blockAt = (at: number): Promise<Buffer> | undefined => {
-      const block = at < end ? bytesAt(file, at, Math.min(readBytes, end - at)) : undefined;
+    // Two buffers take turns. New ones for each block would keep the garbage collector busy.
+    const buffers = [Buffer.alloc(0), Buffer.alloc(0)];
+    const blockAt = (at: number, bytesMin: number): Promise<Buffer> | undefined => {
+      if (at >= end) return undefined;
+      const length = Math.min(Math.max(readBytes, bytesMin), end - at);
+      const free = buffers.shift();
+      const buffer = free && free.length >= length ? free : Buffer.allocUnsafeSlow(length);
+      buffers.push(buffer);
+      const block = fill(file, at, buffer.subarray(0, length));
       // It is awaited in the next round, if there is one.
-      block?.catch(() => undefined);
+      block.catch(() => undefined);
       return block;
     };
     // The disk reads the next block while the parts of this one are taken.
-    let coming = blockAt(0);
-    let left: Buffer = Buffer.alloc(0);
-    for (let at = 0; coming !== undefined; ) {
+    for (let at = 0, coming = blockAt(0, 0); coming !== undefined; ) {
       const block: Buffer = await coming;
-      at += block.length;
-      coming = blockAt(at);
-      left = left.length === 0 ? block : Buffer.concat([left, block]);
+      const { parts, bytes, nextBytes } = partsIn(block, at);
+      if (at + bytes < end && at + bytes + nextBytes > end) {
+        throw new Error("the last part is not whole");
+      }
+      coming = blockAt(at + bytes, nextBytes);
       let pauseAt = performance.now() + takeMs;
-      for (let part = partIn(left, at); part !== undefined; part = partIn(left, at)) {
-        left = left.subarray(headBytes + part.length);
+      for (const { part, checksum } of parts) {
+        if (crc32(part) !== checksum) throw new Error(`damaged at byte ${at}`);
+        at += headBytes + part.length;
         if (!take(part)) return;
         // Between two parts the node has other things to do.
         if (performance.now() < pauseAt) continue;
@@ -98,26 +106,30 @@ async function readParts(
         pauseAt = performance.now() + takeMs;
       }
     }
-    if (left.length > 0) throw new Error("the last part is not whole");
   } finally {
     await file.close();
   }
 }
 
-/**
- * The first part of these bytes, which end at `end` in the file; undefined = there is more to read.
- * It has its own memory, since what was read of it may live much longer than the others.
- */
-function partIn(bytes: Buffer, end: number): Uint8Array | undefined {
-  if (bytes.length < headBytes) return undefined;
-  const length = bytes.readUInt32LE(0);
-  if (length > partBytesMax) throw new Error(`damaged at byte ${end - bytes.length}`);
-  if (bytes.length < headBytes + length) return undefined;
-  const part = new Uint8Array(bytes.subarray(headBytes, headBytes + length));
-  if (crc32(part) !== bytes.readUInt32LE(4)) {
-    throw new Error(`damaged at byte ${end - bytes.length}`);
+type Block = {
+  readonly parts: readonly { readonly part: Uint8Array; readonly checksum: number }[];
+  /** What they take of the block, and what the part after them needs at least. */
+  readonly bytes: number;
+  readonly nextBytes: number;
+};
+
+/** The whole parts of a block that begins at this place in the file. */
+function partsIn(block: Buffer, at: number): Block {
+  const parts: Block["parts"][number][] = [];
+  for (let bytes = 0; ; ) {
+    const length = bytes + headBytes <= block.length ? block.readUInt32LE(bytes) : 0;
+    if (length > partBytesMax) throw new Error(`damaged at byte ${at + bytes}`);
+    const nextBytes = headBytes + length;
+    if (bytes + nextBytes > block.length) return { parts, bytes, nextBytes };
+    const part = new Uint8Array(block.buffer, block.byteOffset + bytes + headBytes, length);
+    parts.push({ part, checksum: block.readUInt32LE(bytes + 4) });
+    bytes += nextBytes;
   }
-  return part;
 }
 
 /** @throws {Error} when it is not as it was written */
@@ -130,8 +142,12 @@ async function partAt(file: FileHandle, at: number): Promise<Uint8Array> {
   return part;
 }
 
-async function bytesAt(file: FileHandle, at: number, length: number): Promise<Buffer> {
-  const bytes = Buffer.allocUnsafeSlow(length);
+function bytesAt(file: FileHandle, at: number, length: number): Promise<Buffer> {
+  return fill(file, at, Buffer.allocUnsafeSlow(length));
+}
+
+async function fill(file: FileHandle, at: number, bytes: Buffer): Promise<Buffer> {
+  const { length } = bytes;
   for (let filled = 0; filled < length; ) {
     const { bytesRead } = await file.read(bytes, filled, length - filled, at + filled);
     if (bytesRead === 0) throw new Error(`ends at byte ${at + filled}`);

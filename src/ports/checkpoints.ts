@@ -10,8 +10,8 @@ export type Checkpoints = {
   /** Why what is there cannot be used. */
   readonly damage?: string | undefined;
   /**
-   * Gives every part but the last, in order, each as it was written. Stops when `take` returns
-   * false. `done` comes last, with an error when something is damaged.
+   * Gives every part but the last, in order, each as it was written; its bytes are valid during
+   * the call. Stops when `take` returns false. `done` comes last, with an error when something is damaged.
    */
   read(take: (part: Uint8Array) => boolean, done: (error: StoreError | undefined) => void): void;
   /**

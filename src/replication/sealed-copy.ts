@@ -157,7 +157,10 @@ export class CopyReader {
     this.#done = done;
   }
 
-  /** Takes the next part. @throws {DecodeError} when it is none, or not the next */
+  /**
+   * Takes the next part, and keeps none of its bytes.
+   * @throws {DecodeError} when it is none, or not the next
+   */
   take(encoded: Uint8Array): void {
     const next = part.decode(encoded);
     if (next.kind === "copy") {
@@ -168,7 +171,7 @@ export class CopyReader {
     if (store === undefined) return;
     switch (next.kind) {
       case "tables":
-        this.#tables.push(next.bytes);
+        this.#tables.push(next.bytes.slice());
         return;
       case "items":
         this.#importTables(store);
@@ -176,7 +179,7 @@ export class CopyReader {
         this.#items += next.items.length;
         return;
       case "records":
-        this.#log = next;
+        this.#log = part.decode(encoded.slice()) as Records;
         return;
       case "end":
         if (this.#items !== next.items) throw new DecodeError("items of a copy are missing");

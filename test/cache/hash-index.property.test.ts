@@ -5,6 +5,7 @@ import "../model/fixed-seed.js";
 import { describe, expect, it } from "vitest";
 import { Random } from "../../src/base/random.js";
 import { HashIndex } from "../../src/cache/index/hash-index.js";
+import { SegmentTable } from "../../src/cache/index/segment-table.js";
 import type { Handle } from "../../src/cache/order/item-access.js";
 
 const hour = 3_600_000;
@@ -217,6 +218,26 @@ describe("the index of hashes", () => {
       for (let now = 0; now < ttlMs; now += tickMs) expect(world.index.hasDue(now)).toBe(false);
       expect(world.index.hasDue(ttlMs + 2000)).toBe(true);
     }
+  });
+
+  it("takes items in the order of their hashes without passing those before them", () => {
+    const random = new Random(3);
+    const sorted = Uint32Array.from({ length: 50_000 }, () => random.float() * hashes).sort();
+    const index = new HashIndex({ computeHash: (item) => sorted[item - 1] ?? 0, endsAt: () => 0 });
+    const { regionOf } = SegmentTable.prototype;
+    let pagesSeen = 0;
+    SegmentTable.prototype.regionOf = function counted(...place) {
+      pagesSeen++;
+      return regionOf.apply(this, place);
+    };
+    try {
+      for (const [at, hash] of sorted.entries()) index.add(hash, (at + 1) as Handle, 0);
+    } finally {
+      SegmentTable.prototype.regionOf = regionOf;
+    }
+    expect(pagesSeen / sorted.length).toBeLessThan(1.5);
+    expect(index.tableBytes).toBeLessThan(sorted.length * 11);
+    index.checkInvariants();
   });
 
   it("finds items that expire together in bounded steps and gives their slots back", () => {

@@ -15,6 +15,10 @@ const mergedSize = 640;
 /** How many bits deeper the directory may be than for equally filled segments. */
 const unevenBits = 4;
 const bitsMax = 28;
+/** So many items in the order of their hashes are no accident, and tell how close they stand. */
+const runMin = 128;
+/** The deepest segment that is made for items which are only expected: some 20 million of them. */
+const expectedBitsMax = 14;
 /** The most slots that one search for expired items looks at. */
 const dueSlots = 8192;
 
@@ -36,6 +40,10 @@ export class HashIndex {
   /** The hash where the search for expired items continues. */
   #dueFrom = 0;
   readonly #matches: Handle[] = [];
+  /** How many of the last items came in ascending order, and their first and last hash, halved. */
+  #run = 0;
+  #runFrom = 0;
+  #runTo = 0;
 
   constructor(items: IndexedItems) {
     this.#items = items;
@@ -73,6 +81,7 @@ export class HashIndex {
 
   /** Adds an item that is not in the index. `expiresAt` is shard time in ms, 0 = never. */
   add(hash: number, item: Handle, expiresAt: number): void {
+    this.#noteOrder(hash);
     let segment = this.#segmentOf(hash);
     while (this.#segments.isFull(segment) && this.#split(segment, hash)) {
       segment = this.#segmentOf(hash);
@@ -188,6 +197,28 @@ export class HashIndex {
     return this.#directory[hash >>> (32 - this.#bits)]!;
   }
 
+  /**
+   * A copy is filled in the order of hashes. Its items would all stand at one end of a segment that
+   * expects them everywhere, and each would pass all before it. So the segment is made as it will
+   * be in the end.
+   */
+  #noteOrder(hash: number): void {
+    const half = hash >>> 1;
+    if (half <= this.#runTo) {
+      this.#run = 0;
+      this.#runFrom = half;
+    }
+    this.#runTo = half;
+    if (++this.#run < runMin) return;
+    const expected = (this.#run * (hashes / 2)) / (half - this.#runFrom + 1);
+    for (let segment = this.#segmentOf(hash); ; segment = this.#segmentOf(hash)) {
+      const depth = this.#segments.table.depth(segment);
+      if (this.#segments.reserve(segment, expected / (1 << depth))) return;
+      if (depth >= expectedBitsMax) return;
+      this.#halve(segment, hash);
+    }
+  }
+
   #match(segment: number, tag: number, from: number): Handle {
     const { table } = this.#segments;
     for (let slot = from; ; ) {
@@ -246,6 +277,12 @@ export class HashIndex {
     const depth = table.depth(segment);
     const most = 32 - Math.clz32(table.count) + unevenBits;
     if (depth >= Math.min(most, bitsMax)) return false;
+    this.#halve(segment, hash);
+    return true;
+  }
+
+  #halve(segment: number, hash: number): void {
+    const depth = this.#segments.table.depth(segment);
     if (depth === this.#bits) {
       const old = this.#directory;
       this.#directory = new Uint32Array(2 * old.length).map((_, i) => old[i >>> 1]!);
@@ -256,7 +293,6 @@ export class HashIndex {
     this.#depths[depth]!--;
     this.#depths[depth + 1]! += 2;
     this.#put(right, end - 2 ** (32 - depth - 1));
-    return true;
   }
 
   /** Merges a segment with its neighbour if both are small. */

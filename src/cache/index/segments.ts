@@ -46,6 +46,14 @@ export class IndexSegments {
     return this.table.sizes[this.table.row(segment)]! >= pagesMax * pageSlots * loadMost;
   }
 
+  /** Makes room for so many items. False = they are too many for one segment. */
+  reserve(segment: number, items: number): boolean {
+    const pages = pagesFor(items);
+    if (pages >= pagesMax) return false;
+    if (this.table.slots(segment) < pages * pageSlots) this.#resize(segment, pages);
+    return true;
+  }
+
   add(segment: number, tag: number, added: Handle, expiresAt: number): void {
     const { table } = this;
     const size = ++table.sizes[table.row(segment)]!;
