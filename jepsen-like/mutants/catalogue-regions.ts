@@ -148,6 +148,13 @@ export const regionMutants: readonly Mutant[] = [
     seedsMax: 5,
   },
   {
+    name: "new-leader-has-no-patience",
+    rule: "§13 a new leader awaits the copies that an earlier one has fenced with their region",
+    at: "patience-outlives-its-leader",
+    change: valued("false"),
+    test: "test/control/coordinator-regions.test.ts",
+  },
+  {
     name: "region-not-awaited",
     rule: "§13 a region that is cut off for a short time loses nothing",
     at: "region-is-awaited",

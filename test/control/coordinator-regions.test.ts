@@ -277,6 +277,32 @@ describe("copies that only others hear", () => {
     expect(coldStarts(world, from)).toEqual([]);
     expect(world.allServe()).toBe(true);
   });
+
+  it("are awaited by a new leader, too, who hears another node of their region", () => {
+    const { world, from } = cutFrom("n3", { regionPatienceMs: 30_000 });
+    world.reaches = (node, other) => node === other;
+    world.run(6000);
+    // It has no copy.
+    world.node("n2").alive = false;
+    world.start("n2");
+    world.node("n2").speaks = true;
+    world.lead();
+    world.run(15_000);
+    expect(coldStarts(world, from)).toEqual([]);
+    world.run(25_000);
+    expect(coldStarts(world, from)).toHaveLength(4);
+  });
+
+  it("count again once they have caught up, although their region was given up", () => {
+    const { world } = cutFrom("n3");
+    world.run(4000);
+    world.commit({ kind: "change-settings", change: { ...change, home: "us", givenUp: "eu" } });
+    world.run(7000);
+    expect(world.state.settings.givenUp).toBe("eu");
+    for (const name of ["n1", "n2"]) world.node(name).speaks = true;
+    world.run(7000);
+    expect(world.state.settings.givenUp).toBe("");
+  });
 });
 
 describe("the leader of a cluster with a home region", () => {

@@ -12,7 +12,7 @@ import { heirlessShards } from "./failover.js";
 import type { Hearing } from "./hearing.js";
 import type { ProposalBook } from "./proposals.js";
 import type { LeaderView } from "./roster.js";
-import { isBehind, silentRegions } from "./silent-regions.js";
+import { isBehind, silentRegions, wasBehind } from "./silent-regions.js";
 
 /**
  * While nothing is served: how long to wait for more nodes after the latest registration. The first
@@ -99,6 +99,13 @@ export class ColdStarts {
       for (const shard of heirless) {
         if (isBehind(silent, shard, cluster)) this.#behind.add(shard.id);
       }
+    }
+    // An earlier leader may have fenced them with their whole region. The first voter that is
+    // back there takes the lead, and has never seen it silent.
+    // ⚑ patience-outlives-its-leader
+    const isInherited = quiet && cluster.state.settings.home !== "";
+    for (const shard of isInherited ? heirless : []) {
+      if (wasBehind(shard, cluster.state)) this.#behind.add(shard.id);
     }
     for (const shard of this.#heirlessSince.keys()) {
       if (!present.has(shard)) this.#heirlessSince.delete(shard);

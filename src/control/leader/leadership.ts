@@ -18,6 +18,7 @@ import { planEffective } from "./effective.js";
 import { Failovers, heirlessShards } from "./failover.js";
 import { planFirstBudget } from "./first-budget.js";
 import { FollowerPlan } from "./follower-plan.js";
+import { planEndOfGivingUp } from "./given-up.js";
 import { HandOvers } from "./hand-over.js";
 import { Hearing } from "./hearing.js";
 import { LeaderPlace, type Voters } from "./leader-place.js";
@@ -206,6 +207,7 @@ export class Leadership {
     // ⚑ newcomer-gets-its-share
     this.#newcomers.plan(cluster, book);
     this.#leftOut.plan(cluster, book);
+    planEndOfGivingUp(cluster, book);
     // ⚑ primaries-return
     this.#leveling.plan(cluster, book, absent.awaited.size > 0);
     planFirstBudget(state, book);
