@@ -127,6 +127,14 @@ export const controlPlaneMutants: readonly Mutant[] = [
     test: "test/control/gone-voters.test.ts",
   },
   {
+    name: "drained-voter-keeps-its-vote",
+    rule: "§3 R11 the vote of a node that was emptied passes on when it ends",
+    at: "drained-voter-is-not-awaited",
+    change: valued("(): boolean => false"),
+    scenarios: ["votes-of-the-drained"],
+    seedsMax: 5,
+  },
+  {
     name: "short-absence-takes-the-vote",
     rule: "§3 R11 a short absence takes no vote away",
     at: "short-absence-keeps-the-vote",

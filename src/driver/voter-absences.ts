@@ -41,14 +41,18 @@ export class VoterAbsences {
     const away = others.map(({ id }) => id).filter(isAway);
     for (const id of this.#since.keys()) if (!away.includes(id)) this.#since.delete(id);
     for (const id of away) if (!this.#since.has(id)) this.#since.set(id, now);
+    // Nobody waits for a node that was emptied.
+    // ⚑ drained-voter-is-not-awaited
+    const isDrained = (id: NodeId): boolean => nodes.get(id)?.drained === true;
     // ⚑ short-absence-keeps-the-vote
     const gone = away.filter(
-      (id) => now >= after(this.#since.get(id) ?? now, settings.returnWaitMs),
+      (id) => isDrained(id) || now >= after(this.#since.get(id) ?? now, settings.returnWaitMs),
     );
     // A voter that leaves while others are away would take the majority with it.
     const leaving = others
       .map(({ id }) => id)
-      .filter((id) => !away.includes(id) && nodes.get(id)?.leftAt !== undefined);
+      .filter((id) => !away.includes(id))
+      .filter((id) => isDrained(id) || nodes.get(id)?.leftAt !== undefined);
     const left = voters.length - wiped.length - away.length - leaving.length;
     // ⚑ majority-stays
     const isEnough = left >= majority(voters.length);

@@ -106,4 +106,38 @@ const quickStops: Directed = {
   },
 };
 
-export const voterCareScenarios: readonly Directed[] = [grown, byHand, shrunk, quickStops];
+const drainedStops: Directed = {
+  name: "votes-of-the-drained",
+  rule: "§3 R11 the vote of a node that was emptied passes on when it ends",
+  knobs: { nodes: 6, voters: 5, autoVoters: true },
+  script(stage) {
+    untilFiveVote(stage);
+    const leaving = stage.others(stage.leader()).slice(0, 3);
+    for (const node of leaving) {
+      stage.drain(node);
+      stage.until(`the drain of ${node.id}`, () => {
+        return stage.cluster.control.newest.nodes.get(node.id)?.drained === true;
+      });
+      node.terminate();
+      stage.until(`the end of ${node.id}`, () => node.running === undefined);
+    }
+    stage.runFor(1000);
+    stage.eventually("a leader and a shard that serves", () => answers(stage));
+    stage.set(stage.keyIn(0), { at: stage.others(...leaving) });
+    for (const node of leaving) {
+      const record = () => stage.cluster.control.newest.nodes.get(node.id);
+      node.boot();
+      stage.until(`the return of ${node.id}`, () => node.running?.driver.member !== undefined);
+      stage.setNodeState(node, "ACTIVE");
+      stage.until(`${node.id} back in service`, () => record()?.state === "ACTIVE");
+    }
+  },
+};
+
+export const voterCareScenarios: readonly Directed[] = [
+  grown,
+  byHand,
+  shrunk,
+  quickStops,
+  drainedStops,
+];
