@@ -21,7 +21,7 @@ export type DataNode = {
   readonly calls: PeerCalls;
   /** 32 random hexadecimal digits, new in every process. */
   readonly bootId: string;
-  readonly state: Pick<ControlState, "clusterVersion" | "namespaces" | "settings">;
+  readonly state: Pick<ControlState, "clusterVersion" | "namespaces" | "nodes" | "settings">;
   map(): ShardMap;
   shard(id: ShardId): ShardDriver | undefined;
   /** Proofs of how old the copies here are at most; undefined while there are no copies. */

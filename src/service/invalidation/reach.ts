@@ -2,7 +2,7 @@
 // knows that and answers for it.
 
 import { after, type Instant } from "../../base/time.js";
-import { memberOf } from "../../control/state/registry.js";
+import { holdsItems, memberOf } from "../../control/state/registry.js";
 import type { ShardDriver } from "../../driver/shard-driver.js";
 import type { NodeId, Sequence, ShardId } from "../../model/ids.js";
 import { followersOf, hasMember, type Member, sameMember } from "../../model/shard-map.js";
@@ -82,7 +82,7 @@ class Observation {
   readonly #node: DataNode;
   readonly #began: Instant;
   readonly #shards: readonly ObservedShard[];
-  /** Whether copies in all regions count, also in those that are cut off. */
+  /** Whether all copies count, also those that are cut off. */
   readonly #isEverywhere: boolean;
   #near: readonly Near[] = [];
   readonly #end: { readonly deadline: Instant; readonly done: (reach: Reach) => void };
@@ -96,7 +96,7 @@ class Observation {
     this.#node = node;
     this.#began = node.clock.now();
     this.#end = end;
-    this.#isEverywhere = question.region === undefined && node.state.settings.home !== "";
+    this.#isEverywhere = question.region === undefined && mayReadOld(node, question.namespace);
     this.#shards = placesOf(node, question, this.#isEverywhere);
   }
 
@@ -162,6 +162,13 @@ class Observation {
   }
 }
 
+/** Whether a node that is cut off may go on answering reads of the namespace. */
+function mayReadOld({ state }: DataNode, namespace = ""): boolean {
+  const { readMode, staleIfCutOff } = state.namespaces.get(namespace)?.config ?? {};
+  const isLax = readMode === "session" || readMode === "any" || staleIfCutOff === true;
+  return isLax || state.settings.home !== "";
+}
+
 function placesOf(
   node: DataNode,
   { positions, region }: ReachQuestion,
@@ -169,7 +176,9 @@ function placesOf(
 ): ObservedShard[] {
   const { nodes } = node.map();
   // A node that is cut off may still answer from copies that the map no longer lists.
-  const shutOut = [...nodes.values()].filter(({ state }) => isEverywhere && state === "FENCED");
+  const shutOut = [...node.state.nodes.values()].filter((one) => {
+    return isEverywhere && one.state === "FENCED" && holdsItems(one);
+  });
   const isMeant = (id: NodeId): boolean => region === undefined || nodes.get(id)?.region === region;
   const observed: ObservedShard[] = [];
   for (const { shard, sequence } of positions) {
