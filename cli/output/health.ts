@@ -10,7 +10,9 @@ export function healthIn(status: ClusterStatus): ClusterHealth {
   return healthOf({
     ...status,
     members: members.map(({ id }) => id),
-    silent: members.filter(({ pid }) => pid === null).map(({ id }) => id),
+    silent: members
+      .filter(({ pid, state }) => pid === null || state === "FENCED")
+      .map(({ id }) => id),
     hasLeader: status.leader !== null,
     leftOut: status.regions?.leftOut ?? [],
     copies: status.copies ?? undefined,

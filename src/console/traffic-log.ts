@@ -15,7 +15,7 @@ export type Series = {
   readonly bytes: readonly (number | null)[];
   readonly items: number;
   readonly failures: number;
-  /** When the last of them was, as "5 min ago"; empty = there were none. */
+  /** When the last of them was, as "5 min ago (NO_PRIMARY)"; empty = there were none. */
   readonly failedWhen: string;
   /** Milliseconds between two values. */
   readonly stepMs: number;
@@ -66,7 +66,8 @@ export class TrafficLog {
 
 function lastFailure(rows: readonly (TrafficRow | undefined)[], slotMs: number): string {
   const at = rows.findLastIndex((row) => (row?.[2] ?? 0) > 0);
-  return at < 0 ? "" : whenText(rows, at, slotMs);
+  const code = rows[at]?.[9];
+  return at < 0 ? "" : whenText(rows, at, slotMs) + (code ? ` (${code})` : "");
 }
 
 /** The last slot is not over: what is missing is taken from the one before. */

@@ -58,6 +58,7 @@ const methods = [
   "data-3",
   "end-wait",
   "memory",
+  "traffic-with-codes",
 ] as const;
 export type CallMethod = (typeof methods)[number];
 

@@ -119,9 +119,10 @@ function voteProblems(facts: HealthFacts): Problem[] {
     const state = `${left} of ${voters.length} votes are left, and a majority takes ${majority}`;
     const next = left < majority ? "nothing can be decided" : "the next loss of a voter stops all";
     problems.push(grave(`${state}: ${next} (\`cachectl raft status\`)`));
-  } else if (voters.length === 1 && members.length >= 3) {
+  } else if (voters.length > 0 && voters.length < 3 && members.length >= 3) {
     const cure = "`cachectl raft promote` gives others a vote";
-    problems.push(grave(`${voters[0]} alone votes, and its loss stops all: ${cure}`));
+    const who = voters.length === 1 ? "votes, and its loss" : "vote, and the loss of either";
+    problems.push(grave(`${voters.join(" and ")} alone ${who} stops all: ${cure}`));
   }
   for (const id of lostVotes) {
     const cure = `\`cachectl raft remove ${id}\`, then \`raft promote ${id}\``;

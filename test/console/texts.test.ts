@@ -75,13 +75,15 @@ it("writes every setting as the node reads it", () => {
 it("puts the unknown losses of one failover into one row", () => {
   const loss = { fromEpoch: 1, toEpoch: 9, from: { node: "n2", incarnation: 1 }, clean: false };
   const of = (shard: number, lostCount: number | "unknown") => {
-    return { ...loss, shard, lostCount, keptThrough: 0 };
+    return { ...loss, shard, lostCount, keptThrough: shard === 5 ? 0 : 7 };
   };
-  const losses = [of(1, "unknown"), of(2, "unknown"), of(3, 2), of(4, 2)];
+  const losses = [of(1, "unknown"), of(2, "unknown"), of(3, 2), of(4, 2), of(5, "unknown")];
   const state = { ...initialControlState, losses: losses as never };
   expect(lossViews(state).map(({ shards, lost }) => [shards, lost])).toEqual([
     ["2 shards (1–2)", null],
     ["Shard 3", 2],
     ["Shard 4", 2],
+    ["Shard 5", null],
   ]);
+  expect(lossViews(state).at(-1)?.text).toContain("began empty");
 });

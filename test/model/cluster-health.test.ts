@@ -47,6 +47,7 @@ describe("counts votes", () => {
     const alone = health({ voters: ["n2"] });
     expect(alone.isHealthy).toBe(false);
     expect(alone.summary).toContain("n2 alone votes, and its loss stops all");
+    expect(health({ voters: ["n1", "n2"] }).problems[0]).toContain("the loss of either stops all");
     expect(health({ voters: ["n1"], members: ["n1", "n2"] }).isHealthy).toBe(true);
   });
 });

@@ -32,8 +32,10 @@ it("counts requests of unknown namespaces together, however many names callers m
   const namespaces = new Set(["a", "b"]);
   const meter = new RequestMeter((name) => namespaces.has(name));
   const door = meter.door("session");
-  door.of("get", "a").add(1, false);
-  for (let i = 0; i < 2 * limits.meteredRequestsMax; i++) door.of("get", `x${i}`).add(1, true);
+  door.of("get", "a").add(1, undefined);
+  door.of("get", "a").add(1, "STALE_EPOCH");
+  for (let i = 0; i < 2 * limits.meteredRequestsMax; i++)
+    door.of("get", `x${i}`).add(1, "NO_PRIMARY");
   const rows = () => [...meter.rows()].map(({ namespace, failures }) => [namespace, failures]);
   expect(rows()).toEqual([
     ["a", 0],
@@ -45,7 +47,15 @@ it("counts requests of unknown namespaces together, however many names callers m
 });
 
 it("adds up what nodes report, each closed slot once and the present ones anew", () => {
-  const row = { namespace: "a", failures: 0, hits: 3, misses: 1, items: 5, bytes: 50 };
+  const row = {
+    namespace: "a",
+    failures: 0,
+    failureCode: "",
+    hits: 3,
+    misses: 1,
+    items: 5,
+    bytes: 50,
+  };
   const rows = (count: number) => [{ ...row, latencies: [20, count] }];
   const traffic = new ClusterTraffic();
   const slots = [

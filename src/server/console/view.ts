@@ -70,6 +70,7 @@ export type TrafficRow = readonly [
   misses: number,
   items: number,
   bytes: number,
+  failureCode?: string,
 ];
 
 /** Slots that are new or have changed. */

@@ -96,7 +96,9 @@ export function trafficView(
 
 function rowOf(namespace: string, point: TrafficPoint): TrafficRow {
   const { requests, failures, p50, p99, hits, misses, items, bytes } = point;
-  return [namespace, requests, failures, brief(p50), brief(p99), hits, misses, items, bytes];
+  const times = [brief(p50), brief(p99)] as const;
+  const row = [namespace, requests, failures, ...times, hits, misses, items, bytes] as const;
+  return failures > 0 ? [...row, point.failureCode] : row;
 }
 
 /** Three digits are enough for a chart. */
@@ -190,7 +192,7 @@ export function lossViews({ losses, history }: ControlState): LossView[] {
   const groups = new Map<string, LossRecord[]>();
   for (const loss of losses) {
     const key =
-      loss.lostCount === "unknown" ? `${loss.toEpoch} ${loss.from?.node}` : `#${groups.size}`;
+      loss.lostCount === "unknown" ? `${loss.toEpoch} ${lossText(loss)}` : `#${groups.size}`;
     groups.set(`${key}`, [...(groups.get(`${key}`) ?? []), loss]);
   }
   return [...groups.values()].flatMap((group) => {
@@ -205,9 +207,10 @@ export function lossViews({ losses, history }: ControlState): LossView[] {
   });
 }
 
-function lossText({ clean, lostCount, from }: LossRecord): string {
+function lossText({ clean, lostCount, from, keptThrough }: LossRecord): string {
   const whose = from?.node ?? "the former primary";
   if (clean) return "Nothing was lost: the new primary had everything.";
+  if (keptThrough === 0) return "All items are lost: no copy was left, and the shard began empty.";
   if (lostCount === "unknown") {
     const later = `If it returns with its memory, it tells how many; if it was killed, nobody can.`;
     return `The last writes that only ${whose} had may be missing. ${later}`;

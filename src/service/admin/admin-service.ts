@@ -430,7 +430,10 @@ function explained(
   state: ControlState,
 ): string {
   const isBudget = command.kind === "create-namespace" || command.kind === "set-namespace";
-  if (code !== "BUDGET_EXCEEDED" || !isBudget) return message;
+  if (code !== "BUDGET_EXCEEDED") return message;
+  // The message is part of the state that all releases must compute alike.
+  const sizes = /(need|have) (\d+)(?: bytes)?/g;
+  if (!isBudget) return message.replace(sizes, (_, verb, bytes) => `${verb} ${mibText(+bytes)}`);
   const { name, config } = command;
   const copies = `each item has ${state.settings.copies} copies`;
   const room = roomFor(name, state);

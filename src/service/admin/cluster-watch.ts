@@ -9,7 +9,7 @@ import { ClusterTraffic } from "../traffic/cluster-traffic.js";
 import {
   slotsMax,
   type TrafficHistory,
-  trafficAnswer,
+  trafficCallOf,
   trafficQuestion,
 } from "../traffic/traffic-history.js";
 import type { AdminService, StatusReport } from "./admin-service.js";
@@ -106,13 +106,14 @@ export class ClusterWatch {
     traffic.forget(own.present - slotsMax);
     const { nodes, clusterVersion } = node.state;
     if (clusterVersion < neededVersion) return;
+    const { method, answer } = trafficCallOf(clusterVersion);
     for (const { id, state } of nodes.values()) {
       if (id === node.self || state === "GONE") continue;
       const question = {
-        method: "traffic",
+        method,
         payload: trafficQuestion.encode({ from: traffic.wantedOf(id) }),
         deadline: earlier(after(now, answerMs), this.#trafficAt),
-        decode: trafficAnswer.decode,
+        decode: answer.decode,
       } as const;
       const take = traffic.take.bind(traffic);
       askNodes(node.calls, [id], question, { take, done: () => undefined });

@@ -11,6 +11,7 @@ import type { TrafficAnswer, TrafficRow, TrafficSlot } from "./traffic-history.j
 export type TrafficPoint = {
   readonly requests: number;
   readonly failures: number;
+  readonly failureCode: string;
   readonly p50: number | null;
   readonly p99: number | null;
   readonly hits: number;
@@ -95,7 +96,7 @@ export class ClusterTraffic {
 
 function nothing(): Sum {
   const latencies = new Float64Array(latencyBuckets);
-  return { latencies, failures: 0, hits: 0, misses: 0, items: 0, bytes: 0 };
+  return { latencies, failures: 0, failureCode: "", hits: 0, misses: 0, items: 0, bytes: 0 };
 }
 
 function addRows(sums: ByNamespace, rows: readonly TrafficRow[]): void {
@@ -113,6 +114,7 @@ function added(a: Sum, b: Sum): Sum {
   return {
     latencies: a.latencies.map((count, at) => count + (b.latencies[at] ?? 0)),
     failures: a.failures + b.failures,
+    failureCode: b.failureCode || a.failureCode,
     hits: a.hits + b.hits,
     misses: a.misses + b.misses,
     items: a.items + b.items,
@@ -120,8 +122,8 @@ function added(a: Sum, b: Sum): Sum {
   };
 }
 
-function pointOf({ latencies, failures, hits, misses, items, bytes }: Sum): TrafficPoint {
+function pointOf({ latencies, ...sums }: Sum): TrafficPoint {
   const requests = latencies.reduce((sum, count) => sum + count, 0);
   const [p50, p99] = [latencyAt(0.5, latencies) ?? null, latencyAt(0.99, latencies) ?? null];
-  return { requests, failures, p50, p99, hits, misses, items, bytes };
+  return { requests, p50, p99, ...sums };
 }

@@ -30,7 +30,8 @@ export class MeteredCache implements ClientCache {
     const begun = this.#clock.now();
     const { kind, namespace } = request;
     this.#cache.execute(request, options, (executed) => {
-      this.#door.of(kind, namespace).add(this.#clock.now() - begun, !executed.ok);
+      const code = executed.ok ? undefined : executed.error.code;
+      this.#door.of(kind, namespace).add(this.#clock.now() - begun, code);
       respond(executed);
     });
   }
@@ -89,8 +90,9 @@ export function meteredInvalidations(
     invalidate: (invalidation, respond) => {
       const begun = clock.now();
       inner.invalidate(invalidation, (result) => {
-        const isFailure = !result.ok || !result.receipt.complete;
-        door.of("invalidate", invalidation.namespace).add(clock.now() - begun, isFailure);
+        const isPartial = result.ok && !result.receipt.complete;
+        const code = result.ok ? (isPartial ? "INDETERMINATE" : undefined) : result.error.code;
+        door.of("invalidate", invalidation.namespace).add(clock.now() - begun, code);
         respond(result);
       });
     },

@@ -2,7 +2,15 @@
 // Hot path: bench:sdk.
 
 import { Latencies, latencyBucketOf } from "../../base/latencies.js";
+import type { ErrorCode } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
+
+/** These only send the client to another node, where its request succeeds or fails. */
+const redirections: ReadonlySet<ErrorCode> = new Set([
+  "WRONG_OWNER",
+  "STALE_EPOCH",
+  "SHUTTING_DOWN",
+]);
 
 /** The requests of one kind since the node started. */
 export class MeteredRequests {
@@ -13,6 +21,8 @@ export class MeteredRequests {
   readonly latencies = new Latencies();
   /** Those that ended with an error. */
   failures = 0;
+  /** The code of the last one. */
+  failureCode = "";
   /** The last timed request that was answered at once; −1 = none yet. */
   #quickMs = 0;
   #quickBucket = -1;
@@ -23,8 +33,12 @@ export class MeteredRequests {
     this.namespace = namespace;
   }
 
-  add(milliseconds: number, isFailure: boolean): void {
-    if (isFailure) this.failures++;
+  /** @param code of the error, if it ended with one */
+  add(milliseconds: number, code: ErrorCode | undefined): void {
+    if (code !== undefined && !redirections.has(code)) {
+      this.failures++;
+      this.failureCode = code;
+    }
     this.latencies.add(milliseconds);
   }
 

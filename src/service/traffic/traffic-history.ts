@@ -2,13 +2,13 @@
 // remembers its own part in bounded memory; the console adds the parts up.
 
 import { latencyBuckets } from "../../base/latencies.js";
-import { counter, list, message, struct, text, type ValueOf } from "../../base/shape.js";
+import { counter, list, message, since, struct, text, type ValueOf } from "../../base/shape.js";
 import { type Instant, longAgo } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { limits } from "../../model/limits.js";
 import { type NamespaceCounts, noCounts, sumOfCounts } from "../../model/namespace-stats.js";
 import { countedByRole } from "../admin/namespace-statistics.js";
-import type { RequestMeter } from "./request-meter.js";
+import type { MeteredRequests, RequestMeter } from "./request-meter.js";
 
 /** Milliseconds of a slot. Slots are numbered by the wall clock. */
 export const slotMs = 20_000;
@@ -26,6 +26,8 @@ const row = struct({
   /** At the end of the slot, in the shards that this node leads. */
   items: counter(),
   bytes: counter(),
+  /** The code of one of the failures; empty = none, or not known. */
+  failureCode: since(3, text(), ""),
 });
 export type TrafficRow = ValueOf<typeof row>;
 
@@ -37,12 +39,21 @@ export const trafficQuestion = message(struct({ from: counter() }));
 /** `present` is not over yet. Slots in which nothing changed are missing. */
 const answer = struct({ present: counter(), slots: list(slot) });
 export type TrafficAnswer = ValueOf<typeof answer>;
-export const trafficAnswer = message(answer);
+/** The call by which nodes of a cluster version ask for it. */
+export function trafficCallOf(clusterVersion: number) {
+  return clusterVersion < 3 ? calls[0] : calls[1];
+}
+const calls = [
+  { method: "traffic", answer: message(answer) },
+  { method: "traffic-with-codes", answer: message(answer, undefined, 3) },
+] as const;
 
 /** Totals of a namespace since the node started. */
 type Totals = {
   readonly latencies: Float64Array;
   failures: number;
+  /** How many failures each kind of request has had. */
+  readonly failed: Map<MeteredRequests, number>;
   readonly counts: NamespaceCounts;
 };
 
@@ -60,9 +71,11 @@ export class TrafficHistory {
     this.#meter = meter;
     this.#present = this.#slotNow();
     this.#before = this.#totals();
-    node.calls.serve("traffic", ({ payload, reply }) => {
-      reply(trafficAnswer.encode(this.since(trafficQuestion.decode(payload).from)));
-    });
+    for (const { method, answer: form } of calls) {
+      node.calls.serve(method, ({ payload, reply }) => {
+        reply(form.encode(this.since(trafficQuestion.decode(payload).from)));
+      });
+    }
     node.onTick((now) => {
       if (now < this.#lookAt) return;
       this.#lookAt = (now + 1000) as Instant;
@@ -96,7 +109,7 @@ export class TrafficHistory {
   /** The traffic of each namespace since the present slot began. */
   #rows(totals: ReadonlyMap<string, Totals>): TrafficRow[] {
     const rows: TrafficRow[] = [];
-    for (const [namespace, { latencies, failures, counts }] of totals) {
+    for (const [namespace, { latencies, failures, failed, counts }] of totals) {
       const before = this.#before.get(namespace);
       const { items, bytes } = counts;
       const sparse: number[] = [];
@@ -107,6 +120,8 @@ export class TrafficHistory {
       const hits = readsOf(counts) - readsOf(before?.counts ?? noCounts);
       const misses = counts.misses - (before?.counts.misses ?? 0);
       if (sparse.length + items === 0 && hits <= 0 && misses <= 0) continue;
+      const [failing] =
+        [...failed].find(([kind, count]) => count !== before?.failed.get(kind)) ?? [];
       rows.push({
         namespace,
         latencies: sparse,
@@ -115,6 +130,7 @@ export class TrafficHistory {
         misses: Math.max(0, misses),
         items,
         bytes,
+        failureCode: failing?.failureCode ?? "",
       });
     }
     if (rows.length <= limits.trafficNamespacesMax) return rows;
@@ -131,13 +147,16 @@ export class TrafficHistory {
       totals.set(stats.name, {
         latencies: existing?.latencies ?? new Float64Array(latencyBuckets),
         failures: 0,
+        failed: new Map(),
         counts: sumOfCounts(existing?.counts ?? noCounts, counts, times),
       });
     }
-    for (const { namespace, latencies, failures } of this.#meter.rows()) {
+    for (const kind of this.#meter.rows()) {
+      const { namespace, latencies, failures } = kind;
       const total = totals.get(namespace);
       if (total === undefined) continue;
       total.failures += failures;
+      if (failures > 0) total.failed.set(kind, failures);
       for (const [bucket, count] of latencies.counts.entries()) {
         if (count > 0) total.latencies[bucket] = (total.latencies[bucket] ?? 0) + count;
       }
