@@ -18,7 +18,10 @@ export type CatalogueQuestion = {
  */
 const pictures = `
   WITH RECURSIVE mapped AS (
-    SELECT w.place, w.schema, w.name AS "table", c.oid, c.relrowsecurity
+    SELECT w.place, w.schema, w.name AS "table", c.oid,
+      -- Its owner sees all rows, unless it is forced not to.
+      CASE WHEN c.relrowsecurity THEN concat_ws(' ', true, c.relforcerowsecurity, c.relowner)
+        ELSE concat(c.relrowsecurity) END AS security
     FROM (
       SELECT * FROM unnest($1::text[], $2::text[]) WITH ORDINALITY
       UNION ALL
@@ -106,7 +109,7 @@ const pictures = `
           JOIN pg_attribute a ON attrelid = indrelid AND attnum = k.number
           LEFT JOIN pg_collation l ON l.oid = attcollation
         WHERE indrelid = m.oid AND indisprimary), '[]') AS key,
-      concat_ws(' ', m.relrowsecurity,
+      concat_ws(' ', m.security,
         (SELECT string_agg(concat(attnum, ':', xmin), ',' ORDER BY attnum) FROM pg_attribute
           WHERE attrelid = m.oid AND attnum > 0),
         (SELECT string_agg(d.oid::text, ',' ORDER BY d.oid) FROM pg_attrdef d JOIN pg_attribute a

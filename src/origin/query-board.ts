@@ -191,8 +191,8 @@ export class QueryBoard {
 }
 
 /** Another one = the same query has another result, whatever the rows are. */
-function versionOf({ oid, columns, shape, labels }: TablePicture): string {
-  const text = JSON.stringify([oid, columns, shape, labels]);
+function versionOf({ oid, columns, key, shape, labels }: TablePicture): string {
+  const text = JSON.stringify([oid, columns, key, shape, labels]);
   return createHash("sha256").update(text).digest("base64url").slice(0, 8);
 }
 

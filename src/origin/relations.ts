@@ -22,6 +22,7 @@ type RelationRow = {
   readonly isGuardedByCalls: boolean;
   /** Of a view: the tables and views that it reads. */
   readonly sources: readonly string[];
+  readonly definition: string | null;
   /** The functions that a view or the policies call. */
   readonly calls: readonly string[];
   /** Whether triggers or rules do something else with a write. */
@@ -64,6 +65,8 @@ const relations = String.raw`
       JOIN pg_class t ON refclassid = 'pg_class'::regclass AND t.oid = refobjid
       JOIN pg_namespace s ON s.oid = t.relnamespace
       WHERE ev_class = c.oid AND ev_type = '1' AND t.oid <> c.oid) AS sources,
+    (SELECT left(md5(ev_action::text), 8) FROM pg_rewrite WHERE ev_class = c.oid AND ev_type = '1')
+      AS definition,
     COALESCE(called.names, '{}') AS calls,
     EXISTS (SELECT FROM pg_trigger WHERE tgrelid = c.oid AND NOT tgisinternal AND tgenabled <> 'D')
       OR EXISTS (SELECT FROM pg_rewrite WHERE ev_class = c.oid AND ev_type <> '1') AS "isTriggered",
@@ -85,12 +88,14 @@ const kinds: Readonly<Record<string, string>> = {
 export async function relationsOf(database: Database): Promise<readonly Relation[]> {
   const rows = await database.rows<RelationRow>(relations);
   const byName = new Map(rows.map((one) => [one.name, one]));
-  return rows.map(({ name, kind, isPart, isSecured, guards, isGuardedByCalls, sources, calls }) => {
+  return rows.map((row) => {
+    const { name, kind, isPart, isSecured, guards, isGuardedByCalls, sources, calls } = row;
     const trouble = isPart ? "is a part of another table: query that one" : kinds[kind];
     const secured = isSecured
       ? { guards: isGuardedByCalls ? ("any" as const) : guards, calls }
       : {};
-    const view = kind === "v" ? { reads: sources, calls } : undefined;
+    const view =
+      kind === "v" ? { reads: sources, calls, version: row.definition ?? "" } : undefined;
     return { name, trouble, view, changes: changesOf(name, byName), ...secured };
   });
 }

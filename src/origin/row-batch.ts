@@ -6,7 +6,13 @@ import type { Template } from "../changes/template.js";
 import type { Flushed, FlushPart, FlushRow, RefusedRow } from "../model/flush.js";
 import { exchange, type IndexName, indexIn } from "./row-swaps.js";
 import { isOfLock, isOfRow, isOfValue, serverCode } from "./server-errors.js";
-import { type FoundRow, type RowFields, type TableRows, textIn } from "./table-rows.js";
+import {
+  type FoundRow,
+  KeptRowError,
+  type RowFields,
+  type TableRows,
+  textIn,
+} from "./table-rows.js";
 
 /** A row that is to be written; without fields, it is to be deleted. */
 type Wanted = {
@@ -162,7 +168,8 @@ export class RowBatch {
       }
       if (results.length === 0) refusal = new Error(untaken);
     } catch (error) {
-      if (!isOfRow(error) && !(this.#mayDelay && isOfLock(error))) throw error;
+      const isOwn = error instanceof KeptRowError || isOfRow(error);
+      if (!isOwn && !(this.#mayDelay && isOfLock(error))) throw error;
       refusal = error;
     }
     await client.query("ROLLBACK TO SAVEPOINT piece");

@@ -35,11 +35,22 @@ export type RowsOptions = {
   readonly value: string | undefined;
 };
 
+/** Milliseconds after which writes ask again what the columns are. */
+const columnsValidMs = 1000;
+
+/** A row is as it was after its DELETE. */
+export class KeptRowError extends RangeError {
+  constructor() {
+    super("the table kept the row, and gave no reason: a trigger or policy may protect it");
+  }
+}
+
 export class TableRows {
   readonly #database: Database;
   readonly #options: RowsOptions;
   readonly #table: string;
   #columns: ReadonlyMap<string, Column> = new Map();
+  #askedAt = Number.NEGATIVE_INFINITY;
 
   constructor(database: Database, options: RowsOptions) {
     this.#database = database;
@@ -109,11 +120,12 @@ export class TableRows {
   ): Promise<readonly FoundRow[]> {
     const changes = sets.map((name) => `${this.#quoted(name)} = given.${this.#quoted(name)}`);
     const isIt = this.#isSame("given");
+    const given = this.#given(rows[0]);
     const text =
       changes.length === 0
-        ? `SELECT ${this.#result()} FROM ${this.#table} AS t, ${this.#given} WHERE ${isIt}`
+        ? `SELECT ${this.#result()} FROM ${this.#table} AS t, ${given} WHERE ${isIt}`
         : `UPDATE ${this.#table} AS t SET ${changes.join(", ")}
-           FROM ${this.#given} WHERE ${isIt} RETURNING ${this.#result()}`;
+           FROM ${given} WHERE ${isIt} RETURNING ${this.#result()}`;
     return (await client.query<FoundRow>(text, [jsonOf(rows)])).rows;
   }
 
@@ -131,15 +143,15 @@ export class TableRows {
     const sets = how.sets.map((name) => `${this.#quoted(name)} = EXCLUDED.${this.#quoted(name)}`);
     const text = `
       INSERT INTO ${this.#table} AS t (${names}) ${how.isNumbered ? "OVERRIDING SYSTEM VALUE" : ""}
-      SELECT ${names} FROM ${this.#given} ON CONFLICT (${keys})
+      SELECT ${names} FROM ${this.#given(rows[0])} ON CONFLICT (${keys})
       DO ${sets.length === 0 ? "NOTHING" : `UPDATE SET ${sets.join(", ")}`}
       RETURNING ${this.#result()}`;
     return (await client.query<FoundRow>(text, [jsonOf(rows)])).rows;
   }
 
-  /** Asks for the columns, so that a transaction need not. */
+  /** Asks for the columns, so that a transaction need not; again if they may have changed. */
   async prepare(): Promise<void> {
-    await this.#columnsWith([]);
+    if (performance.now() - this.#askedAt > columnsValidMs) await this.#askColumns();
   }
 
   /**
@@ -185,12 +197,24 @@ export class TableRows {
     await client.query(`DELETE FROM ${this.#table} WHERE false`);
   }
 
-  /** Deletes the rows with these keys. Returns what they were. */
+  /**
+   * Deletes the rows with these keys. Returns what they were.
+   * @throws {KeptRowError} when nothing has happened to one of them
+   */
   async delete(client: PoolClient, keys: readonly Values[]): Promise<readonly FoundRow[]> {
     const text = `
-      DELETE FROM ${this.#table} AS t USING ${this.#given}
+      DELETE FROM ${this.#table} AS t USING ${this.#given()}
       WHERE ${this.#isSame("given")} RETURNING ${this.#result()}`;
-    return (await client.query<FoundRow>(text, [this.#named(keys)])).rows;
+    const { rows } = await client.query<FoundRow>(text, [this.#named(keys)]);
+    const [column] = this.#columns.values();
+    if (rows.length >= keys.length || column?.isStored !== true) return rows;
+    // A trigger may mark a row as deleted instead: then this transaction has written it.
+    const kept = `
+      SELECT FROM ${this.#table} AS t, ${this.#given()}
+      WHERE ${this.#isSame("given")} AND age(t.xmin) > 0`;
+    const left = await client.query(kept, [this.#named(keys)]);
+    if (left.rows.length > 0) throw new KeptRowError();
+    return rows;
   }
 
   /**
@@ -203,7 +227,7 @@ export class TableRows {
     isAll: boolean,
   ): Promise<ReadonlySet<string | null | undefined>> {
     const select = `
-      SELECT ${this.#result()} FROM ${this.#table} AS t, ${this.#given}
+      SELECT ${this.#result()} FROM ${this.#table} AS t, ${this.#given()}
       WHERE ${this.#isSame("given")}`;
     const free = `${select} FOR ${isAll ? "UPDATE" : "NO KEY UPDATE"} OF t SKIP LOCKED`;
     const own = (await client.query<FoundRow>(free, [this.#named(keys)])).rows;
@@ -225,7 +249,7 @@ export class TableRows {
       return `t.${name} = ${row.fields.has(column) ? `given.${name}` : `(${own})`}`;
     });
     const text = `
-      SELECT ${this.#result()} FROM ${this.#table} AS t, ${this.#given}
+      SELECT ${this.#result()} FROM ${this.#table} AS t, ${this.#given(row)}
       WHERE ${same.join(" AND ")} LIMIT 1`;
     const [holder] = (await client.query<FoundRow>(text, [jsonOf([row])])).rows;
     return holder && this.keyOf(holder);
@@ -235,7 +259,7 @@ export class TableRows {
   async blank(client: PoolClient, row: NewRow, column: string): Promise<void> {
     const text = `
       UPDATE ${this.#table} AS t SET ${this.#quoted(column)} = NULL
-      FROM ${this.#given} WHERE ${this.#isSame("given")}`;
+      FROM ${this.#given(row)} WHERE ${this.#isSame("given")}`;
     await client.query(text, [jsonOf([row])]);
   }
 
@@ -264,8 +288,15 @@ export class TableRows {
   }
 
   /** The rows of the first parameter. Columns of type json keep even the order of their fields. */
-  get #given(): string {
-    return `json_populate_recordset(NULL::${this.#table}, $1::json) AS given`;
+  #given(row?: NewRow): string {
+    const names = [...(row?.fields.keys() ?? this.#options.key.columns)];
+    const columns = [...this.#columns.values()];
+    if (!columns.some(({ name, isDomain }) => isDomain && !names.includes(name))) {
+      return `json_populate_recordset(NULL::${this.#table}, $1::json) AS given`;
+    }
+    // A domain may refuse the NULL that would stand for a column which is not given.
+    const typed = names.map((name) => `${this.#quoted(name)} ${this.#columns.get(name)?.type}`);
+    return `json_to_recordset($1::json) AS given (${typed.join(", ")})`;
   }
 
   #isSame(other: string, one = "t"): string {
@@ -281,11 +312,17 @@ export class TableRows {
     );
   }
 
-  /** Asked once, and again when a wanted column is not there: it may have been added since. */
+  /** Asked again when a wanted column is not there: it may have been added since. */
   async #columnsWith(wanted: readonly string[]): Promise<ReadonlyMap<string, Column>> {
     const isKnown = this.#columns.size > 0 && wanted.every((name) => this.#columns.has(name));
-    if (!isKnown) this.#columns = await columnsOf(this.#database, this.#options.place);
+    if (!isKnown) await this.#askColumns();
     return this.#columns;
+  }
+
+  async #askColumns(): Promise<void> {
+    const askedAt = performance.now();
+    this.#columns = await columnsOf(this.#database, this.#options.place);
+    this.#askedAt = askedAt;
   }
 }
 

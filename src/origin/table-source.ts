@@ -76,6 +76,7 @@ export class TableSource implements Source {
     signal: AbortSignal,
   ): Promise<SourceItem | undefined> {
     const values = keyValuesIn(key, this.#key);
+    await this.#rows.prepare();
     const fields = value && (await this.#rows.fieldsOf(value, values));
     const written = await this.#database.transaction(
       async (client) => {
@@ -108,6 +109,7 @@ export class TableSource implements Source {
     mayDelay = false,
   ): Promise<Flushed> {
     await this.#fence.prepare();
+    await this.#rows.prepare();
     const batch = await RowBatch.of(this.#rows, parts, this.#key);
     try {
       return await this.#database.transaction(

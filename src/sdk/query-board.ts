@@ -24,7 +24,12 @@ export type FollowedTable = {
 };
 
 /** What a view is made of: tables and other views, and the names of functions. */
-export type ViewParts = { readonly reads: readonly string[]; readonly calls: readonly string[] };
+export type ViewParts = {
+  readonly reads: readonly string[];
+  readonly calls: readonly string[];
+  /** Another one = it was defined anew. */
+  readonly version: string;
+};
 
 /** The tables of a database. It expires when no worker renews it. */
 export type QueryBoard = {

@@ -181,6 +181,11 @@ describe.skipIf(isMissing)("a worker for cached queries", () => {
     expect(await cures()).toEqual([]);
     await client.query("DROP PUBLICATION holdfast; CREATE PUBLICATION holdfast FOR TABLE b");
     expect(await cures()).toEqual(['ALTER PUBLICATION "holdfast" ADD TABLE "public"."a";']);
+    await client.query(`CREATE TABLE c (id int PRIMARY KEY DEFERRABLE);
+      CREATE TABLE d (id int) PARTITION BY LIST (id); CREATE TABLE d1 PARTITION OF d DEFAULT`);
+    for (const cure of await cures()) await client.query(cure);
+    await client.query("UPDATE c SET id = 1; DELETE FROM d");
+    expect(await cures()).toEqual([]);
     await client.end();
   });
 });

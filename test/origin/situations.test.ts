@@ -25,6 +25,12 @@ const setup = `
   CREATE TABLE days_1 PARTITION OF days FOR VALUES IN (1);
   CREATE TABLE days_2 PARTITION OF days FOR VALUES IN (2);
   INSERT INTO days VALUES (1, 1), (2, 2);
+  CREATE DOMAIN email AS text NOT NULL;
+  CREATE TABLE people (id int PRIMARY KEY, mail email, n int,
+    twice int GENERATED ALWAYS AS (2 * n) STORED);
+  INSERT INTO people SELECT i, 'a@b', i FROM generate_series(1, 4) i;
+  CREATE TRIGGER keep BEFORE DELETE ON people FOR EACH ROW
+    WHEN (OLD.id > 2) EXECUTE FUNCTION keep();
   SELECT pg_replication_origin_create('elsewhere');
   CREATE DATABASE busy`;
 
@@ -41,8 +47,11 @@ describe.skipIf(isMissing)("a worker", () => {
     await cache.admin.createNamespace("all", { max_bytes: "1mb" });
     const policy = { origin: "read_through", write_policy: "write_through" };
     await cache.admin.createNamespace("items", { max_bytes: "1mb", ...policy });
+    await cache.admin.createNamespace("people", { max_bytes: "1mb", ...policy });
+    await postgres.sql(`CREATE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql AS
+      'BEGIN UPDATE people SET n = 0 WHERE id = OLD.id AND id = 4; RETURN NULL; END'`);
     for (const one of setup.split(";")) await postgres.sql(one);
-    await postgres.sql(`CREATE PUBLICATION holdfast FOR TABLE docs, items, lines, days
+    await postgres.sql(`CREATE PUBLICATION holdfast FOR TABLE docs, items, lines, days, people
       WITH (publish_via_partition_root = true)`);
     const keyed = (name: string) => ({ namespace: "all", key: `${name}/{id}` });
     worker = await OriginWorker.start({
@@ -52,6 +61,7 @@ describe.skipIf(isMissing)("a worker", () => {
         docs: { ...keyed("docs"), tags: ["{kind}"] },
         items: [keyed("items"), { namespace: "items", key: "{id}" }],
         lines: keyed("lines"),
+        people: { namespace: "people", key: "{id}" },
         days: keyed("days"),
       },
     });
@@ -69,6 +79,30 @@ describe.skipIf(isMissing)("a worker", () => {
     eventually(() => expect(worker.status()).toMatchObject({ state: "following" }));
   const isGone = (key: string) =>
     eventually(async () => expect(await all().get(key)).toBeUndefined(), 50);
+
+  it("sets some columns and deletes rows beside a domain that takes no NULL", async () => {
+    const people = cache.namespace("people", { codec: text });
+    await people.set("1", '{"n":5}');
+    await people.delete("2");
+    const rows = await postgres.sql("SELECT id, mail, n FROM people WHERE id < 3");
+    expect(rows).toEqual([{ id: 1, mail: "a@b", n: 5 }]);
+  });
+
+  it("refuses a delete that a trigger swallows, but not one that it turns into a mark", async () => {
+    const people = cache.namespace("people", { codec: text });
+    await expect(people.delete("3")).rejects.toThrow("the table kept the row");
+    await people.delete("4");
+    expect(await postgres.sql("SELECT n FROM people WHERE id = 4")).toEqual([{ n: 0 }]);
+  });
+
+  it("writes a column that the table no longer computes", async () => {
+    await postgres.sql("ALTER TABLE people ALTER twice DROP EXPRESSION");
+    await eventually(async () => {
+      await cache.namespace("people", { codec: text }).set("1", '{"twice":7}');
+      expect(await postgres.sql("SELECT twice FROM people WHERE id = 1")).toEqual([{ twice: 7 }]);
+    });
+    await following();
+  });
 
   it.each([
     [["docs/1", "list"], "has a tag that an update does not log again", ["UPDATE docs SET n = 1"]],
@@ -154,11 +188,11 @@ describe.skipIf(isMissing)("a worker", () => {
     await postgres.sql(`
       CREATE TABLE docs (id int PRIMARY KEY, kind text, n int);
       CREATE TABLE items (id int PRIMARY KEY, n int); CREATE TABLE lines (id int PRIMARY KEY);
-      CREATE TABLE days (id int, day int)`);
+      CREATE TABLE days (id int, day int); CREATE TABLE people (id int PRIMARY KEY)`);
     const trouble = expect.stringContaining("is not in the publication");
     await eventually(() => expect(worker.status()).toMatchObject({ state: "failing", trouble }));
     await isGone("lines/5");
-    await postgres.sql("ALTER PUBLICATION holdfast ADD TABLE docs, items, lines, days");
+    await postgres.sql("ALTER PUBLICATION holdfast ADD TABLE docs, items, lines, days, people");
     await following();
     await all().set("lines/6", "old");
     await postgres.sql("INSERT INTO lines VALUES (6)");
