@@ -5,7 +5,13 @@
 import { DefaultConnectionProvider } from "kysely";
 import type { CacheSource } from "./item-source.js";
 import { type Runnable, cached as withOwnOptions } from "./query/cached.js";
-import { CachedConnection, type Connection, kyselyCache } from "./query/kysely-connection.js";
+import {
+  CachedConnection,
+  type Connection,
+  kyselyCache,
+  type Lend,
+} from "./query/kysely-connection.js";
+import { ReserveHooks } from "./query/kysely-hooks.js";
 import { watchPools, withCache } from "./query/kysely-pools.js";
 import type { QueryCache } from "./query/query-cache.js";
 import type { QueryCacheOptions, QueryOptions } from "./query/query-types.js";
@@ -76,10 +82,16 @@ export function holdfastCache<Dialect extends KyselyDialect>(
 class CachedDriver implements Driver, Savepoints {
   readonly #driver: Driver & Savepoints;
   readonly #queries: QueryCache;
+  readonly #hooks: ReserveHooks;
 
   constructor(cache: CacheSource, driver: Driver, options: QueryCacheOptions) {
     this.#driver = driver;
-    this.#queries = kyselyCache(cache, options, (work) => this.#lend(work));
+    const lend: Lend = (work) => this.#lend(work);
+    this.#queries = kyselyCache(cache, options, async (work) => {
+      await this.#hooks.hearOnce(lend);
+      return lend(work);
+    });
+    this.#hooks = new ReserveHooks(this.#queries, options.scope !== undefined);
   }
 
   init(...more: unknown[]): Promise<void> {
@@ -135,7 +147,7 @@ class CachedDriver implements Driver, Savepoints {
   ): Promise<Result> {
     const connection = await this.#driver.acquireConnection(...more);
     try {
-      return await work(connection);
+      return await this.#hooks.whileLent(connection, work);
     } finally {
       await this.#driver.releaseConnection(connection);
     }

@@ -1,6 +1,7 @@
 // `holdfast/prisma`: an extension of Prisma's client. It sees the model and the arguments of each
 // operation, and whether it belongs to a transaction.
 
+import { createHash } from "node:crypto";
 import { type Cache, CacheError } from "../sdk/index.js";
 import type { CacheSource } from "./item-source.js";
 import { isRead, type PrismaModels, PrismaTables } from "./query/prisma-models.js";
@@ -125,7 +126,8 @@ class CachedClient {
     const schema = engine?.adapter && (engine.adapter.options?.schema ?? "public");
     this.#tables = new PrismaTables(models, schema, engine?.inlineSchema ?? "");
     this.#cache = new QueryCache(cache, options, {
-      kind: "prisma",
+      // The same call gives other fields by another schema, as in the middle of a deployment.
+      kind: `prisma ${hashOf([models, engine?.inlineSchema])}`,
       ask: (sql) => this.#ask(sql),
       classes: [this.#decimals],
     });
@@ -165,6 +167,10 @@ class CachedClient {
     for (const value of Object.values(rows[0] ?? {})) this.#decimals.learn(value);
     return rows;
   }
+}
+
+function hashOf(value: unknown): string {
+  return createHash("sha256").update(JSON.stringify(value)).digest("base64url");
 }
 
 /** The SQL of a raw query: text, a template's strings, or an object with them. */

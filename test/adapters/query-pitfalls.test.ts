@@ -3,12 +3,17 @@
 import { and, eq, sql } from "drizzle-orm";
 import { drizzle } from "drizzle-orm/node-postgres";
 import { integer, pgTable, text } from "drizzle-orm/pg-core";
-import { Kysely, PostgresDialect, sql as raw } from "kysely";
+import { CompiledQuery, Kysely, PostgresDialect, sql as raw } from "kysely";
 import pg from "pg";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { cached as cachedDrizzle, holdfastCache } from "../../src/adapters/drizzle.js";
-import { cached, type QueryOptions } from "../../src/adapters/kysely.js";
+import {
+  cached,
+  holdfastCache as cachedDialect,
+  type QueryOptions,
+} from "../../src/adapters/kysely.js";
 import * as prisma from "../../src/adapters/prisma.js";
+import { DatabaseSession } from "../../src/adapters/query/database-session.js";
 import { PrismaTables } from "../../src/adapters/query/prisma-models.js";
 import { changesSettings, mayWrite } from "../../src/adapters/query/sql-words.js";
 import { eventually } from "../eventually.js";
@@ -35,6 +40,9 @@ const schema = `${prismaTables};
   CREATE VIEW today AS SELECT * FROM items WHERE name > current_date::text;
   CREATE VIEW recent AS SELECT * FROM today;
   CREATE VIEW mine AS SELECT * FROM items WHERE name = current_setting('app.user', true);
+  CREATE VIEW few AS SELECT * FROM items WHERE id < 3;
+  CREATE SCHEMA b;
+  CREATE TABLE b.items AS SELECT 1 AS id, 'of b' AS name;
   CREATE MATERIALIZED VIEW frozen AS SELECT * FROM items;
   CREATE FUNCTION rename_all(text) RETURNS void AS 'UPDATE items SET name = $1' LANGUAGE sql`;
 
@@ -103,6 +111,37 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
       });
       expect(await one(kysely)).toEqual([{ name: `${turn}` }]);
     }
+  });
+
+  it("caches nothing where Kysely sets the caller's schema for each connection", async () => {
+    let schema = "public";
+    const dialect = new PostgresDialect({
+      pool: newPool(),
+      async onReserveConnection(connection) {
+        await connection.executeQuery(CompiledQuery.raw(`SET search_path = ${schema}`));
+      },
+    });
+    const own = new Kysely<Tables>({ dialect: cachedDialect(scene.cache, dialect, scene.options) });
+    const first = () => own.selectFrom("items").select("name").where("id", "=", 1).execute();
+    await untilHit(() => db.select().from(items));
+    expect(await outcomeOf(first)).toContain("connections may differ");
+    schema = "b";
+    expect(await first()).toEqual([{ name: "of b" }]);
+  });
+
+  it("follows a view that is defined anew", async () => {
+    const ids = () => through(kysely.selectFrom("few" as "items").select("id"), { tables: [] });
+    await untilHit(ids);
+    await scene.postgres.sql("CREATE OR REPLACE VIEW few AS SELECT * FROM items WHERE id < 2");
+    await eventually(async () => expect(await ids()).toEqual([{ id: 1 }]));
+  });
+
+  it("caches nothing of a table that is named in SQL after a call", async () => {
+    const both = "unnest(array[1, 2]) u, items i";
+    const byKysely = kysely.selectFrom(raw.raw(both) as never).select(raw`count(*)`.as("n"));
+    const byDrizzle = () => db.select({ n: sql`count(*)` }).from(sql.raw(both));
+    expect(await outcomeOf(byDrizzle)).toContain("names a table in SQL");
+    expect(await outcomeOf(() => through(byKysely))).toContain("names a table in SQL");
   });
 
   it("reads what the process wrote through another pool, or by a function", async () => {
@@ -210,6 +249,8 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
       release = resolve;
     });
     const early = through(slow.select("name"));
+    // A connection that is held for ever would keep its pool from ending.
+    onTestFinished(() => release());
     await eventually(() => expect(hasRead).toBe(true));
     held = undefined;
     await follows(() => db.select().from(items), 7);
@@ -259,6 +300,21 @@ it("tells statements that write, or change their connection, from others", () =>
   expect(lasting.filter((text) => !changesSettings(text, true))).toEqual([]);
   const brief = ["SET  LOCAL ROLE a", "update a set b = 1", "select set_config('a', $1, TRUE)"];
   expect(brief.filter((text) => changesSettings(text, true))).toEqual([]);
+});
+
+it("caches nothing for good after a connection was changed, whatever others answer", async () => {
+  let [path, now] = ["a", 0];
+  const clock = vi.spyOn(performance, "now").mockImplementation(() => now);
+  onTestFinished(() => clock.mockRestore());
+  const ask = async () => [{ id: "1", replica: "false", schemas: "[]", state: path }];
+  const [spoiled, mixed] = [new DatabaseSession(ask), new DatabaseSession(ask)];
+  spoiled.spoil("changed");
+  for (path of ["a", "b", "a", "a", "a"]) {
+    await Promise.all([spoiled.get(), mixed.get()]);
+    await new Promise(setImmediate);
+    now += 11_000;
+  }
+  expect([spoiled.get(), mixed.get()]).toEqual(["changed", expect.stringContaining("different")]);
 });
 
 it("finds the schema of a model of Prisma, and no single rows behind a cursor", () => {

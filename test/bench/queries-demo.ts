@@ -5,7 +5,7 @@
 import { parseArgs } from "node:util";
 import { noPostgres, postgresPrograms } from "../origin/own-postgres.js";
 import { compareOrms } from "./queries/orms.js";
-import { databaseShare, judge, p50Ratio } from "./queries/readers.js";
+import { databaseShare, delayP99, judge, p50Ratio } from "./queries/readers.js";
 import { Shop } from "./queries/shop.js";
 
 const noPostgresCode = 3;
@@ -33,7 +33,8 @@ async function main(): Promise<void> {
   }
   const leaseMs = values.lease === undefined ? undefined : Number(values.lease);
   await using shop = await Shop.start(Number(values["base-port"]), leaseMs);
-  const { reads, wrong, delayMsP99 } = await judge(shop, Number(values.reads));
+  const { reads, wrong } = await judge(shop, Number(values.reads));
+  const delayMsP99 = await delayP99(shop);
   const share = await databaseShare(shop, Number(values.seconds));
   const ratio = await p50Ratio(shop, ratioTurns);
   const { client, addresses } = shop.cluster;

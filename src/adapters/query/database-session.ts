@@ -49,6 +49,8 @@ export class DatabaseSession {
   readonly #past = new Map<string, number>();
   #asking: Promise<void> | undefined;
   #nextAt = 0;
+  /** Why nothing is cached any more. */
+  #spoiled: string | undefined;
   #trouble: { readonly text: string; readonly until: number } | undefined;
 
   constructor(ask: Ask) {
@@ -66,10 +68,11 @@ export class DatabaseSession {
 
   /** Somebody has changed the settings of one connection, and nobody knows who gets it next. */
   spoil(text: string): void {
-    this.#trouble = { text, until: Number.POSITIVE_INFINITY };
+    this.#spoiled = text;
   }
 
   #factsAt(now: number): SessionFacts | string | undefined {
+    if (this.#spoiled !== undefined) return this.#spoiled;
     if (this.#trouble !== undefined && now < this.#trouble.until) return this.#trouble.text;
     return this.#facts;
   }
@@ -80,7 +83,7 @@ export class DatabaseSession {
       const { id, replica, schemas, state } = row;
       const kinds = samples.map((_sample, at) => kindOf(row[`v${at}`]));
       const text = JSON.stringify([id, replica, schemas, state, kinds]);
-      this.#trouble = this.#trouble?.until === Number.POSITIVE_INFINITY ? this.#trouble : undefined;
+      if (this.#facts === undefined) this.#trouble = undefined;
       if (this.#facts !== undefined && this.#facts.text !== text) this.#noteChange(text, now);
       this.#facts = {
         database: `${id}`,

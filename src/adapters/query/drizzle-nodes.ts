@@ -2,7 +2,7 @@
 // they are remembered, since tables are mere names in that.
 
 import type { TableUse } from "./query-types.js";
-import { hasAlternative, namesTable, troubleIn } from "./sql-words.js";
+import { hasAlternative, listsSources, namesTable, troubleIn } from "./sql-words.js";
 
 /** Classes of Drizzle are told by this name: an application may have several copies. */
 const entityKind = Symbol.for("drizzle:entityKind");
@@ -175,7 +175,8 @@ class TablesIn {
     const first = chunksOf(sql)?.find((chunk) => wordOf(chunk) !== "");
     if (first === undefined) return false;
     const text = wordOf(first);
-    return text === undefined ? this.#beginsWithSource(first) : !namesTable(text);
+    if (text === undefined) return this.#beginsWithSource(first);
+    return !namesTable(text) && !listsSources(textOf(sql));
   }
 
   /** Whether a part may stand after `from`, and is looked at in any case. */

@@ -20,7 +20,7 @@ export type KnownBoard = QueryBoard & {
 export class FollowedTables {
   readonly #source: ItemSource<unknown>;
   #database = "";
-  #board: QueryBoard | undefined;
+  #board: KnownBoard | undefined;
   #until = 0;
   #lookedAt = Number.NEGATIVE_INFINITY;
   #looking: Promise<void> | undefined;
@@ -49,7 +49,9 @@ export class FollowedTables {
   }
 
   #boardAt(now: number): KnownBoard | undefined {
-    return this.#board && { ...this.#board, isOver: now >= this.#until };
+    const isOver = now >= this.#until;
+    if (this.#board?.isOver === !isOver) this.#board = { ...this.#board, isOver };
+    return this.#board;
   }
 
   async #look(database: string): Promise<void> {
@@ -59,7 +61,7 @@ export class FollowedTables {
       const lookup: Lookup<unknown> = await items.lookup(boardKey(database), { timeoutMs: lookMs });
       if (database !== this.#database) return;
       if (lookup.status === "HIT") {
-        this.#board = lookup.value as QueryBoard;
+        this.#board = { ...(lookup.value as QueryBoard), isOver: false };
         this.#until = askedAt + (lookup.ttlMs ?? 0);
       } else this.#until = 0;
     } catch {

@@ -5,6 +5,7 @@ import {
   hasAlternative,
   isMoment,
   isQuestion,
+  listsSources,
   mayWrite,
   namesTable,
   troubleIn,
@@ -23,7 +24,29 @@ type Compiled = { readonly sql: string; readonly parameters: readonly unknown[];
 /** Values that a condition allows, by table as it is called there, and column. */
 type Equalities = Map<string, Map<string, readonly unknown[]>>;
 
-export function describe({ sql, parameters, query }: Compiled): Described {
+/** The last statements by their text and values, since most of them come again and again. */
+const recent = new Map<string, Described>();
+const recentMax = 1000;
+const textLengthMax = 2000;
+
+export function describe(compiled: Compiled): Described {
+  const { sql, parameters, query } = compiled;
+  const isSelect = (query as Node | undefined)?.kind === "SelectQueryNode";
+  if (!isSelect || !parameters.every(isPlain)) return describeAnew(compiled);
+  const text = JSON.stringify(parameters) + sql;
+  const described = recent.get(text) ?? describeAnew(compiled);
+  if (recent.size >= recentMax) recent.clear();
+  // What it cannot see through may be clear from other nodes with the same text.
+  if (text.length <= textLengthMax && described.read?.gap === undefined)
+    recent.set(text, described);
+  return described;
+}
+
+function isPlain(value: unknown): boolean {
+  return typeof value === "string" || typeof value === "boolean" || Number.isFinite(value);
+}
+
+function describeAnew({ sql, parameters, query }: Compiled): Described {
   const node = query as Node | undefined;
   const parts = [sql, parameters];
   switch (node?.kind) {
@@ -165,8 +188,9 @@ function isTable(node: Node | undefined): boolean {
 /** Whether what stands after `from` begins with a call, or with a node that is looked at. */
 function beginsWithSource(node: Node | undefined): boolean {
   if (node?.kind !== "RawNode") return isTable(node) || node?.kind === "FunctionNode";
-  const [text = ""] = node["sqlFragments"] as readonly string[];
-  if (text.trim() !== "") return !namesTable(text);
+  const texts = node["sqlFragments"] as readonly string[];
+  const [text = ""] = texts;
+  if (text.trim() !== "") return !namesTable(text) && !listsSources(texts.join(" "));
   return beginsWithSource((node["parameters"] as readonly Node[])[0]);
 }
 

@@ -25,6 +25,13 @@ export type QueryCacheParts = {
   readonly classes?: readonly ValueClass[];
 };
 
+type Planned = {
+  readonly facts: SessionFacts;
+  readonly board: KnownBoard;
+  readonly scope: string | undefined;
+  readonly plan: Plan | string;
+};
+
 const running = `SELECT pg_snapshot_xmin(now)::text AS oldest, pg_snapshot_xmax(now)::text AS next
   FROM pg_current_snapshot() AS now`;
 
@@ -46,6 +53,7 @@ export class QueryCache {
   readonly #followed: FollowedTables;
   readonly #log: OwnWritesParts;
   readonly #codec: ResultCodec;
+  readonly #plans = new WeakMap<ReadQuery, Planned>();
   readonly #warned = new Set<string>();
   readonly #unkeepable = new Map<string, string>();
   #items: NamespaceClient<Uint8Array> | undefined;
@@ -162,13 +170,28 @@ export class QueryCache {
     this.#board = board;
     this.#items ??= await this.#source.items().catch(() => undefined);
     if (this.#items === undefined) return "the cache cannot be reached";
-    const { scope } = options;
-    const given = { ...options, scope: typeof scope === "function" ? scope() : scope };
-    const encode = (parts: unknown) => this.#codec.encode(parts);
-    const plan = planOf(this.#kind, query, { facts, board, options: given, encode });
+    const plan = this.#planned(query, options, facts, board);
     if (typeof plan === "string") return this.#warn(plan);
     const isAhead = unplacedWrites > 0 || OwnWrites.in(facts, this.#log).isAhead(plan.tables);
     return isAhead ? "this process has just written there" : plan;
+  }
+
+  /** A query that an adapter has seen before keeps its plan while nothing else changes. */
+  #planned(
+    query: ReadQuery,
+    options: QueryCacheOptions & QueryOptions,
+    facts: SessionFacts,
+    board: KnownBoard,
+  ): Plan | string {
+    const scope = typeof options.scope === "function" ? options.scope() : options.scope;
+    const isUsual = chosen.getStore() === undefined;
+    const last = isUsual ? this.#plans.get(query) : undefined;
+    if (last?.facts === facts && last.board === board && last.scope === scope) return last.plan;
+    const encode = (parts: unknown) => this.#codec.encode(parts);
+    const given = { facts, board, options: { ...options, scope }, encode };
+    const plan = planOf(this.#kind, query, given);
+    if (isUsual) this.#plans.set(query, { facts, board, scope, plan });
+    return plan;
   }
 
   async #cached<Result>(
@@ -190,6 +213,8 @@ export class QueryCache {
       stored = await this.#items?.getOrLoad(key, loader, options);
     } catch (error) {
       if (own === undefined && !(error instanceof CacheError)) throw error;
+      // The database has all the queries that its budget allows.
+      if (own === undefined && (error as CacheError).code === "ORIGIN_BUSY") throw error;
       if (error instanceof Unkeepable) this.#forgo(query, error);
       this.#explain(query, "miss", begunAt, plan, undefined);
       // The database's own error, or a result that the cache does not take or not wait for.

@@ -46,12 +46,13 @@ export function planOf(kind: string, query: ReadQuery, given: Circumstances): Pl
   if (facts.isReplica && !board.hasReplicas) {
     return "a replica answers, and the worker's configuration names none";
   }
-  const used = tablesBehind([...query.reads, ...(options.tables ?? []).map(useOf)], given);
-  if (typeof used === "string") return used;
+  const behind = tablesBehind([...query.reads, ...(options.tables ?? []).map(useOf)], given);
+  if (typeof behind === "string") return behind;
+  const { used, views } = behind;
   const own = used.flatMap((one) => tagsOf(facts.database, one));
   const tags = [...new Set([...own, ...(options.tags ?? [])])];
   if (tags.length > tagsMax) return `its result has ${tags.length} tags, of at most ${tagsMax}`;
-  const versions = used.map(({ name, table }) => `${name} ${table.version}`);
+  const versions = [...used.map(({ name, table }) => `${name} ${table.version}`), ...views];
   // A caller must not get a result that another one has stored for longer, or without its tags.
   const { scope = null, ttl, grace, tags: named } = options;
   let bytes: Uint8Array;
@@ -96,8 +97,9 @@ function troubleWith(
 function tablesBehind(
   uses: readonly TableUse[],
   { facts, board, options }: Circumstances,
-): UsedTable[] | string {
+): { readonly used: readonly UsedTable[]; readonly views: readonly string[] } | string {
   const used: UsedTable[] = [];
+  const views: string[] = [];
   const all = [...uses];
   for (const use of all) {
     const name = nameOf(use, facts, board);
@@ -109,6 +111,7 @@ function tablesBehind(
     if (typeof table === "string") {
       const trouble = view ? troubleWith(view.calls, options.scope, name) : `${name} ${table}`;
       if (trouble !== undefined) return trouble;
+      views.push(`${name} ${view?.version}`);
     } else {
       const trouble = troubleWithPolicies(name, table, options);
       if (trouble !== undefined) return trouble;
@@ -117,7 +120,7 @@ function tablesBehind(
     if (typeof further !== "object") continue;
     all.push(...further.map(useOf).filter((one) => !all.some((other) => isSame(one, other))));
   }
-  return used;
+  return { used, views };
 }
 
 function troubleWithPolicies(

@@ -154,6 +154,16 @@ export function hasAlternative(text: string): boolean {
   return /\b(?:or|case)\b/i.test(wordsOf(text));
 }
 
+/** Whether text that stands after FROM has a second source, which may be a table. */
+export function listsSources(text: string): boolean {
+  let depth = 0;
+  for (const sign of wordsOf(text).match(/[,()[\]]/g) ?? []) {
+    if (sign !== ",") depth += "([".includes(sign) ? 1 : -1;
+    else if (depth === 0) return true;
+  }
+  return false;
+}
+
 /** Whether text that stands after FROM or JOIN begins with a table's name, not with a call. */
 export function namesTable(text: string): boolean {
   return !/^\s*(?:lateral\s+)?[\w.]*\s*\(/i.test(text);

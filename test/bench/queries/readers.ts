@@ -8,6 +8,13 @@ import { allTables, Psql, pages, plainTables, type Shop } from "./shop.js";
 
 const readers = 100;
 const pauseMs = 25;
+/** Reads between two changes. By the clock, a slow machine would do nothing but load results. */
+const readsPerChange = 500;
+/** While the delay is measured, readers leave the processors some time. */
+const calmPauseMs = 200;
+const delaySamples = 200;
+
+const smallChange = "UPDATE notes SET page = page WHERE id = 2000";
 
 /** The turns that readers must at least see, by table. */
 class Floors {
@@ -34,14 +41,15 @@ class Floors {
     while (!this.isOver) {
       const [row] = await this.#shop.postgres.sql<Record<string, number | string>>(look);
       const { at, ...turns } = row ?? {};
-      await this.#shop.invalidated(`${at}`);
+      await this.#shop.invalidated(`${at}`, 10);
+      await delay(10);
       for (const [table, turn] of Object.entries(turns)) this.#turns.set(table, Number(turn));
     }
   }
 }
 
 /** Changes tables in every way that an application does not see. */
-async function change(shop: Shop, isOver: () => boolean, everyMs: number): Promise<number> {
+async function change(shop: Shop, isOver: () => boolean, reads: () => number): Promise<number> {
   const people = [new Psql(shop.postgres.url), new Psql(shop.postgres.url)];
   for (let turn = 1; ; turn++) {
     if (isOver()) {
@@ -55,30 +63,49 @@ async function change(shop: Shop, isOver: () => boolean, everyMs: number): Promi
     const lines = rows.map((row) => row.replace(")", ", 1)"));
     people[1]?.run(`BEGIN; DELETE FROM orders; INSERT INTO orders VALUES ${rows.join(", ")};
       INSERT INTO lines VALUES ${lines.join(", ")}; COMMIT`);
-    await delay(everyMs);
+    do await delay(100);
+    while (reads() < turn * readsPerChange && !isOver());
   }
 }
 
-/** How long it takes from a commit until nobody can get the old result, in milliseconds. */
-async function delays(shop: Shop, isOver: () => boolean): Promise<number[]> {
+/** How long it takes from a commit until none of the readers can get the old result. */
+export async function delayP99(shop: Shop): Promise<number> {
   const client = await shop.postgres.connect();
   const times: number[] = [];
+  const isOver = () => times.length >= delaySamples;
+  const reading = readAtPace(shop, calmPauseMs, isOver);
   while (!isOver()) {
-    await client.query("UPDATE notes SET page = page WHERE id = 2000");
+    await client.query(smallChange);
     const doneAt = performance.now();
     const { rows } = await client.query("SELECT pg_current_wal_insert_lsn()::text AS at");
-    await shop.invalidated(rows[0]?.at);
+    await shop.invalidated(rows[0]?.at, 2);
     times.push(performance.now() - doneAt);
-    await delay(50);
+    await delay(100);
   }
-  await client.end();
-  return times;
+  await Promise.all([reading, client.end()]);
+  const p99 = rounded(quantile(times, 0.99));
+  say(`a change is invalidated in ${rounded(quantile(times, 0.5))} ms, p99 ${p99}`);
+  return p99;
+}
+
+/** Lets all readers ask with pauses, and returns how often they did. */
+async function readAtPace(shop: Shop, everyMs: number, isOver: () => boolean): Promise<number> {
+  let reads = 0;
+  const read = async (): Promise<void> => {
+    await delay(Math.random() * everyMs);
+    while (!isOver()) {
+      const table = allTables[reads++ % allTables.length] ?? "";
+      await shop.page(shop.db, table, Math.floor(Math.random() * pages));
+      await delay(everyMs);
+    }
+  };
+  await Promise.all(Array.from({ length: readers }, read));
+  return reads;
 }
 
 export type Judged = {
   readonly reads: number;
   readonly wrong: number;
-  readonly delayMsP99: number;
 };
 
 /** Reads so often, and counts the results that are too old. */
@@ -101,30 +128,19 @@ export async function judge(shop: Shop, readsMin: number): Promise<Judged> {
     }
   };
   const following = floors.follow();
-  const changing = change(shop, isOver, 100);
-  const waiting = delays(shop, isOver);
+  const changing = change(shop, isOver, () => reads);
   await Promise.all(Array.from({ length: readers }, read));
   floors.isOver = true;
-  const [changes, times] = await Promise.all([changing, waiting, following]);
-  const delayMsP99 = rounded(quantile(times, 0.99));
+  // A quiet database leaves the end of its log unwritten for a while.
+  const [changes] = await Promise.all([changing, following, shop.postgres.sql(smallChange)]);
   say(`${reads} reads, ${wrong} too old, while psql made ${2 * changes} changes`);
-  say(`a change is invalidated in ${rounded(quantile(times, 0.5))} ms, p99 ${delayMsP99}`);
-  return { reads, wrong, delayMsP99 };
+  return { reads, wrong };
 }
 
 /** The part of the queries that reach the database while a table changes every second. */
 export async function databaseShare(shop: Shop, seconds: number): Promise<number> {
   const endsAt = performance.now() + seconds * 1000;
   const isOver = () => performance.now() > endsAt;
-  let reads = 0;
-  const read = async (): Promise<void> => {
-    while (!isOver()) {
-      const table = allTables[reads % allTables.length] ?? "";
-      await shop.page(shop.db, table, Math.floor(Math.random() * pages));
-      reads++;
-      await delay(pauseMs);
-    }
-  };
   for (const table of allTables) {
     for (let page = 0; page < pages; page++) await shop.page(shop.db, table, page);
   }
@@ -133,7 +149,7 @@ export async function databaseShare(shop: Shop, seconds: number): Promise<number
   const changes = setInterval(() => {
     person.run(`UPDATE users SET turn = turn + 1 WHERE id <= ${pages}`);
   }, 1000);
-  await Promise.all(Array.from({ length: readers }, read));
+  const reads = await readAtPace(shop, pauseMs, isOver);
   clearInterval(changes);
   person.end();
   const share = shop.asked / reads;

@@ -26,6 +26,7 @@ export const plainTables = "users posts comments tags votes products stores note
 export const allTables = [...plainTables, "orders", "lines"];
 export const pages = 20;
 const rows = 2000;
+const patienceMs = 60_000;
 
 const columns = "id int PRIMARY KEY, turn int, page int";
 const setup = `
@@ -114,9 +115,13 @@ export class Shop implements AsyncDisposable {
   }
 
   /** Waits until the worker has invalidated everything up to a position of the log. */
-  async invalidated(end: string): Promise<void> {
+  async invalidated(end: string, lookMs: number): Promise<void> {
     const position = async () => (await this.position().catch(() => undefined)) ?? "0/0";
-    while (numberOf(await position()) < numberOf(end)) await delay(1);
+    const deadline = performance.now() + patienceMs;
+    while (numberOf(await position()) < numberOf(end)) {
+      if (performance.now() > deadline) throw new Error(`the worker does not reach ${end}`);
+      await delay(lookMs);
+    }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -1,0 +1,57 @@
+// What Kysely's `onReserveConnection` does to a connection before anybody gets it. It may set the
+// caller's schema or role there, and an answer from the cache would never run it.
+
+import type { Connection, Lend, Listener } from "./kysely-connection.js";
+
+/** How often a connection is taken to get one for the second time. */
+const triesMax = 32;
+
+export class ReserveHooks {
+  readonly #listener: Pick<Listener, "notice">;
+  readonly #hasScope: boolean;
+  readonly #watched = new WeakSet<Connection>();
+  readonly #lent = new WeakSet<Connection>();
+  #isHeard = false;
+
+  /** @param hasScope whether the application says for whom each result is */
+  constructor(listener: Pick<Listener, "notice">, hasScope: boolean) {
+    this.#listener = listener;
+    this.#hasScope = hasScope;
+  }
+
+  /** The hook has run when a connection is first seen, so only its next run can be heard. */
+  async hearOnce(lend: Lend): Promise<void> {
+    for (let tries = 0; !this.#isHeard && tries < triesMax; tries++) await lend(async () => {});
+    this.#isHeard = true;
+  }
+
+  /** Does work with a connection. Statements at all other times are those of hooks. */
+  async whileLent<Result>(
+    connection: Connection,
+    work: (connection: Connection) => Promise<Result>,
+  ): Promise<Result> {
+    if (this.#watched.has(connection)) this.#isHeard = true;
+    else this.#watch(connection);
+    this.#lent.add(connection);
+    try {
+      return await work(connection);
+    } finally {
+      this.#lent.delete(connection);
+    }
+  }
+
+  #watch(connection: Connection): void {
+    this.#watched.add(connection);
+    const execute = connection.executeQuery.bind(connection);
+    connection.executeQuery = (query, ...more) => {
+      if (!this.#lent.has(connection)) this.#hear(query.sql, query.parameters);
+      return execute(query, ...more);
+    };
+  }
+
+  #hear(sql: string, parameters: readonly unknown[]): void {
+    // A scope keeps results apart, but their tags would name the tables of another schema.
+    const setsSchema = /search_path|\bset\s+schema\b/i.test([sql, ...parameters].join());
+    if (setsSchema || !this.#hasScope) this.#listener.notice(sql, false);
+  }
+}
