@@ -220,15 +220,6 @@ describe("a load that the cluster cannot take", () => {
     );
     expect(json).toEqual({ error: { code: "NO_PRIMARY", outcome: "refused", message } });
   });
-
-  it("is a usage error where a shard's part would be less than an item", async () => {
-    const path = await traceFile("a\n");
-    const more = ["--namespace", "small", "--create", "--items", "5"];
-    const { code, err } = await cachectl([...at, "replay", path, ...more]);
-    expect(err).toMatch(/^cachectl: --items is at least 6: each shard holds its part of them\n$/);
-    expect(code).toBe(2);
-    expect(cluster.namespaces.has("small")).toBe(false);
-  });
 });
 
 describe("a persistent request", () => {
