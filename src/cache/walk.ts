@@ -68,7 +68,7 @@ export function walkFrom(
     }
   }
   const to = last === undefined ? end : last + 1;
-  return { items: copies, known: skipped, to, done: to >= walkEnd };
+  return { items: copies, skipped, to, done: to >= walkEnd };
 }
 
 /** Items from a hash on, by their version and expiry. Two keys at one hash are left out. */

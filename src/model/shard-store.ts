@@ -190,7 +190,7 @@ export type KeptItem = {
 export type WalkChunk = {
   readonly items: readonly ItemCopy[];
   /** Hashes of the items that another copy has. */
-  readonly known: readonly number[];
+  readonly skipped: readonly number[];
   /** The chunk has every item with a hash below this one, from where it began. */
   readonly to: number;
   /** Whether the walk has reached {@link walkEnd}. */

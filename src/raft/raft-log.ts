@@ -8,7 +8,7 @@ import { logIndex } from "../model/ids.js";
 import { entryBytes, type LogEntry } from "./log-entry.js";
 
 /** A position in the log, and the term of the entry there. */
-export type LogPosition = { readonly index: LogIndex; readonly term: Term };
+export type EntryId = { readonly index: LogIndex; readonly term: Term };
 
 /** The changes that a driver must write to bring the stored log up to date. */
 export type Unpersisted = {
@@ -22,7 +22,7 @@ export type Unpersisted = {
  * lastIndex`, except for a log just reset to a snapshot that is not durable yet.
  */
 export class RaftLog {
-  #purged: LogPosition;
+  #purged: EntryId;
   #entries: LogEntry[] = [];
   #durable: LogIndex;
   /** The last index handed out to be persisted. */
@@ -31,7 +31,7 @@ export class RaftLog {
   #truncatedFrom: LogIndex | undefined;
 
   /** A log whose entries are all durable. */
-  constructor(purged: LogPosition, entries: readonly LogEntry[]) {
+  constructor(purged: EntryId, entries: readonly LogEntry[]) {
     this.#purged = purged;
     this.append(entries);
     this.#durable = this.lastIndex;
@@ -72,18 +72,18 @@ export class RaftLog {
   }
 
   /** Whether the log has this entry, and therefore the same log up to it (§5.3). */
-  matches(position: LogPosition): boolean {
+  matches(position: EntryId): boolean {
     return this.termAt(position.index) === position.term;
   }
 
   /** Whether a log that ends there is at least as up to date as this one (§5.4.1). */
-  isUpToDate(end: LogPosition): boolean {
+  isUpToDate(end: EntryId): boolean {
     if (end.term !== this.lastTerm) return end.term > this.lastTerm;
     return end.index >= this.lastIndex;
   }
 
   /** The greatest index ≤ `end.index` whose term is ≤ `end.term`. May be below the purged index. */
-  lastNotAbove(end: LogPosition): LogIndex {
+  lastNotAbove(end: EntryId): LogIndex {
     let low: number = this.#purged.index;
     let high: number = Math.min(end.index, this.lastIndex);
     if (high < low) return logIndex(high);
@@ -148,7 +148,7 @@ export class RaftLog {
   }
 
   /** Replaces the whole log by a snapshot's position. Committed entries stay durable. */
-  reset(snapshot: LogPosition, committed: LogIndex): void {
+  reset(snapshot: EntryId, committed: LogIndex): void {
     this.#purged = snapshot;
     this.#entries = [];
     this.#truncatedFrom = logIndex(1);

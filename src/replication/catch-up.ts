@@ -71,7 +71,7 @@ export function sendChunks(progress: CopyProgress, context: CatchUpContext): voi
       progress.hottest.length > 0
         ? takeHottest(progress, copy, chunkBytes)
         : copy.store.walk(from, chunkBytes, other ?? sentAhead(progress));
-    const { items, known: kept, to } = chunk;
+    const { items, skipped: kept, to } = chunk;
     const part = { ...head, at: copy.last, from, to, time, items };
     if (other === undefined) outbox.send(progress.member, { kind: "chunk", ...part });
     else outbox.send(progress.member, { kind: "changes", ...part, kept });
@@ -98,7 +98,7 @@ function takeHottest(
   progress: CopyProgress,
   copy: ShardCopy,
   chunkBytes: number,
-): Pick<WalkChunk, "items" | "known" | "to"> {
+): Pick<WalkChunk, "items" | "skipped" | "to"> {
   const { walkSent: from, sentAhead, hottest } = progress;
   const items: ItemCopy[] = [];
   let bytes = 0;
@@ -119,7 +119,7 @@ function takeHottest(
   }
   progress.hottest = hottest.slice(taken);
   // ⚑ ahead-of-one-position
-  return { items, known: [], to: from + 1 };
+  return { items, skipped: [], to: from + 1 };
 }
 
 /** Joins the parts of a table export at a copy; parts of one export arrive in order. */

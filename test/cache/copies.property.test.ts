@@ -139,7 +139,7 @@ describe("a walk", () => {
   });
 
   it("of an empty store is one empty chunk", () => {
-    const nothing = { items: [], known: [], to: walkEnd };
+    const nothing = { items: [], skipped: [], to: walkEnd };
     expect(emptyStore().walk(0, 100)).toEqual({ ...nothing, done: true });
     expect(emptyStore().walk(walkEnd, 100)).toEqual({ ...nothing, done: true });
   });

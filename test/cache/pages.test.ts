@@ -140,7 +140,7 @@ describe("pages", () => {
     for (let from = 0; from < walkEnd; ) {
       const chunk = shard.store.walk(from, 100, { to: walkEnd, isKnown });
       for (const item of chunk.items) copy.store.seed(item);
-      for (const hash of chunk.known) expect(copy.store.takeBack(hash)).toBe(true);
+      for (const hash of chunk.skipped) expect(copy.store.takeBack(hash)).toBe(true);
       copy.store.sweep(sequence(copy.last), 1000);
       from = chunk.to;
     }

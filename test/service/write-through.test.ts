@@ -42,10 +42,10 @@ it("refuses a write that no worker can do, and leaves the item as it is", () => 
 it("begins a write once a worker has come that can do it", () => {
   const { workers, asked, answers, pass } = doorWith();
   const worker = workers.join(() => undefined);
-  worker.told({ name: "starting", loadsFor: ["users"], writesFor: [], flushesFor: [] });
+  worker.show({ name: "starting", loadsFor: ["users"], writesFor: [], flushesFor: [] });
   pass(300);
   expect(asked).toEqual([]);
-  worker.told({ name: "following", loadsFor: ["users"], writesFor: ["users"], flushesFor: [] });
+  worker.show({ name: "following", loadsFor: ["users"], writesFor: ["users"], flushesFor: [] });
   pass(5000);
   expect(asked).toEqual(["delete"]);
   expect(answers).toEqual([]);

@@ -142,7 +142,7 @@ class WriteDoor {
       const afterMs = fate === "answers" ? lateMs + 1 : 1;
       scheduler.after(afterMs, () => process.run("client", over));
     });
-    worker.told({ name: "sim", loadsFor: [], writesFor: [namespace], flushesFor: [] });
+    worker.show({ name: "sim", loadsFor: [], writesFor: [namespace], flushesFor: [] });
     const config = { ...defaultNamespaceConfig, writePolicy: "write_through" } as const;
     const namespaces = new Map([[namespace, { config }]]);
     this.#front = new OriginCache({ cache, clock, workers }, () => namespaces);

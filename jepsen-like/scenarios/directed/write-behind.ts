@@ -152,7 +152,7 @@ class Shop {
       });
     });
     const all = [namespace];
-    link.told({ name: "sim", loadsFor: all, writesFor: [], flushesFor: all });
+    link.show({ name: "sim", loadsFor: all, writesFor: [], flushesFor: all });
   }
 
   #perform(

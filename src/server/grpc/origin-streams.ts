@@ -121,7 +121,7 @@ export class OriginStreams {
           this.#demand(call, worker);
           if (!isAccepted) call.write({});
           isAccepted = true;
-          link.told(worker);
+          link.show(worker);
         }
         if (result) link.ended(result.id, endOf(result));
       } catch (error) {

@@ -87,7 +87,7 @@ type Worker<View extends WorkerView> = {
 /** A worker's connection. */
 export type WorkerLink<View extends WorkerView> = {
   /** The worker describes itself. */
-  readonly told: (view: View) => void;
+  readonly show: (view: View) => void;
   readonly ended: (id: number, end: TaskEnd) => void;
   /** The connection has ended. */
   readonly gone: () => void;
@@ -122,7 +122,7 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
     const worker: Worker<View> = { view: undefined, give, tasks: new Map() };
     this.#workers.add(worker);
     return {
-      told: (view) => {
+      show: (view) => {
         worker.view = view;
         for (const asked of this.#waiting.splice(0)) this.#assign(asked);
         for (const hopeful of this.#hopeful.splice(0)) this.#hope(hopeful);
