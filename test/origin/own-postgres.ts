@@ -129,7 +129,8 @@ export class OwnPostgres implements AsyncDisposable {
       said = `${said}${text}`.slice(-4000);
     });
     for (;;) {
-      const client = new pg.Client({ connectionString: this.url });
+      // Until the server listens, whoever else has the port may say nothing.
+      const client = new pg.Client({ connectionString: this.url, connectionTimeoutMillis: 5000 });
       client.on("error", () => undefined);
       try {
         await client.connect();
@@ -171,7 +172,8 @@ export class OwnPostgres implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#client?.end().catch(() => undefined);
+    // Nobody waits for its farewell: the server's end closes the connection.
+    void this.#client?.end().catch(() => undefined);
     await this.crash();
     rmSync(this.#folder, { recursive: true, force: true, maxRetries: 3 });
   }
