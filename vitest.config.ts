@@ -17,23 +17,26 @@ const longFiles = [
   "test/integration/**/*.test.ts",
   "test/import/**/*.test.ts",
   "test/queues/**/*.test.ts",
-  "test/server/local-cluster.test.ts",
+  "test/server/{local-cluster,processes}.test.ts",
+  "test/sdk/reconnect.test.ts",
   "test/simulation/live-smoke.test.ts",
   "test/compat/stores.test.ts",
   "test/console/page.test.ts",
   "test/docs/examples.test.ts",
   "test/origin/{behind,check,purge,restart,situations,tables}.test.ts",
-  // Many seeds of a simulation. A few of each family of faults are in the short run.
+  // Many seeds of a simulation. Some with killed processes are in the short run.
   "test/simulation/{swarm,negative,command,directed,mutants,pool,shrink}.test.ts",
+  "test/simulation/{disk,pause,partition,linearizability}.test.ts",
   "jepsen-like/goldens/goldens.test.ts",
   "test/raft/random-network.test.ts",
   "test/replication/random-world.test.ts",
-  "test/control/replanning.test.ts",
+  "test/control/{replanning,random-commands}.test.ts",
   // Millions of items or requests.
   "test/cache/{eviction,fuzz,hit-ratio,order-hit-ratio,order-large}.test.ts",
+  "test/cache/{copies.property,memory-bound,curve}.test.ts",
   "test/driver/reclaimer.test.ts",
   // Compilers and bundlers.
-  "test/house/{bundlers,prepare}.test.ts",
+  "test/house/{bundlers,prepare,proto,rules}.test.ts",
 ];
 
 /** Files that start processes of their own and wait for them. */
