@@ -24,6 +24,7 @@ import {
 } from "./origin-options.js";
 import { OriginTasks } from "./origin-tasks.js";
 import { loadPg } from "./packages.js";
+import { anyStandby, serverOf } from "./server-findings.js";
 import { SlotInUse } from "./slot.js";
 import { sourcesOf } from "./sources.js";
 import type { Gap } from "./table-watcher.js";
@@ -98,6 +99,7 @@ export class OriginWorker implements AsyncDisposable {
   /** Whether there is a slot for it, so that the database will tell of all that is committed. */
   #hasSlot = false;
   #keepsPlace = false;
+  #hasWarnedOfStandbys = false;
   /** What the log lacks, while it is followed. */
   #gap: Gap | undefined;
   /** How far the last stream has heard of the log. */
@@ -296,6 +298,7 @@ export class OriginWorker implements AsyncDisposable {
         },
         onSlot: () => {
           this.#hasSlot = true;
+          void this.#warnOfStandbys(primary);
           this.#links.tell();
         },
         keepsPlace: () => this.#keepsPlace,
@@ -308,6 +311,14 @@ export class OriginWorker implements AsyncDisposable {
       this.#followed = this.#feed?.reached ?? this.#followed;
       this.#feed = undefined;
     }
+  }
+
+  async #warnOfStandbys(database: Database): Promise<void> {
+    // Whatever keeps it from asking also keeps it from following, and is told there.
+    const server = await serverOf(database).catch(() => undefined);
+    if (this.#hasWarnedOfStandbys || server?.has_any_standby !== true) return;
+    this.#hasWarnedOfStandbys = true;
+    this.#reports.logger?.warn(anyStandby.problem, { cure: anyStandby.cure });
   }
 
   async #invalidate(targets: Targets, signal: AbortSignal): Promise<void> {

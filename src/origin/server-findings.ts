@@ -29,6 +29,13 @@ const managedSettings = {
 
 const restart = "-- then restart the server";
 
+/** Both the check and the worker say it. */
+export const anyStandby = {
+  problem:
+    "synchronous_standby_names has *, so a commit may take a worker for a standby for a moment",
+  cure: "-- name the standbys there: SELECT application_name FROM pg_stat_replication",
+} as const;
+
 /** What the server lacks, and which SQL or setting of its provider mends it. */
 export function serverFindings(server: Server): OriginFinding[] {
   const findings: OriginFinding[] = [];
@@ -66,9 +73,7 @@ export function serverFindings(server: Server): OriginFinding[] {
     need(`${problem} use temporary slots, and each start empties the namespaces`, cure, false);
   }
   if (server.has_any_standby) {
-    const problem = "synchronous_standby_names has *, so a commit may take a worker for a standby";
-    const cure = "-- name the standbys there: SELECT application_name FROM pg_stat_replication";
-    need(`${problem} for a moment`, cure, false);
+    need(anyStandby.problem, anyStandby.cure, false);
   }
   return findings;
 }

@@ -32,6 +32,7 @@ it.each([
   ["it breaks in a way whose name looks like a code of the server", "EPIPE", true],
 ])("knows whether a write may have happened when %s at its commit", async (_what, code, isOpen) => {
   const source = sourceOf({
+    rows: async () => [],
     transaction: async (_work: unknown, errorOf: (error: unknown) => unknown) => {
       throw errorOf(Object.assign(new Error("no commit"), { code }));
     },

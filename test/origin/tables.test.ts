@@ -1,6 +1,6 @@
 // What a log does not tell of: other rows under a table's name, or the same rows in another form.
 // The worker notices it in a real PostgreSQL, and says when it can no longer follow a table.
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { OriginWorker } from "../../src/origin/index.js";
 import { type CacheClient, connect, text } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
@@ -40,7 +40,7 @@ describe.skipIf(isMissing)("a worker", () => {
     }
     await postgres.sql(setup);
     const keyed = (name: string) => ({ namespace: "changing", key: `${name}/{id}` });
-    worker = await OriginWorker.start({
+    const options = {
       cache: node.address,
       postgres: postgres.url,
       tables: {
@@ -49,7 +49,11 @@ describe.skipIf(isMissing)("a worker", () => {
         "public.plans": { namespace: "changing", key: "price/{id}" },
         calm: { namespace: "calm", key: "{id}" },
       },
-    });
+    };
+    const logger = { debug: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn() };
+    worker = await OriginWorker.start(options, { logger });
+    const standby = expect.stringContaining("synchronous_standby_names");
+    await eventually(() => expect(logger.warn).toHaveBeenCalledWith(standby, expect.anything()));
     await eventually(() => expect(worker.status()).toMatchObject({ state: "following" }));
   });
   afterAll(async () => {
