@@ -11,7 +11,8 @@ export type Checkpoints = {
   readonly damage?: string | undefined;
   /**
    * Gives every part but the last, in order, each as it was written; its bytes are valid during
-   * the call. Stops when `take` returns false. `done` comes last, with an error when something is damaged.
+   * the call. Stops when `take` returns false. `done` comes last, with an error when something is
+   * damaged.
    */
   read(take: (part: Uint8Array) => boolean, done: (error: StoreError | undefined) => void): void;
   /**
