@@ -28,7 +28,7 @@ type Line = {
 };
 
 /** The position of a line among those of the same time. */
-type Placed = { readonly line: Line; readonly rank: number };
+type RankedLine = { readonly line: Line; readonly rank: number };
 
 /**
  * The text of a history's file.
@@ -36,15 +36,15 @@ type Placed = { readonly line: Line; readonly rank: number };
  */
 export function historyText(history: History, implied: readonly ImpliedOperation[] = []): string {
   const processes = new Processes(history.operations);
-  const placed: Placed[] = [];
+  const ranked: RankedLine[] = [];
   for (const operation of history.operations) {
-    const { process, begin, end, endsAt } = processes.place(operation);
-    placed.push({ line: beginLine(process, operation), rank: begin });
-    placed.push({ line: endLine({ process, time: endsAt }, operation), rank: end });
+    const { process, begin, end, endsAt } = processes.span(operation);
+    ranked.push({ line: beginLine(process, operation), rank: begin });
+    ranked.push({ line: endLine({ process, time: endsAt }, operation), rank: end });
   }
-  for (const one of implied) placed.push(...impliedLines(processes.unused(), one));
-  placed.sort((a, b) => a.line.time - b.line.time || a.rank - b.rank);
-  return placed.map(({ line }) => `${JSON.stringify(line)}\n`).join("");
+  for (const one of implied) ranked.push(...impliedLines(processes.unused(), one));
+  ranked.sort((a, b) => a.line.time - b.line.time || a.rank - b.rank);
+  return ranked.map(({ line }) => `${JSON.stringify(line)}\n`).join("");
 }
 
 /** Assigns operations to processes, each of which has one at a time. */
@@ -74,7 +74,7 @@ class Processes {
   }
 
   /** The process of an operation, and the ranks of its two lines among lines of equal times. */
-  place(operation: Operation): { process: number; begin: number; end: number; endsAt: number } {
+  span(operation: Operation): { process: number; begin: number; end: number; endsAt: number } {
     const { id, client, invokedAt, ending } = operation;
     const seat = this.#ofClient.get(client) ?? { process: client, freeAt: 0, rank: 0 };
     if (seat.freeAt > invokedAt) seat.process = this.#unused++;
@@ -130,7 +130,7 @@ function endLine(at: { process: number; time: number }, operation: Operation): L
   };
 }
 
-function impliedLines(process: number, implied: ImpliedOperation): Placed[] {
+function impliedLines(process: number, implied: ImpliedOperation): RankedLine[] {
   const { action, since: time, namespace, key } = implied;
   const common = { f: action.f, key, value: askedValue(action), time, namespace, implied: true };
   return [

@@ -7,7 +7,7 @@ import { runPlan } from "../scenarios/run-seed.js";
 
 type Golden = {
   /** The fault that it showed, in a sentence or two. */
-  readonly found: string;
+  readonly fault: string;
   /** The checker that found it. */
   readonly by: string;
   readonly plan: Plan;
@@ -20,9 +20,9 @@ const files = readdirSync(here)
 
 describe("plans that once failed", () => {
   it.each(files)("%s passes", (file) => {
-    const { found, by, plan } = JSON.parse(readFileSync(new URL(file, here), "utf8")) as Golden;
+    const { fault, by, plan } = JSON.parse(readFileSync(new URL(file, here), "utf8")) as Golden;
     const { failure, lastEvents } = runPlan(plan);
-    const story = [`once by ${by}: ${found}`, failure?.message, ...lastEvents.slice(-40)];
+    const story = [`once by ${by}: ${fault}`, failure?.message, ...lastEvents.slice(-40)];
     expect(failure, story.join("\n")).toBeUndefined();
   });
 });

@@ -18,16 +18,16 @@ export function checkCopiesEqual(nodes: Iterable<SimNode>, shardCount: number): 
   );
   let compared = 0;
   for (let shard = 0; shard < shardCount; shard++) {
-    const byPlace = new Map<string, Standing>();
+    const byExtent = new Map<string, Standing>();
     for (const { id, driver } of running) {
       const copy = driver.shard(shard as never);
       if (copy === undefined || !isSettled(copy)) continue;
       const last = copy.replica.last();
       // A copy that has not applied a split yet still has the items of both halves.
-      const place = `${last} to slot ${copy.record?.slots.hi}`;
-      const other = byPlace.get(place);
+      const extent = `${last} to slot ${copy.record?.slots.hi}`;
+      const other = byExtent.get(extent);
       if (other === undefined) {
-        byPlace.set(place, { node: id, copy });
+        byExtent.set(extent, { node: id, copy });
         continue;
       }
       compared++;

@@ -85,7 +85,7 @@ async function work(queue: OrderedQueue, seedMsMax: number): Promise<void> {
         child.kill("SIGKILL");
         child = undefined;
       }
-      queue.finish(next.place, typeof heard === "string" ? ended(next.job, heard) : heard);
+      queue.finish(next.index, typeof heard === "string" ? ended(next.job, heard) : heard);
     }
   } finally {
     child?.kill("SIGKILL");
@@ -173,7 +173,7 @@ class OrderedQueue {
   }
 
   /** The next job, once no other is too far behind; undefined when there is none. */
-  async next(): Promise<{ readonly place: number; readonly job: SeedJob } | undefined> {
+  async next(): Promise<{ readonly index: number; readonly job: SeedJob } | undefined> {
     while (!this.#over && this.#taken >= this.#heard + aheadMax) {
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
     }
@@ -183,12 +183,12 @@ class OrderedQueue {
       this.close();
       return undefined;
     }
-    return { place: this.#taken++, job: value };
+    return { index: this.#taken++, job: value };
   }
 
   /** Takes the result of the job at a position. */
-  finish(place: number, report: FinishedJob): void {
-    this.#early.set(place, report);
+  finish(index: number, report: FinishedJob): void {
+    this.#early.set(index, report);
     for (;;) {
       const next = this.#early.get(this.#heard);
       if (next === undefined) break;

@@ -8,7 +8,7 @@ import { regionFaultNames } from "./faults.js";
 import type { Plan, PlannedFault } from "./plan.js";
 
 /** Where n1, n2, … stand. The first three vote in small clusters, so they are in three regions. */
-const places = [
+const layouts = [
   ["eu", "us", "ap", "eu", "us"],
   ["eu", "us", "ap", "eu"],
   ["eu", "us", "ap"],
@@ -20,7 +20,7 @@ const places = [
 /** The plan in several regions. */
 export function spreadOut(plan: Plan): Plan {
   const random = new Random(plan.seed ^ 0x9e01);
-  const of = random.pick(places);
+  const of = random.pick(layouts);
   const far = random.pick([1, 10, 40]);
   const { network } = plan.knobs;
   // A region with one node holds one copy, and the other must be elsewhere.

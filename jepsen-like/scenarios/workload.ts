@@ -87,7 +87,7 @@ export class MixedWorkload implements Workload {
 
   /** The next operation in a namespace; some kinds of namespaces choose their own keys. */
   nextIn(namespace: CheckedNamespace, key: string, random: Random): Intent {
-    const place = `${namespace.name}/${key}`;
+    const item = `${namespace.name}/${key}`;
     switch (namespace.kind) {
       case "counter":
         return this.#counterIntent(random, namespace, key);
@@ -100,7 +100,7 @@ export class MixedWorkload implements Workload {
       case "set":
         return this.#memberIntent(random, namespace);
       case "register":
-        return this.#registerIntent(random, namespace, { key, place });
+        return this.#registerIntent(random, namespace, { key, item });
     }
   }
 
@@ -191,9 +191,9 @@ export class MixedWorkload implements Workload {
   #registerIntent(
     random: Random,
     { name, insync }: CheckedNamespace,
-    { key, place }: { readonly key: string; readonly place: string },
+    { key, item }: { readonly key: string; readonly item: string },
   ): Intent {
-    const action = this.#registerAction(random, place);
+    const action = this.#registerAction(random, item);
     const fromVersion = action.f === "cas" ? (action.fromVersion ?? 0) : 0;
     const raised = !insync && random.chance(0.1);
     return intent({
@@ -208,12 +208,12 @@ export class MixedWorkload implements Workload {
     });
   }
 
-  #registerAction(random: Random, place: string): Action {
+  #registerAction(random: Random, item: string): Action {
     const draw = random.float();
     if (draw < 0.42) return { f: "get" };
     if (draw < 0.7) return { f: "set", value: this.#value("v") };
     if (draw < 0.8) return { f: "add", value: this.#value("v") };
-    const read = this.#read.get(place);
+    const read = this.#read.get(item);
     if (draw < 0.9 && read !== undefined) {
       const { value: from, version: fromVersion } = read;
       return { f: "cas", from, fromVersion, value: this.#value("v") };

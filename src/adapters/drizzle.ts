@@ -4,7 +4,7 @@
 
 import { CacheError } from "../sdk/index.js";
 import type { CacheSource } from "./item-source.js";
-import { type DrizzleDialect, DrizzleQueries, placeOf } from "./query/drizzle-nodes.js";
+import { type DrizzleDialect, DrizzleQueries, tableNameOf } from "./query/drizzle-nodes.js";
 import { type DrizzleOption, drizzleOption, type Invalidation } from "./query/drizzle-option.js";
 import { QueryCache, withOptions } from "./query/query-cache.js";
 import type { QueryCacheOptions, TableUse } from "./query/query-types.js";
@@ -106,7 +106,7 @@ class CachedSession {
 
   invalidate({ tables = [], tags = [] }: Invalidation): Promise<void> {
     const uses = [tables].flat().map((table) => {
-      return typeof table === "string" ? { table } : placeOf(table as Record<symbol, unknown>);
+      return typeof table === "string" ? { table } : tableNameOf(table as Record<symbol, unknown>);
     });
     return this.#cache.invalidate(uses, [tags].flat());
   }

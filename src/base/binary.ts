@@ -2,7 +2,7 @@
 // that may exceed 32 bits are varints, checked to be safe (PROTOCOL R8).
 
 import { assert } from "./assert.js";
-import { emptyBytes, fromUtf8, type KnownTexts, utf8 } from "./bytes.js";
+import { emptyBytes, fromUtf8, type InternedTexts, utf8 } from "./bytes.js";
 
 /** Malformed bytes: torn, hostile or of another version. */
 export class DecodeError extends Error {
@@ -324,7 +324,7 @@ export class Reader {
   }
 
   /** Text that mostly repeats. */
-  repeatedText(texts: KnownTexts): string {
+  repeatedText(texts: InternedTexts): string {
     const length = this.varint();
     const start = this.#take(length);
     return texts.in(this.#bytes, start, length);

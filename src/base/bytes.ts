@@ -49,7 +49,7 @@ export function fromUtf8(bytes: Uint8Array): string {
  * Decodes UTF-8 texts that mostly repeat, such as client ids. Known ones are found by their bytes,
  * without creating a new string.
  */
-export class KnownTexts {
+export class InternedTexts {
   readonly #texts: string[] = new Array(256).fill("");
 
   /** The text in `bytes`, `length` of them from `start` on. */

@@ -406,8 +406,8 @@ export class ShardState {
    * follow evict nothing. While a split shard's items are divided, nobody knows what each half has.
    */
   chooseBudgets(): void {
-    const isKnown = this.rules.clusterVersion >= commonBudgetsSince;
-    this.namespaces.shareBudgets(this.leads && isKnown && this.splitItems === undefined);
+    const isSupported = this.rules.clusterVersion >= commonBudgetsSince;
+    this.namespaces.shareBudgets(this.leads && isSupported && this.splitItems === undefined);
     this.suspectAll();
   }
 

@@ -19,12 +19,12 @@ import {
   type DirtyItem,
   type Evaluation,
   type EvaluationContext,
-  type FoundKeys,
+  type HeldRange,
   type ItemCopy,
   type KeptItem,
   type KeyName,
+  type KeyPage,
   type KeyQuery,
-  type KnownRange,
   type LoadRight,
   type MutationRequest,
   type ReadResult,
@@ -273,7 +273,7 @@ export class CacheShardStore implements ShardStore {
     return copiesAt(this.#state, hash);
   }
 
-  walk(from: number, maxBytes: number, other?: KnownRange): WalkChunk {
+  walk(from: number, maxBytes: number, other?: HeldRange): WalkChunk {
     return walkFrom(this.#state, from, maxBytes, other);
   }
 
@@ -331,9 +331,9 @@ export class CacheShardStore implements ShardStore {
     this.#aside = undefined;
   }
 
-  keys(id: NamespaceId, from: number, query: KeyQuery, now: ShardTime): FoundKeys {
+  keys(id: NamespaceId, from: number, query: KeyQuery, now: ShardTime): KeyPage {
     const namespace = this.#state.used(id);
-    if (namespace === undefined) return { found: [], to: walkEnd, reveals: noSequence };
+    if (namespace === undefined) return { entries: [], to: walkEnd, reveals: noSequence };
     return keysFrom(this.#state, namespace, from, query, now);
   }
 

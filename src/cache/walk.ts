@@ -4,11 +4,11 @@
 import { matchesGlob } from "../model/glob.js";
 import type { Sequence, ShardTime } from "../model/ids.js";
 import type {
-  FoundKeys,
+  HeldRange,
   ItemCopy,
   KeptItem,
+  KeyPage,
   KeyQuery,
-  KnownRange,
   WalkChunk,
 } from "../model/shard-store.js";
 import { walkEnd } from "../model/shard-store.js";
@@ -22,7 +22,7 @@ const overheadBytes = 64;
 /** The most items in one chunk, except for further ones at the last hash: well below 1 ms. */
 const itemsMax = 512;
 
-const everything: KnownRange = { to: walkEnd, isKnown: () => false };
+const everything: HeldRange = { to: walkEnd, isHeld: () => false };
 
 /** The most dead items that one chunk skips, since each must be checked. */
 const deadMax = 1024;
@@ -37,7 +37,7 @@ export function walkFrom(
   state: ShardState,
   from: number,
   maxBytes: number,
-  { to: end, isKnown }: KnownRange = everything,
+  { to: end, isHeld }: HeldRange = everything,
   withDead = false,
 ): WalkChunk {
   const copies: ItemCopy[] = [];
@@ -57,7 +57,7 @@ export function walkFrom(
         if (++dead >= deadMax) last = hash;
         continue;
       }
-      if (isKnown(hash, state.items.version(item), state.items.expiresAt(item))) {
+      if (isHeld(hash, state.items.version(item), state.items.expiresAt(item))) {
         skipped.push(hash);
         continue;
       }
@@ -104,7 +104,7 @@ export function keysFrom(
   from: number,
   { prefix, pattern, looks, headBytes }: KeyQuery,
   now: ShardTime,
-): FoundKeys {
+): KeyPage {
   const entries: { key: Uint8Array; head: Uint8Array }[] = [];
   const range: Handle[] = [];
   const { items } = state;
@@ -123,7 +123,7 @@ export function keysFrom(
       if (items.insync(item) && items.version(item) > reveals) reveals = items.version(item);
     }
   }
-  return { found: entries, to, reveals };
+  return { entries, to, reveals };
 }
 
 function startsWith(key: Uint8Array, prefix: Uint8Array): boolean {

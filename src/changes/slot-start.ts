@@ -45,11 +45,11 @@ export function slotFamily(prefix: string, { cache }: Pick<LogHistory, "cache">)
 }
 
 /** The slot as the database describes it. */
-export type FoundSlot = { readonly isLost: boolean };
+export type SlotState = { readonly isLost: boolean };
 
 export type SlotFacts = {
   /** The slot with the right name, or else the last one for another picture of the tables. */
-  readonly existing: FoundSlot | undefined;
+  readonly existing: SlotState | undefined;
   /** The end of the database's log, and how far this worker has followed it before. */
   readonly end: LogPosition;
   readonly followed: LogPosition;

@@ -48,7 +48,7 @@ const answerMsMax: Duration = 400;
 const doubtMs: Duration = 1500;
 /** Rivalries remembered at once, and addresses for each node. */
 const rivalriesMax = 64;
-const placesMax = 4;
+const sightingsMax = 4;
 
 /** The process that registered with a boot id: one process may register several times. */
 function processOf(bootId: string): string {
@@ -211,7 +211,7 @@ export class Namesakes {
     const { process = "", address } = this.#options.node.ports.transport.factsOf(by) ?? {};
     if (address === undefined) return;
     const sightings = this.#sightings.get(by) ?? [];
-    this.#sightings.set(by, [...sightings, { process, address }].slice(-placesMax));
+    this.#sightings.set(by, [...sightings, { process, address }].slice(-sightingsMax));
   }
 
   #end(refusal: string): void {

@@ -565,9 +565,9 @@ export class ShardDriver {
   #list(request: ScanRequest, id: NamespaceId, shardTime: ShardTime, now: Instant): ScanReply {
     const looks = Math.min(request.looks, limits.scanLooksMax);
     const query = { ...request, looks };
-    const { found, to, reveals } = this.store.keys(id, request.cursor, query, shardTime);
+    const { entries, to, reveals } = this.store.keys(id, request.cursor, query, shardTime);
     const { fence, slots } = this.#replyContext(now, reveals);
-    return { kind: "scan", fence, found, cursor: to, slots };
+    return { kind: "scan", fence, entries, cursor: to, slots };
   }
 
   /** Runs a step that only reads, on whatever copy this is; undefined = it is refused. */

@@ -109,7 +109,7 @@ export class ShardLoads {
   /** Hashes whose callers must try again. */
   readonly #woken = new Set<number>();
   /** Leases whose callers could not be told of them. */
-  #untold: Given[] = [];
+  #undelivered: Given[] = [];
   #now: Instant = longAgo;
 
   constructor(options: ShardLoadsOptions) {
@@ -192,7 +192,7 @@ export class ShardLoads {
   /** Handles deadlines and expired leases. */
   tick(now: Instant): void {
     this.#now = now;
-    this.#endUntold(now);
+    this.#endUndelivered(now);
     if (!this.isAwaited) return;
     for (const [hash, queue] of this.#queues) {
       const late = queue.filter(({ until }) => until <= now);
@@ -315,18 +315,18 @@ export class ShardLoads {
   /** The caller will never hear of its lease, and others would wait for a load that nobody does. */
   #takeBack(given: Given, now: Instant): void {
     given.origin?.end(this.#nameOf(given.lease), "unused", now);
-    this.#untold.push(given);
+    this.#undelivered.push(given);
   }
 
   /** Ends such leases as soon as this copy serves again. */
-  #endUntold(now: Instant): void {
+  #endUndelivered(now: Instant): void {
     const { store, replica, append, mayServe } = this.#options;
-    if (this.#untold.length === 0) return;
-    if (!replica.isPrimary()) this.#untold = [];
+    if (this.#undelivered.length === 0) return;
+    if (!replica.isPrimary()) this.#undelivered = [];
     if (!mayServe()) return;
-    const untold = this.#untold;
-    this.#untold = [];
-    for (const { request, lease } of untold) {
+    const undelivered = this.#undelivered;
+    this.#undelivered = [];
+    for (const { request, lease } of undelivered) {
       const context = { now: replica.shardTime(now), last: replica.last() };
       const ended = store.evaluate(unusedLoad({ ...request, lease }), context);
       if (ended.kind === "apply") append(ended.records, now);

@@ -1,7 +1,7 @@
 // The records of a shard's stream. They are physical and idempotent: they say what a copy must do,
 // not what a client requested (PROTOCOL §5). Only records change or remove items, on every copy.
 
-import { KnownTexts } from "../base/bytes.js";
+import { InternedTexts } from "../base/bytes.js";
 import {
   bits8,
   bits32,
@@ -55,12 +55,12 @@ const mutationOutcome = struct({
 });
 export type MutationOutcome = ValueOf<typeof mutationOutcome>;
 
-const clients = new KnownTexts();
-const knownClient: Shape<ClientId> = {
+const clients = new InternedTexts();
+const internedClient: Shape<ClientId> = {
   write: (writer, id) => writer.string(id),
   read: (reader) => reader.repeatedText(clients) as ClientId,
 };
-export const dedupeClient = sized(knownClient, 1, limits.clientIdMax);
+export const dedupeClient = sized(internedClient, 1, limits.clientIdMax);
 
 /** The identity of a mutation and its outcome, as part of its record. */
 const dedupe = struct({

@@ -377,7 +377,7 @@ export const dataReply = union({
   }),
   scan: struct({
     fence,
-    found: list(struct({ key: bytes, head: bytes })),
+    entries: list(struct({ key: bytes, head: bytes })),
     /** Where to continue; 2³² = the shard has no more. */
     cursor: counter(),
     /** The slots that the shard owned. */

@@ -28,10 +28,10 @@ export const limits = {
   ttlMsMax: 10 * 365 * 24 * 3_600_000,
   /** Items of one Batch request. */
   batchItemsMax: 4096,
-  /** Unanswered operations on one Session stream. */
+  /** Unanswered operations on one request stream. */
   sessionOperationsMax: 16_384,
   /**
-   * Bytes of replies that may wait on one Session stream before it stops reading requests. They
+   * Bytes of replies that may wait on one request stream before it stops reading requests. They
    * make up one frame, and most languages' clients accept frames only up to 4 MiB.
    */
   sessionReplyBytesMax: mib,

@@ -137,9 +137,9 @@ export type ItemCopy = ValueOf<typeof itemCopy>;
 export type KeyName = ValueOf<typeof keyName>;
 
 /** Whether another copy has the item with this hash, version and expiry. */
-export type IsKnown = (hash: number, version: Sequence, expiresAt: ShardTime) => boolean;
+export type IsHeld = (hash: number, version: Sequence, expiresAt: ShardTime) => boolean;
 /** Another copy's statement on the hashes below `to`. */
-export type KnownRange = { readonly to: number; readonly isKnown: IsKnown };
+export type HeldRange = { readonly to: number; readonly isHeld: IsHeld };
 
 /** Which keys a scan returns. */
 export type KeyQuery = {
@@ -153,8 +153,8 @@ export type KeyQuery = {
 };
 
 /** Some keys, and the hash to continue from. */
-export type FoundKeys = {
-  readonly found: readonly { readonly key: Uint8Array; readonly head: Uint8Array }[];
+export type KeyPage = {
+  readonly entries: readonly { readonly key: Uint8Array; readonly head: Uint8Array }[];
   readonly to: number;
   /** As in {@link ReadResult}, for the items that were found. */
   readonly reveals: Sequence;
@@ -309,11 +309,11 @@ export type ShardStore = {
    * The items from hash `from` on, whole hashes, until about `maxBytes` are reached. Items
    * that another copy has are only named.
    */
-  walk(from: number, maxBytes: number, other?: KnownRange): WalkChunk;
+  walk(from: number, maxBytes: number, other?: HeldRange): WalkChunk;
   /** As {@link walk}, with dead items that are not freed yet: a rewind may revive them. */
   walkAll(from: number, maxBytes: number): WalkChunk;
   /** The keys of live items from hash `from` on. Never splits a hash. */
-  keys(namespace: NamespaceId, from: number, query: KeyQuery, now: ShardTime): FoundKeys;
+  keys(namespace: NamespaceId, from: number, query: KeyQuery, now: ShardTime): KeyPage;
   /**
    * A sample of each namespace's items, which stands for all of them. It counts as no use. Empty
    * unless this copy leads the same shard from the first step to the last.

@@ -7,7 +7,7 @@ import {
   type Snapshot,
   snapshotOf,
 } from "../changes/log-position.js";
-import type { FoundSlot } from "../changes/slot-start.js";
+import type { SlotState } from "../changes/slot-start.js";
 import type { Pg } from "./packages.js";
 import { isUsableAfter } from "./server-errors.js";
 
@@ -50,7 +50,7 @@ export function databaseTrouble(error: unknown): string {
   return isUnreachable ? `the database cannot be reached: ${error.message}` : error.message;
 }
 
-export type KnownSlot = FoundSlot & {
+export type ListedSlot = SlotState & {
   readonly name: string;
   /** Whether a worker uses it. */
   readonly isActive: boolean;
@@ -123,7 +123,7 @@ export class Database implements AsyncDisposable {
    * The slot with the first of these names that there is, or else the furthest one of its line.
    * @param own the name of temporary slots that workers use themselves
    */
-  async slot(names: readonly string[], line: string, own: string): Promise<KnownSlot | undefined> {
+  async slot(names: readonly string[], line: string, own: string): Promise<ListedSlot | undefined> {
     const [row] = await this.rows<{
       name: string;
       status: string | null;
@@ -203,16 +203,16 @@ export class Database implements AsyncDisposable {
 
   /** Who has the transaction open that began to write first; undefined = nobody. */
   async oldestWriter(): Promise<string | undefined> {
-    const [row] = await this.rows<{ pid: number | null; place: string; state: string | null }>(
-      `SELECT pid, concat_ws(' ', a.application_name, 'in database', a.datname) AS place, a.state
+    const [row] = await this.rows<{ pid: number | null; source: string; state: string | null }>(
+      `SELECT pid, concat_ws(' ', a.application_name, 'in database', a.datname) AS source, a.state
        FROM pg_locks l LEFT JOIN pg_stat_activity a USING (pid)
        WHERE l.locktype = 'transactionid' AND l.mode = 'ExclusiveLock' AND l.granted
        ORDER BY age(l.transactionid) DESC LIMIT 1`,
     );
     if (row === undefined) return undefined;
-    const { pid, place, state } = row;
+    const { pid, source, state } = row;
     if (pid === null) return "a prepared transaction (see pg_prepared_xacts)";
-    return `process ${pid}, ${place.trim()}${state === null ? "" : `, ${state}`}`;
+    return `process ${pid}, ${source.trim()}${state === null ? "" : `, ${state}`}`;
   }
 
   /** Slots of other histories that nobody uses. */

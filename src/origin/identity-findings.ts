@@ -55,7 +55,7 @@ export function identityFindings(about: About): OriginFinding[] {
 
 function partsLacking(about: About): Lacking[] {
   const { picture } = about;
-  const published = knownIn(about);
+  const published = loggableColumns(about);
   return picture.parts.flatMap(({ name, identity }) => {
     const missing =
       identity === null ? [] : published.filter((column) => !identity.includes(column));
@@ -72,9 +72,9 @@ function partsLacking(about: About): Lacking[] {
 /** Under the table's own name, the log has as much of an old row as the table's identity says. */
 function topLacking(about: About): Lacking[] {
   const { table, picture, top, publication } = about;
-  const isTold = top.kind === "p" && (publication?.via_root ?? true);
-  if (!isTold || top.is_full !== false) return [];
-  const published = knownIn(about);
+  const isPublishedWhole = top.kind === "p" && (publication?.via_root ?? true);
+  if (!isPublishedWhole || top.is_full !== false) return [];
+  const published = loggableColumns(about);
   const isEnough = picture.parts.every(({ identity }) => {
     return identity !== null && published.every((column) => identity.includes(column));
   });
@@ -85,7 +85,7 @@ function topLacking(about: About): Lacking[] {
 }
 
 /** The wanted columns that there are, and that a log can have. */
-function knownIn(about: About): readonly string[] {
+function loggableColumns(about: About): readonly string[] {
   const { picture, top } = about;
   return wantedOf(about).filter((column) => {
     return picture.columns.includes(column) && !top.unlogged.includes(column);

@@ -45,8 +45,8 @@ export type LogStreamParts = {
   readonly onFollowing: (feed: ChangeFeed, gap: Gap | undefined) => void;
   /** There is a slot: what is committed from now on will be invalidated, though perhaps late. */
   readonly onSlot: () => void;
-  /** Whether the next worker shall find the place in the log. Asked at the end. */
-  readonly keepsPlace: () => boolean;
+  /** Whether the next worker shall find the position in the log. Asked at the end. */
+  readonly keepsPosition: () => boolean;
   /** Why something waits, by what it is about; undefined = it does no longer. */
   readonly onWaiting: (about: string, reason: string | undefined) => void;
   /** Hears of changed rows in mapped tables. */
@@ -297,7 +297,7 @@ class LogStream {
   }
 
   /** Copies a slot for the next worker that would end with this one. */
-  async #leavePlace(): Promise<void> {
+  async #leavePosition(): Promise<void> {
     const [slot, feed, watcher] = [this.#slot, this.#feed, this.#watcher];
     if (slot === undefined || feed === undefined || !watcher?.mayLeave) return;
     const { text } = watcher.catalogue;
@@ -311,7 +311,7 @@ class LogStream {
   async #close(): Promise<void> {
     clearInterval(this.#sweeping);
     this.#driver?.stop();
-    if (this.#parts.signal.aborted && this.#parts.keepsPlace()) await this.#leavePlace();
+    if (this.#parts.signal.aborted && this.#parts.keepsPosition()) await this.#leavePosition();
     this.#socket?.resume();
     const late = setTimeout(() => this.#socket?.destroy(), closeMs);
     await this.#service.stop().catch(() => undefined);

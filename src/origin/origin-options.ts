@@ -68,10 +68,10 @@ export type OriginOptions = {
   readonly name?: string | undefined;
 };
 
-export type TablePlace = { readonly schema: string; readonly table: string };
+export type QualifiedTable = { readonly schema: string; readonly table: string };
 
 /** A table and its mappings. */
-export type MappedTable = TablePlace & {
+export type MappedTable = QualifiedTable & {
   readonly mappings: readonly SourceMapping[];
 };
 
@@ -89,7 +89,7 @@ export type OriginSettings = {
   readonly publication: string;
   readonly tables: readonly MappedTable[];
   /** Tables whose changes invalidate cached results of queries; undefined = none. */
-  readonly queries?: "all" | readonly TablePlace[] | undefined;
+  readonly queries?: "all" | readonly QualifiedTable[] | undefined;
   readonly services: ReadonlyMap<string, ServiceSettings>;
   readonly import: ImportOptions | undefined;
   readonly connections: number;
@@ -106,7 +106,7 @@ const allowed = [
   ...["queries", "services", "connections", "inspect", "tls", "token", "import"],
 ];
 const connectionsMax = 1000;
-const knownOfTable = ["namespace", "key", "tags", "value", "follow"];
+const tableOptionNames = ["namespace", "key", "tags", "value", "follow"];
 /** Names in a replication command cannot be parameters, so only these are allowed. */
 const plainName = /^[a-z_][a-z0-9_]*$/;
 const slotPrefixMax = 24;
@@ -115,7 +115,7 @@ const nameMax = 63;
 /** @throws {CacheError} INVALID_ARGUMENT naming the field that is wrong */
 export function originSettings(options: OriginOptions): OriginSettings {
   const given = objectOf("the options", options);
-  demandKnown("", given, allowed);
+  demandAllowed("", given, allowed);
   const { publication = "holdfast", slot = "holdfast", name = "" } = options;
   for (const [field, value, max] of [
     ["publication", publication, nameMax],
@@ -169,14 +169,14 @@ export function followedTables({
 }
 
 /** Whether a table has the place. */
-export function isAt({ schema, table }: TablePlace): (other: TablePlace) => boolean {
+export function isAt({ schema, table }: QualifiedTable): (other: QualifiedTable) => boolean {
   return (other) => other.schema === schema && other.table === table;
 }
 
 function importOf(given: unknown): ImportOptions {
   const fields = typeof given === "string" ? { url: given } : objectOf("import", given);
   const texts = ["url", "password", "namespace", "ca", "cert", "key"];
-  demandKnown("import.", fields, [...texts, "databases"]);
+  demandAllowed("import.", fields, [...texts, "databases"]);
   const { databases = [0], ...rest } = fields;
   for (const [name, value] of Object.entries(rest)) textOf(`import.${name}`, value);
   const numbers = listOf("import.databases", databases);
@@ -192,7 +192,7 @@ function queriesOf(given: unknown): OriginSettings["queries"] {
   if (given === undefined || given === false) return undefined;
   if (given === true) return "all";
   if (!Array.isArray(given)) throw invalid("queries is true or a list of tables");
-  return given.map((name) => placeOf("queries", textOf("queries", name)));
+  return given.map((name) => qualifiedTableOf("queries", textOf("queries", name)));
 }
 
 function servicesOf(services: unknown): ReadonlyMap<string, ServiceSettings> {
@@ -201,7 +201,7 @@ function servicesOf(services: unknown): ReadonlyMap<string, ServiceSettings> {
     const problem = namespaceNameProblem(namespace);
     if (problem !== undefined) throw invalid(`services: ${problem}`);
     const service = objectOf(path, given);
-    demandKnown(`${path}.`, service, ["url", "headers"]);
+    demandAllowed(`${path}.`, service, ["url", "headers"]);
     const url = textOf(`${path}.url`, service["url"]);
     // The key must not choose the host.
     if (!/^https?:\/\/[^/?#{}]+[/?][^{}]*\{key\}[^{}]*$/.test(url)) {
@@ -214,7 +214,7 @@ function servicesOf(services: unknown): ReadonlyMap<string, ServiceSettings> {
   return new Map(entries);
 }
 
-function placeOf(field: string, name: string): TablePlace {
+function qualifiedTableOf(field: string, name: string): QualifiedTable {
   const parts = name.split(".");
   const [schema, table] = parts.length === 1 ? ["public", name] : parts;
   if (schema && table && parts.length <= 2) return { schema, table };
@@ -224,14 +224,14 @@ function placeOf(field: string, name: string): TablePlace {
 function tableOf(name: string, mapped: unknown): MappedTable {
   const all = Array.isArray(mapped) ? mapped : [mapped];
   return {
-    ...placeOf("tables", name),
+    ...qualifiedTableOf("tables", name),
     mappings: all.map((one) => mappingOf(`tables.${name}`, one)),
   };
 }
 
 function mappingOf(path: string, mapped: unknown): SourceMapping {
   const { namespace, key, tags = [], ...rest } = objectOf(path, mapped);
-  demandKnown(`${path}.`, rest, knownOfTable);
+  demandAllowed(`${path}.`, rest, tableOptionNames);
   const { value, follow = true } = rest;
   if (typeof follow !== "boolean") throw invalid(`${path}.follow is true or false`);
   const problem = namespaceNameProblem(textOf(`${path}.namespace`, namespace));
@@ -316,7 +316,7 @@ function objectOf(path: string, given: unknown): Readonly<Record<string, unknown
   throw invalid(`${path} ${given === undefined ? "is missing" : "has no fields"}`);
 }
 
-function demandKnown(path: string, given: object, names: readonly string[]): void {
+function demandAllowed(path: string, given: object, names: readonly string[]): void {
   const unknown = Object.keys(given).find((name) => !names.includes(name));
   if (unknown === undefined) return;
   throw invalid(`${path}${unknown} is unknown; known are ${names.join(", ")}`);

@@ -202,7 +202,7 @@ async function tried(
   if (reading !== undefined) return [troubleWith(`read ${name}`, reading)];
   for (const { namespace, key, value } of table.mappings) {
     if (key === undefined || written?.has(namespace) !== true) continue;
-    const rows = new TableRows(database, { pg, place: table, key, value });
+    const rows = new TableRows(database, { pg, mapped: table, key, value });
     await rows.prepare();
     const writing = await refused(database, (client) => rows.rehearse(client));
     // A missing index is named already.

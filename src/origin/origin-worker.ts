@@ -98,7 +98,7 @@ export class OriginWorker implements AsyncDisposable {
   #feed: ChangeFeed | undefined;
   /** Whether there is a slot for it, so that the database will tell of all that is committed. */
   #hasSlot = false;
-  #keepsPlace = false;
+  #keepsPosition = false;
   #hasWarnedOfStandbys = false;
   /** What the log lacks, while it is followed. */
   #gap: Gap | undefined;
@@ -194,12 +194,12 @@ export class OriginWorker implements AsyncDisposable {
   }
 
   /**
-   * Stops, and confirms to the database what is done. With `keepsPlace`, a worker that begins
+   * Stops, and confirms to the database what is done. With `keepsPosition`, a worker that begins
    * within two minutes goes on from there, also where slots may not outlast their workers. The
    * database cannot be dropped meanwhile.
    */
-  async close({ keepsPlace = false }: { readonly keepsPlace?: boolean } = {}): Promise<void> {
-    this.#keepsPlace = keepsPlace;
+  async close({ keepsPosition = false }: { readonly keepsPosition?: boolean } = {}): Promise<void> {
+    this.#keepsPosition = keepsPosition;
     this.#end.abort();
     this.#links.close();
     await this.#working;
@@ -301,7 +301,7 @@ export class OriginWorker implements AsyncDisposable {
           void this.#warnOfStandbys(primary);
           this.#links.tell();
         },
-        keepsPlace: () => this.#keepsPlace,
+        keepsPosition: () => this.#keepsPosition,
         onWaiting: (about, reason) => this.#waitsFor(about, reason),
       });
     } finally {

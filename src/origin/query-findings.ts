@@ -9,7 +9,7 @@ type TableRow = {
   readonly schema: string;
   readonly table: string;
   /** Whether the log can say which row was updated or deleted. */
-  readonly isTold: boolean;
+  readonly hasIdentity: boolean;
   readonly oid: string;
   /** Partitions are published under the name of their table. */
   readonly isPart: boolean;
@@ -21,7 +21,7 @@ const everyTable = `
       WHEN 'd' THEN EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary
         AND indimmediate)
       WHEN 'i' THEN EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisreplident)
-      ELSE false END AS "isTold",
+      ELSE false END AS "hasIdentity",
     relispartition AS "isPart"
   FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
   WHERE relkind IN ('r', 'p') AND relpersistence = 'p'
@@ -49,7 +49,7 @@ export async function queryFindings(
   const exists = "SELECT FROM pg_publication WHERE pubname = $1";
   const isThere = (await database.rows(exists, [publication])).length > 0;
   const findings = tables
-    .filter(({ isTold }) => !isTold)
+    .filter(({ hasIdentity }) => !hasIdentity)
     .map((one) => {
       const effect = "so PostgreSQL refuses its updates and deletes once it is published";
       const cure = `ALTER TABLE ${tableInSql(one)} REPLICA IDENTITY FULL;`;

@@ -7,8 +7,8 @@ import type { Flushed, FlushPart, FlushRow, RefusedRow } from "../model/flush.js
 import { exchange, type IndexName, indexIn } from "./row-swaps.js";
 import { isOfLock, isOfRow, isOfValue, serverCode } from "./server-errors.js";
 import {
-  type FoundRow,
   KeptRowError,
+  type LoadedRow,
   type RowFields,
   type TableRows,
   textIn,
@@ -235,7 +235,7 @@ export class RowBatch {
     this.#taken.add(kind);
   }
 
-  #together(client: PoolClient, wanted: readonly Wanted[]): Promise<readonly FoundRow[]> {
+  #together(client: PoolClient, wanted: readonly Wanted[]): Promise<readonly LoadedRow[]> {
     const rows = wanted.flatMap(({ key, fields }) => (fields === undefined ? [] : { key, fields }));
     if (rows.length > 0) return this.#rows.upsert(client, rows);
     return this.#rows.delete(

@@ -5,7 +5,7 @@ import type { Client } from "pg";
 import { type LogPosition, logPosition } from "../changes/log-position.js";
 import { nextSlotStep, slotFamily, slotLine, slotName } from "../changes/slot-start.js";
 import { type CatalogueQuestion, glanceAt } from "./catalogue.js";
-import type { Database, KnownSlot } from "./database.js";
+import type { Database, ListedSlot } from "./database.js";
 import type { OriginSettings } from "./origin-options.js";
 
 export type SlotParts = {
@@ -136,7 +136,7 @@ export async function sweepSlots(
 /** Goes on from the slot that another worker has left. */
 async function takeSlot(
   { client, database }: SlotParts,
-  { name, leftWith: processID }: KnownSlot,
+  { name, leftWith: processID }: ListedSlot,
   own: string,
 ): Promise<void> {
   const both = [name, own].map((one) => client.escapeLiteral(one)).join();

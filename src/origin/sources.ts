@@ -18,7 +18,7 @@ export function sourcesOf(
   for (const table of parts === undefined ? [] : tables) {
     for (const { namespace, key, value } of table.mappings) {
       if (parts === undefined || key === undefined || sources.has(namespace)) continue;
-      sources.set(namespace, new TableSource({ ...parts, place: table, key, value }));
+      sources.set(namespace, new TableSource({ ...parts, mapped: table, key, value }));
     }
   }
   return sources;

@@ -13,7 +13,7 @@ import type { Pg } from "./packages.js";
 import { type Column, columnsOf } from "./table-columns.js";
 
 /** An item's value, and the columns of its key as text. */
-export type FoundRow = {
+export type LoadedRow = {
   readonly value: string | null;
   readonly texts: readonly (string | null)[];
 };
@@ -29,7 +29,7 @@ export type NewRow = { readonly key: string; readonly fields: RowFields };
 
 export type RowsOptions = {
   readonly pg: Pg;
-  readonly place: MappedTable;
+  readonly mapped: MappedTable;
   readonly key: Template;
   /** The column that is the item; undefined = the whole row as JSON. */
   readonly value: string | undefined;
@@ -55,7 +55,7 @@ export class TableRows {
   constructor(database: Database, options: RowsOptions) {
     this.#database = database;
     this.#options = options;
-    const { schema, table } = options.place;
+    const { schema, table } = options.mapped;
     this.#table = `${this.#quoted(schema)}.${this.#quoted(table)}`;
   }
 
@@ -92,7 +92,7 @@ export class TableRows {
    * Changes rows with the same columns, and inserts those that do not exist. Returns what they are
    * then. An INSERT alone would refuse a row that exists for want of the columns that stay.
    */
-  async upsert(client: PoolClient, rows: readonly NewRow[]): Promise<readonly FoundRow[]> {
+  async upsert(client: PoolClient, rows: readonly NewRow[]): Promise<readonly LoadedRow[]> {
     const columns = this.#columns;
     const isGiven = (name: string) => columns.get(name)?.isComputed !== true;
     const { key } = this.#options;
@@ -117,7 +117,7 @@ export class TableRows {
     client: PoolClient,
     rows: readonly NewRow[],
     sets: readonly string[],
-  ): Promise<readonly FoundRow[]> {
+  ): Promise<readonly LoadedRow[]> {
     const changes = sets.map((name) => `${this.#quoted(name)} = given.${this.#quoted(name)}`);
     const isIt = this.#isSame("given");
     const given = this.#given(rows[0]);
@@ -126,7 +126,7 @@ export class TableRows {
         ? `SELECT ${this.#result()} FROM ${this.#table} AS t, ${given} WHERE ${isIt}`
         : `UPDATE ${this.#table} AS t SET ${changes.join(", ")}
            FROM ${given} WHERE ${isIt} RETURNING ${this.#result()}`;
-    return (await client.query<FoundRow>(text, [jsonOf(rows)])).rows;
+    return (await client.query<LoadedRow>(text, [jsonOf(rows)])).rows;
   }
 
   async #insert(
@@ -137,7 +137,7 @@ export class TableRows {
       readonly sets: readonly string[];
       readonly isNumbered: boolean;
     },
-  ): Promise<readonly FoundRow[]> {
+  ): Promise<readonly LoadedRow[]> {
     const names = how.names.map((name) => this.#quoted(name)).join(", ");
     const keys = this.#options.key.columns.map((name) => this.#quoted(name)).join(", ");
     const sets = how.sets.map((name) => `${this.#quoted(name)} = EXCLUDED.${this.#quoted(name)}`);
@@ -146,7 +146,7 @@ export class TableRows {
       SELECT ${names} FROM ${this.#given(rows[0])} ON CONFLICT (${keys})
       DO ${sets.length === 0 ? "NOTHING" : `UPDATE SET ${sets.join(", ")}`}
       RETURNING ${this.#result()}`;
-    return (await client.query<FoundRow>(text, [jsonOf(rows)])).rows;
+    return (await client.query<LoadedRow>(text, [jsonOf(rows)])).rows;
   }
 
   /** Asks for the columns, so that a transaction need not; again if they may have changed. */
@@ -160,7 +160,7 @@ export class TableRows {
    */
   async rehearse(client: PoolClient): Promise<void> {
     const sample = `SELECT ${this.#result()} FROM ${this.#table} AS t LIMIT 1`;
-    const [row] = (await client.query<FoundRow>(sample)).rows;
+    const [row] = (await client.query<LoadedRow>(sample)).rows;
     const name = row && this.keyOf(row);
     const values = row?.texts.flatMap((text) => text ?? []) ?? [];
     if (row?.value != null && name != null) {
@@ -201,11 +201,11 @@ export class TableRows {
    * Deletes the rows with these keys. Returns what they were.
    * @throws {KeptRowError} when nothing has happened to one of them
    */
-  async delete(client: PoolClient, keys: readonly Values[]): Promise<readonly FoundRow[]> {
+  async delete(client: PoolClient, keys: readonly Values[]): Promise<readonly LoadedRow[]> {
     const text = `
       DELETE FROM ${this.#table} AS t USING ${this.#given()}
       WHERE ${this.#isSame("given")} RETURNING ${this.#result()}`;
-    const { rows } = await client.query<FoundRow>(text, [this.#named(keys)]);
+    const { rows } = await client.query<LoadedRow>(text, [this.#named(keys)]);
     const [column] = this.#columns.values();
     if (rows.length >= keys.length || column?.isStored !== true) return rows;
     // A trigger may mark a row as deleted instead: then this transaction has written it.
@@ -230,8 +230,8 @@ export class TableRows {
       SELECT ${this.#result()} FROM ${this.#table} AS t, ${this.#given()}
       WHERE ${this.#isSame("given")}`;
     const free = `${select} FOR ${isAll ? "UPDATE" : "NO KEY UPDATE"} OF t SKIP LOCKED`;
-    const own = (await client.query<FoundRow>(free, [this.#named(keys)])).rows;
-    const all = (await client.query<FoundRow>(select, [this.#named(keys)])).rows;
+    const own = (await client.query<LoadedRow>(free, [this.#named(keys)])).rows;
+    const all = (await client.query<LoadedRow>(select, [this.#named(keys)])).rows;
     const held = new Set(all.map((row) => this.keyOf(row)));
     for (const row of own) held.delete(this.keyOf(row));
     return held;
@@ -251,7 +251,7 @@ export class TableRows {
     const text = `
       SELECT ${this.#result()} FROM ${this.#table} AS t, ${this.#given(row)}
       WHERE ${same.join(" AND ")} LIMIT 1`;
-    const [holder] = (await client.query<FoundRow>(text, [jsonOf([row])])).rows;
+    const [holder] = (await client.query<LoadedRow>(text, [jsonOf([row])])).rows;
     return holder && this.keyOf(holder);
   }
 
@@ -264,7 +264,7 @@ export class TableRows {
   }
 
   /** The key under which the mapping has a row. */
-  keyOf({ texts }: FoundRow): string | null | undefined {
+  keyOf({ texts }: LoadedRow): string | null | undefined {
     const { key } = this.#options;
     return key.of(Object.fromEntries(key.columns.map((name, at) => [name, texts[at] ?? null])));
   }
@@ -321,7 +321,7 @@ export class TableRows {
 
   async #askColumns(): Promise<void> {
     const askedAt = performance.now();
-    this.#columns = await columnsOf(this.#database, this.#options.place);
+    this.#columns = await columnsOf(this.#database, this.#options.mapped);
     this.#askedAt = askedAt;
   }
 }

@@ -10,7 +10,7 @@ import { keyValuesIn, RowBatch, untaken } from "./row-batch.js";
 import { hiddenRows, hidesRows } from "./row-security.js";
 import { isRefusedCommit, serverCode } from "./server-errors.js";
 import { type Source, type SourceItem, UnknownOutcome } from "./source.js";
-import { type FoundRow, type RowsOptions, TableRows } from "./table-rows.js";
+import { type LoadedRow, type RowsOptions, TableRows } from "./table-rows.js";
 
 /** PostgreSQL's codes for text that is no value of the column: there is no such row. */
 const noValue = /^22/;
@@ -36,14 +36,14 @@ export class TableSource implements Source {
     this.#fence = fence;
     this.#rows = new TableRows(database, options);
     this.#key = options.key;
-    this.#table = options.place;
+    this.#table = options.mapped;
   }
 
   async load(key: string, signal: AbortSignal): Promise<SourceItem | undefined> {
     let isCertain = true;
     for (const values of this.#key.readings(key)) {
       try {
-        const [row] = await this.#database.rows<FoundRow>(this.#rows.select, values, signal);
+        const [row] = await this.#database.rows<LoadedRow>(this.#rows.select, values, signal);
         const item = this.#itemOf(row, key);
         if (item !== undefined) return item;
         if (row === undefined) isCertain = false;
@@ -91,12 +91,12 @@ export class TableSource implements Source {
         if (row !== undefined && loaded === undefined) {
           throw new RangeError(`the row's key is ${JSON.stringify(this.#rows.keyOf(row))}`);
         }
-        return { row, found: loaded };
+        return { row, loaded };
       },
       commitError,
       signal,
     );
-    if (fields !== undefined) return written.found;
+    if (fields !== undefined) return written.loaded;
     // A row that the user does not see is still there.
     if (written.row === undefined) await this.#demandSight();
     return undefined;
@@ -127,7 +127,7 @@ export class TableSource implements Source {
     }
   }
 
-  #itemOf(row: FoundRow | undefined, key: string): SourceItem | undefined {
+  #itemOf(row: LoadedRow | undefined, key: string): SourceItem | undefined {
     if (row === undefined || row.value === null) return undefined;
     // Its changes will be invalidated under the key that the mapping gives, and under no other ⚑.
     // ⚑ row-has-one-key

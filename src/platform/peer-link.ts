@@ -83,7 +83,7 @@ export class PeerLink {
   #failures = 0;
   /** Since when the peer cannot be reached. */
   #lostAt = 0;
-  #isOneWayTold = false;
+  #isOneWayReported = false;
   #framesInFlight = 0;
   #flushScheduled = false;
   #isFlushNext = false;
@@ -244,7 +244,7 @@ export class PeerLink {
     clearTimeout(this.#timer);
     this.#state = "open";
     this.#failures = 0;
-    this.#isOneWayTold = false;
+    this.#isOneWayReported = false;
     this.#options.logger.debug("peer connected", { ...this.#labels, carrier: this.#carrier });
     this.#options.onReception("welcome");
     this.#scheduleFlush();
@@ -290,8 +290,8 @@ export class PeerLink {
   #tellOneWay(why: string): void {
     const { isHeard, logger, lane } = this.#options;
     const isShort = performance.now() - this.#lostAt < oneWayMs;
-    if (lane !== "control" || isShort || this.#isOneWayTold || !isHeard()) return;
-    this.#isOneWayTold = true;
+    if (lane !== "control" || isShort || this.#isOneWayReported || !isHeard()) return;
+    this.#isOneWayReported = true;
     const hint = "a firewall may be open in one direction only; nodes must reach each other";
     const fields = { ...this.#labels, address: this.#address, why, hint };
     logger.warn("a peer reaches this node, which cannot reach it", fields);

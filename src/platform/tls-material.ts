@@ -45,7 +45,7 @@ export class TlsMaterial implements Disposable {
   /** The last reported reason why changed files are not used. */
   #trouble = "";
   /** The days that were left at the last warning. */
-  #daysTold: number | undefined;
+  #daysAtWarning: number | undefined;
 
   private constructor(paths: TlsPaths, loaded: Loaded) {
     this.#paths = paths;
@@ -82,9 +82,9 @@ export class TlsMaterial implements Disposable {
       metrics.gauge("holdfast_certificate_expires_seconds", expiresAt / 1000);
       const now = Date.now();
       const days = Math.floor((expiresAt - now) / dayMs);
-      if (now >= beginsAt && days >= soonDays) this.#daysTold = undefined;
-      else if (days !== this.#daysTold) {
-        this.#daysTold = days;
+      if (now >= beginsAt && days >= soonDays) this.#daysAtWarning = undefined;
+      else if (days !== this.#daysAtWarning) {
+        this.#daysAtWarning = days;
         const whose = isAuthorityFirst ? "the authority of the node's" : "the node's";
         const state =
           now < beginsAt ? "is not valid yet" : days < 0 ? "has expired" : "expires soon";
@@ -96,7 +96,7 @@ export class TlsMaterial implements Disposable {
       try {
         if (await this.#renew()) {
           logger.info("new certificates are in use");
-          this.#daysTold = undefined;
+          this.#daysAtWarning = undefined;
         }
         this.#trouble = "";
       } catch (error) {

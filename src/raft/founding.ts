@@ -281,7 +281,7 @@ export class Founding {
     const voters = [this.#self];
     for (const word of words.map(freshOf)) {
       // ⚑ founds-when-all-are-there
-      if (word === undefined || !this.#isToldAs(word.names)) return undefined;
+      if (word === undefined || !this.#isConfiguredWith(word.names)) return undefined;
       // ⚑ given-up-by-all
       if (!this.#gone.every((one) => has(word.gone, one))) return undefined;
       if (has(word.gone, this.#self)) return undefined;
@@ -298,7 +298,7 @@ export class Founding {
     return met === undefined || voters.every((one) => one.id === name || has(met, one));
   }
 
-  #isToldAs(names: readonly NodeId[]): boolean {
+  #isConfiguredWith(names: readonly NodeId[]): boolean {
     return names.join() === this.#names.join();
   }
 
@@ -314,7 +314,7 @@ export class Founding {
         : `${name}, which belongs to a cluster${elsewhere}: to add this node there, use --join`;
     }
     const fresh = freshOf(word);
-    if (fresh !== undefined && !this.#isToldAs(fresh.names)) {
+    if (fresh !== undefined && !this.#isConfiguredWith(fresh.names)) {
       return `${name}, which was told other voters (${fresh.names.join(", ")})`;
     }
     if (fresh !== undefined && has(fresh.gone, this.#self)) {

@@ -111,8 +111,8 @@ function restMs({ config }: RaftState): Duration {
 function isLevel({ log, commitIndex }: RaftState, leadership: RaftLeadership): boolean {
   const { progress, transfer, reads } = leadership;
   if (commitIndex !== log.lastIndex || transfer !== undefined || reads.pending > 0) return false;
-  for (const { flow, match, toldCommit } of progress.values()) {
-    if (flow !== "replicate" || match !== commitIndex || toldCommit !== commitIndex) return false;
+  for (const { flow, match, sentCommit } of progress.values()) {
+    if (flow !== "replicate" || match !== commitIndex || sentCommit !== commitIndex) return false;
   }
   return true;
 }

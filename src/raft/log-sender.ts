@@ -86,9 +86,9 @@ function sendAppend(state: RaftState, progress: PeerProgress): boolean {
 function tellCommit(state: RaftState, progress: PeerProgress): void {
   const { commitIndex } = state;
   const commitTerm = state.log.termAt(commitIndex);
-  if (progress.toldCommit >= commitIndex || commitTerm === undefined) return;
+  if (progress.sentCommit >= commitIndex || commitTerm === undefined) return;
   state.send(progress.member.id, { kind: "commit", commitIndex, commitTerm });
-  progress.toldCommit = commitIndex;
+  progress.sentCommit = commitIndex;
 }
 
 /** Sends an empty append, whose answer shows whether earlier ones were lost. */
@@ -107,7 +107,7 @@ function askAfter(state: RaftState, progress: PeerProgress): void {
 }
 
 function noteCommitSent(progress: PeerProgress, commitIndex: LogIndex): void {
-  progress.toldCommit = commitIndex;
+  progress.sentCommit = commitIndex;
   progress.nudged = false;
 }
 

@@ -28,7 +28,7 @@ export class PeerProgress {
   /** When the member's own store was last heard. */
   heardAt: Instant = longAgo;
   /** The commit index in the last append. */
-  toldCommit: LogIndex = logIndex(0);
+  sentCommit: LogIndex = logIndex(0);
   /** Send an append even without new entries, since earlier ones may be lost. */
   nudged = false;
   #flow: FlowState = "probe";

@@ -3,7 +3,7 @@
 
 import type { Instant } from "../base/time.js";
 import type { Sequence, ShardTime } from "../model/ids.js";
-import { type ItemCopy, type KnownRange, type WalkChunk, walkEnd } from "../model/shard-store.js";
+import { type HeldRange, type ItemCopy, type WalkChunk, walkEnd } from "../model/shard-store.js";
 import type { CatchUpPacer } from "./catch-up-pacer.js";
 import type { MessageHead, Tables } from "./message.js";
 import type { Outbox } from "./outbox.js";
@@ -85,9 +85,9 @@ export function sendChunks(progress: CopyProgress, context: CatchUpContext): voi
 }
 
 /** What the walk need not send again: since then, records have kept these items up to date. */
-function sentAhead({ sentAhead: hashes }: CopyProgress): KnownRange | undefined {
+function sentAhead({ sentAhead: hashes }: CopyProgress): HeldRange | undefined {
   if (hashes.size === 0) return undefined;
-  return { to: walkEnd, isKnown: (hash) => hashes.has(hash) };
+  return { to: walkEnd, isHeld: (hash) => hashes.has(hash) };
 }
 
 /**

@@ -2,7 +2,7 @@
 // range, and the walk sends only the others. This is what the primary knows of them.
 
 import { after, type Duration, type Instant } from "../base/time.js";
-import type { IsKnown, KnownRange } from "../model/shard-store.js";
+import type { HeldRange, IsHeld } from "../model/shard-store.js";
 import type { Kept } from "./message.js";
 
 /** How long the primary waits for the next names. Later it sends all items. */
@@ -10,7 +10,7 @@ const patienceMs: Duration = 1000;
 
 /** The items that one copy named and still needs. */
 export class KeptItems {
-  readonly #ranges: (KnownRange & { readonly from: number })[] = [];
+  readonly #ranges: (HeldRange & { readonly from: number })[] = [];
   #until: Instant;
 
   constructor(now: Instant) {
@@ -20,17 +20,17 @@ export class KeptItems {
   /** Names that arrived. */
   add({ from, to, items }: Kept, now: Instant): void {
     const byHash = new Map(items.map((item) => [item.hash, item]));
-    const isKnown: IsKnown = (hash, version, expiresAt) => {
+    const isHeld: IsHeld = (hash, version, expiresAt) => {
       const item = byHash.get(hash);
       // ⚑ kept-item-is-the-same
       return item?.version === version && item.expiresAt === expiresAt;
     };
-    this.#ranges.push({ from, to, isKnown });
+    this.#ranges.push({ from, to, isHeld });
     this.#until = after(now, patienceMs);
   }
 
   /** The range at a hash; "awaited" while it may still come, undefined if it will not. */
-  at(hash: number, now: Instant): KnownRange | "awaited" | undefined {
+  at(hash: number, now: Instant): HeldRange | "awaited" | undefined {
     while (this.#ranges[0] !== undefined && this.#ranges[0].to <= hash) this.#ranges.shift();
     const [next] = this.#ranges;
     if (next !== undefined && next.from <= hash) return next;

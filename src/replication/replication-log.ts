@@ -19,7 +19,7 @@ export type LogOptions = {
   readonly memory: LogMemory;
 };
 
-export type RecordPlace = {
+export type RecordLink = {
   /** The record before it. */
   readonly previous: Sequence;
   /** It may have removed items without naming them: a rewind cannot cross it. */
@@ -61,8 +61,8 @@ export class StreamEntry implements StreamRecord {
   }
 }
 
-/** Bytes that a record's place costs beside its content. */
-const placeBytes = 20;
+/** Bytes that an entry costs beside its content. */
+const entryOverheadBytes = 20;
 const capacityMin = 16;
 /** Sizes of the pieces of memory for records; a larger record gets its own. */
 const pieceMin = 1024;
@@ -74,7 +74,7 @@ const piecesPerShare = 4;
 type Piece = { readonly bytes: Uint8Array; readonly first: number };
 
 function chargeOf(length: number): number {
-  return length + placeBytes;
+  return length + entryOverheadBytes;
 }
 
 /** The read-only part of the log. */
@@ -111,7 +111,7 @@ export class ReplicationLog {
     this.#floor = floor;
     this.#settled = floor;
     memory.countLogs(1);
-    this.#hold(capacityMin * placeBytes);
+    this.#hold(capacityMin * entryOverheadBytes);
   }
 
   /** The sequence just before the oldest record. */
@@ -157,7 +157,7 @@ export class ReplicationLog {
   }
 
   /** Adds the record that follows the last. */
-  push(entry: StreamRecord, { previous, unnamed }: RecordPlace): void {
+  push(entry: StreamRecord, { previous, unnamed }: RecordLink): void {
     const { sequence } = entry;
     assert(
       previous === this.last && sequence > previous,
@@ -336,6 +336,6 @@ export class ReplicationLog {
     this.#sequences = sequences;
     this.#offsets = offsets;
     this.#lengths = lengths;
-    this.#hold((to - from) * placeBytes);
+    this.#hold((to - from) * entryOverheadBytes);
   }
 }

@@ -26,7 +26,7 @@ export function reachable(text: string, origin: string): string {
 }
 
 /** Addresses that a configuration names: this node's, if it does, and those of other nodes. */
-export type KnownAddresses = {
+export type ConfiguredAddresses = {
   readonly own: string | undefined;
   readonly others: readonly string[];
 };
@@ -35,7 +35,7 @@ export type KnownAddresses = {
  * The address for others. If the node listens on all addresses, it is what `--voters` says of this
  * node, or the machine's first address that others can call, of the kind that the others have.
  */
-export function advertisedBy(listen: string, { own, others }: KnownAddresses): string {
+export function advertisedBy(listen: string, { own, others }: ConfiguredAddresses): string {
   if (!wildcards.has(hostOf(listen))) return listen;
   if (own !== undefined) return own;
   const prefersSix = others.length > 0 && others.every((one) => one.startsWith("["));

@@ -24,7 +24,7 @@ import { openMaterial } from "./security/node-security.js";
 const askMsMax = 2000;
 const pauseMs = 250;
 /** Milliseconds before a known member starts with the voters that it saved earlier. */
-const knownPatienceMs = 1000;
+const memberPatienceMs = 1000;
 /** Milliseconds before joining fails: when nobody answers, and when there is no leader. */
 const patienceMs = { silent: 10_000, leaderless: 60_000 };
 /** Milliseconds without success before the user is told what the node waits for. */
@@ -79,7 +79,7 @@ export async function joined(
     }
     const { kind, what } = search;
     const waitedMs = Date.now() - beganAt;
-    if (isKnown && waitedMs >= knownPatienceMs) {
+    if (isKnown && waitedMs >= memberPatienceMs) {
       const voters = readVoters(file);
       return { ...config, join: addresses.join(","), voters, founders: [] };
     }

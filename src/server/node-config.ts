@@ -12,8 +12,8 @@ import { usualMemory } from "../platform/usual-memory.js";
 import {
   address,
   advertisedBy,
+  type ConfiguredAddresses,
   demandLoopback,
-  type KnownAddresses,
   reachable,
 } from "./address.js";
 import type { ClientRates } from "./client-bounds.js";
@@ -408,7 +408,7 @@ function addressesFor(
   id: string,
   named: readonly Founder[],
   join: string | undefined,
-): KnownAddresses {
+): ConfiguredAddresses {
   return {
     own: named.find((one) => one.id === id)?.address,
     others: [...named.map(({ address: one }) => one), ...(join?.split(",") ?? [])],

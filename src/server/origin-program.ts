@@ -71,7 +71,7 @@ async function work({ options, http }: OriginFile): Promise<void> {
   });
   if (http !== undefined) await server.listen(address("http", http));
   onEndSignal(() => {
-    const closing = Promise.all([worker.close({ keepsPlace: true }), server.close()]);
+    const closing = Promise.all([worker.close({ keepsPosition: true }), server.close()]);
     const done = (): void => {
       logger.flush();
       process.exit(0);

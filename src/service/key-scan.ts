@@ -44,7 +44,7 @@ export type KeyScanRequest = {
 
 /** Some keys. `cursor` 0 = there are no more. */
 export type ScannedKeys = {
-  readonly found: ScanReply["found"];
+  readonly entries: ScanReply["entries"];
   readonly cursor: number;
   /** Whether all have the type that was asked for. They come without their heads then. */
   readonly isOfType?: boolean;
@@ -104,8 +104,8 @@ export class KeyScan {
         respond(answer);
         return;
       }
-      const entries = answer.found.map((one) => ({ ...one, key: one.key.subarray(tag.length) }));
-      respond({ ...answer, found: entries });
+      const entries = answer.entries.map((one) => ({ ...one, key: one.key.subarray(tag.length) }));
+      respond({ ...answer, entries });
     };
     new Page(this.#options, { request: asked, deadline, respond: shown }).goOn();
   }
@@ -122,7 +122,7 @@ export function hasKeys(
   const lookFrom = (cursor: number): void => {
     keys.scan({ ...whole, cursor, count: 1 }, deadline, (answer) => {
       if (answer instanceof CacheError) respond(answer);
-      else if (answer.found.length > 0 || answer.cursor === 0) respond(answer.found.length > 0);
+      else if (answer.entries.length > 0 || answer.cursor === 0) respond(answer.entries.length > 0);
       else lookFrom(answer.cursor);
     });
   };
@@ -141,7 +141,7 @@ class Page {
   readonly #call: Call;
   readonly #begun: Instant;
   readonly #looks: number;
-  readonly #entries: ScanReply["found"][number][] = [];
+  readonly #entries: ScanReply["entries"][number][] = [];
   /** Everything before this slot, and before this hash in its shard, is in the answer. */
   #slot: number;
   #hash: number;
@@ -178,14 +178,14 @@ class Page {
     const { request } = this.#call;
     const slot = this.#included(this.#slot);
     if (slot !== this.#slot) this.#move(slot, 0);
-    if (slot >= slotCount) return this.#end({ found: this.#entries, cursor: 0 });
+    if (slot >= slotCount) return this.#end({ entries: this.#entries, cursor: 0 });
     const reply = this.#replies.get(slot);
     const isLong =
       reply === undefined &&
       this.#looked >= request.count &&
       this.#options.clock.now() - this.#begun > scanMs;
     if (this.#entries.length >= request.count || isLong) {
-      return this.#end({ found: this.#entries, cursor: slot * walkEnd + this.#hash });
+      return this.#end({ entries: this.#entries, cursor: slot * walkEnd + this.#hash });
     }
     if (reply !== undefined) return this.#take(reply);
     this.#askFrom(slot);
@@ -195,7 +195,7 @@ class Page {
   #take(reply: ScanReply | CacheError): boolean {
     this.#replies.delete(this.#slot);
     if (reply instanceof CacheError) return this.#end(reply);
-    for (const one of reply.found) this.#entries.push(one);
+    for (const one of reply.entries) this.#entries.push(one);
     this.#looked += this.#looks;
     if (reply.cursor < walkEnd) {
       this.#hash = reply.cursor;

@@ -100,8 +100,8 @@ export class BenchCluster implements AsyncDisposable {
     if (planned === undefined) throw new Error(`${id} is no name of a node`);
     const { directory, address, httpAddress } = planned;
     mkdirSync(directory);
-    const places = { data: directory, listen: address, http: httpAddress };
-    const config = { id, ...places, memory: "256mb", join: this.addresses[0] };
+    const location = { data: directory, listen: address, http: httpAddress };
+    const config = { id, ...location, memory: "256mb", join: this.addresses[0] };
     writeFileSync(planned.config, JSON.stringify({ ...config, log: join(directory, "node.log") }));
     const program = new NodeProgram(planned);
     this.#programs.set(id, program);

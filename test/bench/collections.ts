@@ -178,7 +178,7 @@ async function measure(
   kinds: Readonly<Record<string, Request>>,
   { sizes, requests, rounds }: typeof full,
 ): Promise<Costs> {
-  const found: Costs = {};
+  const costs: Costs = {};
   for (const [name, request] of Object.entries(kinds)) {
     const seen = new Map(sizes.map((size) => [size, [] as number[]]));
     for (let round = 0; round < rounds; round++) {
@@ -188,12 +188,12 @@ async function measure(
         costs.push(await costOf(subject, (at) => request(size, first + at), requests));
       }
     }
-    found[name] = Object.fromEntries(
+    costs[name] = Object.fromEntries(
       Array.from(seen, ([size, costs]) => [`${size}`, rounded(median(costs))]),
     );
-    say(`${name}: ${JSON.stringify(found[name])}`);
+    say(`${name}: ${JSON.stringify(costs[name])}`);
   }
-  return found;
+  return costs;
 }
 
 /** Milliseconds of the node's processor for each of the longest steps, of three runs the middle. */
@@ -257,11 +257,11 @@ async function bench(wish: BenchWish, _budget: TimeBudget): Promise<BenchResult>
   await using peer = await RedisPeer.start(basePort + redisOffset, 0);
   const ours = { port: basePort + proxyOffset, pid: cluster.program("n1").pid ?? 0 };
   const theirs = { port: peer.port, pid: peer.pids[0] ?? 0 };
-  const found: Record<string, { writes: Costs; reads: Costs }> = {};
+  const costs: Record<string, { writes: Costs; reads: Costs }> = {};
   for (const [name, subject] of Object.entries({ holdfast: ours, redis: theirs })) {
     say(name);
     await fill(subject, plan.sizes);
-    found[name] = {
+    costs[name] = {
       reads: await measure(subject, reads, plan),
       writes: await measure(subject, writes, plan),
     };
@@ -269,7 +269,7 @@ async function bench(wish: BenchWish, _budget: TimeBudget): Promise<BenchResult>
   const bytesPerChange = await bytesOf(ours, basePort, plan.sizes.at(-1) ?? 0);
   const stepMs = await stepCosts(ours);
   const steps = Object.entries(stepMs).map(([name, ms]) => `${name}: ${ms} ms\n`);
-  const { holdfast, redis: other } = found;
+  const { holdfast, redis: other } = costs;
   const lines = Object.entries({ ...holdfast?.writes, ...holdfast?.reads }).map(([name, costs]) => {
     const isWrite = name in writes;
     const ratio = isWrite ? growth(costs) : growth(costs, "100");

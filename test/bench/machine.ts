@@ -74,8 +74,8 @@ export function firstLineOf(program: string, words: readonly string[]): string |
 /** In words, for the line above a table. */
 export function machineText(machine: Machine): string {
   const { cores, cpu, memoryGb, os, node, loadBefore, disk } = machine;
-  const place = `${cores} cores (${cpu}), ${memoryGb} GiB, ${os}, Node ${node}`;
-  return `${place}, data in ${disk}, load ${loadBefore} before`;
+  const hardware = `${cores} cores (${cpu}), ${memoryGb} GiB, ${os}, Node ${node}`;
+  return `${hardware}, data in ${disk}, load ${loadBefore} before`;
 }
 
 /** Magic numbers of statfs(2) for the usual file systems. */

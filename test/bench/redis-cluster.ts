@@ -39,9 +39,9 @@ export class RedisCluster implements AsyncDisposable {
     const servers = ports.map((port) => {
       const dir = mkdtempSync(join(tmpdir(), "holdfast-redis-"));
       removeOnExit(dir);
-      const place = ["--port", `${port}`, "--bind", "127.0.0.1", "--dir", dir];
+      const location = ["--port", `${port}`, "--bind", "127.0.0.1", "--dir", dir];
       const bare = ["--save", "", "--appendonly", "no", "--cluster-enabled", "yes"];
-      return spawn("redis-server", [...place, ...bare], { stdio: "ignore" });
+      return spawn("redis-server", [...location, ...bare], { stdio: "ignore" });
     });
     const cluster = new RedisCluster(ports, servers);
     process.once("exit", () => cluster.#kill());

@@ -36,8 +36,8 @@ export class RedisPeer implements AsyncDisposable {
       removeOnExit(dir);
       const lone = ["--port", `${port + at}`, "--save", "", "--appendonly", "no"];
       const master = at === 0 ? [] : ["--replicaof", `127.0.0.1 ${port}`];
-      const place = ["--bind", "127.0.0.1", "--dir", dir];
-      const words = [...lone, ...place, "--repl-diskless-sync-delay", "0", ...master];
+      const location = ["--bind", "127.0.0.1", "--dir", dir];
+      const words = [...lone, ...location, "--repl-diskless-sync-delay", "0", ...master];
       peer.#servers.push(spawn("redis-server", words, { stdio: "ignore" }));
     }
     process.once("exit", () => peer.#kill());

@@ -8,7 +8,7 @@ import { oneWayMs, RegionCluster } from "./regions/region-cluster.js";
 import { median, quantile, rounded } from "./samples.js";
 
 const basePort = 9801;
-const places = { shards: 16, regions: ["eu", "eu", "us", "us", "ap"] };
+const layout = { shards: 16, regions: ["eu", "eu", "us", "us", "ap"] };
 const [home, away] = ["eu", "us"] as const;
 const key = "price";
 const readMs = 3000;
@@ -59,7 +59,7 @@ async function change(writer: RegionClient, readers: readonly RegionClient[], va
 async function demo(): Promise<void> {
   tell("Five nodes in three regions: eu (2, home), us (2), ap (1).");
   tell("Round trips: eu–us 80 ms, us–ap 110 ms, eu–ap 150 ms.");
-  await using world = await RegionCluster.start({ ...places, basePort });
+  await using world = await RegionCluster.start({ ...layout, basePort });
   await world.settle(home, "region");
   const { admin } = world.operator;
   const fields = { read_mode: "bounded", max_staleness_ms: "1000", write_concern: "insync" };

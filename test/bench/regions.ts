@@ -27,8 +27,8 @@ const keys = Array.from({ length: 400 }, (_, at) => `key-${at}`);
 async function bench(wish: BenchWish, _budget: TimeBudget): Promise<BenchResult> {
   const size = wish.quick ? quick : full;
   say("starting five nodes in three regions, and two in one");
-  const places = { shards, regions: ["eu", "eu", "us", "us", "ap"] };
-  await using world = await RegionCluster.start({ ...places, basePort: wish.basePort });
+  const layout = { shards, regions: ["eu", "eu", "us", "us", "ap"] };
+  await using world = await RegionCluster.start({ ...layout, basePort: wish.basePort });
   const lone = { shards, regions: ["eu", "eu"], basePort: wish.basePort + secondOffset };
   await using single = await RegionCluster.start(lone);
   await world.settle(home);

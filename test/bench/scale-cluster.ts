@@ -58,7 +58,7 @@ export class LargeCluster {
     this.#apply({ kind: "bootstrap", clusterId: clusterId("c"), settings, shardCount: shards });
     this.#state = { ...this.#state, clusterVersion: spokenVersions.newest };
     for (let at = 0; at < nodes; at++) this.#register(nodeId(`n${at}`), regionName(at % regions));
-    this.#place(regions);
+    this.#spreadOver(regions);
     this.#coordinator = new Coordinator({ expectedNodes: nodes });
     this.#coordinator.applied(this.#state, this.#now);
     this.#coordinator.becomeLeader(1 as Term, this.#now, this.#now);
@@ -166,22 +166,22 @@ export class LargeCluster {
   }
 
   /** As if every shard had been installed by one entry. */
-  #place(regions: number): void {
+  #spreadOver(regions: number): void {
     const epoch = this.#state.appliedIndex as Epoch;
     const nodes = [...this.#state.nodes.values()];
     const members = nodes.map(memberOf);
-    const places = Array.from({ length: regions }, (_, region) =>
+    const byRegion = Array.from({ length: regions }, (_, region) =>
       nodes.filter((node) => node.region === regionName(region)).map(memberOf),
     );
     const memberAt = (region: number, at: number): Member => {
-      const place = places[region] ?? [];
-      const member = place[at % place.length];
+      const regionNodes = byRegion[region] ?? [];
+      const member = regionNodes[at % regionNodes.length];
       if (member === undefined) throw new Error("a region needs nodes");
       return member;
     };
     const shards = this.#state.shards.map((shard, at): Shard => {
       const [primary, backup] = [memberAt(0, at), memberAt(0, at + 1)];
-      const followers = places.slice(1).map((_, region) => memberAt(region + 1, at));
+      const followers = byRegion.slice(1).map((_, region) => memberAt(region + 1, at));
       const copies = { primary, backups: [backup], inSync: [primary, backup] };
       return withFollowers({ ...shard, epoch, ...copies }, followers);
     });

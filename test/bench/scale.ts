@@ -55,9 +55,9 @@ function measured(size: (typeof sizes)[number], regions: number, wish: BenchWish
     deltaUs: Math.round(median(deltas.map(({ ms }) => ms)) * 1000),
     deltaBytes: median(deltas.map(({ bytes }) => bytes)),
   };
-  const place = regions === 1 ? "" : ` in ${regions} regions`;
+  const where = regions === 1 ? "" : ` in ${regions} regions`;
   say(
-    `${size.nodes} nodes${place}, ${size.shards} shards: ${row.heartbeatMs} ms, ${row.deltaUs} µs`,
+    `${size.nodes} nodes${where}, ${size.shards} shards: ${row.heartbeatMs} ms, ${row.deltaUs} µs`,
   );
   return row;
 }

@@ -187,22 +187,17 @@ describe("a store that is split", () => {
     const listed: string[] = [];
     /** Lists some keys of a store, and returns where to go on. */
     const list = (store: ShardStore, from: number): number => {
-      const { found: entries, to } = store.keys(
-        namespaceId(7),
-        from,
-        query,
-        shardTime(halves.lone.now),
-      );
+      const { entries, to } = store.keys(namespaceId(7), from, query, shardTime(halves.lone.now));
       listed.push(...entries.map(({ key }) => fromUtf8(key)));
       return to;
     };
     let begun = 0;
     while (begun < walkEnd / 3) begun = list(halves.lone.store, begun);
     halves.fork();
-    const places = halves.stores.map(() => begun);
-    while (places.some((place) => place < walkEnd)) {
+    const cursors = halves.stores.map(() => begun);
+    while (cursors.some((cursor) => cursor < walkEnd)) {
       for (const [at, store] of halves.stores.entries()) {
-        places[at] = list(store, places[at] ?? walkEnd);
+        cursors[at] = list(store, cursors[at] ?? walkEnd);
       }
       halves.lone.engine.tidy();
     }

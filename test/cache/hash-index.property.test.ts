@@ -226,9 +226,9 @@ describe("the index of hashes", () => {
     const index = new HashIndex({ computeHash: (item) => sorted[item - 1] ?? 0, endsAt: () => 0 });
     const { regionOf } = SegmentTable.prototype;
     let pagesSeen = 0;
-    SegmentTable.prototype.regionOf = function counted(...place) {
+    SegmentTable.prototype.regionOf = function counted(...args) {
       pagesSeen++;
-      return regionOf.apply(this, place);
+      return regionOf.apply(this, args);
     };
     try {
       for (const [at, hash] of sorted.entries()) index.add(hash, (at + 1) as Handle, 0);

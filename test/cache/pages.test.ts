@@ -47,7 +47,7 @@ describe("pages", () => {
     expect(held?.items).toBe(1);
     expect(held?.bytes).toBeGreaterThan(4 * 40);
     const query = { prefix: utf8(""), pattern: utf8(""), looks: 1e6, headBytes: 0 };
-    const { found: entries } = shard.store.keys(namespaceId(7), 0, query, shardTime(shard.now));
+    const { entries } = shard.store.keys(namespaceId(7), 0, query, shardTime(shard.now));
     expect(entries.map(({ key }) => fromUtf8(key))).toEqual(["{k}a"]);
     expect(run(shard, "drop {k}a")).toBe("3,4,5,6,7,8,9");
     expect(pagesIn(shard)).toHaveLength(3);
@@ -136,9 +136,9 @@ describe("pages", () => {
     copy.store.importTables(shard.store.exportTables());
     copy.last = shard.last;
     const kept = new Map(copy.store.aside(0, 1e6).items.map((one) => [one.hash, one.version]));
-    const isKnown = (hash: number, version: number) => kept.get(hash) === version;
+    const isHeld = (hash: number, version: number) => kept.get(hash) === version;
     for (let from = 0; from < walkEnd; ) {
-      const chunk = shard.store.walk(from, 100, { to: walkEnd, isKnown });
+      const chunk = shard.store.walk(from, 100, { to: walkEnd, isHeld });
       for (const item of chunk.items) copy.store.seed(item);
       for (const hash of chunk.skipped) expect(copy.store.takeBack(hash)).toBe(true);
       copy.store.sweep(sequence(copy.last), 1000);

@@ -111,12 +111,7 @@ describe("a scan", () => {
       const keys: string[] = [];
       const query = { prefix: utf8(prefix), pattern: utf8(pattern), looks: 50, headBytes: 1 };
       for (let at = 0; at < 2 ** 32; ) {
-        const { found: entries, to } = shard.store.keys(
-          namespaceId(7),
-          at,
-          query,
-          shardTime(shard.now),
-        );
+        const { entries, to } = shard.store.keys(namespaceId(7), at, query, shardTime(shard.now));
         keys.push(...entries.map(({ key, head }) => fromUtf8(key) + fromUtf8(head)));
         at = to;
       }

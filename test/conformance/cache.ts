@@ -321,7 +321,7 @@ export function cacheConformance(open: () => Cache, pass: (ms: number) => void =
 
   it("refuses what is out of range, also of a load before it begins", async () => {
     const [key = ""] = fresh("range");
-    const tags = Array.from({ length: 17 }, (_, place) => `${place}`);
+    const tags = Array.from({ length: 17 }, (_, index) => `${index}`);
     const wrong: Pick<SetOptions, "tags" | "ttlJitterPct" | "graceMs">[] = [
       { tags },
       { tags: [""] },

@@ -28,8 +28,8 @@ function filled(count: number) {
   const reads = { namespaces: 0, requests: 0 };
   const config = { ...defaultNamespaceConfig, maxBytes: 1024 };
   const names = Array.from({ length: count }, (_, at): [string, NamespaceRecord] => {
-    const place = { id: namespaceId(100_000 + at), name: `n${at}`, version: 1 };
-    const record = { ...place, effectiveVersion: 1, generation: 1, config };
+    const identity = { id: namespaceId(100_000 + at), name: `n${at}`, version: 1 };
+    const record = { ...identity, effectiveVersion: 1, generation: 1, config };
     return [record.name, watched(record, "generation", () => reads.namespaces++)];
   });
   const requests = Array.from({ length: count }, (_, at): [string, RequestRow] => {

@@ -10,7 +10,7 @@ function regionsOf(world: World, members: readonly { readonly node: string }[]):
   return members.map(({ node }) => world.state.nodes.get(node as never)?.region ?? "?").sort();
 }
 
-function places(world: World): { copies: string[]; followers: string[] }[] {
+function layouts(world: World): { copies: string[]; followers: string[] }[] {
   return world.state.shards.map((shard: Shard) => ({
     copies: regionsOf(world, shard.inSync),
     followers: regionsOf(world, followersOf(shard)),
@@ -20,8 +20,8 @@ function places(world: World): { copies: string[]; followers: string[] }[] {
 describe("a cluster with a home region", () => {
   it("keeps all copies at home, and one follower of each shard in every other region", () => {
     const world = World.serving({ regions, shards: 8 });
-    for (const place of places(world)) {
-      expect(place).toEqual({ copies: ["eu", "eu"], followers: ["ap", "us"] });
+    for (const layout of layouts(world)) {
+      expect(layout).toEqual({ copies: ["eu", "eu"], followers: ["ap", "us"] });
     }
     const us = world.state.shards.flatMap(followersOf).filter(({ node }) => node !== "n5");
     expect(us.filter(({ node }) => node === "n3")).toHaveLength(4);
@@ -29,8 +29,8 @@ describe("a cluster with a home region", () => {
 
   it("keeps one copy in another region if writes shall survive the loss of a region", () => {
     const world = World.serving({ regions, shards: 8, settings: { survive: "region" } });
-    for (const [id, place] of places(world).entries()) {
-      expect(place).toEqual({ copies: ["eu", "us"], followers: ["ap"] });
+    for (const [id, layout] of layouts(world).entries()) {
+      expect(layout).toEqual({ copies: ["eu", "us"], followers: ["ap"] });
       expect(regionsOf(world, [world.shard(id).primary ?? { node: "?" }])).toEqual(["eu"]);
     }
   });
@@ -62,8 +62,8 @@ describe("a cluster with a home region", () => {
       followersOf(shard).find(({ node }) => node !== "n5"),
     );
     world.run(15_000);
-    for (const [id, place] of places(world).entries()) {
-      expect(place).toEqual({ copies: ["eu", "us"], followers: ["ap"] });
+    for (const [id, layout] of layouts(world).entries()) {
+      expect(layout).toEqual({ copies: ["eu", "us"], followers: ["ap"] });
       expect(world.shard(id).inSync).toContainEqual(followed[id]);
     }
   });
@@ -134,14 +134,14 @@ describe("a home region that was away", () => {
     expect(lead(world)).toEqual(new Set(["us"]));
     world.run(12_000);
     expect(lead(world)).toEqual(new Set(["eu"]));
-    for (const { copies } of places(world)) expect(copies).toEqual(["eu", "us"]);
+    for (const { copies } of layouts(world)) expect(copies).toEqual(["eu", "us"]);
   });
 
   it("leaves a copy in a third region meanwhile, so that writes still survive a region", () => {
     const world = World.serving({ regions, shards: 4, settings: { survive: "region" } });
     for (const name of ["n1", "n2"]) world.node(name).alive = false;
     world.run(6000);
-    for (const { copies } of places(world)) expect(copies).toEqual(["ap", "us"]);
+    for (const { copies } of layouts(world)) expect(copies).toEqual(["ap", "us"]);
   });
 });
 
@@ -206,7 +206,7 @@ describe("a cluster without a home region", () => {
   it("has no followers, whatever its nodes' regions are called", () => {
     const world = World.serving({ regions, shards: 8, settings: { home: "" } });
     expect(world.commands("change-followers")).toEqual([]);
-    for (const { copies } of places(world)) expect(new Set(copies).size).toBe(2);
+    for (const { copies } of layouts(world)) expect(new Set(copies).size).toBe(2);
   });
 
   it("gives its followers up when it had a home before", () => {

@@ -14,20 +14,20 @@ import { fairShares } from "../../src/control/origin/shares.js";
 import { shardId } from "../../src/model/ids.js";
 import { defaultNamespaceConfig, type NamespaceConfig } from "../../src/model/namespace-config.js";
 
-const key = (position: number): KeyAddress => keyAddress(shardId(3), position);
+const key = (hash: number): KeyAddress => keyAddress(shardId(3), hash);
 
 /** An origin whose permits are here, and a way to load at a time. */
 function origin(more: Partial<NamespaceConfig>, permits = more.originConcurrency ?? 0) {
   const config = { ...defaultNamespaceConfig, ...more };
   const one = new Origin(config, new Random(1));
   one.granted(permits, instant(0));
-  const load = (position: number, now: number): boolean => {
-    if (!one.mayLoad(key(position), instant(now))) return false;
-    one.begin(`${position}`, key(position), instant(now + 1000), instant(now));
+  const load = (hash: number, now: number): boolean => {
+    if (!one.mayLoad(key(hash), instant(now))) return false;
+    one.begin(`${hash}`, key(hash), instant(now + 1000), instant(now));
     return true;
   };
-  const end = (position: number, how: "worked" | "failed" | "unused", now: number) =>
-    one.end(`${position}`, how, instant(now));
+  const end = (hash: number, how: "worked" | "failed" | "unused", now: number) =>
+    one.end(`${hash}`, how, instant(now));
   const admitted = (now: number) => [...one.admit(instant(now))].map(hashOfAddress);
   return { one, load, end, admitted };
 }

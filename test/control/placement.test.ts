@@ -78,9 +78,9 @@ describe("placeShards", () => {
   it("puts no two copies into one zone while there are zones, nor one region while regions", () => {
     fc.assert(
       fc.property(nodesArbitrary, fc.integer({ min: 1, max: 4 }), (nodes, copies) => {
-        const places = new Map(nodes.map((one) => [one.id, one]));
-        const zoneOf = (id: NodeId) => `${places.get(id)?.region}/${places.get(id)?.zone}`;
-        const regionOf = (id: NodeId) => places.get(id)?.region;
+        const byId = new Map(nodes.map((one) => [one.id, one]));
+        const zoneOf = (id: NodeId) => `${byId.get(id)?.region}/${byId.get(id)?.zone}`;
+        const regionOf = (id: NodeId) => byId.get(id)?.region;
         const zones = new Set(nodes.map((one) => zoneOf(one.id))).size;
         const regions = new Set(nodes.map((one) => one.region)).size;
         for (const owners of placeShards({ nodes, shardCount: 64, copies })) {

@@ -70,7 +70,7 @@ export class Kubelet {
   /** Starts a pod under a new address. Its machine is named after it. */
   async start(ordinal: number): Promise<void> {
     const spec = need(this.#api.statefulSet.spec?.template.spec, "template");
-    const pod = await this.#place(ordinal, this.nameOf(ordinal), spec);
+    const pod = await this.#schedule(ordinal, this.nameOf(ordinal), spec);
     // The service's name has all pods' addresses; here, that of the first.
     if (ordinal === 0) this.#lan.name(this.#service, pod.machine.address);
     for (const container of spec.initContainers ?? []) await this.#run(pod, container).end();
@@ -80,7 +80,7 @@ export class Kubelet {
   async startController(): Promise<void> {
     const { metadata, spec } = objectOf<Deployment>(this.#api.objects, "Deployment");
     const template = need(spec?.template.spec, "template");
-    this.#startContainer(await this.#place(controller, metadata?.name ?? "", template));
+    this.#startContainer(await this.#schedule(controller, metadata?.name ?? "", template));
   }
 
   /** What the controller has logged. */
@@ -144,7 +144,7 @@ export class Kubelet {
     await Promise.all([...this.#pods.keys()].map((ordinal) => this.stop(ordinal)));
   }
 
-  async #place(ordinal: number, name: string, spec: PodSpec): Promise<Pod> {
+  async #schedule(ordinal: number, name: string, spec: PodSpec): Promise<Pod> {
     const account = this.#filled(`account-${name}`, { token: `${spec.serviceAccountName}\n` });
     cpSync(this.#options.apiAuthority, join(account, "ca.crt"));
     const folders: Record<string, string> = { [accountFolder]: account };

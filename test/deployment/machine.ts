@@ -93,8 +93,8 @@ export class Machine {
     folders: Readonly<Record<string, string>>,
   ): Promise<Machine> {
     const address = lan.nextAddress();
-    const place = join(lan.folder, `${name}-${address}`);
-    const [etc, bin] = [join(place, "etc"), join(place, "bin")];
+    const directory = join(lan.folder, `${name}-${address}`);
+    const [etc, bin] = [join(directory, "etc"), join(directory, "bin")];
     for (const folder of [etc, bin]) mkdirSync(folder, { recursive: true });
     for (const file of etcFiles) {
       if (existsSync(`/etc/${file}`))

@@ -22,8 +22,8 @@ type Says = { process: string; address: string; holdsLease: boolean };
 /** Node n1 of a cluster in which a process "first" is n2, at n2:7401 on "disk-n2". */
 function nodeOne({ mayLive = true } = {}) {
   const cluster = threeNodes();
-  const place = { bootId: "first", address: "n2:7401", storeId: "disk-n2" as StoreId };
-  cluster.must(registerOf("n2", place));
+  const sighting = { bootId: "first", address: "n2:7401", storeId: "disk-n2" as StoreId };
+  cluster.must(registerOf("n2", sighting));
   let now = 0;
   let receive: (guest: Guest, others: readonly Guest[]) => Reception = () => "welcome";
   let hear: (by: typeof n1, reception: Reception) => void = () => undefined;

@@ -48,14 +48,14 @@ async function main(): Promise<void> {
   const [address = ""] = cluster.addresses;
   const ports = redisOffsets.map((offset) => basePort + offset);
   const doors = { redis: { ports, token: await newStranger(cluster) } };
-  const place = { address, httpAddress: `127.0.0.1:${basePort + 100}`, cert, key, ...doors };
+  const target = { address, httpAddress: `127.0.0.1:${basePort + 100}`, cert, key, ...doors };
   const { HOLDFAST_CA: ca = "", HOLDFAST_TOKEN: password = "" } = await cluster.environment();
   const tls = { ca: readFileSync(ca) };
   const redis = new Redis(ports[0] ?? 0, "127.0.0.1", { tls, password });
   let before = 0;
   for (let round = 1; performance.now() < endsAt || round <= warmRounds; round++) {
     const seed = Number(values.seed) + round - 1;
-    await new Strangers(seed, place).visit(perRound);
+    await new Strangers(seed, target).visit(perRound);
     if ((await items.get("k")) === undefined) throw new Error(`seed ${seed}: the item is gone`);
     if ((await redis.get("k")) !== "v") throw new Error(`seed ${seed}: Redis has no item`);
     if (cluster.program("n1").pid !== pid) throw new Error(`seed ${seed}: the node has ended`);

@@ -47,8 +47,8 @@ function parse(file: HouseFile): ts.SourceFile {
   return ts.createSourceFile(file.path, file.text, ts.ScriptTarget.ES2023, true);
 }
 
-function lineOf(source: ts.SourceFile, position: number): number {
-  return source.getLineAndCharacterOfPosition(position).line + 1;
+function lineOf(source: ts.SourceFile, offset: number): number {
+  return source.getLineAndCharacterOfPosition(offset).line + 1;
 }
 
 function visit(node: ts.Node, see: (node: ts.Node) => void): void {

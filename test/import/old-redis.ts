@@ -36,8 +36,17 @@ export class OldRedis implements AsyncDisposable {
 
   private constructor(program: string, port: number, flags: readonly string[]) {
     this.port = port;
-    const place = ["--port", `${port}`, "--bind", "127.0.0.1", "--dir", this.folder, "--save", ""];
-    this.#server = spawn(program, [...place, ...flags], { stdio: ["ignore", "pipe", "ignore"] });
+    const location = [
+      "--port",
+      `${port}`,
+      "--bind",
+      "127.0.0.1",
+      "--dir",
+      this.folder,
+      "--save",
+      "",
+    ];
+    this.#server = spawn(program, [...location, ...flags], { stdio: ["ignore", "pipe", "ignore"] });
   }
 
   static async start(flags: readonly string[] = [], program = "redis-server"): Promise<OldRedis> {

@@ -144,8 +144,8 @@ export class RealCluster implements AsyncDisposable {
   /** Starts a node with an empty data directory; it joins the cluster of another one. */
   join(node: string, at: string): Said {
     const [listen, http] = [this.addressOf(node), this.httpOf(node)];
-    const place = ["--data", join(this.data, `${node}-new`), "--listen", listen, "--http", http];
-    const flags = ["--id", node, ...place, "--join", this.addressOf(at), "--memory", "256mb"];
+    const location = ["--data", join(this.data, `${node}-new`), "--listen", listen, "--http", http];
+    const flags = ["--id", node, ...location, "--join", this.addressOf(at), "--memory", "256mb"];
     return this.#launchNode(node, flags, tmpdir());
   }
 

@@ -13,12 +13,12 @@ let cluster: RealCluster;
 let client: Cluster;
 
 const startUp = (): Cluster => {
-  const places = ["n1", "n2", "n3"].map((node) => ({
+  const doors = ["n1", "n2", "n3"].map((node) => ({
     host: "127.0.0.1",
     port: cluster.redisPort(node, "cluster"),
   }));
   const clusterRetryStrategy = () => 100;
-  return new Cluster(places, { clusterRetryStrategy, slotsRefreshTimeout: 5000 });
+  return new Cluster(doors, { clusterRetryStrategy, slotsRefreshTimeout: 5000 });
 };
 
 beforeAll(async () => {
@@ -69,8 +69,8 @@ it("serves those who wait in their order, after a failover and a hand-over", asy
 });
 
 /** Each step adds one to both of its keys; a half of one would show. The client may repeat it. */
-async function count(place: number): Promise<void> {
-  const keys = [`{${place}}:a`, `{${place}}:b`] as const;
+async function count(index: number): Promise<void> {
+  const keys = [`{${index}}:a`, `{${index}}:b`] as const;
   const replies = await client.multi().incr(keys[0]).incr(keys[1]).exec();
   for (const [error] of replies ?? []) if (error) throw error;
 }

@@ -47,10 +47,10 @@ describe.skipIf(isMissing)("the fence in a database", () => {
     const pg = await loadPg();
     await using database = new Database(pg, postgres.url, 2);
     const sourceOf = (cache: string) => {
-      const place = { schema: "public", table: "counters", mappings: [] };
+      const mapped = { schema: "public", table: "counters", mappings: [] };
       const fence = new Fence(database, () => cache);
       return new TableSource({
-        ...{ database, fence, pg, place, key: new Template("{id}"), value: "n" },
+        ...{ database, fence, pg, mapped, key: new Template("{id}"), value: "n" },
       });
     };
     const first = sourceOf("first cache");
@@ -95,10 +95,10 @@ it.skipIf(isMissing)("writes what a table takes, whatever it says of other rows"
   const pg = await loadPg();
   // Nothing within a transaction may wait for a second connection.
   await using database = new Database(pg, postgres.url, 1);
-  const place = { schema: "public", table: "members", mappings: [] };
+  const mapped = { schema: "public", table: "members", mappings: [] };
   const fence = new Fence(database, () => "refusing");
   const key = new Template("{id}");
-  const source = new TableSource({ database, fence, pg, place, key, value: undefined });
+  const source = new TableSource({ database, fence, pg, mapped, key, value: undefined });
   const given = (id: string, org = 1) => ({ key: utf8(id), value: utf8(`{"org":${org}}`) });
   const bad = ["raised", "ignored", "divided", "internal", "checked"].map((id) => given(id));
   const good = Array.from({ length: 20 }, (_, i) => given(`m${i}`));
@@ -133,9 +133,9 @@ describe.skipIf(isMissing)("many rows at once", () => {
     return [{ batch, rows, fence: undefined }];
   };
   const sourceOf = async (database: Database, table: string) => {
-    const place = { schema: "public", table, mappings: [] };
+    const mapped = { schema: "public", table, mappings: [] };
     const fence = new Fence(database, () => table);
-    const parts = { database, fence, pg: await loadPg(), place };
+    const parts = { database, fence, pg: await loadPg(), mapped };
     return new TableSource({ ...parts, key: new Template("{id}"), value: undefined });
   };
 

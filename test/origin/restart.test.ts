@@ -58,7 +58,7 @@ describe.skipIf(isMissing)("a worker whose slot ends with it", () => {
     expect(await plans().get("2")).toMatchObject({ price: 10 });
     expect(first.status().loads).toBe(loads + 1);
     await idle.query("BEGIN; INSERT INTO others VALUES (1)");
-    await first.close({ keepsPlace: true });
+    await first.close({ keepsPosition: true });
     expect(await slots()).toMatchObject([{ temporary: true }]);
     await postgres.sql("UPDATE plans SET price = 11 WHERE id = 1");
     await using next = await start();

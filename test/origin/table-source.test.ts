@@ -8,12 +8,12 @@ import { UnknownOutcome } from "../../src/origin/source.js";
 import { TableSource } from "../../src/origin/table-source.js";
 
 const pg = { escapeIdentifier: (name: string) => `"${name}"` } as unknown as Pg;
-const place = { schema: "public", table: "users", mappings: [] };
+const mapped = { schema: "public", table: "users", mappings: [] };
 const sourceOf = (parts: Partial<Record<keyof Database, unknown>>) => {
   const database = parts as Database;
   const fence = new Fence(database, () => "cluster");
   const key = new Template("{id}");
-  return new TableSource({ database, fence, pg, place, key, value: undefined });
+  return new TableSource({ database, fence, pg, mapped, key, value: undefined });
 };
 
 it("loads a row only under the key by which its changes are invalidated", async () => {

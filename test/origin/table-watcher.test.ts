@@ -23,7 +23,7 @@ it("waits for replicas that have what was committed after the picture, too", asy
   const cleared: string[][] = [];
   const watcher = new TableWatcher({
     database: database as unknown as Database,
-    settings: { publication: "holdfast", tables: [{ ...place, mappings: [mapping] }] },
+    settings: { publication: "holdfast", tables: [{ ...mapped, mappings: [mapping] }] },
     slot: {
       ...{ name: "s", from: 1n, isTemporary: true, tables: undefined },
       ...{ nameFor: () => undefined, leftName: () => "" },
@@ -49,5 +49,5 @@ it("waits for replicas that have what was committed after the picture, too", asy
   expect(cleared.at(-1)).toEqual(["users"]);
 });
 
-const place = { schema: "public", table: "users" };
+const mapped = { schema: "public", table: "users" };
 const mapping = { namespace: "users", key: undefined, value: undefined, tags: [], follows: true };

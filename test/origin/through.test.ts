@@ -126,10 +126,10 @@ describe.skipIf(isMissing)("a table", () => {
     const pg = await loadPg();
     await using database = new Database(pg, url, 1);
     const sourceOf = () => {
-      const place = { schema: "public", table: "secrets", mappings: [] };
+      const mapped = { schema: "public", table: "secrets", mappings: [] };
       const fence = new Fence(database, () => "guest");
       const key = new Template("{id}");
-      return new TableSource({ database, fence, pg, place, key, value: undefined });
+      return new TableSource({ database, fence, pg, mapped, key, value: undefined });
     };
     const { signal } = new AbortController();
     await expect(sourceOf().load("1", signal)).rejects.toThrow("row-level security");
@@ -177,10 +177,10 @@ describe.skipIf(isMissing)("a table", () => {
       INSERT INTO texts VALUES (E'\\uFFFD', 'x'), ('large', repeat('x', 9000000))`);
     const pg = await loadPg();
     await using database = new Database(pg, postgres.url, 1);
-    const place = { schema: "public", table: "texts", mappings: [] };
+    const mapped = { schema: "public", table: "texts", mappings: [] };
     const fence = new Fence(database, () => "texts");
     const key = new Template("{id}");
-    const source = new TableSource({ database, fence, pg, place, key, value: "body" });
+    const source = new TableSource({ database, fence, pg, mapped, key, value: "body" });
     const tasks = new OriginTasks(cache, new Map([["texts", source]]));
     const load = (bytes: Uint8Array) =>
       tasks.perform({ namespace: "texts", load: bytes, deadlineMs: 60_000 } as never);

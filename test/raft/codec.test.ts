@@ -129,8 +129,8 @@ describe("messages", () => {
       fc.property(message, fc.array(fc.tuple(fc.nat(), fc.nat(7))), (sent, flips) => {
         const frame = encodeMessage(sent).slice();
         for (const [at, bit] of flips) {
-          const place = at % frame.length;
-          frame[place] = (frame[place] ?? 0) ^ (1 << bit);
+          const offset = at % frame.length;
+          frame[offset] = (frame[offset] ?? 0) ^ (1 << bit);
         }
         survives(decodeMessage, frame);
       }),
@@ -185,8 +185,8 @@ describe("records", () => {
       fc.assert(
         fc.property(values as fc.Arbitrary<never>, fc.nat(), fc.nat(7), (value, at, bit) => {
           const bytes = encode(value).slice();
-          const place = at % bytes.length;
-          bytes[place] = (bytes[place] ?? 0) ^ (1 << bit);
+          const offset = at % bytes.length;
+          bytes[offset] = (bytes[offset] ?? 0) ^ (1 << bit);
           expect(survives(decode, bytes)).toBe(false);
         }),
         { numRuns: 1000 },

@@ -153,11 +153,11 @@ describe("R7 what is refused", () => {
   it("R7 every one of a log's bits, flipped, is noticed", () => {
     const { entries } = records({ terms: [1, 1, 2] });
     for (const [at, { bytes }] of entries.entries()) {
-      for (let place = 0; place < bytes.length * 8; place++) {
+      for (let offset = 0; offset < bytes.length * 8; offset++) {
         const stored = records({ terms: [1, 1, 2] });
         const damaged = stored.entries[at]?.bytes;
         if (damaged === undefined) throw new Error("no entry");
-        damaged[place >> 3] = (damaged[place >> 3] ?? 0) ^ (1 << (place & 7));
+        damaged[offset >> 3] = (damaged[offset >> 3] ?? 0) ^ (1 << (offset & 7));
         expect(refusal(stored)).toEqual(["ENTRY_CORRUPT", at + 1]);
       }
     }

@@ -40,8 +40,8 @@ function treeIn(pages: PagesInMemory): PageTree {
 
 type Pair = [key: string, value: string];
 
-function pairsIn(tree: PageTree, place = 0, count = tree.size, isReverse = false): Pair[] {
-  return Array.from(tree.entries(place, count, isReverse), ({ key, value }): Pair => {
+function pairsIn(tree: PageTree, index = 0, count = tree.size, isReverse = false): Pair[] {
+  return Array.from(tree.entries(index, count, isReverse), ({ key, value }): Pair => {
     return [textOf(key), textOf(value)];
   });
 }
@@ -49,10 +49,10 @@ function pairsIn(tree: PageTree, place = 0, count = tree.size, isReverse = false
 /** Every page that is there belongs to the tree. */
 function checkPages(tree: PageTree, { pages }: PagesInMemory): void {
   const leaves = new Set<number>();
-  for (let place = 0; place < tree.size; ) {
-    const { page, rest } = tree.leafAt(place);
+  for (let index = 0; index < tree.size; ) {
+    const { page, rest } = tree.leafAt(index);
     leaves.add(page);
-    place += rest;
+    index += rest;
   }
   if (tree.state.height < 2) {
     expect(pages.size).toBe(leaves.size + (tree.size > 0 ? tree.state.height : 0));
@@ -74,20 +74,20 @@ describe("a tree in pages", () => {
         random.chance(0.01) ? random.between(0, 8999) : random.between(0, 89),
       );
       const at = model.findIndex(([key]) => key >= name);
-      const place = at < 0 ? model.length : at;
+      const index = at < 0 ? model.length : at;
       const spot = tree.seek(utf8(name));
-      const isPresent = model[place]?.[0] === name;
-      expect([spot.place, spot.isFound]).toEqual([place, isPresent]);
+      const isPresent = model[index]?.[0] === name;
+      expect([spot.index, spot.isFound]).toEqual([index, isPresent]);
       if (isGrowing && isPresent) {
         tree.replace(spot, utf8(value));
-        model[place] = [name, value];
+        model[index] = [name, value];
       } else if (isGrowing) {
         tree.insert(spot, utf8(name), utf8(value));
-        model.splice(place, 0, [name, value]);
+        model.splice(index, 0, [name, value]);
       } else {
         const count = random.chance(0.05) ? random.between(0, 59) : 1;
-        tree.remove(place, count);
-        model.splice(place, count);
+        tree.remove(index, count);
+        model.splice(index, count);
       }
       expect(tree.size).toBe(model.length);
       if (round % 100 > 0) continue;
@@ -113,15 +113,15 @@ describe("a tree in pages", () => {
     const tree = treeIn(pages);
     const model: string[] = [];
     for (let round = 0; round < 8000; round++) {
-      const place = [0, model.length, random.between(0, model.length)][random.between(0, 2)] ?? 0;
+      const index = [0, model.length, random.between(0, model.length)][random.between(0, 2)] ?? 0;
       const value = `${round}`.repeat(random.between(0, 11));
-      const spot = tree.seekPlace(place);
+      const spot = tree.seekIndex(index);
       if (random.chance(0.7)) {
         tree.insert(spot, utf8(""), utf8(value));
-        model.splice(place, 0, value);
+        model.splice(index, 0, value);
       } else if (spot.isFound) {
         tree.replace(spot, utf8(value));
-        model[place] = value;
+        model[index] = value;
       }
     }
     expect(pairsIn(tree).map(([, value]) => value)).toEqual(model);
@@ -158,11 +158,11 @@ describe("a tree in pages", () => {
     const key = (at: number) => utf8(`key:${10_000 + at}`);
     tree.fill(Array.from({ length: 2000 }, (_, at) => ({ key: key(at), value: utf8("value") })));
     const { page } = tree.leafAt(1000);
-    const place = tree.placeOf(page) ?? Number.NaN;
-    expect(place).toBeGreaterThan(500);
+    const index = tree.indexOf(page) ?? Number.NaN;
+    expect(index).toBeGreaterThan(500);
     tree.remove(0, 300);
-    expect(tree.placeOf(page)).toBe(place - 300);
-    expect(tree.placeOf(tree.state.root)).toBeUndefined();
-    expect(tree.placeOf(123_456)).toBeUndefined();
+    expect(tree.indexOf(page)).toBe(index - 300);
+    expect(tree.indexOf(tree.state.root)).toBeUndefined();
+    expect(tree.indexOf(123_456)).toBeUndefined();
   });
 });

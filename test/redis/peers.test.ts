@@ -40,7 +40,7 @@ async function stand() {
     receive: () => 0,
     rows: () => [],
   });
-  await peers.known();
+  await peers.awaitAddresses();
   const view = new ClusterView({ self, map, peers, isServed: () => true });
   return { state, peers, view, unanswered };
 }

@@ -7,7 +7,7 @@ type Maker = (random: Random) => string;
 /** Numbers with few digits, so that many requests meet the same element. */
 const name = (random: Random) => `member:${random.between(0, 700)}`;
 const score = (random: Random) => `${random.between(-40, 40) / 4}`;
-const place = (random: Random) => `${random.between(-900, 900)}`;
+const index = (random: Random) => `${random.between(-900, 900)}`;
 
 function range(random: Random, one: Maker): string {
   const bound = () => `${random.chance(0.3) ? "(" : ""}${one(random)}`;
@@ -32,7 +32,7 @@ const makers: Readonly<Record<string, readonly Maker[]>> = {
     (random) => `ZSCORE z ${name(random)}`,
     (random) => `ZRANK z ${name(random)}`,
     (random) => `ZREVRANK z ${name(random)}`,
-    (random) => `ZRANGE z ${place(random)} ${place(random)}`,
+    (random) => `ZRANGE z ${index(random)} ${index(random)}`,
     (random) => `ZREVRANGE z ${random.between(0, 50)} ${random.between(0, 90)} WITHSCORES`,
     (random) => `ZRANGEBYSCORE z ${range(random, score)} WITHSCORES${limit(random)}`,
     (random) => `ZREVRANGEBYSCORE z ${range(random, score)}${limit(random)}`,
@@ -87,9 +87,9 @@ const makers: Readonly<Record<string, readonly Maker[]>> = {
   "a large list": [
     (random) => `RPUSH l ${name(random)} ${name(random)} ${"long".repeat(random.between(1, 90))}`,
     (random) => `LPUSH l ${name(random)} ${name(random)}`,
-    (random) => `LINDEX l ${place(random)}`,
-    (random) => `LRANGE l ${place(random)} ${place(random)}`,
-    (random) => `LSET l ${place(random)} ${name(random)}`,
+    (random) => `LINDEX l ${index(random)}`,
+    (random) => `LRANGE l ${index(random)} ${index(random)}`,
+    (random) => `LSET l ${index(random)} ${name(random)}`,
     (random) => `LINSERT l ${random.pick(["BEFORE", "AFTER"])} ${name(random)} ${name(random)}`,
     (random) => `LREM l ${random.between(-2, 2)} ${name(random)}`,
     (random) => `LPOS l ${name(random)} RANK ${random.pick([1, 2, -1, -2])} COUNT 0`,

@@ -30,8 +30,8 @@ function read(chunks: readonly Uint8Array[]): { parsed: string[][]; error?: stri
 }
 
 /** The bytes, cut at these places. */
-function cut(bytes: Uint8Array, places: readonly number[]): Uint8Array[] {
-  const at = [0, ...places.map((place) => place % (bytes.length + 1)), bytes.length];
+function cut(bytes: Uint8Array, offsets: readonly number[]): Uint8Array[] {
+  const at = [0, ...offsets.map((offset) => offset % (bytes.length + 1)), bytes.length];
   at.sort((a, b) => a - b);
   return at.slice(1).map((end, i) => bytes.subarray(at[i], end));
 }
@@ -44,8 +44,8 @@ describe("the parser of requests", () => {
     const word = fc.uint8Array({ maxLength: 40 });
     const requests = fc.array(fc.array(word, { minLength: 1, maxLength: 6 }), { maxLength: 8 });
     fc.assert(
-      fc.property(requests, fc.array(fc.nat(), { maxLength: 20 }), (sent, places) => {
-        const { parsed, error } = read(cut(concatBytes(sent.map(encoded)), places));
+      fc.property(requests, fc.array(fc.nat(), { maxLength: 20 }), (sent, offsets) => {
+        const { parsed, error } = read(cut(concatBytes(sent.map(encoded)), offsets));
         expect(error).toBeUndefined();
         expect(parsed).toEqual(
           sent.map((words) => words.map((part) => Buffer.from(part).toString("latin1"))),
@@ -59,8 +59,8 @@ describe("the parser of requests", () => {
     const likely = fc.constantFrom("*", "$", "1", "2", "-", "\r\n", "a", " ", '"', "GET", "\n");
     const text = fc.array(likely, { maxLength: 40 }).map((parts) => utf8(parts.join("")));
     fc.assert(
-      fc.property(text, fc.array(fc.nat(), { maxLength: 10 }), (bytes, places) => {
-        expect(read(cut(bytes, places))).toEqual(read([bytes]));
+      fc.property(text, fc.array(fc.nat(), { maxLength: 10 }), (bytes, offsets) => {
+        expect(read(cut(bytes, offsets))).toEqual(read([bytes]));
       }),
       { numRuns: 2000 },
     );

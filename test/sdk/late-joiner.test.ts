@@ -41,8 +41,13 @@ it("who asks after an invalidation is not given what was read before it", async 
   const run: Invalidator["run"] = async (name, targets) => {
     const sequence = store.invalidate(name, targets);
     const slots = { lo: slot(0), hi: slot(16_383) };
-    const place = { shard: shardId(0), epoch: epoch(1), sequence, achieved: 1, missing: [] };
-    return { id: "", shards: [{ ...place, slots, outcome: "DONE" }], appliedMs: {}, mapVersion: 1 };
+    const position = { shard: shardId(0), epoch: epoch(1), sequence, achieved: 1, missing: [] };
+    return {
+      id: "",
+      shards: [{ ...position, slots, outcome: "DONE" }],
+      appliedMs: {},
+      mapVersion: 1,
+    };
   };
   const items = new NamespaceClient("default", text, {
     router: new Router(["n1"], new NodeHealth(), { region: "", zone: "" }),

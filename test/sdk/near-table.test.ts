@@ -17,8 +17,8 @@ let shard: NearShard;
 
 /** Lets the shard's stream tell something. */
 function tell(at: number, events: NearNews["events"] = [], more: Partial<NearNews> = {}): void {
-  const place = { epoch: epoch(5), sequence: sequence(at), slots: undefined, gap: false };
-  table.apply(shard, { ...place, events, ...more });
+  const position = { epoch: epoch(5), sequence: sequence(at), slots: undefined, gap: false };
+  table.apply(shard, { ...position, events, ...more });
 }
 
 beforeEach(() => {

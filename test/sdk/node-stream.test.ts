@@ -23,7 +23,7 @@ class SetTurn extends Turn {
 function streamOver(connection: Duplex, turn = new SetTurn()): NodeStream {
   const channel = { makeBidiStreamRequest: () => connection };
   return new NodeStream("a:1", {
-    pool: { session: () => openCall(channel as never, "") },
+    pool: { requestStream: () => openCall(channel as never, "") },
     health: new NodeHealth(),
     turn,
     tryTimeoutMs: 600,

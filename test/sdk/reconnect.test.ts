@@ -39,9 +39,9 @@ function mapOf(version: number, primaries: readonly string[], others: readonly s
     takeover: "clean" as const,
     primaryAddress: primary,
   }));
-  const place = { httpAddress: "", region: "", zone: "", incarnation: incarnation(1) };
+  const location = { httpAddress: "", region: "", zone: "", incarnation: incarnation(1) };
   const nodes = [...new Set([...primaries, ...others])].map((id) => ({
-    ...place,
+    ...location,
     id: nodeId(id),
     address: id,
     state: "ACTIVE" as const,

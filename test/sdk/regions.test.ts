@@ -53,8 +53,8 @@ class World {
   /** @param more nodes without a copy, with their regions */
   constructor(mode: ReadMode, more: Readonly<Record<string, string>> = {}) {
     const { router, fallback, health } = this;
-    const places = { eu1: "eu", us1: "us", ...more };
-    const nodes = Object.entries(places).map(([id, region]) => {
+    const regions = { eu1: "eu", us1: "us", ...more };
+    const nodes = Object.entries(regions).map(([id, region]) => {
       const address = { address: `${id}:1`, httpAddress: "", zone: id };
       const state = "ACTIVE" as const;
       return { id: nodeId(id), region, ...address, state, incarnation: incarnation(1) };
@@ -96,7 +96,7 @@ class World {
   }
 
   /** Where the requests went since the last look. */
-  places(): string[] {
+  destinations(): string[] {
     return this.asked.splice(0).map(({ at }) => at);
   }
 
@@ -145,9 +145,9 @@ it("reads near by as the namespace says, and from the primary where the read dem
   expect(world.asked.map(({ operation }) => operation.get?.readMode)).toEqual(
     Array.from({ length: 3 }, () => Mode.BOUNDED),
   );
-  expect(world.places()).toEqual(["us1:1", "us1:1", "us1:1"]);
+  expect(world.destinations()).toEqual(["us1:1", "us1:1", "us1:1"]);
   await world.items.get("k", { readMode: "linearizable" });
-  expect(world.places()).toEqual(["eu1:1"]);
+  expect(world.destinations()).toEqual(["eu1:1"]);
 });
 
 it("tells a copy what it wrote itself, so that it never reads its own past", async () => {
@@ -174,7 +174,7 @@ it("loads what a copy near by lacks with a lease from the primary, and only that
   const world = new World("bounded");
   world.answer = () => hit("near");
   expect(await world.items.getOrLoad("k", () => "loaded")).toBe("near");
-  expect(world.places()).toEqual(["us1:1"]);
+  expect(world.destinations()).toEqual(["us1:1"]);
   const token = Buffer.from([5]);
   world.answer = ({ operation, at }) => {
     if (operation.fill) return { fill: { status: 1, version: 6 } };
@@ -182,7 +182,7 @@ it("loads what a copy near by lacks with a lease from the primary, and only that
     return { get: { status: Status.MISS, loadStamp: 5, lease } };
   };
   expect(await world.items.getOrLoad("l", () => "loaded")).toBe("loaded");
-  expect(world.places()).toEqual(["us1:1", "eu1:1", "eu1:1"]);
+  expect(world.destinations()).toEqual(["us1:1", "eu1:1", "eu1:1"]);
 });
 
 it("fails writes at once while its region is cut off, and works again when it is not", async () => {
@@ -193,15 +193,15 @@ it("fails writes at once while its region is cut off, and works again when it is
     return at === "us1:1" ? "cut off" : "silent";
   };
   await expect(world.items.set("k", "v")).rejects.toThrow();
-  world.places();
+  world.destinations();
   for (let write = 0; write < 5; write++) {
     await expect(world.items.set("k", "v")).rejects.toMatchObject({ code: "NO_PRIMARY" });
   }
   // One question each, to the nodes of its own region.
-  expect(world.places()).toEqual(Array.from({ length: 5 }, () => "us1:1"));
+  expect(world.destinations()).toEqual(Array.from({ length: 5 }, () => "us1:1"));
   isCut = false;
   expect(await world.items.set("k", "v")).toMatchObject({ stored: true });
-  expect(world.places()).toEqual(["us1:1"]);
+  expect(world.destinations()).toEqual(["us1:1"]);
 });
 
 it("asks all other nodes together once a node says that it is cut off", async () => {
@@ -271,25 +271,25 @@ it("learns the way round a dead link, and returns once the primary answers", asy
   const stored = { set: { status: 1, version: 9, achieved: 1 } };
   world.answer = ({ at }) => (at === "ap1:1" ? stored : "silent");
   await world.items.set("k", "v");
-  expect(world.places()).toEqual(expect.arrayContaining(["eu1:1", "ap1:1"]));
+  expect(world.destinations()).toEqual(expect.arrayContaining(["eu1:1", "ap1:1"]));
   for (let turn = 0; turn < 3; turn++) await world.items.set("k", "v");
-  expect(world.places()).toEqual(["ap1:1", "ap1:1", "ap1:1"]);
+  expect(world.destinations()).toEqual(["ap1:1", "ap1:1", "ap1:1"]);
   world.answer = () => stored;
   world.isBack = true;
   world.now += 1500;
   await world.items.set("k", "v");
   await vi.advanceTimersByTimeAsync(0);
   await world.items.set("k", "v");
-  expect(world.places().at(-1)).toBe("eu1:1");
+  expect(world.destinations().at(-1)).toBe("eu1:1");
 });
 
 it("asks its own region after a far node was silent, since that knows what is cut off", async () => {
   const world = new World("bounded", { eu2: "eu", eu3: "eu" });
   world.answer = ({ at }) => (at === "us1:1" ? "cut off" : "silent");
   await expect(world.items.set("k", "v")).rejects.toMatchObject({ code: "INDETERMINATE" });
-  expect(world.places()).toEqual(["eu1:1", "us1:1"]);
+  expect(world.destinations()).toEqual(["eu1:1", "us1:1"]);
   await expect(world.items.set("k", "v")).rejects.toMatchObject({ code: "NO_PRIMARY" });
-  expect(world.places()).toEqual(["us1:1"]);
+  expect(world.destinations()).toEqual(["us1:1"]);
 });
 
 it("sends no read abroad once all nodes of its region have said that it is cut off", async () => {
@@ -299,7 +299,7 @@ it("sends no read abroad once all nodes of its region have said that it is cut o
   const reads = Array.from({ length: 8 }, () => world.items.get("k").catch(({ code }) => code));
   await vi.advanceTimersByTimeAsync(900);
   expect(await Promise.all(reads)).toEqual(reads.map(() => "NO_PRIMARY"));
-  expect(new Set(world.places())).toEqual(new Set(["us1:1", "us2:1"]));
+  expect(new Set(world.destinations())).toEqual(new Set(["us1:1", "us2:1"]));
 });
 
 it("keeps what it loads without the cache for as long as readers accept, and no longer", async () => {

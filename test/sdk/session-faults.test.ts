@@ -1,4 +1,4 @@
-// A load over Session streams while nodes are killed, stand still and come back at random: every
+// A load over request streams while nodes are killed, stand still and come back at random: every
 // operation ends by its deadline, once, and counts as often as it says it did.
 import { expect, it } from "vitest";
 import { Random } from "../../src/base/random.js";

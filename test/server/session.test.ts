@@ -1,5 +1,5 @@
-// A node's Session as a stub made from the .proto files alone meets it: answers out of order, one
-// slow operation that holds back no other, refusals, cancelling, bounds.
+// A node's request stream as a stub made from the .proto files alone meets it: answers
+// out of order, one slow operation that holds back no other, refusals, cancelling, bounds.
 import { type ClientDuplexStream, status } from "@grpc/grpc-js";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { limits } from "../../src/model/limits.js";

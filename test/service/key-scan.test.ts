@@ -84,15 +84,15 @@ class Shards {
   #scan(request: DataRequest) {
     if (request.kind !== "scan") throw new Error(`no ${request.kind} is expected`);
     const after = this.#starts.findIndex((start) => start > request.slot);
-    const place = after < 0 ? this.#starts.length : after;
-    const slots = { lo: this.#starts[place - 1] ?? 0, hi: (this.#starts[place] ?? slotCount) - 1 };
+    const index = after < 0 ? this.#starts.length : after;
+    const slots = { lo: this.#starts[index - 1] ?? 0, hi: (this.#starts[index] ?? slotCount) - 1 };
     const left = this.items
       .filter((one) => one.slot >= slots.lo && one.slot <= slots.hi)
       .filter(({ hash }) => hash >= request.cursor)
       .sort((a, b) => a.hash - b.hash);
     const entries = left.slice(0, request.looks).map(({ key }) => ({ key, head: nothing }));
     const cursor = left[request.looks]?.hash ?? walkEnd;
-    return { kind: "scan", found: entries, cursor, slots, fence: undefined };
+    return { kind: "scan", entries, cursor, slots, fence: undefined };
   }
 }
 
@@ -120,7 +120,7 @@ function listAll(shards: Shards, count: number, meanwhile: () => void): string[]
       shards.waiting.splice(next, 1)[0]?.();
     }
     if (page instanceof CacheError) throw page;
-    for (const { key } of page.found) keys.push(Buffer.from(key).toString());
+    for (const { key } of page.entries) keys.push(Buffer.from(key).toString());
     ({ cursor } = page);
   } while (cursor !== 0);
   return keys;

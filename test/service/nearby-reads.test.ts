@@ -74,8 +74,8 @@ it("asks another neighbour while the first one is silent", () => {
   const [first, second] = [self, backup];
   const far = { ...backup, node: nodeId("n3") };
   const held = shard(5, [], { primary: far, backups: [first, second] });
-  const places = { n1: "us", n2: "us", n3: "eu", n4: "us" };
-  const nodes = new Map(Object.entries(places).map(([id, region]) => [id, { region }]));
+  const regions = { n1: "us", n2: "us", n3: "eu", n4: "us" };
+  const nodes = new Map(Object.entries(regions).map(([id, region]) => [id, { region }]));
   let now = 0;
   const node = {
     self: "n4",

@@ -11,7 +11,7 @@ const read = (key: string): DataRequest => {
   return { kind: "get", namespace: "n", key: utf8(key), readMode: "bounded" };
 };
 const reply = (sequence: number) => ({ kind: "delete", fence: { sequence } }) as DataReply;
-const place = (key: string): Slot => slotOf(utf8(key));
+const slotOfKey = (key: string): Slot => slotOf(utf8(key));
 
 describe("the past of a connection", () => {
   it("is what it wrote in a slot, and nothing of what it read there", () => {
@@ -19,8 +19,8 @@ describe("the past of a connection", () => {
     past.answered(write("a"), reply(7));
     past.answered(write("a"), reply(5));
     past.answered(read("a"), reply(99));
-    expect(past.of(place("a"))).toBe(7);
-    expect(past.of(place("b"))).toBe(0);
+    expect(past.of(slotOfKey("a"))).toBe(7);
+    expect(past.of(slotOfKey("b"))).toBe(0);
   });
 
   it("contains invalidations of all slots that they hit", () => {
@@ -34,7 +34,7 @@ describe("the past of a connection", () => {
     const past = new OwnPast();
     for (let at = 1; at <= 2000; at++) past.answered(write(`key-${at}`), reply(at));
     for (let at = 1; at <= 2000; at++) {
-      expect(past.of(place(`key-${at}`))).toBeGreaterThanOrEqual(at);
+      expect(past.of(slotOfKey(`key-${at}`))).toBeGreaterThanOrEqual(at);
     }
   });
 

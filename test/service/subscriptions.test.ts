@@ -144,22 +144,22 @@ function follow(
   from = { epoch: epoch(0), sequence: sequence(0) },
   namespaces?: ReadonlySet<string>,
 ) {
-  const tellings: Telling[] = [];
+  const updates: Telling[] = [];
   const reader = { hasRoom: true };
   const subscribed = subscriptions.open({
     name: "near",
     namespaces,
     tell: (telling) => {
-      tellings.push(telling);
+      updates.push(telling);
       return reader.hasRoom;
     },
   });
   subscribed.follow([{ shard: id, ...from }], 1);
-  const news = (): ShardNews[] => tellings.flatMap(({ shards }) => shards);
+  const news = (): ShardNews[] => updates.flatMap(({ shards }) => shards);
   const events = () => news().flatMap((one) => one.events);
   const keys = (): string[] =>
     events().map((event) => (event.kind === "key" ? fromUtf8(event.key) : event.kind));
-  return { told: tellings, reader, subscribed, news, events, keys };
+  return { updates, reader, subscribed, news, events, keys };
 }
 
 it("reads the log once for all who want to hear of the same namespaces", () => {
@@ -175,10 +175,10 @@ it("keeps nothing for a subscriber without room: it gets the rest later, or a ga
   slow.reader.hasRoom = false;
   write("a");
   progress();
-  const before = slow.told.length;
+  const before = slow.updates.length;
   for (let i = 0; i < 100; i++) write(`b${i}`);
   progress();
-  expect(slow.told).toHaveLength(before);
+  expect(slow.updates).toHaveLength(before);
   slow.subscribed.drained();
   expect(slow.keys()).toHaveLength(101);
   for (let i = 0; i <= limits.replicationLogRecordsMax; i++) write("c");
@@ -194,11 +194,11 @@ it("answers a probe only after everything that there was, and only for what it m
   write("a");
   near.subscribed.probe(1);
   expect(near.keys()).toEqual(["a"]);
-  expect(near.told.at(-1)).toMatchObject({ answers: 1 });
+  expect(near.updates.at(-1)).toMatchObject({ answers: 1 });
   hasLease = false;
   write("b");
   near.subscribed.probe(2);
-  expect(near.told.at(-1)).toMatchObject({ answers: 2, shards: [{ shard: id, ended: true }] });
+  expect(near.updates.at(-1)).toMatchObject({ answers: 2, shards: [{ shard: id, ended: true }] });
   expect(near.keys()).toEqual(["a"]);
 });
 
@@ -231,13 +231,13 @@ it("names what a new epoch lacks, and goes on", () => {
 
 it("says that all is well after a silence", () => {
   const near = follow();
-  const before = near.told.length;
+  const before = near.updates.length;
   now = instant(300);
   tick();
-  expect(near.told).toHaveLength(before);
+  expect(near.updates).toHaveLength(before);
   now = instant(500);
   tick();
-  expect(near.told.at(-1)).toEqual({ shards: [], answers: 0, mark: 0, following: 0 });
+  expect(near.updates.at(-1)).toEqual({ shards: [], answers: 0, mark: 0, following: 0 });
 });
 
 it.each([5, 50])(

@@ -214,11 +214,11 @@ describe("the search for an order of a register's operations", () => {
       length: fc.integer({ min: 0, max: 6 }),
       write: fc.boolean(),
       value: fc.constantFrom("a", "b"),
-      known: fc.boolean(),
+      hasEnded: fc.boolean(),
     });
     fc.assert(
       fc.property(fc.array(operation, { maxLength: 6 }), (drawn) => {
-        const lines = drawn.map(({ begin, length, write, value, known: hasEnded }): Line => {
+        const lines = drawn.map(({ begin, length, write, value, hasEnded }): Line => {
           if (write && !hasEnded) return unknown({ f: "set", value }, begin);
           const at = [begin, begin + length + 0.5] as const;
           return write ? set(value, at) : get(value, at);
@@ -234,19 +234,19 @@ describe("the search for an order of a register's operations", () => {
 
 /** Whether some order of all ended and some of the unknown operations is legal. */
 function bruteForce(events: readonly Timed<KeyEvent>[]): boolean {
-  const place = (state: string, left: readonly Timed<KeyEvent>[]): boolean => {
+  const linearize = (state: string, left: readonly Timed<KeyEvent>[]): boolean => {
     if (left.every(({ endedAt }) => !Number.isFinite(endedAt))) return true;
     return left.some((event) => {
       if (left.some(({ endedAt }) => endedAt < event.invokedAt)) return false;
       const next = registerModel.step(state, event.operation);
       if (next === undefined) return false;
-      return place(
+      return linearize(
         next,
         left.filter((other) => other !== event),
       );
     });
   };
-  return place(registerModel.initial, events);
+  return linearize(registerModel.initial, events);
 }
 
 describe("the order of versions", () => {

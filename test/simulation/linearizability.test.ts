@@ -18,21 +18,21 @@ import { publishedHistories } from "./published-histories.js";
 
 /** Whether some order of all ended and some of the unknown operations is legal. */
 function bruteForce(model: Model<string, KeyEvent>, events: readonly Timed<KeyEvent>[]): boolean {
-  const place = (state: string, left: readonly Timed<KeyEvent>[]): boolean => {
+  const linearize = (state: string, left: readonly Timed<KeyEvent>[]): boolean => {
     if (left.every(({ endedAt }) => !Number.isFinite(endedAt))) return true;
     return left.some((event) => {
       if (left.some(({ endedAt }) => endedAt < event.invokedAt)) return false;
       const next = model.step(state, event.operation);
       return (
         next !== undefined &&
-        place(
+        linearize(
           next,
           left.filter((other) => other !== event),
         )
       );
     });
   };
-  return place(model.initial, events);
+  return linearize(model.initial, events);
 }
 
 const values = ["a", "b", "c"] as const;

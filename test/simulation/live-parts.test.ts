@@ -17,8 +17,8 @@ function answers(...given: readonly (readonly [number, number, number])[]): Hist
   const history = new History();
   const action: Action = { f: "get" };
   for (const [invokedAt, endedAt, epoch] of given) {
-    const place = { namespace: "strict", key: "k", action, insync: true, linearizable: true };
-    const operation = history.begin({ client: 1, ...place, invokedAt });
+    const common = { namespace: "strict", key: "k", action, insync: true, linearizable: true };
+    const operation = history.begin({ client: 1, ...common, invokedAt });
     const answer = { value: "v", version: 1, sequence: 1, shard: 3, epoch };
     Object.assign(operation, { endedAt, ending: "ok", answer });
   }

@@ -55,7 +55,7 @@ const get = { namespace: "default", key: Buffer.from("k") };
 function ask(address: string): Promise<readonly number[] | Ending> {
   const pool = new ChannelPool({ socket: () => ({ tls: undefined }) });
   cleanUps.push(() => pool.close());
-  const stream = pool.session(address);
+  const stream = pool.requestStream(address);
   cleanUps.push(() => stream.end());
   const request = cache.v1.SessionRequest.encode({ operations: [{ tag: 7, get }] }).finish();
   stream.write(Buffer.from(request), () => undefined);

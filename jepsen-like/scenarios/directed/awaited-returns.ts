@@ -28,7 +28,7 @@ function leave(stage: Stage, node: SimNode): void {
 }
 
 /** Shards with a copy on the node, by the newest state. */
-function placesOf(stage: Stage, node: SimNode): number[] {
+function rolesOf(stage: Stage, node: SimNode): number[] {
   return stage.cluster.control.newest.shards
     .filter((shard) => copiesOf(shard).some((one) => one.node === node.id))
     .map(({ id }) => id);
@@ -48,12 +48,12 @@ const awaited: Directed = {
   script(stage) {
     begin(stage);
     const node = guest(stage);
-    const places = placesOf(stage, node);
-    stage.assume(places.length > 0, "the node has copies");
+    const roles = rolesOf(stage, node);
+    stage.assume(roles.length > 0, "the node has copies");
     leave(stage, node);
     // A new leader goes on with the same wait.
     stage.runFor(waitMs / 2);
-    stage.demand(`${placesOf(stage, node)}` === `${places}`, "I22", "its places were given away");
+    stage.demand(`${rolesOf(stage, node)}` === `${roles}`, "I22", "its places were given away");
     const { shards } = stage.cluster.control.newest;
     stage.demand(
       shards.every((shard) => copiesOf(shard).length === 2),
@@ -62,7 +62,7 @@ const awaited: Directed = {
     );
     node.boot();
     stage.eventually("its copies in sync", () => stage.isWhole());
-    stage.demand(`${placesOf(stage, node)}` === `${places}`, "I22", "it came back to other places");
+    stage.demand(`${rolesOf(stage, node)}` === `${roles}`, "I22", "it came back to other places");
   },
 };
 

@@ -9,13 +9,13 @@ import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import {
   aboutShard,
+  answerText,
   call,
   castOf,
   getRequest,
   isInSync,
   setRequest,
   settle,
-  answerText as toldOf,
 } from "./parts.js";
 import { keyOf } from "./splits.js";
 import type { Stage } from "./stage.js";
@@ -133,7 +133,7 @@ const refusedFirst: Directed = {
     const key = stage.keyIn(1);
     const at = stage.primary(1);
     const set = call(stage, at, setRequest(key, "old", { namespace }));
-    stage.assume(toldOf(set) === "STORED", `the value is stored, not ${toldOf(set)}`);
+    stage.assume(answerText(set) === "STORED", `the value is stored, not ${answerText(set)}`);
     // Shard 0 has only its primary left, and refuses at once requests that need two copies.
     const alone = stage.drop({ replication: aboutShard(0, "ack", "resume") });
     stage.until("a lonely primary", () => stage.shard(0).inSync.length === 1);
@@ -145,7 +145,9 @@ const refusedFirst: Directed = {
     acks.discard();
     alone.discard();
     stage.runFor(1000);
-    const now = toldOf(call(stage, stage.primary(1), getRequest(key, "linearizable", namespace)));
+    const now = answerText(
+      call(stage, stage.primary(1), getRequest(key, "linearizable", namespace)),
+    );
     const [first] = results;
     const isDenied = first?.ok === false && first.error.outcome === "refused";
     const what = first?.ok === false ? `${first.error.code} ${first.error.outcome}` : "ok";
@@ -218,7 +220,7 @@ const splitWhileOneLags: Directed = {
     stage.until("an answer", () => results.length > 0, 12_000);
     const [first] = results;
     const isComplete = first?.ok === true && first.receipt.complete;
-    const answer = toldOf(call(stage, behind, getRequest(key, "any")));
+    const answer = answerText(call(stage, behind, getRequest(key, "any")));
     later.discard();
     const wrong = `every copy is said to have it, but ${behind.id} answers ${answer}`;
     stage.demand(!isComplete || answer !== "HIT", "I23", wrong);
@@ -252,7 +254,7 @@ const twoKeysOfOneShard: Directed = {
     stage.eventually("an answer to an invalidation", () => results.length > 0, 3000);
     const [result] = results;
     const isComplete = result?.ok === true && result.receipt.complete;
-    const answer = toldOf(call(stage, behind, getRequest(last, "any")));
+    const answer = answerText(call(stage, behind, getRequest(last, "any")));
     lag.discard();
     const wrong = `every copy is said to have it, but ${behind.id} answers ${answer}`;
     stage.demand(!isComplete || answer !== "HIT", "I23", wrong);

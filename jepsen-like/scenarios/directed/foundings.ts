@@ -102,8 +102,8 @@ const forgotten: Directed = {
         "I3",
         `${node.id} was drawn into the old cluster`,
       );
-      const isTold = waitsFor.includes("n1, which belongs to a cluster");
-      stage.demand(isTold, "I22", `${node.id} waits for ${waitsFor}`);
+      const isNamed = waitsFor.includes("n1, which belongs to a cluster");
+      stage.demand(isNamed, "I22", `${node.id} waits for ${waitsFor}`);
     }
     old.kill();
     old.loseDisk();

@@ -78,14 +78,14 @@ const moving: Directed = {
   rule: "§15 a hot key is found within two seconds, wherever it is",
   knobs,
   script(stage) {
-    const places = stage.cluster.control.newest.shards.map(({ id }) => {
+    const holders = stage.cluster.control.newest.shards.map(({ id }) => {
       const key = stage.keyIn(id);
       stage.set(key);
       return { id, key };
     });
-    let present = places[0]?.key ?? "";
+    let present = holders[0]?.key ?? "";
     const clients = fleet(stage, () => present, 400);
-    for (const { id, key } of places) {
+    for (const { id, key } of holders) {
       present = key;
       const from = stage.now;
       untilHot(stage, id, key);

@@ -183,7 +183,7 @@ const silent: Directed = {
   },
 };
 
-const toldBeforeAsked: Directed = {
+const newsBeforeQuestion: Directed = {
   name: "near-told-before-asked",
   rule: "I23 a near cache is asked whether it has forgotten only after it was told what",
   // One copy: there are no others to wait for, and the change is answered in the turn that logs it.
@@ -391,7 +391,7 @@ export const nearScenarios: readonly Directed[] = [
   fromCopy,
   tagged,
   silent,
-  toldBeforeAsked,
+  newsBeforeQuestion,
   handedOver,
   lost,
   gap,

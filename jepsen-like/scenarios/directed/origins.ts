@@ -33,8 +33,8 @@ class Town {
 
   worker(more: Partial<SimOriginOptions> = {}): SimOrigin {
     const { scheduler, random, door, nodes } = this.#stage.cluster;
-    const place = { scheduler, random: random.fork(), door, nodes: [...nodes.keys()] };
-    return new SimOrigin({ ...place, database: this.database, namespace, ...more });
+    const options = { scheduler, random: random.fork(), door, nodes: [...nodes.keys()] };
+    return new SimOrigin({ ...options, database: this.database, namespace, ...more });
   }
 
   follow(worker: SimOrigin): SimOrigin {

@@ -270,7 +270,7 @@ function foundBy(reply: DataReply): string {
   const isFound =
     (reply.kind === "get" && reply.status === "HIT") ||
     (reply.kind === "step" && fromUtf8(reply.result) !== "-") ||
-    (reply.kind === "scan" && reply.found.length > 0);
+    (reply.kind === "scan" && reply.entries.length > 0);
   return isFound ? "HIT" : "MISS";
 }
 

@@ -159,11 +159,11 @@ const lostTail: Directed = {
   script(stage) {
     const { id } = stage.shardOffLeader();
     const primary = stage.primary(id);
-    const untold = stage.drop({ from: primary, replication: () => true });
+    const dropped = stage.drop({ from: primary, replication: () => true });
     const write = { f: "set", value: stage.value() } as const;
     stage.ask({ key: stage.keyIn(id), namespace: "loose", action: write, at: [primary] });
     stopAll(stage);
-    untold.discard();
+    dropped.discard();
     primary.disk.partMsMax = 500;
     stage.cluster.bootAll();
     stage.until("the last primary", () => stage.shard(id).sealedAt !== undefined);

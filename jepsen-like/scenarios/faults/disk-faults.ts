@@ -19,7 +19,7 @@ export function slowDisk(context: FaultContext, node: SimNode | undefined): Begu
 }
 
 /** No write succeeds: the process must end, and may return only when there is room again. */
-export function fillDisk(_place: FaultContext, node: SimNode | undefined): Begun {
+export function fillDisk(_context: FaultContext, node: SimNode | undefined): Begun {
   if (node?.running === undefined) return undefined;
   node.disk.fill(true);
   return {
@@ -69,7 +69,7 @@ export function crashInWrite(
  * A bit of the stored log flips while the process is down: it must refuse to start. The disk is
  * repaired at the end, since voters cannot be replaced yet.
  */
-export function flipBit(_place: FaultContext, node: SimNode | undefined): Begun {
+export function flipBit(_context: FaultContext, node: SimNode | undefined): Begun {
   if (node?.running === undefined) return undefined;
   node.kill();
   const flipped = node.disk.flipBit();

@@ -28,7 +28,7 @@ export type Struck = {
 export type Begun = Struck | undefined;
 
 /** Begins a fault. */
-export type Fault = (place: FaultContext) => Begun;
+export type Fault = (context: FaultContext) => Begun;
 
 /** For faults that end by themselves. */
 export const nothingToUndo = (): void => undefined;

@@ -104,8 +104,8 @@ export function swizzleClog(context: FaultContext): Begun {
   const chosen = shuffled(random, pairs).slice(0, random.between(2, pairs.length));
   let over = false;
   const inTurn = (from: number, links: readonly Link[], work: (link: Link) => void): void => {
-    links.forEach((link, position) => {
-      const at = (from + (0.5 * position) / links.length) * duration;
+    links.forEach((link, index) => {
+      const at = (from + (0.5 * index) / links.length) * duration;
       cluster.scheduler.after(at, () => {
         if (!over) work(link);
       });

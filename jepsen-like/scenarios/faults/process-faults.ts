@@ -14,7 +14,7 @@ import {
 } from "./fault.js";
 
 /** Kills processes at once; they start again when the fault ends. */
-export function kill(_place: FaultContext, targets: readonly (SimNode | undefined)[]): Begun {
+export function kill(_context: FaultContext, targets: readonly (SimNode | undefined)[]): Begun {
   const nodes = [...new Set(targets)].filter((node) => node?.running !== undefined);
   const struck = nodes.filter((node) => node !== undefined);
   if (struck.length === 0) return undefined;
@@ -43,7 +43,7 @@ export function killHalfOfPrimaries(context: FaultContext): Begun {
 }
 
 /** Asks a process to hand over and end. */
-export function terminate(_place: FaultContext, node: SimNode | undefined): Begun {
+export function terminate(_context: FaultContext, node: SimNode | undefined): Begun {
   if (node?.running === undefined) return undefined;
   node.terminate();
   return {
@@ -168,7 +168,7 @@ export function rollingRestart(context: FaultContext): Begun {
 }
 
 /** Stops a process between two pieces of work. */
-export function pause(_place: FaultContext, node: SimNode | undefined): Begun {
+export function pause(_context: FaultContext, node: SimNode | undefined): Begun {
   if (node?.running === undefined) return undefined;
   const { process } = node.running;
   process.pause();
@@ -215,7 +215,7 @@ export function stall(
   return { whom: node.id, undo: nothingToUndo };
 }
 
-export function suspend(_place: FaultContext, node: SimNode | undefined): Begun {
+export function suspend(_context: FaultContext, node: SimNode | undefined): Begun {
   const running = node?.running;
   if (node === undefined || running === undefined || !node.sleep()) return undefined;
   return {
@@ -228,7 +228,7 @@ export function suspend(_place: FaultContext, node: SimNode | undefined): Begun 
 }
 
 /** A second process of the same name starts on another machine with an empty disk. */
-export function replace(_place: FaultContext, node: SimNode | undefined): Begun {
+export function replace(_context: FaultContext, node: SimNode | undefined): Begun {
   if (node === undefined || !node.replace()) return undefined;
   return { whom: node.id, undo: () => bringBack(node) };
 }

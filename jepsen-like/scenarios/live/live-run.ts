@@ -11,7 +11,7 @@ import type { FaultEvent } from "../../run-events.js";
 import { ClusterWatch } from "../../world/live/cluster-watch.js";
 import { type ClientWorld, LiveClient, type Routing } from "../../world/live/live-client.js";
 import type { LiveCluster } from "../../world/live/live-cluster.js";
-import { SessionClient } from "../../world/live/session-client.js";
+import { SdkClient } from "../../world/live/session-client.js";
 import type { Intent } from "../../world/sim/sim-client.js";
 import { configOf, MixedWorkload, workloadNamespaces } from "../workload.js";
 import type { Episode } from "./availability.js";
@@ -76,7 +76,7 @@ export class LiveRun {
   readonly #clients: LiveClient[] = [];
   /** Clients besides the steady ones: of probes, and for the final reads. */
   readonly #passing = new Set<LiveClient>();
-  readonly #sessions: SessionClient[] = [];
+  readonly #sessions: SdkClient[] = [];
   #aborted = false;
   readonly #workload: MixedWorkload;
   #values = 0;
@@ -174,7 +174,7 @@ export class LiveRun {
     if (mixed.isEmpty) return;
     const generation = (): number => Math.floor(this.now() / generationMs);
     for (let at = 0; at < sessionClients; at++) {
-      const client = new SessionClient({
+      const client = new SdkClient({
         world: this.#world(),
         id: sessionIds + at * sessionIdsApart,
         random: this.#random.fork(),
@@ -342,12 +342,12 @@ export class LiveRun {
     const lasting = new Set(
       workloadNamespaces.filter(({ kind }) => lastingKinds.test(kind)).map(({ name }) => name),
     );
-    const places = new Map<string, Written>();
+    const lastWrites = new Map<string, Written>();
     for (const { namespace, key, action } of this.history.operations) {
       if (key === "" || action.f === "get" || !lasting.has(namespace)) continue;
-      places.set(`${namespace}/${key}`, { namespace, key });
+      lastWrites.set(`${namespace}/${key}`, { namespace, key });
     }
-    return [...places.values()];
+    return [...lastWrites.values()];
   }
 
   /** I4: nodes that have applied the same entries have the same state. */

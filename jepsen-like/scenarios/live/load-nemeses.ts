@@ -4,12 +4,13 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Nemesis, NemesisContext, Outcome } from "./nemesis.js";
 
 export const loadNemeses = {
-  "hot-key": async (place) => {
-    const { whom, end } = place.workload.heat(place.random);
-    return installed(place, whom, end);
+  "hot-key": async (context) => {
+    const { whom, end } = context.workload.heat(context.random);
+    return installed(context, whom, end);
   },
-  "memory-pressure": async (place) => installed(place, "large values", place.workload.press()),
-  "flip-policies": (place) => flipPolicies(place),
+  "memory-pressure": async (context) =>
+    installed(context, "large values", context.workload.press()),
+  "flip-policies": (context) => flipPolicies(context),
 } as const satisfies Record<string, Nemesis>;
 
 function installed({ leaseMs }: NemesisContext, whom: string, end: () => void): Outcome {
@@ -21,8 +22,8 @@ function installed({ leaseMs }: NemesisContext, whom: string, end: () => void): 
 const flipEveryMs = 150;
 
 /** Eviction policies and other limits of the workload's namespaces change repeatedly. */
-async function flipPolicies(place: NemesisContext): Promise<Outcome> {
-  const { cluster, random, workload } = place;
+async function flipPolicies(context: NemesisContext): Promise<Outcome> {
+  const { cluster, random, workload } = context;
   let over = false;
   const flip = async (): Promise<void> => {
     const { name, config } = workload.policy(random);
@@ -41,5 +42,5 @@ async function flipPolicies(place: NemesisContext): Promise<Outcome> {
     over = true;
     await flipping;
   };
-  return { kind: "installed", whom: "namespaces", victims: [], lastsMs: 4 * place.leaseMs, undo };
+  return { kind: "installed", whom: "namespaces", victims: [], lastsMs: 4 * context.leaseMs, undo };
 }

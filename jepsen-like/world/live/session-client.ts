@@ -11,7 +11,7 @@ import { demand } from "../../invariants/violation.js";
 import type { Intent, Workload } from "../sim/sim-client.js";
 import type { ClientWorld } from "./live-client.js";
 
-export type SessionClientOptions = {
+export type SdkClientOptions = {
   readonly world: ClientWorld;
   /** The id of its first worker in the history; the others follow. */
   readonly id: number;
@@ -29,13 +29,13 @@ const hastyMs = [1, 40] as const;
 const lateMs = 2000;
 
 /** Workers that share one SDK client. */
-export class SessionClient implements AsyncDisposable {
-  readonly #options: SessionClientOptions;
+export class SdkClient implements AsyncDisposable {
+  readonly #options: SdkClientOptions;
   readonly #stopped = new AbortController();
   #running: Promise<unknown> = Promise.resolve();
   #client: CacheClient | undefined;
 
-  constructor(options: SessionClientOptions) {
+  constructor(options: SdkClientOptions) {
     this.#options = options;
   }
 

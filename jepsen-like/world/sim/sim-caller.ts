@@ -79,7 +79,7 @@ export class SimCaller {
     });
   }
 
-  /** The node's reply names the pace, as in its Session streams. */
+  /** The node's reply names the pace, as in its request streams. */
   #learn(node: NodeId): void {
     const { nodes, namespace, scheduler } = this.#options;
     const rate = nodes.get(node)?.running?.cache.loadRate(this, namespace);

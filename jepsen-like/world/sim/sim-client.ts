@@ -214,7 +214,7 @@ export class SimClient {
         this.#finish(run, "ok", nothing);
         return;
       case "map":
-      case "told":
+      case "replied":
         return;
     }
   }

@@ -21,7 +21,7 @@ export type Attempt =
   | { readonly kind: "map"; readonly map: ShardMap }
   /** A flush is effective on every shard. */
   | { readonly kind: "flushed" }
-  | { readonly kind: "told"; readonly told: OperatorReply }
+  | { readonly kind: "replied"; readonly reply: OperatorReply }
   /** No connection: it surely did not happen. */
   | { readonly kind: "unreachable" }
   /** The connection broke, or nothing came in time: it may have happened. */

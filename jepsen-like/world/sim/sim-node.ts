@@ -208,7 +208,7 @@ export class SimNode {
   }
 
   /** Starts a process; `begun` gets it before it does anything. */
-  #start(place: Machine, begun: (running: RunningNode) => void): void {
+  #start(machine: Machine, begun: (running: RunningNode) => void): void {
     this.#boots++;
     const { scheduler, random, observer, clockRate } = this.#options;
     let running: RunningNode | undefined;
@@ -231,8 +231,8 @@ export class SimNode {
     process.run("signal", () => {
       const of = (): NodeDriver | undefined => running?.driver;
       const served = { requests: 0 };
-      const own = this.#nodeOptions(place, { process, clock, of });
-      const driver = this.#startDriver(process, { ...own, ...this.#effort(served) }, place.disk);
+      const own = this.#nodeOptions(machine, { process, clock, of });
+      const driver = this.#startDriver(process, { ...own, ...this.#effort(served) }, machine.disk);
       if (driver === undefined) return;
       const { ports } = driver.options;
       const { metrics } = ports;
@@ -324,8 +324,8 @@ export class SimNode {
     if (this.#running === undefined || !isAlone) return false;
     const disk = of === "files" ? this.#newDisk() : this.#copyOfDisk();
     this.logger.note(`its ${of} were copied`);
-    const place = { disk, address: twinOf(this.id), end: nodeId(twinOf(this.id)) };
-    this.#start(place, (running) => {
+    const machine = { disk, address: twinOf(this.id), end: nodeId(twinOf(this.id)) };
+    this.#start(machine, (running) => {
       this.#twin = { running, disk };
     });
     return true;

@@ -96,8 +96,8 @@ export class SimOperator {
   #heard(run: Run, attempt: Attempt): void {
     run.open--;
     const { operation } = run;
-    if (attempt.kind === "told") {
-      const { told: reply } = attempt;
+    if (attempt.kind === "replied") {
+      const { reply } = attempt;
       if (reply.kind === "seen") operation.seen = reply.namespace;
       else operation.replies.push(reply);
       this.#end(run, "ok", "");
@@ -164,7 +164,7 @@ function adminCall(
 ): Ask {
   return (node, deadline, respond) => {
     const options = { ...request, deadline };
-    const changed = (result: Changed): void => respond(toldOf(result));
+    const changed = (result: Changed): void => respond(attemptOf(result));
     const { admin } = node;
     switch (action.f) {
       case "create":
@@ -187,7 +187,7 @@ function adminCall(
         return;
       }
       case "read":
-        admin.read(deadline, () => respond({ kind: "told", told: seenAt(node, action.name) }));
+        admin.read(deadline, () => respond({ kind: "replied", reply: seenAt(node, action.name) }));
         return;
     }
   };
@@ -197,10 +197,10 @@ function marked(mark: number): Record<string, string> {
   return { max_staleness_ms: String(mark), max_bytes: "1mb" };
 }
 
-function toldOf(changed: Changed): Attempt {
+function attemptOf(changed: Changed): Attempt {
   if (!changed.ok) return { kind: "error", error: changed.error };
   const { index, value } = changed.result;
-  return { kind: "told", told: { kind: "changed", index, value } };
+  return { kind: "replied", reply: { kind: "changed", index, value } };
 }
 
 function seenAt({ driver }: RunningNode, name: string): OperatorReply {

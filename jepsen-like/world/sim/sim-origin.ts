@@ -212,8 +212,8 @@ export class SimOrigin {
     feed.replayed(0, database.replayed);
     feed.replayed(1, database.end);
     for (let batch = feed.take(); batch !== undefined; batch = feed.take()) this.#send(feed, batch);
-    const isTold = this.#facts !== undefined && mayForget(this.#facts);
-    if (this.#slot !== undefined && isTold && database.slots.has(this.#slot)) {
+    const mayDrop = this.#facts !== undefined && mayForget(this.#facts);
+    if (this.#slot !== undefined && mayDrop && database.slots.has(this.#slot)) {
       database.slots.set(this.#slot, feed.confirmed);
     }
     this.#later(() => this.#follow(feed));

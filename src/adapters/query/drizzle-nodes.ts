@@ -65,7 +65,7 @@ export class DrizzleQueries {
     if (made?.kind === "change") {
       const { table, withList = [] } = made.config;
       const isPlain = (withList?.length ?? 0) === 0 && isTable(table);
-      return { reads: undefined, writes: isPlain ? [placeOf(table)] : undefined };
+      return { reads: undefined, writes: isPlain ? [tableNameOf(table)] : undefined };
     }
     const collector = new TablesIn((sql) => this.#made.get(sql));
     collector.see(source);
@@ -105,7 +105,7 @@ class TablesIn {
     if (made?.kind === "select") this.#select(made.config);
     if (made !== undefined) return;
     const part = value as Fields;
-    if (isTable(part)) this.uses.push(placeOf(part));
+    if (isTable(part)) this.uses.push(tableNameOf(part));
     else if (viewConfigOf in part) this.uses.push(viewOf(part));
     else if (Array.isArray(part["queryChunks"])) this.#chunks(part["queryChunks"]);
     else if (isKind(part, "Subquery")) this.see((part["_"] as Fields)["sql"]);
@@ -141,7 +141,7 @@ class TablesIn {
         continue;
       }
       const only = equalities.get(`${source[nameOf]}`);
-      this.uses.push(only === undefined ? placeOf(source) : { ...placeOf(source), only });
+      this.uses.push(only === undefined ? tableNameOf(source) : { ...tableNameOf(source), only });
     }
     for (const join of joined) this.see(join["on"]);
     const list = fieldsFlat as readonly Fields[] | undefined;
@@ -211,7 +211,7 @@ function isLeaf(sql: unknown, part: object): boolean {
   return queryChunks?.length === 1 && queryChunks[0] === part;
 }
 
-export function placeOf(table: Fields): TableUse {
+export function tableNameOf(table: Fields): TableUse {
   const schema = table[schemaOf] as string | undefined;
   return { schema, table: `${table[originalNameOf] ?? table[nameOf]}` };
 }

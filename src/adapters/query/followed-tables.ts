@@ -7,12 +7,12 @@ import type { CacheSource } from "../item-source.js";
 import { ItemSource } from "../item-source.js";
 
 /** The worker creates the namespace. */
-export const queriesPlace = { namespace: queriesName, isCreatedElsewhere: true };
+export const queriesSource = { namespace: queriesName, isCreatedElsewhere: true };
 
 /** Milliseconds between two looks at the board. */
 const lookMs = 1000;
 
-export type KnownBoard = QueryBoard & {
+export type CachedBoard = QueryBoard & {
   /** Whether no worker says so any more. */
   readonly isOver: boolean;
 };
@@ -20,17 +20,17 @@ export type KnownBoard = QueryBoard & {
 export class FollowedTables {
   readonly #source: ItemSource<unknown>;
   #database = "";
-  #board: KnownBoard | undefined;
+  #board: CachedBoard | undefined;
   #until = 0;
   #lookedAt = Number.NEGATIVE_INFINITY;
   #looking: Promise<void> | undefined;
 
   constructor(cache: CacheSource) {
-    this.#source = new ItemSource(cache, { ...queriesPlace, codec: json<unknown>() });
+    this.#source = new ItemSource(cache, { ...queriesSource, codec: json<unknown>() });
   }
 
   /** A promise only if nothing valid is known. undefined = no worker has said anything. */
-  get(database: string): KnownBoard | undefined | Promise<KnownBoard | undefined> {
+  get(database: string): CachedBoard | undefined | Promise<CachedBoard | undefined> {
     const now = performance.now();
     if (this.#database !== database) {
       this.#database = database;
@@ -48,7 +48,7 @@ export class FollowedTables {
     return (await items.get(positionKey(database))) as string | undefined;
   }
 
-  #boardAt(now: number): KnownBoard | undefined {
+  #boardAt(now: number): CachedBoard | undefined {
     const isOver = now >= this.#until;
     if (this.#board?.isOver === !isOver) this.#board = { ...this.#board, isOver };
     return this.#board;

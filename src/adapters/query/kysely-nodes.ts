@@ -157,12 +157,12 @@ class TablesIn {
         this.#see(source);
         continue;
       }
-      const place = tableUseOf(table);
-      const name = source.kind === "AliasNode" ? nameIn(source["alias"]) : place.table;
+      const use = tableUseOf(table);
+      const name = source.kind === "AliasNode" ? nameIn(source["alias"]) : use.table;
       // Without a table's name, a column may belong to any of several.
       const only =
         equalities.get(name ?? "") ?? (sources.length > 1 ? undefined : equalities.get(""));
-      this.#uses.push(only === undefined ? place : { ...place, only });
+      this.#uses.push(only === undefined ? use : { ...use, only });
     }
     for (const join of joined) this.#see(join["on"]);
     for (const name of Object.keys(rest)) if (name !== "kind") this.#see(rest[name]);
@@ -227,8 +227,8 @@ function collect(condition: Node, equalities: Equalities): void {
   const column = nameIn((reference["column"] as Node)["column"]);
   const values = valuesOf((operator as Node)["operator"], right as Node);
   if (column === undefined || values === undefined) return;
-  const place = reference["table"] as Node | undefined;
-  const table = place === undefined ? "" : tableUseOf(place).table;
+  const tableNode = reference["table"] as Node | undefined;
+  const table = tableNode === undefined ? "" : tableUseOf(tableNode).table;
   const columns = equalities.get(table) ?? new Map<string, readonly unknown[]>();
   equalities.set(table, columns.set(column, values));
 }

@@ -6,7 +6,7 @@ import { CacheError, type NamespaceClient } from "../../sdk/index.js";
 import { type CacheSource, ItemSource } from "../item-source.js";
 import { isDatabaseAway } from "./database-errors.js";
 import { type Ask, DatabaseSession, type SessionFacts } from "./database-session.js";
-import { FollowedTables, type KnownBoard, queriesPlace } from "./followed-tables.js";
+import { type CachedBoard, FollowedTables, queriesSource } from "./followed-tables.js";
 import { OwnWrites, type OwnWritesParts } from "./own-writes.js";
 import { allTagsOf, type Plan, planOf, tablesOf } from "./query-plan.js";
 import type { QueryCacheOptions, QueryOptions, ReadQuery, TableUse } from "./query-types.js";
@@ -16,7 +16,7 @@ import { callsIn, changesSettings } from "./sql-words.js";
 /** A load may take as long as the cache lets others wait for it. */
 const loadMsMax = 60_000;
 /** Reasons of which the application was told, and queries whose results cannot be kept. */
-const toldMax = 1000;
+const reportedMax = 1000;
 
 export type QueryCacheParts = {
   /** Tells this adapter's results from those of others. */
@@ -27,7 +27,7 @@ export type QueryCacheParts = {
 
 type Planned = {
   readonly facts: SessionFacts;
-  readonly board: KnownBoard;
+  readonly board: CachedBoard;
   readonly scope: string | undefined;
   readonly plan: Plan | string;
 };
@@ -36,7 +36,7 @@ const running = `SELECT pg_snapshot_xmin(now)::text AS oldest, pg_snapshot_xmax(
   FROM pg_current_snapshot() AS now`;
 
 /** Writes of this process whose database is just being asked for its name. */
-let unplacedWrites = 0;
+let unattributedWrites = 0;
 
 const chosen = new AsyncLocalStorage<QueryOptions>();
 
@@ -57,7 +57,7 @@ export class QueryCache {
   readonly #warned = new Set<string>();
   readonly #unkeepable = new Map<string, string>();
   #items: NamespaceClient<Uint8Array> | undefined;
-  #board: KnownBoard | undefined;
+  #board: CachedBoard | undefined;
   #facts: SessionFacts | undefined;
   /** Whether something was written before the database had said its name. */
   #hasEarlyWrites = false;
@@ -66,7 +66,7 @@ export class QueryCache {
   constructor(cache: CacheSource, options: QueryCacheOptions, parts: QueryCacheParts) {
     this.#options = options;
     this.#kind = parts.kind;
-    this.#source = new ItemSource(cache, { ...queriesPlace, codec: asIs });
+    this.#source = new ItemSource(cache, { ...queriesSource, codec: asIs });
     this.#followed = new FollowedTables(cache);
     this.#session = new DatabaseSession(parts.ask);
     this.#codec = new ResultCodec(parts.classes ?? []);
@@ -104,7 +104,7 @@ export class QueryCache {
   wrote(tables: readonly TableUse[] | undefined, isOpen = false): void {
     const facts = this.#facts;
     this.#hasEarlyWrites = facts === undefined;
-    if (facts === undefined) void this.#place(isOpen);
+    if (facts === undefined) void this.#identifyDatabase(isOpen);
     else if (!facts.isReplica) {
       const writes = OwnWrites.in(facts, this.#log);
       writes.isOpen ||= isOpen;
@@ -137,16 +137,16 @@ export class QueryCache {
   }
 
   /** Finds out in which database something was written. */
-  async #place(isOpen: boolean): Promise<void> {
-    unplacedWrites++;
+  async #identifyDatabase(isOpen: boolean): Promise<void> {
+    unattributedWrites++;
     const facts = await this.#session.get();
-    unplacedWrites--;
+    unattributedWrites--;
     if (typeof facts === "string") return;
     this.#facts = facts;
     this.wrote(undefined, isOpen);
   }
 
-  async #look({ database }: SessionFacts): Promise<KnownBoard | undefined> {
+  async #look({ database }: SessionFacts): Promise<CachedBoard | undefined> {
     this.#board = await this.#followed.get(database);
     return this.#board;
   }
@@ -172,7 +172,7 @@ export class QueryCache {
     if (this.#items === undefined) return "the cache cannot be reached";
     const plan = this.#planned(query, options, facts, board);
     if (typeof plan === "string") return this.#warn(plan);
-    const isAhead = unplacedWrites > 0 || OwnWrites.in(facts, this.#log).isAhead(plan.tables);
+    const isAhead = unattributedWrites > 0 || OwnWrites.in(facts, this.#log).isAhead(plan.tables);
     return isAhead ? "this process has just written there" : plan;
   }
 
@@ -181,7 +181,7 @@ export class QueryCache {
     query: ReadQuery,
     options: QueryCacheOptions & QueryOptions,
     facts: SessionFacts,
-    board: KnownBoard,
+    board: CachedBoard,
   ): Plan | string {
     const scope = typeof options.scope === "function" ? options.scope() : options.scope;
     const isUsual = chosen.getStore() === undefined;
@@ -269,7 +269,7 @@ export class QueryCache {
   }
 
   #forgo({ name }: ReadQuery, { message }: Unkeepable): void {
-    if (this.#unkeepable.size >= toldMax) this.#unkeepable.clear();
+    if (this.#unkeepable.size >= reportedMax) this.#unkeepable.clear();
     const reason = `the result cannot be kept: ${message}`;
     this.#unkeepable.set(name, reason);
     this.#warn(`${name}: ${reason}`);
@@ -277,7 +277,7 @@ export class QueryCache {
 
   /** Tells once of each reason: such queries always go to the database. */
   #warn(reason: string): string {
-    if (this.#warned.has(reason) || this.#warned.size >= toldMax) return reason;
+    if (this.#warned.has(reason) || this.#warned.size >= reportedMax) return reason;
     this.#warned.add(reason);
     process.emitWarning(`a query is not cached: ${reason}`, "HoldfastWarning");
     return reason;

@@ -10,7 +10,7 @@ import {
   wholeTag,
 } from "../../sdk/query-board.js";
 import type { SessionFacts } from "./database-session.js";
-import type { KnownBoard } from "./followed-tables.js";
+import type { CachedBoard } from "./followed-tables.js";
 import type { QueryOptions, ReadQuery, TableUse } from "./query-types.js";
 import { callsIn, changingIn, changingOf, isMoment } from "./sql-words.js";
 
@@ -25,7 +25,7 @@ export type Plan = {
 
 export type Circumstances = {
   readonly facts: SessionFacts;
-  readonly board: KnownBoard;
+  readonly board: CachedBoard;
   readonly options: Omit<QueryOptions, "scope"> & { readonly scope: string | undefined };
   /** @throws {Unkeepable} when something inside has no bytes */
   readonly encode: (parts: unknown) => Uint8Array;
@@ -141,7 +141,7 @@ function troubleWithPolicies(
 export function tablesOf(
   uses: readonly TableUse[],
   facts: SessionFacts,
-  board: KnownBoard | undefined,
+  board: CachedBoard | undefined,
 ): readonly string[] | undefined {
   const names = new Set<string>();
   for (const use of uses) {
@@ -158,7 +158,7 @@ export function tablesOf(
 export function allTagsOf(
   uses: readonly TableUse[],
   facts: SessionFacts,
-  board: KnownBoard,
+  board: CachedBoard,
 ): readonly string[] {
   const names = uses.flatMap((use) => nameOf(use, facts, board) ?? []);
   return names.flatMap((name) => [tableTag(facts.database, name), wholeTag(facts.database, name)]);
@@ -173,7 +173,7 @@ function useOf(name: string): TableUse {
   return table === undefined ? { table: name } : { schema, table };
 }
 
-function nameOf(use: TableUse, facts: SessionFacts, board: KnownBoard): string | undefined {
+function nameOf(use: TableUse, facts: SessionFacts, board: CachedBoard): string | undefined {
   const schemas = use.schema === undefined ? facts.schemas : [use.schema];
   const names = schemas.map((schema) => tableName(schema, use.table));
   return names.find((name) => Object.hasOwn(board.tables, name));

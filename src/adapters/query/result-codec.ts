@@ -23,7 +23,7 @@ export class Unkeepable extends Error {
 
 export class ResultCodec {
   readonly #classes: readonly ValueClass[];
-  #hasFound = false;
+  #hasMatch = false;
 
   constructor(classes: readonly ValueClass[]) {
     this.#classes = classes;
@@ -31,9 +31,9 @@ export class ResultCodec {
 
   /** @throws {Unkeepable} */
   encode(result: unknown): Uint8Array {
-    this.#hasFound = false;
+    this.#hasMatch = false;
     const bytes = this.#write(this.#pack(result));
-    return Buffer.concat([Buffer.from([this.#hasFound ? classesMark : plainMark]), bytes]);
+    return Buffer.concat([Buffer.from([this.#hasMatch ? classesMark : plainMark]), bytes]);
   }
 
   /** Always new objects: the caller may change them. */
@@ -65,7 +65,7 @@ export class ResultCodec {
     if (valueClass === undefined) {
       throw new Unkeepable(`it contains an object of class ${prototype?.constructor?.name}`);
     }
-    this.#hasFound = true;
+    this.#hasMatch = true;
     return { [stand]: at, text: valueClass.write(value) };
   }
 

@@ -30,7 +30,7 @@ export class Compactor {
       const from = this.#pages.firstUsed(
         this.#regions.isLeaving ? this.#regions.leavingPage(0) : this.#page,
       );
-      const to = this.#place(this.#pages.sizeClassOf(from));
+      const to = this.#takeSlot(this.#pages.sizeClassOf(from));
       if (to === none) {
         this.stop();
         break;
@@ -79,7 +79,7 @@ export class Compactor {
   }
 
   /** A new place for a slot. The slots of a region may need a new page. */
-  #place(sizeClass: number): Handle {
+  #takeSlot(sizeClass: number): Handle {
     const slot = this.#pages.take(sizeClass);
     if (slot !== none || !this.#regions.isLeaving || !this.#pages.open(sizeClass)) return slot;
     return this.#pages.take(sizeClass);

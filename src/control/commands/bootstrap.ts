@@ -40,7 +40,7 @@ export function applyBootstrap(draft: Draft, command: Bootstrap): CommandResult 
       pendingOp: undefined,
     }),
   );
-  draft.found({ clusterId, settings, shards });
+  draft.foundCluster({ clusterId, settings, shards });
   // No budget check: no node is registered yet (see clipFirstNamespace).
   draft.putNamespace(newNamespace(draft.index, defaultNamespaceName, firstNamespaceConfig));
   draft.note({ kind: "bootstrap", reason: `${shardCount} shards, ${settings.copies} copies` });

@@ -94,7 +94,7 @@ export function regionChange(
  * Explains why the regions cannot hold what the changed settings promise. A region that others were
  * given up for may have less.
  */
-export function placesRefusal(draft: Draft, before: Settings): Refusal | undefined {
+export function placementRefusal(draft: Draft, before: Settings): Refusal | undefined {
   const { settings } = draft;
   const { home, survive, copies, givenUp } = settings;
   const isMoved =

@@ -8,7 +8,7 @@ import { freeFirstNamespace, recutFirstNamespace, settingsRefusal } from "./budg
 import type { ChangeSettings, CommandResult, RaiseVersion, StepLease } from "./command.js";
 import { noteEarlyNewcomers } from "./newcomers.js";
 import { conflict, done, type Refusal, refused } from "./outcome.js";
-import { placesRefusal, regionChange, timedForRegions } from "./region-settings.js";
+import { placementRefusal, regionChange, timedForRegions } from "./region-settings.js";
 
 /** Applies all given settings, or none. */
 export function applyChangeSettings(draft: Draft, command: ChangeSettings): CommandResult {
@@ -37,7 +37,7 @@ export function applyChangeSettings(draft: Draft, command: ChangeSettings): Comm
   if (settings.home !== before.home || settings.survive !== before.survive) {
     recutFirstNamespace(draft, before);
   }
-  const misplaced = settings.home === "" ? undefined : placesRefusal(draft, before);
+  const misplaced = settings.home === "" ? undefined : placementRefusal(draft, before);
   if (misplaced !== undefined) return refused(draft, misplaced.code, misplaced.message);
   const changes = [
     leaseMs === undefined ? [] : [`lease ${before.leaseGoalMs ?? before.leaseMs} → ${leaseMs} ms`],

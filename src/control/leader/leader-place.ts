@@ -24,7 +24,7 @@ type Reach = readonly [shards: number, homeNodes: number, isHome: number];
 type Better = { readonly node: NodeId; readonly since: Instant; rounds: number };
 
 /** The search for a better leader during one leadership. */
-export class LeaderPlace {
+export class LeaderChoice {
   #better: Better | undefined;
   #triedAt: Instant = longAgo;
 

@@ -21,7 +21,7 @@ import { FollowerPlan } from "./follower-plan.js";
 import { planEndOfGivingUp } from "./given-up.js";
 import { HandOvers } from "./hand-over.js";
 import { Hearing } from "./hearing.js";
-import { LeaderPlace, type Voters } from "./leader-place.js";
+import { LeaderChoice, type Voters } from "./leader-place.js";
 import { LeftOutRegions } from "./left-out.js";
 import { Leveling } from "./leveling.js";
 import { MoveSchedule } from "./move-schedule.js";
@@ -58,7 +58,7 @@ export class Leadership {
   readonly #promotions: Promotions;
   readonly #handOvers = new HandOvers();
   readonly #hearing: Hearing;
-  readonly #place = new LeaderPlace();
+  readonly #leaderChoice = new LeaderChoice();
   readonly #nodes = new NodeStates();
   readonly #absences: Absences;
   readonly #copies = new CopyRepair();
@@ -225,9 +225,9 @@ export class Leadership {
     const areAwaited = heirlessShards(cluster, book).some(({ epoch, inSync }) => {
       return epoch > 0 && inSync.some((member) => roster.mayReturn(member));
     });
-    if (!areAwaited && !this.#place.isAbroad(cluster, this.#voters)) return [];
+    if (!areAwaited && !this.#leaderChoice.isAbroad(cluster, this.#voters)) return [];
     if (!this.#hearing.isOver(cluster)) return [];
-    this.#successor = this.#place.next(cluster, this.#hearing, this.#voters);
+    this.#successor = this.#leaderChoice.next(cluster, this.#hearing, this.#voters);
     const areAllAsked = areAwaited && cluster.state.settings.onNoReplica === "cold";
     const isAsked = ({ live, returned, record }: RosterEntry): boolean =>
       (live || returned) && (areAllAsked || this.#voters.ids.includes(record.id));

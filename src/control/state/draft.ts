@@ -96,7 +96,7 @@ export class Draft {
     return this.#state.losses;
   }
 
-  found(foundation: Foundation): void {
+  foundCluster(foundation: Foundation): void {
     this.#change(foundation);
     this.#mapChanged = true;
   }

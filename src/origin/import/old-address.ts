@@ -92,13 +92,13 @@ export function oldDial(old: OldAddress, database: number): Dial {
 async function socketTo(address: string, { tls, address: first }: OldAddress): Promise<Socket> {
   const hostOf = (one: string) => one.slice(0, one.lastIndexOf(":")).replace(/^\[|\]$/g, "");
   const host = hostOf(address);
-  const place = { host, port: Number(address.slice(address.lastIndexOf(":") + 1)) };
+  const endpoint = { host, port: Number(address.slice(address.lastIndexOf(":") + 1)) };
   // The nodes of a cluster often name each other by addresses that no certificate has.
   const servername = [host, hostOf(first)].find((name) => isIP(name) === 0);
   const socket =
     tls === undefined
-      ? connect(place)
-      : connectSecurely({ ...place, ...tls, ...(servername && { servername }) });
+      ? connect(endpoint)
+      : connectSecurely({ ...endpoint, ...tls, ...(servername && { servername }) });
   try {
     const signal = AbortSignal.timeout(connectMsMax);
     await once(socket, tls === undefined ? "connect" : "secureConnect", { signal });

@@ -115,8 +115,8 @@ export class RedisServer {
     const node = cursor % nodes;
     const connection = await this.#connection(primaries[node] ?? this.#address, 2);
     const reply = await connection.call("SCAN", Math.floor(cursor / nodes), ...options);
-    const [position, keys] = listOf(reply);
-    const next = Number(textOf(position)) * nodes;
+    const [nodeCursor, keys] = listOf(reply);
+    const next = Number(textOf(nodeCursor)) * nodes;
     if (!Number.isSafeInteger(next)) throw new ServerError("ERR the cursors of SCAN are too large");
     const following = next > 0 ? next + node : (node + 1) % primaries.length;
     return { cursor: following, keys: listOf(keys).map(bytesOf) };

@@ -1,5 +1,5 @@
-// One gRPC channel for each node, and the sockets of its sessions. The client itself decides when
-// to reconnect. grpc-js would retry twice a second for ever, and all clients would return to a
+// One gRPC channel for each node, and the sockets of its request streams. The client itself decides
+// when to reconnect. grpc-js would retry twice a second for ever, and all clients would return to a
 // restarted node at the same time.
 
 import { setMaxListeners } from "node:events";
@@ -87,7 +87,7 @@ export type ChannelPoolParts = {
   /** Creates a channel that never reconnects by itself. Its connections end with the signal. */
   readonly make: (address: string, signal: AbortSignal) => Client;
   /**
-   * What a session's socket shows to the node; undefined = sessions are gRPC calls.
+   * What a stream's socket shows to the node; undefined = streams are gRPC calls.
    * @throws {Error} when the application's token cannot be had
    */
   readonly socket?: ((address: string) => Pick<DialOptions, "tls" | "authorization">) | undefined;
@@ -121,7 +121,7 @@ export class ChannelPool {
   /** Running calls, which closing a channel does not end. */
   readonly #calls = new Set<Cancellable>();
   readonly #ending = new AbortController();
-  /** Addresses that have accepted a session on a socket. */
+  /** Addresses that have accepted a request stream on a socket. */
   readonly #direct = new Set<string>();
   #closed = false;
 
@@ -148,11 +148,11 @@ export class ChannelPool {
   }
 
   /**
-   * Opens a Session stream, on a socket if the node takes it. Whatever keeps a socket from being
+   * Opens a request stream, on a socket if the node takes it. Whatever keeps a socket from being
    * made, the channel meets too: it names the cause, and paces further attempts.
    * @throws {CacheError} SHUTTING_DOWN when the pool is closed
    */
-  session(address: string): FrameStream {
+  requestStream(address: string): FrameStream {
     const { path } = cacheServiceDefinition.session;
     const { socket, health, now } = this.#parts;
     const call = (): FrameStream => openCall(this.channel(address), path);

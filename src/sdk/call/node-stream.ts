@@ -1,4 +1,4 @@
-// The Session stream to one node. It collects all operations of one event-loop turn into one frame,
+// The request stream to one node. It collects all operations of one event-loop turn into one frame,
 // and hands every answer to its attempt. A broken stream fails its attempts; the next attempt opens
 // a new one. Hot path: bench:sdk.
 
@@ -26,7 +26,7 @@ import type { Turn } from "./turn.js";
 import { WaitingCallers } from "./waiting-callers.js";
 
 export type NodeStreamParts = {
-  readonly pool: Pick<ChannelPool, "session">;
+  readonly pool: Pick<ChannelPool, "requestStream">;
   readonly health: NodeHealth;
   readonly turn: Turn;
   /** Milliseconds in which the node must show that it is alive. */
@@ -354,7 +354,7 @@ export class NodeStream {
 
   /** @throws {CacheError} SHUTTING_DOWN when the client is closed */
   #connect(): FrameStream {
-    const stream = this.#parts.pool.session(this.#address);
+    const stream = this.#parts.pool.requestStream(this.#address);
     this.#stream = stream;
     // The next frame is the first of the stream.
     if (this.#parts.takesHints) this.#frame.uint(0x10, 1);

@@ -1,4 +1,4 @@
-// The Session streams of one client: one for each node, another for its large values, and the timer
+// The request streams of one client: one for each node, another for its large values, and the timer
 // that checks for overdue attempts.
 
 import { cache } from "../../gen/messages.js";

@@ -173,7 +173,7 @@ function scanHandler(
       const what = { namespace, cursor, prefix, pattern, headBytes: 0 };
       backend.keys.scan({ ...what, count: count || scanKeys }, deadline, (answer) => {
         if (answer instanceof CacheError) reply.fail(answer);
-        else reply.ok({ keys: answer.found.map(({ key }) => key), cursor: answer.cursor });
+        else reply.ok({ keys: answer.entries.map(({ key }) => key), cursor: answer.cursor });
       });
     },
   );

@@ -77,8 +77,8 @@ export class OriginStreams {
         this.#context,
         ({ namespace, sample }, deadline, reply) => {
           inRange("sample", sample, 1, limits.inspectedItemsMax);
-          const place = { namespace: namespaceName(namespace), deadline };
-          workers.ask({ kind: "inspect", sample }, place, (end) => {
+          const target = { namespace: namespaceName(namespace), deadline };
+          workers.ask({ kind: "inspect", sample }, target, (end) => {
             if (end.kind === "inspection") reply.ok({ ...end, wrongKeys: [...end.wrongKeys] });
             else reply.fail(end.kind === "failed" ? end.error : malformed());
           });

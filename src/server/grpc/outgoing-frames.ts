@@ -1,4 +1,4 @@
-// The outgoing answers of one Session stream. While one frame is being sent, the next one fills. So
+// The outgoing answers of one request stream. While one frame is being sent, the next one fills. So
 // a busy stream sends few large frames, and an idle one sends at once.
 
 import { limits } from "../../model/limits.js";

@@ -25,8 +25,8 @@ import { callerOf, guarded, provenNode } from "./guarded.js";
 import { addReflection, HealthService } from "./introspection.js";
 import { traceHandler } from "./invalidate-translation.js";
 import { type OriginBackend, OriginStreams } from "./origin-streams.js";
-import type { SessionBackend } from "./session-stream.js";
-import { Sessions } from "./sessions.js";
+import type { RequestStreamBackend } from "./session-stream.js";
+import { RequestStreams } from "./sessions.js";
 import { SharedPort } from "./shared-port.js";
 import { invalidationServiceWithFrames, SubscribeStreams } from "./subscribe-streams.js";
 import { type TopologyBackend, topologyHandlers } from "./topology-handlers.js";
@@ -35,7 +35,7 @@ import { type CallContext, tolerant } from "./unary.js";
 
 export type GrpcServerOptions = {
   readonly context: CallContext;
-  readonly cache: CacheBackend & Pick<SessionBackend, "connect">;
+  readonly cache: CacheBackend & Pick<RequestStreamBackend, "connect">;
   readonly topology: TopologyBackend;
   readonly admin: NodeBackend;
   readonly origins: OriginBackend;
@@ -86,7 +86,7 @@ export class GrpcServer {
   /** The services that are also served over plain HTTP. */
   readonly overHttp: readonly ApiService[];
   readonly #server: Server;
-  readonly #sessions: Sessions;
+  readonly #requestStreams: RequestStreams;
   readonly #subscribers: SubscribeStreams;
   readonly #frames: FrameDoor;
   readonly #port: SharedPort;
@@ -98,8 +98,8 @@ export class GrpcServer {
     const through = (door: string) => {
       return new MeteredCache(options.cache.cache, meter.door(door), context.clock);
     };
-    const session = { ...options.cache, cache: through("session") };
-    this.#sessions = new Sessions(context, { ...session, self: options.topology.self });
+    const backend = { ...options.cache, cache: through("session") };
+    this.#requestStreams = new RequestStreams(context, { ...backend, self: options.topology.self });
     this.#subscribers = new SubscribeStreams(context, options.cache.invalidations.subscriptions);
     this.#origins = new OriginStreams(context, options.origins);
     this.#imports = new ImportStreams(context, options.imports);
@@ -111,12 +111,13 @@ export class GrpcServer {
       context.clock,
     );
     const single = { ...options.cache, cache: through("grpc"), invalidations };
-    const serveSession: StreamHandler = (stream, caller) => this.#sessions.accept(stream, caller);
+    const serveRequests: StreamHandler = (stream, caller) =>
+      this.#requestStreams.accept(stream, caller);
     const servePeer: StreamHandler = (stream, caller) =>
       transport.accept(stream, provenNode(caller));
     server.addService(tolerant({ ...cacheServiceDefinition, session: sessionMethod }), {
       ...cacheHandlers(context, single),
-      session: (call: StreamCall) => serveSession(acceptCall(call), callerOf(call)),
+      session: (call: StreamCall) => serveRequests(acceptCall(call), callerOf(call)),
     });
     server.addService(
       tolerant(topologyServiceWithFrames),
@@ -146,7 +147,7 @@ export class GrpcServer {
     this.health = new HealthService(server);
     addReflection(server);
     const handlers = new Map([
-      [sessionMethod.path, serveSession],
+      [sessionMethod.path, serveRequests],
       [exchangeMethod.path, servePeer],
     ]);
     const { guard } = context;
@@ -171,7 +172,7 @@ export class GrpcServer {
   /** Stops the server. Open calls may finish for a moment, then they are cancelled. */
   close(): Promise<void> {
     this.#port.close();
-    this.#sessions.finish();
+    this.#requestStreams.finish();
     this.#subscribers.finish();
     this.#origins.finish();
     this.#imports.finish();

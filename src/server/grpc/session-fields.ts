@@ -1,4 +1,4 @@
-// Reads fields of a Session frame by hand: texts that repeat from one operation to the next, reads
+// Reads fields of a stream frame by hand: texts that repeat from one operation to the next, reads
 // that may get a lease, and writes without rare fields.
 
 import { ShortBytes } from "../../base/short-bytes.js";

@@ -1,4 +1,4 @@
-// One client's Session stream: reads batches of operations and answers each as soon as possible.
+// One client's request stream: reads batches of operations and answers each as soon as possible.
 // Local reads are answered while their frame is being read. All other operations take the same path
 // as unary calls. Hot path: bench:sdk.
 
@@ -44,7 +44,7 @@ import {
 } from "./session-fields.js";
 import { answerBy, type CallContext, reported } from "./unary.js";
 
-export type SessionBackend = {
+export type RequestStreamBackend = {
   readonly cache: ClientCache;
   /** Called once for each stream. */
   readonly connect: () => ClientConnection;
@@ -53,9 +53,9 @@ export type SessionBackend = {
   readonly map: () => ShardMap;
 };
 
-type SessionParts = {
+type RequestStreamParts = {
   readonly context: CallContext;
-  readonly backend: SessionBackend;
+  readonly backend: RequestStreamBackend;
   readonly share: TurnShare;
   readonly onClosed: () => void;
 };
@@ -74,11 +74,11 @@ const operationsPerLook = 8;
 const path = "/cache.v1.CacheService/Session";
 
 /** Serves one stream until the client ends it, or {@link finish} is called. */
-export class SessionStream implements ReadSink {
+export class RequestStream implements ReadSink {
   readonly #stream: FrameStream;
   readonly #context: CallContext;
   readonly #caller: Caller;
-  readonly #backend: SessionBackend;
+  readonly #backend: RequestStreamBackend;
   readonly #connection: ClientConnection;
   readonly #share: TurnShare;
   readonly #out: OutgoingFrames;
@@ -104,7 +104,7 @@ export class SessionStream implements ReadSink {
   #ending = false;
   #ended = false;
 
-  constructor(stream: FrameStream, caller: Caller, parts: SessionParts) {
+  constructor(stream: FrameStream, caller: Caller, parts: RequestStreamParts) {
     const { context, backend, share, onClosed } = parts;
     this.#share = share;
     this.#stream = stream;
@@ -309,8 +309,8 @@ export class SessionStream implements ReadSink {
     if (refusal !== undefined) throw refusal;
     // Without an identity, a set whose outcome is in doubt could not be repeated.
     const trace = this.#traceOf(this.#operation);
-    const isTold = trace !== undefined;
-    const isQuick = asked.kind === "set" && asked.identity !== undefined && !isTold;
+    const isTraced = trace !== undefined;
+    const isQuick = asked.kind === "set" && asked.identity !== undefined && !isTraced;
     const done = isQuick ? this.#backend.cache.setNow(asked, epoch) : undefined;
     if (done?.ok === true) {
       this.#answer(tag, done, epoch);

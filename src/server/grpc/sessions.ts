@@ -1,30 +1,30 @@
-// All Session streams of one node, whatever carries them.
+// All request streams of one node, whatever carries them.
 
 import type { FrameStream } from "../../stream/frame-stream.js";
 import type { Caller } from "../security/guard.js";
 import { TurnShare } from "../turn-share.js";
-import { type SessionBackend, SessionStream } from "./session-stream.js";
+import { RequestStream, type RequestStreamBackend } from "./session-stream.js";
 import type { CallContext } from "./unary.js";
 
-export class Sessions {
+export class RequestStreams {
   readonly #context: CallContext;
-  readonly #backend: SessionBackend;
-  readonly #streams = new Set<SessionStream>();
+  readonly #backend: RequestStreamBackend;
+  readonly #streams = new Set<RequestStream>();
   readonly #share = new TurnShare();
 
-  constructor(context: CallContext, backend: SessionBackend) {
+  constructor(context: CallContext, backend: RequestStreamBackend) {
     this.#context = context;
     this.#backend = backend;
   }
 
   accept(stream: FrameStream, caller: Caller): void {
-    const session: SessionStream = new SessionStream(stream, caller, {
+    const requests: RequestStream = new RequestStream(stream, caller, {
       context: this.#context,
       backend: this.#backend,
       share: this.#share,
-      onClosed: () => this.#streams.delete(session),
+      onClosed: () => this.#streams.delete(requests),
     });
-    this.#streams.add(session);
+    this.#streams.add(requests);
   }
 
   /** Lets every stream answer its running operations, then ends it. */

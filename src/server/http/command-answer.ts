@@ -1,4 +1,4 @@
-// Between a session of the Redis door and one HTTP request: the session takes it for a connection
+// Between a connection of the Redis door and one HTTP request: the connection takes it for a socket
 // on which a client sends the request's commands, and its replies become the body.
 
 import { EventEmitter } from "node:events";
@@ -75,7 +75,7 @@ export class CommandAnswer extends EventEmitter implements Wire {
     return !response.writableNeedDrain;
   }
 
-  /** The session has ended before all replies came. */
+  /** The connection has ended before all replies came. */
   end(done: () => void): void {
     const { form, response, count, before } = this.#options;
     if (!this.destroyed && form === "pipeline") {
@@ -93,7 +93,7 @@ export class CommandAnswer extends EventEmitter implements Wire {
     this.#close();
   }
 
-  /** The session hears of it later, as from a socket: it may be in the middle of something. */
+  /** The connection hears of it later, as from a socket: it may be in the middle of something. */
   #close(): void {
     this.destroyed = true;
     process.nextTick(() => this.emit("close"));

@@ -1,5 +1,5 @@
-// Commands of Redis over HTTP, as Upstash's REST API takes them. A session of the Redis door runs
-// them, so users, roles, limits and slots are the same at both doors.
+// Commands of Redis over HTTP, as Upstash's REST API takes them. A connection of the Redis door
+// runs them, so users, roles, limits and slots are the same at both doors.
 
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { setTimeout as delay } from "node:timers/promises";
@@ -152,7 +152,7 @@ export class CommandDoor {
     const { headers, socket } = request;
     const isRaw = isRawWanted(request, form);
     const { remoteAddress = "" } = socket;
-    let session: ReturnType<typeof redis.open>;
+    let connection: ReturnType<typeof redis.open>;
     const answer = new CommandAnswer({
       response,
       form,
@@ -161,22 +161,22 @@ export class CommandDoor {
       isBase64: headers["upstash-encoding"] === "base64",
       isRaw,
       headers: () => {
-        const isNearby = session !== undefined && redis.isReadNearby(session.namespace);
-        const past = isNearby ? Buffer.from(session?.past.token() ?? []) : Buffer.alloc(0);
+        const isNearby = connection !== undefined && redis.isReadNearby(connection.namespace);
+        const past = isNearby ? Buffer.from(connection?.past.token() ?? []) : Buffer.alloc(0);
         if (past.length === 0) return usual;
         return { ...usual, "upstash-sync-token": past.toString("base64url") };
       },
     });
     const bound = bounds.caller(remoteAddress, caller.name);
     const visitor = { caller, bound, isBrief: form !== "stream" };
-    session = redis.open(answer, `${socket.localAddress}:${socket.localPort}`, visitor);
-    if (session === undefined) {
+    connection = redis.open(answer, `${socket.localAddress}:${socket.localPort}`, visitor);
+    if (connection === undefined) {
       refuse(response, 503, "ERR max number of clients reached");
       return;
     }
     const seen = headers["upstash-sync-token"];
     if (typeof seen === "string" && seen !== "")
-      session.past.remember(Buffer.from(seen, "base64url"));
+      connection.past.remember(Buffer.from(seen, "base64url"));
     const all = form === "multi-exec" ? [["MULTI"], ...commands, ["EXEC"]] : commands;
     const selected = database === undefined ? all : [["SELECT", database], ...all];
     answer.emit("data", encodeCommands(selected));

@@ -13,7 +13,7 @@ export type JsonReply = {
   readonly json: string;
 };
 
-/** Reads whole replies from bytes that a session wrote. */
+/** Reads whole replies from bytes that a connection wrote. */
 export class JsonReplies {
   readonly #bytes: Buffer;
   readonly #isBase64: boolean;

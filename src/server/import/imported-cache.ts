@@ -97,14 +97,14 @@ export class ImportedCache implements ClientCache {
       const { reply } = answer;
       const isLoading = reply.kind === "get" && reply.status === "LOADING";
       if (!isLoading || clock.now() >= waitUntil || options.isWanted?.() === false) {
-        return respond({ ok: true, reply: this.#placed(request, reply) });
+        return respond({ ok: true, reply: this.#withShard(request, reply) });
       }
       await delay(loadPauseMs);
     }
   }
 
   /** The importer knows no shards. Its replies reveal no record of them. */
-  #placed(request: DataRequest, reply: DataReply): DataReply {
+  #withShard(request: DataRequest, reply: DataReply): DataReply {
     const map = this.#parts.map();
     const shard = shardOf(map, request);
     if (shard === undefined) return reply;
@@ -172,7 +172,7 @@ async function scanOld(request: KeyScanRequest, deadline: Instant, { gate, map }
     return isIncluded && (prefix.length === 0 || matchesGlob(globOf(prefix), key));
   });
   return {
-    found: wanted.map((key) => ({ key, head: emptyBytes })),
+    entries: wanted.map((key) => ({ key, head: emptyBytes })),
     cursor: answer.cursor === 0 ? 0 : cursorEnd + answer.cursor,
     isOfType: true,
   };

@@ -10,7 +10,7 @@ import type { Peers } from "./peers.js";
 export type ClusterViewOptions = {
   readonly self: NodeId;
   readonly map: () => ShardMap;
-  readonly peers: Pick<Peers, "addressOf" | "known">;
+  readonly peers: Pick<Peers, "addressOf" | "awaitAddresses">;
   /** Whether a primary serves the shard, as far as this node knows. */
   readonly isServed: (shard: ShardId) => boolean;
 };
@@ -74,7 +74,7 @@ export class ClusterView {
 
   /** The lines of CLUSTER NODES. @param home as in {@link slots} */
   async nodes(home?: Slot): Promise<Reply> {
-    await this.#options.peers.known();
+    await this.#options.peers.awaitAddresses();
     const map = this.#options.map();
     const shards = this.#shards(home);
     const lines: string[] = [];
@@ -114,7 +114,7 @@ export class ClusterView {
 
   /** All slots, by the nodes that have them. */
   async #parts(home: Slot | undefined): Promise<Part[]> {
-    await this.#options.peers.known();
+    await this.#options.peers.awaitAddresses();
     const parts = new Map<string, Part>();
     const shards = this.#shards(home);
     // Clients know one role for each node, and some fail when it has two.

@@ -11,25 +11,25 @@ export type Scored = readonly [member: string, score: number];
 
 export type End = "LEFT" | "RIGHT";
 
-/** So many elements from a place on. */
-export type Range = { readonly place: number; readonly count: number };
+/** So many elements from an index on. */
+export type Range = { readonly index: number; readonly count: number };
 
-/** Elements in an order. Places are from 0 on. */
+/** Elements in an order. Indexes are from 0 on. */
 export interface Elements<E> {
   readonly size: number;
-  /** If elements that have expired keep their places for a while: how many places there are. */
-  readonly places?: number;
-  /** The elements of up to `count` places. */
-  from(place: number, count: number): Iterable<E>;
+  /** If elements that have expired keep their indexes for a while: how many indexes there are. */
+  readonly length?: number;
+  /** The elements of up to `count` indexes. */
+  from(index: number, count: number): Iterable<E>;
 }
 
-export function placeCount({ size, places = size }: Elements<unknown>): number {
-  return places;
+export function lengthOf({ size, length = size }: Elements<unknown>): number {
+  return length;
 }
 
 /** A part of a scan: its elements, and where the next part begins. */
 export type ScanPart = {
-  readonly place: number;
+  readonly index: number;
   readonly count: number;
   /** 0 = nothing is left. */
   readonly next: number;
@@ -47,15 +47,15 @@ export interface Named<E> extends Elements<E> {
 }
 
 export interface List extends Elements<Uint8Array> {
-  at(place: number): Uint8Array | undefined;
+  at(index: number): Uint8Array | undefined;
   /** Adds elements at an end, one after the other. */
   push(end: End, added: readonly Uint8Array[]): void;
   /** Removes up to `count` elements from an end and returns them, the outermost first. */
   take(end: End, count: number): Uint8Array[];
-  set(place: number, value: Uint8Array): void;
-  /** Adds an element before a place. */
-  insert(place: number, value: Uint8Array): void;
-  remove(place: number, count: number): void;
+  set(index: number, value: Uint8Array): void;
+  /** Adds an element before an index. */
+  insert(index: number, value: Uint8Array): void;
+  remove(index: number, count: number): void;
 }
 
 export interface Hash extends Named<readonly [field: string, value: Uint8Array]> {
@@ -73,12 +73,12 @@ export interface Members extends Named<string> {
 export interface Scores extends Named<Scored> {
   get(member: string): number | undefined;
   set(member: string, score: number): unknown;
-  /** The place of a member that is there. */
+  /** The index of a member that is there. */
   rankOf(member: string): number;
   /** How many members have a lower score, or with `isOver` also those with this one. */
   below(score: number, isOver: boolean): number;
   /** The same by name, for members that all have one score. */
   belowName(name: string, isOver: boolean): number;
-  /** Removes so many members from a place on. */
-  remove(place: number, count: number): void;
+  /** Removes so many members from an index on. */
+  remove(index: number, count: number): void;
 }

@@ -140,9 +140,9 @@ export function decodeStream(value: Uint8Array): WholeTrees {
   return WholeTrees.read(new Reader(value.subarray(headBytes)));
 }
 
-/** The places from `start` to `end`, both included; negative ones count from the end. */
-export function placesOf(size: number, start: number, end: number): Range {
-  const place = start < 0 ? Math.max(0, size + start) : start;
+/** The indexes from `start` to `end`, both included; negative ones count from the end. */
+export function indexRange(size: number, start: number, end: number): Range {
+  const index = start < 0 ? Math.max(0, size + start) : start;
   const last = Math.min(end < 0 ? size + end : end, size - 1);
-  return { place, count: Math.max(0, last - place + 1) };
+  return { index, count: Math.max(0, last - index + 1) };
 }

@@ -6,7 +6,7 @@ import type { Items } from "./items.js";
 import { textOf, upper, type Words, wrongArity } from "./words.js";
 
 /** Where the keys are among the words. `last` counts from the end if it is negative. */
-export type KeyPlaces =
+export type KeyIndexes =
   | { readonly first: number; readonly last: number; readonly step: number }
   /**
    * The word at `count` says how many keys follow it. The result may go to one more, at `store`.
@@ -43,7 +43,7 @@ export type Described = {
   readonly group: CommandGroup;
   readonly summary: string;
   /** Absent = it names no keys. */
-  readonly keys?: KeyPlaces;
+  readonly keys?: KeyIndexes;
   /** Whether it may change items. */
   readonly writes?: boolean;
   /** For commands whose second word chooses what to do: those words in lower case, with arity. */
@@ -65,8 +65,8 @@ export type ItemCommand = Described & {
   readonly spread?: "list" | "sum" | "ok";
 };
 
-const oneKey: KeyPlaces = { first: 1, last: 1, step: 1 };
-export const everyKey: KeyPlaces = { first: 1, last: -1, step: 1 };
+const oneKey: KeyIndexes = { first: 1, last: 1, step: 1 };
+export const everyKey: KeyIndexes = { first: 1, last: -1, step: 1 };
 
 type Row = Pick<ItemCommand, "run"> & Partial<ItemCommand>;
 
@@ -96,31 +96,31 @@ export function helpOf(name: string, parts: NonNullable<Described["parts"]>): Re
   return lines.map((text) => ({ kind: "status", text }));
 }
 
-/** The places of the keys that a request names. */
-export function keyPlacesOf({ keys }: Described, words: Words): number[] {
+/** The indexes of the keys that a request names. */
+export function keyIndexesOf({ keys }: Described, words: Words): number[] {
   if (keys === undefined) return [];
-  const places: number[] = [];
+  const indexes: number[] = [];
   if ("half" in keys) {
     const head = words.findIndex((word) => upper(word) === keys.half);
     const count = head < 0 ? 0 : Math.floor((words.length - head - 1) / 2);
     return Array.from({ length: count }, (_, at) => head + 1 + at);
   }
   if ("count" in keys) {
-    if (keys.store !== undefined) places.push(keys.store);
+    if (keys.store !== undefined) indexes.push(keys.store);
     const count = Number(textOf(words[keys.count] ?? new Uint8Array(0)));
     const end = keys.count + 1 + (Number.isInteger(count) ? count : 0);
     // The command itself refuses a wrong number.
-    if (end > words.length) return places;
-    for (let at = keys.count + 1; at < end; at++) places.push(at);
-    return places;
+    if (end > words.length) return indexes;
+    for (let at = keys.count + 1; at < end; at++) indexes.push(at);
+    return indexes;
   }
   const last = keys.last < 0 ? words.length + keys.last : Math.min(keys.last, words.length - 1);
-  for (let at = keys.first; at <= last; at += keys.step) places.push(at);
-  return places;
+  for (let at = keys.first; at <= last; at += keys.step) indexes.push(at);
+  return indexes;
 }
 
 export function keysOf(command: Described, words: Words): Uint8Array[] {
-  return keyPlacesOf(command, words).flatMap((at) => words[at] ?? []);
+  return keyIndexesOf(command, words).flatMap((at) => words[at] ?? []);
 }
 
 function fits(arity: number, words: number): boolean {

@@ -28,7 +28,7 @@ import type { Caller } from "../../service/ongoing.js";
 import type { OwnPast } from "../../service/own-past.js";
 import type { ImportGate } from "../import/import-gate.js";
 import { relayStep } from "../import/relayed-steps.js";
-import { type ItemCommand, keyPlacesOf, keysOf } from "./command.js";
+import { type ItemCommand, keyIndexesOf, keysOf } from "./command.js";
 import type { Databases } from "./databases.js";
 import { itemCommand } from "./item-commands.js";
 import { readLong } from "./long-reads.js";
@@ -158,10 +158,10 @@ export class Data {
     words: Words,
     turn?: StepTurn,
   ): Promise<Reply> {
-    const places = keyPlacesOf(command, words);
+    const indexes = keyIndexesOf(command, words);
     const bySlot = new Map<Slot, number[]>();
     const slotOfKey = this.options.slots.slotsOf(client.namespace);
-    for (const at of places) {
+    for (const at of indexes) {
       const slot = slotOfKey(words[at] ?? emptyBytes);
       const existing = bySlot.get(slot);
       if (existing === undefined) bySlot.set(slot, [at]);
@@ -175,7 +175,7 @@ export class Data {
       if (client.kind === "cluster" || command.spread === undefined) return errorReply(crossSlot);
       return this.#spread(client, command, words, { how, groups: [...bySlot.values()] });
     }
-    const key = words[places[0] ?? -1] ?? emptyBytes;
+    const key = words[indexes[0] ?? -1] ?? emptyBytes;
     const isInParts = command.isLong === true && !this.#isRelayed(client);
     if (isInParts && this.options.clusterVersion() >= partsSince) {
       return readLong(words, (work) => this.step(client, key, { work, ...how }));
@@ -398,10 +398,10 @@ export class Data {
     }
     const items = new Map<number, Reply>();
     for (const [at, group] of groups.entries()) {
-      for (const [i, place] of group.entries()) {
+      for (const [i, index] of group.entries()) {
         // Each is a list of one item, behind its head.
         const bytes = replies[at]?.[i]?.subarray(listHead) ?? emptyBytes;
-        items.set(place, { kind: "encoded", bytes });
+        items.set(index, { kind: "encoded", bytes });
       }
     }
     return [...items].sort(([a], [b]) => a - b).map(([, item]) => item);

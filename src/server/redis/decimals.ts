@@ -3,12 +3,12 @@
 
 import { CommandError, textOf } from "./words.js";
 
-/** In units of 10^-places; "infinite" = more than Redis can count to. */
+/** In units of 10^-scale; "infinite" = more than Redis can count to. */
 export type Decimal = bigint | "infinite";
 
 /** Digits behind the point: those that are shown, and some to round by. */
 const shown = 17;
-const places = 40;
+const scale = 40;
 /** Redis' numbers end at this power of ten. */
 const powerMax = 4932;
 const lengthMax = 255;
@@ -22,9 +22,9 @@ export function decimalOf(word: Uint8Array | undefined, failure: string): Decima
   const digits = whole + fraction;
   if (digits === "") throw new CommandError(failure);
   const value = BigInt(digits);
-  const exponent = Number(power) - fraction.length + places;
+  const exponent = Number(power) - fraction.length + scale;
   if (value === 0n || exponent < -lengthMax) return 0n;
-  if (exponent > powerMax + places) return "infinite";
+  if (exponent > powerMax + scale) return "infinite";
   const scaled = exponent < 0 ? value / 10n ** BigInt(-exponent) : value * 10n ** BigInt(exponent);
   return sign === "-" ? -scaled : scaled;
 }
@@ -33,7 +33,7 @@ export function decimalOf(word: Uint8Array | undefined, failure: string): Decima
 export function sumText(a: Decimal, b: Decimal, failure: string): string {
   if (a === "infinite" || b === "infinite") throw new CommandError(failure);
   const sum = a + b;
-  const unit = 10n ** BigInt(places - shown);
+  const unit = 10n ** BigInt(scale - shown);
   const rounded = ((sum < 0n ? -sum : sum) + unit / 2n) / unit;
   const digits = String(rounded).padStart(shown + 1, "0");
   const fraction = digits.slice(-shown).replace(/0+$/, "");

@@ -41,7 +41,7 @@ import { type DoorQuestion, Peers, type PeersOptions } from "./peers.js";
 import { PubSub } from "./pubsub.js";
 import { QuickAnswers } from "./quick-answers.js";
 import { ScriptStore } from "./script-store.js";
-import { Session, type SharedParts } from "./session.js";
+import { Connection, type SharedParts } from "./session.js";
 import { liveSettings, Settings } from "./settings.js";
 import { Tracking } from "./tracking.js";
 import type { Visitor, Wire } from "./wire.js";
@@ -79,7 +79,7 @@ const otherFiles = 2048;
 export class RedisDoors {
   readonly #options: RedisDoorsOptions;
   readonly #services: Services;
-  readonly #clients = new Map<number, Session>();
+  readonly #clients = new Map<number, Connection>();
   readonly #clientsMax: number;
   readonly #servers: Server[] = [];
   readonly #open = new Set<Kind>();
@@ -138,7 +138,7 @@ export class RedisDoors {
       (server) => new Promise<void>((resolve) => server.close(() => resolve())),
     );
     const until = performance.now() + drainMs;
-    const heard = new Map<Session, number>();
+    const heard = new Map<Connection, number>();
     while (this.#clients.size > 0 && performance.now() < until) {
       for (const client of this.#clients.values()) {
         if (heard.get(client) === client.arrivals) client.end();
@@ -174,11 +174,11 @@ export class RedisDoors {
    * Serves a client of another door, which brings requests of this protocol and takes the replies.
    * Undefined = there are too many clients.
    */
-  open(wire: Wire, door: string, visitor: Visitor): Session | undefined {
+  open(wire: Wire, door: string, visitor: Visitor): Connection | undefined {
     if (this.#clients.size >= this.#clientsMax) return undefined;
     const id = ++this.#lastId;
     const options = { id, kind: "proxy", door, services: this.#services, visitor } as const;
-    return this.#keep(wire, new Session(wire, options, this.#shared));
+    return this.#keep(wire, new Connection(wire, options, this.#shared));
   }
 
   #accept(socket: Socket, kind: Kind, door: string): void {
@@ -191,17 +191,17 @@ export class RedisDoors {
     }
     const id = ++this.#lastId;
     const options = { id, kind, door, services: this.#services };
-    this.#keep(socket, new Session(socket, options, this.#shared));
+    this.#keep(socket, new Connection(socket, options, this.#shared));
   }
 
-  #keep(wire: Wire, session: Session): Session {
+  #keep(wire: Wire, connection: Connection): Connection {
     this.#connections.accepted++;
-    this.#clients.set(session.id, session);
+    this.#clients.set(connection.id, connection);
     wire.once("close", () => {
-      this.#clients.delete(session.id);
-      session.closed();
+      this.#clients.delete(connection.id);
+      connection.closed();
     });
-    return session;
+    return connection;
   }
 
   #createPeers(

@@ -8,8 +8,8 @@ import {
   type Elements,
   type Hash,
   type List,
+  lengthOf,
   type Members,
-  placeCount,
   type Range,
   type Scores,
 } from "./collection-access.js";
@@ -227,27 +227,27 @@ export class Items {
   }
 
   /**
-   * Which elements a command returns that wants so many from a place on: if it is read in parts,
+   * Which elements a command returns that wants so many from an index on: if it is read in parts,
    * those of this part. In reverse, the last ones come first.
    * @throws {CacheError} when they are too many for one step
    */
-  returned(place: number, count: number, isReverse = false): Range {
+  returned(index: number, count: number, isReverse = false): Range {
     const { window } = this;
     if (window === undefined) {
       this.work.spend(count, "read it in parts");
-      return { place, count };
+      return { index, count };
     }
     const from = Math.min(window.from, count);
     window.total = count;
     window.count = Math.min(count - from, partMax);
     const first = isReverse ? count - from - window.count : from;
-    return { place: place + first, count: window.count };
+    return { index: index + first, count: window.count };
   }
 
   /** All elements that the command returns, or this part of them. */
   all<E>(elements: Elements<E>): Iterable<E> {
-    const { place, count } = this.returned(0, placeCount(elements));
-    return elements.from(place, count);
+    const { index, count } = this.returned(0, lengthOf(elements));
+    return elements.from(index, count);
   }
 
   /** The trees of a collection in pages, or new ones; see paged/entry-tree.ts. */

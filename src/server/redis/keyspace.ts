@@ -91,7 +91,7 @@ export class Keyspace {
     });
     if (answer instanceof CacheError) return answer;
     const isAny = kind === undefined || answer.isOfType === true;
-    const entries = answer.found.filter(({ head }) => isAny || kindOf(head) === kind);
+    const entries = answer.entries.filter(({ head }) => isAny || kindOf(head) === kind);
     return { cursor: answer.cursor, keys: entries.map(({ key }) => key) };
   }
 

@@ -5,7 +5,7 @@
 import type { Sequence, ShardId } from "../../model/ids.js";
 
 /** A record in the log of a shard. */
-export type LogPlace = { readonly shard: ShardId; readonly sequence: Sequence };
+export type ShardRecord = { readonly shard: ShardId; readonly sequence: Sequence };
 
 /** The client's last records, and changes that wait. Beyond that, it hears of its own, too. */
 const recordsMax = 4096;
@@ -23,7 +23,7 @@ export class OwnChanges {
   }
 
   /** Call it before a write is sent, and the result with its record, if it has changed anything. */
-  begin(): (record: LogPlace | undefined) => void {
+  begin(): (record: ShardRecord | undefined) => void {
     const write = ++this.#last;
     this.#writes.add(write);
     return (record) => {
@@ -40,7 +40,7 @@ export class OwnChanges {
   }
 
   /** Calls `tell`, now or soon, unless the client has written the record. */
-  hear(record: LogPlace, tell: () => void): void {
+  hear(record: ShardRecord, tell: () => void): void {
     this.#waiting.push({ name: nameOf(record), write: this.#last, tell });
     this.#release();
   }
@@ -58,6 +58,6 @@ export class OwnChanges {
   }
 }
 
-function nameOf({ shard, sequence }: LogPlace): string {
+function nameOf({ shard, sequence }: ShardRecord): string {
   return `${shard} ${sequence}`;
 }

@@ -74,7 +74,7 @@ export type PeersOptions = {
 const answerMs = 1000;
 const roundMs = 1000;
 /** Milliseconds that a client waits for the address of a node. Many give up after a second. */
-const knownMs = 200;
+const addressWaitMs = 200;
 /**
  * Milliseconds for which a lost node counts as dead. After that, the cluster would have replaced
  * it: if it still leads shards, only this node cannot reach it.
@@ -147,9 +147,9 @@ export class Peers {
   }
 
   /** Resolves once all primaries' addresses are known, or some time has passed. */
-  async known(): Promise<void> {
+  async awaitAddresses(): Promise<void> {
     const unknown = this.#unknown();
-    if (unknown.length > 0) await this.#ask({ kind: "address" }, unknown, knownMs);
+    if (unknown.length > 0) await this.#ask({ kind: "address" }, unknown, addressWaitMs);
   }
 
   /** Tells all other nodes. Resolves with the number of receivers there. */

@@ -1,15 +1,15 @@
 // Elements chosen at random, in a time that grows with their number and not with the collection.
 
-import { type Elements, placeCount } from "./collection-access.js";
+import { type Elements, lengthOf } from "./collection-access.js";
 import { CommandError } from "./words.js";
 import type { Work } from "./work.js";
 
-/** Up to this size, reading a collection once costs less than finding several places in it. */
+/** Up to this size, reading a collection once costs less than finding several indexes in it. */
 const smallMax = 1000;
 /** Redis' own limit on a count, below which its reply would be longer than its numbers. */
 const countMin = -(2 ** 62);
 
-/** All places below `size` in random order, without a list of them. */
+/** All indexes below `size` in random order, without a list of them. */
 function* shuffled(size: number): Generator<number> {
   // As if those that were chosen changed places with the first ones. Most are where they were.
   const moved = new Map<number, number>();
@@ -34,11 +34,11 @@ export function someOf<E>(elements: Elements<E>, count: number, work: Work): E[]
   const wanted = count < 0 && elements.size > 0 ? -count : Math.min(Math.abs(count), elements.size);
   if (wanted === 0) return [];
   work.spend(wanted, instead);
-  const places = placeCount(elements);
-  const all = wanted > 1 && places <= smallMax ? [...elements.from(0, places)] : undefined;
+  const length = lengthOf(elements);
+  const all = wanted > 1 && length <= smallMax ? [...elements.from(0, length)] : undefined;
   const chosen: E[] = [];
-  for (const place of (count < 0 ? repeating : shuffled)(all?.length ?? places)) {
-    const [element] = all === undefined ? elements.from(place, 1) : [all[place]];
+  for (const index of (count < 0 ? repeating : shuffled)(all?.length ?? length)) {
+    const [element] = all === undefined ? elements.from(index, 1) : [all[index]];
     if (element === undefined) work.spend(1, instead);
     else if (chosen.push(element) === wanted) break;
   }

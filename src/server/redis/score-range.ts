@@ -1,7 +1,7 @@
 // Parts of a sorted set: by rank, by score or by name, in both directions.
 
 import type { Range, Scored, Scores } from "./collection-access.js";
-import { placesOf } from "./collections.js";
+import { indexRange } from "./collections.js";
 import { CommandError, integerOf, textOf } from "./words.js";
 
 /** The part that a client wants. Without `limit`, all of it. */
@@ -73,24 +73,24 @@ export function partOf({ by, isReverse, from, to, limit }: RangeWish): (scores: 
   if (by === "rank") {
     const [start, end] = [integerOf(from), integerOf(to)];
     return ({ size }) => {
-      const { place, count } = placesOf(size, start, end);
-      return { place: isReverse ? size - place - count : place, count };
+      const { index, count } = indexRange(size, start, end);
+      return { index: isReverse ? size - index - count : index, count };
     };
   }
   const borders = isReverse ? bordersOf(by, to, from) : bordersOf(by, from, to);
   return (scores) => {
     const [first, last] = borders(scores);
     const length = Math.max(0, last - first);
-    if (limit === undefined) return { place: first, count: length };
+    if (limit === undefined) return { index: first, count: length };
     const { offset, count: most } = limit;
     const rest = offset < 0 ? 0 : Math.max(0, length - offset);
     const count = most < 0 ? rest : Math.min(rest, most);
-    return { place: isReverse ? last - offset - count : first + offset, count };
+    return { index: isReverse ? last - offset - count : first + offset, count };
   };
 }
 
 /** The members in a range, in the direction that the client wants. */
-export function membersOf(scores: Scores, { place, count }: Range, isReverse: boolean): Scored[] {
-  const members = [...scores.from(place, count)];
+export function membersOf(scores: Scores, { index, count }: Range, isReverse: boolean): Scored[] {
+  const members = [...scores.from(index, count)];
   return isReverse ? members.reverse() : members;
 }

@@ -43,7 +43,7 @@ import { CommandError, type Words } from "./words.js";
 import { WrittenShards } from "./written-shards.js";
 
 /** The parts of one client. */
-export type SessionOptions = {
+export type ConnectionOptions = {
   readonly id: number;
   readonly kind: "cluster" | "proxy";
   readonly door: string;
@@ -59,7 +59,7 @@ export type SharedParts = {
   readonly guard: DoorGuard;
   readonly bounds: ClientBounds;
   readonly index: CommandIndex<Command>;
-  /** Shared by all sessions, since only one of them writes at a time. */
+  /** Shared by all connections, since only one of them writes at a time. */
   readonly writer: ReplyWriter;
   readonly traffic: { bytesIn: number; bytesOut: number };
   readonly share: TurnShare;
@@ -78,7 +78,7 @@ const overtakenMax = 256;
 /** Requests between two looks at the clock. */
 const requestsPerLook = 8;
 
-export class Session implements Client, Holder {
+export class Connection implements Client, Holder {
   readonly id: number;
   readonly kind: "cluster" | "proxy";
   readonly address: string;
@@ -143,7 +143,7 @@ export class Session implements Client, Holder {
   /** The bytes that arrived while reading was stopped. */
   readonly #late: Uint8Array[] = [];
 
-  constructor(socket: Wire, options: SessionOptions, shared: SharedParts) {
+  constructor(socket: Wire, options: ConnectionOptions, shared: SharedParts) {
     const { id, kind, door, services, visitor } = options;
     const { guard, bounds } = shared;
     this.#options = shared;

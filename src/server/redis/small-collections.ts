@@ -14,14 +14,14 @@ import type {
 
 /** They are returned at once, whatever a client asks for. */
 function whole({ size }: Elements<unknown>): ScanPart {
-  return { place: 0, count: size, next: 0 };
+  return { index: 0, count: size, next: 0 };
 }
 
-function* some<E>(all: Iterable<E>, place: number, count: number): Generator<E> {
+function* some<E>(all: Iterable<E>, index: number, count: number): Generator<E> {
   let at = 0;
   for (const one of all) {
-    if (at >= place + count) return;
-    if (at++ >= place) yield one;
+    if (at >= index + count) return;
+    if (at++ >= index) yield one;
   }
 }
 
@@ -31,8 +31,8 @@ export class SmallHash extends Map<string, Uint8Array> implements Hash {
     this.set(field, value);
   }
 
-  from(place: number, count: number): Iterable<readonly [string, Uint8Array]> {
-    return some(this, place, count);
+  from(index: number, count: number): Iterable<readonly [string, Uint8Array]> {
+    return some(this, index, count);
   }
 
   part(): ScanPart {
@@ -42,8 +42,8 @@ export class SmallHash extends Map<string, Uint8Array> implements Hash {
 
 /** Members in the order in which they were added. */
 export class SmallMembers extends Set<string> implements Members {
-  from(place: number, count: number): Iterable<string> {
-    return some(this, place, count);
+  from(index: number, count: number): Iterable<string> {
+    return some(this, index, count);
   }
 
   part(): ScanPart {
@@ -62,12 +62,12 @@ export class SmallList implements List {
     return this.elements.length;
   }
 
-  from(place: number, count: number): Iterable<Uint8Array> {
-    return this.elements.slice(place, place + count);
+  from(index: number, count: number): Iterable<Uint8Array> {
+    return this.elements.slice(index, index + count);
   }
 
-  at(place: number): Uint8Array | undefined {
-    return this.elements[place];
+  at(index: number): Uint8Array | undefined {
+    return this.elements[index];
   }
 
   push(end: End, added: readonly Uint8Array[]): void {
@@ -80,16 +80,16 @@ export class SmallList implements List {
     return this.elements.splice(Math.max(0, this.size - count)).reverse();
   }
 
-  set(place: number, value: Uint8Array): void {
-    this.elements[place] = value;
+  set(index: number, value: Uint8Array): void {
+    this.elements[index] = value;
   }
 
-  insert(place: number, value: Uint8Array): void {
-    this.elements.splice(place, 0, value);
+  insert(index: number, value: Uint8Array): void {
+    this.elements.splice(index, 0, value);
   }
 
-  remove(place: number, count: number): void {
-    this.elements.splice(place, count);
+  remove(index: number, count: number): void {
+    this.elements.splice(index, count);
   }
 }
 
@@ -118,8 +118,8 @@ export class SmallScores extends Map<string, number> implements Scores {
     return super.delete(member);
   }
 
-  from(place: number, count: number): Iterable<Scored> {
-    return this.#inOrder().slice(place, place + count);
+  from(index: number, count: number): Iterable<Scored> {
+    return this.#inOrder().slice(index, index + count);
   }
 
   rankOf(member: string): number {
@@ -134,8 +134,8 @@ export class SmallScores extends Map<string, number> implements Scores {
     return this.#before(([one]) => one < name || (isOver && one === name));
   }
 
-  remove(place: number, count: number): void {
-    for (const [member] of this.#inOrder().slice(place, place + count)) this.delete(member);
+  remove(index: number, count: number): void {
+    for (const [member] of this.#inOrder().slice(index, index + count)) this.delete(member);
   }
 
   part(): ScanPart {

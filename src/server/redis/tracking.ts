@@ -8,7 +8,7 @@ import type { SentNews } from "../../service/invalidation/news-since.js";
 import type { OneSlots } from "../../service/one-slots.js";
 import type { ChangeFeed, ChangeFeedOptions } from "./change-feed.js";
 import type { SeenKey } from "./items.js";
-import type { LogPlace, OwnChanges } from "./own-changes.js";
+import type { OwnChanges, ShardRecord } from "./own-changes.js";
 import { bytesOf, textOf } from "./words.js";
 
 export type TrackingMode = "default" | "optin" | "optout" | "bcast";
@@ -46,7 +46,7 @@ type Reading = {
 /** The answer to a step of a client that keeps values. */
 export type StepNews = {
   /** The record of the step, or the last one that it reveals. */
-  readonly record: LogPlace;
+  readonly record: ShardRecord;
   readonly isChanged: boolean;
   readonly seen: readonly SeenKey[];
 };
@@ -150,13 +150,13 @@ export class Tracking {
     namespace: string,
     read: readonly Uint8Array[],
   ): (answer?: StepNews) => void {
-    const names = read.map((key) => placeName(namespace, textOf(key)));
+    const names = read.map((key) => trackedName(namespace, textOf(key)));
     if (tracker.mode !== "bcast") for (const name of names) this.#note(tracker, name);
     const ended = knowsOwnChanges(tracker) ? tracker.own.begin() : undefined;
     return (answer) => {
       const keeps = new Set(names);
       for (const one of answer?.seen ?? []) {
-        const name = placeName(namespace, textOf(one.key));
+        const name = trackedName(namespace, textOf(one.key));
         const isRead = one.isRead && keeps.delete(name);
         if (isRead) this.#keep(tracker, name, one, answer?.record);
         // Followers of beginnings hear of changes, but not of expiry. A client that is not told of
@@ -187,7 +187,7 @@ export class Tracking {
         );
       }
       for (const key of keys) {
-        const name = placeName(namespace, textOf(key));
+        const name = trackedName(namespace, textOf(key));
         if (this.#readers.get(name)?.get(tracker)?.version === undefined) continue;
         this.#leave(tracker, name);
         if (tracker.mode !== "bcast") tracker.forget([key]);
@@ -196,13 +196,13 @@ export class Tracking {
   }
 
   /** The client has read a key. */
-  #keep(tracker: Tracker, name: string, seen: SeenKey, record: LogPlace | undefined): void {
+  #keep(tracker: Tracker, name: string, seen: SeenKey, record: ShardRecord | undefined): void {
     const reading = this.#readers.get(name)?.get(tracker);
     const version = (seen.isNew ? (record?.sequence ?? 0) : seen.version) as Sequence;
     const isKnown =
       tracker.mode === "bcast" || (reading?.changedAt ?? Number.POSITIVE_INFINITY) <= version;
     // Later changes of this key would not be heard, or one was heard already.
-    const slot = this.#slots.slotsOf(placeOf(name).namespace)(seen.key);
+    const slot = this.#slots.slotsOf(itemNameOf(name).namespace)(seen.key);
     if (!isKnown || !this.#feed.covers(slot)) {
       this.#leave(tracker, name);
       tracker.forget([seen.key]);
@@ -248,7 +248,7 @@ export class Tracking {
         const key = this.#slots.shown(event.namespace, event.key);
         const name = textOf(key);
         changed.push({ name, key, namespace: event.namespace, record: { shard, sequence } });
-        this.#forget(placeName(event.namespace, name), changed.at(-1)?.record);
+        this.#forget(trackedName(event.namespace, name), changed.at(-1)?.record);
       } else if (event.kind === "namespace") this.#forgetAll(event.namespace);
       else if (event.kind === "lost") this.#forgetShard(shard);
       // Nobody here knows which keys have the tag.
@@ -263,7 +263,7 @@ export class Tracking {
    * Tells its readers to forget a key, if they have it as it was before a change.
    * @param change the record of the change; absent = the key must be forgotten in any case
    */
-  #forget(name: string, change?: LogPlace): void {
+  #forget(name: string, change?: ShardRecord): void {
     for (const tracker of [...(this.#readers.get(name)?.keys() ?? [])]) {
       const tell = (): void => this.#tellReader(tracker, name, change?.sequence);
       if (change !== undefined && tracker.isNoLoop) tracker.own.hear(change, tell);
@@ -282,7 +282,7 @@ export class Tracking {
     this.#leave(tracker, name);
     // Those that follow beginnings of keys hear of changes in another way.
     if (tracker.mode === "bcast" && changedAt !== Number.POSITIVE_INFINITY) return;
-    tracker.forget([bytesOf(placeOf(name).key)]);
+    tracker.forget([bytesOf(itemNameOf(name).key)]);
   }
 
   /** Tells everybody to forget everything, as Redis does after FLUSHDB. */
@@ -301,7 +301,7 @@ export class Tracking {
   #forgetShard(shard: ShardId, only?: string): void {
     const { shards, slotTable } = this.#map();
     for (const name of [...this.#readers.keys()]) {
-      const { namespace, key } = placeOf(name);
+      const { namespace, key } = itemNameOf(name);
       if (only !== undefined && namespace !== only) continue;
       const slot = this.#slots.slotsOf(namespace)(bytesOf(key));
       if (shards[slotTable[slot] ?? -1]?.id === shard) this.#forget(name);
@@ -347,7 +347,7 @@ type ChangedKey = {
   readonly name: string;
   readonly key: Uint8Array;
   readonly namespace: string;
-  readonly record: LogPlace;
+  readonly record: ShardRecord;
 };
 
 /** @param namespace where something has changed; undefined = anywhere */
@@ -394,11 +394,11 @@ export function knowsOwnChanges({ isNoLoop, mode }: Tracker): boolean {
   return isNoLoop || mode === "bcast";
 }
 
-function placeName(namespace: string, key: string): string {
+function trackedName(namespace: string, key: string): string {
   return `${namespace}\0${key}`;
 }
 
-function placeOf(name: string): ItemName {
+function itemNameOf(name: string): ItemName {
   const end = name.indexOf("\0");
   return { namespace: name.slice(0, end), key: name.slice(end + 1) };
 }

@@ -104,11 +104,11 @@ async function withLastIds(
   client: DataClient,
   { command, words }: { readonly command: ItemCommand; readonly words: Words },
 ): Promise<Words | ErrorReply> {
-  const places = command.name === "xread" ? lastIdsIn(words) : new Map<number, number>();
+  const indexes = command.name === "xread" ? lastIdsIn(words) : new Map<number, number>();
   const last = itemCommand("xrevrange");
-  if (places.size === 0 || last === undefined) return words;
+  if (indexes.size === 0 || last === undefined) return words;
   const fixed = [...words];
-  for (const [key, from] of places) {
+  for (const [key, from] of indexes) {
     const asked = [last.name, words[key] ?? emptyBytes, "+", "-", "COUNT", "1"];
     const question = asked.map((word) => (typeof word === "string" ? bytesOf(word) : word));
     const answer = await data.run(client, last, question);

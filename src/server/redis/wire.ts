@@ -1,4 +1,4 @@
-// What a session needs of its connection: a socket, or whatever another door puts in its place.
+// What a connection runs on: a socket, or whatever another door puts in its place.
 
 import type { ClientBound } from "../client-bounds.js";
 import type { Caller, DoorGuard } from "../security/guard.js";

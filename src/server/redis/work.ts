@@ -2,7 +2,7 @@
 // they read or change beyond those that the request names.
 
 import { CacheError } from "../../model/cache-error.js";
-import { type Elements, placeCount } from "./collection-access.js";
+import { type Elements, lengthOf } from "./collection-access.js";
 
 /** Elements that each command has for free: many small commands cost what their requests cost. */
 const freeElements = 128;
@@ -40,8 +40,8 @@ export class Work {
 
   /** All elements of a collection; see {@link spend}. */
   all<E>(elements: Elements<E>, instead?: string): Iterable<E> {
-    this.spend(placeCount(elements), instead);
-    return elements.from(0, placeCount(elements));
+    this.spend(lengthOf(elements), instead);
+    return elements.from(0, lengthOf(elements));
   }
 
   /** Counts elements one by one, for commands that may stop early; see {@link spend}. */

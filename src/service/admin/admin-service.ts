@@ -56,7 +56,7 @@ type SetRequest = {
 /** `known` = the answer, whoever leads; `refused` = the answer, if the state is the newest. */
 type PlannedSet =
   | { readonly kind: "change"; readonly command: SetNamespace }
-  | { readonly kind: "known"; readonly changed: Changed }
+  | { readonly kind: "answered"; readonly changed: Changed }
   | { readonly kind: "refused"; readonly error: CacheError };
 
 /** The cluster's state, as far as one node can find out. */
@@ -235,7 +235,7 @@ export class AdminService {
     this.read(options.deadline, (state, asOf) => {
       const planned = this.#planOf(request, options.requestId, state);
       if (planned.kind === "change") this.#setUnlessUsed(planned.command, options, respond);
-      else if (planned.kind === "known") respond(planned.changed);
+      else if (planned.kind === "answered") respond(planned.changed);
       else respond({ ok: false, error: refusalAsOf(planned.error, asOf) });
     });
   }
@@ -266,7 +266,7 @@ export class AdminService {
   /** What a request to set fields of a namespace means in this state. */
   #planOf(request: SetRequest, requestId: string, state: ControlState): PlannedSet {
     const changed = rememberedOf(state, requestId);
-    if (changed !== undefined) return { kind: "known", changed };
+    if (changed !== undefined) return { kind: "answered", changed };
     const { name } = request;
     const present = state.namespaces.get(name);
     if (present === undefined) {
@@ -274,7 +274,7 @@ export class AdminService {
       return { kind: "refused", error };
     }
     const parsed = this.#configOf(request.config, present.config);
-    if (!parsed.ok) return { kind: "known", changed: parsed };
+    if (!parsed.ok) return { kind: "answered", changed: parsed };
     // Fields that are not named keep the values read here, so the change must apply to exactly this
     // version.
     const expectVersion = present.version;

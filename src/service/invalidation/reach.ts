@@ -97,7 +97,7 @@ class Observation {
     this.#began = node.clock.now();
     this.#end = end;
     this.#isEverywhere = question.region === undefined && mayReadOld(node, question.namespace);
-    this.#shards = placesOf(node, question, this.#isEverywhere);
+    this.#shards = observedShardsOf(node, question, this.#isEverywhere);
   }
 
   /** Also waits for near caches. Calls `news` whenever one confirms. */
@@ -169,7 +169,7 @@ function mayReadOld({ state }: DataNode, namespace = ""): boolean {
   return isLax || state.settings.home !== "";
 }
 
-function placesOf(
+function observedShardsOf(
   node: DataNode,
   { positions, region }: ReachQuestion,
   isEverywhere: boolean,

@@ -80,11 +80,11 @@ export class Subscription {
   #isFull = false;
   #probe = 0;
   #mark = 0;
-  #markTold = 0;
+  #markSent = 0;
   #markDueAt: Instant = longAgo;
   #awaited: { readonly mark: number; readonly done: () => void }[] = [];
   #following = 0;
-  #toldAt: Instant = longAgo;
+  #sentAt: Instant = longAgo;
   #answeredAt: Instant = longAgo;
 
   constructor(
@@ -175,7 +175,7 @@ export class Subscription {
   /** Call it every tick. Sends due marks, and a sign of life after a long silence. */
   beat(now: Instant, silenceMs: number): void {
     if (this.#isMarkDue(now)) this.flush();
-    if (this.#isFull || now - this.#toldAt < silenceMs) return;
+    if (this.#isFull || now - this.#sentAt < silenceMs) return;
     this.#lookAtAll();
     this.#tell({ shards: [...this.#gather(), ...this.#cursorNews()], answers: 0, mark: 0 });
   }
@@ -200,7 +200,7 @@ export class Subscription {
         this.#answeredAt = now;
       }
       if (mark !== 0) {
-        this.#markTold = mark;
+        this.#markSent = mark;
         this.#markDueAt = after(now, marksApartMs);
       }
       this.#tell({ shards, answers, mark });
@@ -210,12 +210,12 @@ export class Subscription {
   #tell(telling: Omit<Telling, "following">): void {
     const following = this.#following;
     this.#following = 0;
-    this.#toldAt = this.#node.clock.now();
+    this.#sentAt = this.#node.clock.now();
     this.#isFull = !this.#subscriber.tell({ ...telling, following });
   }
 
   #isMarkDue(now: Instant): boolean {
-    return this.#mark > this.#markTold && now >= this.#markDueAt;
+    return this.#mark > this.#markSent && now >= this.#markDueAt;
   }
 
   #lookAtAll(): void {

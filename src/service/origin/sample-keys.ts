@@ -57,7 +57,7 @@ export function sampleKeys(
     cache.execute(request, { deadline, mayForward: true, epoch: 0 }, (executed) => {
       const reply = executed.ok && executed.reply.kind === "scan" ? executed.reply : undefined;
       if (!executed.ok) failure ??= executed.error;
-      const entries = reply?.found.slice(0, left) ?? [];
+      const entries = reply?.entries.slice(0, left) ?? [];
       for (const { key } of entries) keys.set(toHex(key), key);
       const missing = left - entries.length;
       if (mayWrap && missing > 0 && reply !== undefined && reply.cursor >= walkEnd) {

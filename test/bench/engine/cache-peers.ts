@@ -22,7 +22,7 @@ type Kind = {
   readonly counted: RegExp;
 };
 
-const keyPlace = "?".repeat(keyLength);
+const keyPart = "?".repeat(keyLength);
 const value = "v".repeat(valueLength);
 const memoryMib = 8192;
 
@@ -34,7 +34,7 @@ const kinds = {
       ...["--port", String(port), "--bind", "127.0.0.1", "--daemonize", "no"],
       ...["--save", "", "--appendonly", "no"],
     ],
-    set: `*5\r\n$3\r\nSET\r\n$16\r\n${keyPlace}\r\n$64\r\n${value}\r\n$2\r\nEX\r\n$5\r\n86400\r\n`,
+    set: `*5\r\n$3\r\nSET\r\n$16\r\n${keyPart}\r\n$64\r\n${value}\r\n$2\r\nEX\r\n$5\r\n86400\r\n`,
     count: "DBSIZE\r\n",
     counted: /:(\d+)\r\n$/,
   },
@@ -46,7 +46,7 @@ const kinds = {
       ...["-l", "127.0.0.1", "-p", String(port), "-U", "0", "-u", "nobody"],
       ...["-m", String(memoryMib), "-f", "1.1"],
     ],
-    set: `set ${keyPlace} 0 86400 64 noreply\r\n${value}\r\n`,
+    set: `set ${keyPart} 0 86400 64 noreply\r\n${value}\r\n`,
     count: "stats\r\n",
     counted: /STAT curr_items (\d+)\r\n(?:.*\r\n)*END\r\n$/,
   },
@@ -113,12 +113,12 @@ export class CachePeer implements AsyncDisposable {
   /** Sets items until there are so many, and resolves once they are counted. */
   async fill(items: number): Promise<void> {
     const { set, count, counted } = this.#kind;
-    const place = set.indexOf(keyPlace);
+    const index = set.indexOf(keyPart);
     const batch = Buffer.from(set.repeat(batchMax), "latin1");
     while (this.#filled < items) {
       const size = Math.min(batchMax, items - this.#filled);
       for (let at = 0; at < size; at++) {
-        const from = at * set.length + place;
+        const from = at * set.length + index;
         writeKey(batch.subarray(from, from + keyLength), this.#filled++);
       }
       await this.#send(batch.subarray(0, size * set.length));

@@ -192,7 +192,7 @@ export class WTinyLfu implements Simulated {
     const counters = this.#counters;
     let raised = false;
     for (let row = 1; row <= 4; row++) {
-      const at = this.#place(key, row);
+      const at = this.#cell(key, row);
       if ((counters[at] as number) === 15) continue;
       counters[at] = (counters[at] as number) + 1;
       raised = true;
@@ -205,12 +205,12 @@ export class WTinyLfu implements Simulated {
   #estimate(key: number): number {
     let least = 15;
     for (let row = 1; row <= 4; row++) {
-      least = Math.min(least, this.#counters[this.#place(key, row)] as number);
+      least = Math.min(least, this.#counters[this.#cell(key, row)] as number);
     }
     return least;
   }
 
-  #place(key: number, row: number): number {
+  #cell(key: number, row: number): number {
     return (
       mix32(Math.imul(key + 1, 0x9e3779b1) ^ Math.imul(row, 0x85ebca77)) &
       (this.#counters.length - 1)

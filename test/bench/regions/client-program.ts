@@ -67,8 +67,8 @@ async function timed(work: () => Promise<unknown>): Promise<number> {
 }
 
 const does: { readonly [Name in keyof Wishes]: (wish: Wishes[Name]) => Promise<Answers[Name]> } = {
-  async begin({ region: place, endpoints, dials }) {
-    region = place;
+  async begin({ region: own, endpoints, dials }) {
+    region = own;
     dialThrough(new Map(dials));
     client = await connect({ endpoints, region, timeoutMs: 20_000 });
     items = client.namespace("bench", { codec: text });
@@ -90,8 +90,8 @@ const does: { readonly [Name in keyof Wishes]: (wish: Wishes[Name]) => Promise<A
           ({ node } = await items.lookup(key));
         });
         times.push(ms);
-        const place = [...client.map.nodes.values()].find(({ id }) => id === node);
-        if (place?.region === region) local++;
+        const entry = [...client.map.nodes.values()].find(({ id }) => id === node);
+        if (entry?.region === region) local++;
       } catch {
         failed++;
       }

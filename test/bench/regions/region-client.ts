@@ -31,11 +31,11 @@ export class RegionClient {
   }
 
   /** Starts the process, and waits until it is connected. */
-  static async start(place: Location): Promise<RegionClient> {
+  static async start(location: Location): Promise<RegionClient> {
     const program = fileURLToPath(new URL("client-program.ts", import.meta.url));
     const child = fork(program, [], { execArgv: ["--import", "tsx"] });
-    const client = new RegionClient(place.region, child);
-    await client.ask("begin", place);
+    const client = new RegionClient(location.region, child);
+    await client.ask("begin", location);
     return client;
   }
 

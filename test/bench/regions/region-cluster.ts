@@ -111,10 +111,10 @@ export class RegionCluster implements AsyncDisposable {
       const shards = await admin.shards();
       const isPlaced = shards.every(({ record }) => {
         const { primary, inSync, followers = [] } = record;
-        const places = new Set([...inSync, ...followers].map(({ node }) => this.regionOf(node)));
+        const regions = new Set([...inSync, ...followers].map(({ node }) => this.regionOf(node)));
         const isSafe = inSync.length > 1 && (survive === "zone" || this.#spread(inSync) > 1);
         const isHome = primary !== undefined && this.regionOf(primary.node) === home;
-        return isHome && isSafe && [...others].every((region) => places.has(region));
+        return isHome && isSafe && [...others].every((region) => regions.has(region));
       });
       return isPlaced && (await this.#isWhole());
     });

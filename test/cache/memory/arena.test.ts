@@ -12,12 +12,12 @@ function allocateMany(arena: Arena, bytes: number, count: number): number[] {
 
 /** Compacts to the end and says where the slots are now. */
 function compacted(arena: Arena, slots: readonly number[]): number[] {
-  const places = new Map(slots.map((slot, index) => [slot, index]));
+  const indexes = new Map(slots.map((slot, index) => [slot, index]));
   const moved = [...slots];
   const move = (from: number, to: number) => {
-    const index = places.get(from) ?? expect.fail(`${from} is not in use`);
-    places.delete(from);
-    places.set(to, index);
+    const index = indexes.get(from) ?? expect.fail(`${from} is not in use`);
+    indexes.delete(from);
+    indexes.set(to, index);
     moved[index] = to;
   };
   while (arena.compact(50, move) > 0);

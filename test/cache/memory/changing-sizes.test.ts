@@ -18,14 +18,14 @@ class Cache {
 
   /** Adds an item, and evicts others at random until the data are no more than before. */
   set(valueBytes: number): void {
-    this.#place(this.arena.allocate(itemBytes + valueBytes), this.#items.length);
+    this.#assign(this.arena.allocate(itemBytes + valueBytes), this.#items.length);
     while (this.arena.usedBytes > liveBytes) this.#evict();
   }
 
   /** Moves as many as were freed, and so many more. */
   compact(more: number): number {
     const moved = this.arena.compact(this.frees - this.moves + more, (from, to) => {
-      this.#place(to, this.#indexOf(from) ?? -1);
+      this.#assign(to, this.#indexOf(from) ?? -1);
     });
     this.moves += moved;
     return moved;
@@ -41,12 +41,12 @@ class Cache {
     const index = this.#random.between(0, this.#items.length - 1);
     const slot = this.#items[index] ?? 0;
     const last = this.#items.pop() ?? 0;
-    if (last !== slot) this.#place(last, index);
+    if (last !== slot) this.#assign(last, index);
     this.arena.free(slot);
     this.frees++;
   }
 
-  #place(slot: number, index: number): void {
+  #assign(slot: number, index: number): void {
     this.#items[index] = slot;
     const words = this.arena.words[slot >>> 22];
     if (words !== undefined) words[(slot & 0x3fffff) << 1] = index;

@@ -47,7 +47,7 @@ const configs = {
 };
 
 const ordinal = 2 ** 32;
-const place = { namespace: 3, key: utf8("key") };
+const address = { namespace: 3, key: utf8("key") };
 const plain = {
   expiresAt: 0,
   stamp: 5 * ordinal + 7,
@@ -77,10 +77,10 @@ const records = {
     shareItems: 15_625,
   },
   drop: { kind: "drop", namespace: 3, version: 300 },
-  set: { kind: "set", ...place, value: utf8("value"), ...plain },
+  set: { kind: "set", ...address, value: utf8("value"), ...plain },
   "set with every field": {
     kind: "set",
-    ...place,
+    ...address,
     value: utf8("value"),
     expiresAt: 90_000.5,
     stamp: 5 * ordinal + 7,
@@ -90,12 +90,12 @@ const records = {
     insync: true,
     dedupe: dedupe("STORED"),
   },
-  delete: { kind: "delete", ...place },
-  evict: { kind: "evict", ...place },
-  touch: { kind: "touch", ...place, expiresAt: 90_000, dedupe: undefined },
+  delete: { kind: "delete", ...address },
+  evict: { kind: "evict", ...address },
+  touch: { kind: "touch", ...address, expiresAt: 90_000, dedupe: undefined },
   "touch of a client": {
     kind: "touch",
-    ...place,
+    ...address,
     expiresAt: 0,
     dedupe: dedupe("TOUCHED", 0, 90_000.5),
   },
@@ -120,7 +120,7 @@ const records = {
   split: { kind: "split", at: 8192 },
   soften: { kind: "soften", namespace: 3, tag: "org:7" },
   "soften everything": { kind: "soften", namespace: 3, tag: "" },
-  "soften-key": { kind: "soften-key", ...place },
+  "soften-key": { kind: "soften-key", ...address },
 };
 
 const head = { shard: 300, epoch: 2 ** 32 + 70, round: 2 };
@@ -130,7 +130,7 @@ const lineage = [
   { epoch: 2 ** 32 + 70, start: 5 * ordinal, inherited: 4 * ordinal + 8 },
 ];
 const item = {
-  ...place,
+  ...address,
   value: utf8("value"),
   version: at,
   stamp: at - 1,
@@ -163,7 +163,7 @@ const messages = {
     kind: "rewind-fetch",
     ...head,
     offset: 3,
-    names: [{ name: place, lost: true }],
+    names: [{ name: address, lost: true }],
   },
   "rewind-answer": { kind: "rewind-answer", ...head, offset: 3, at, answers: [item, undefined] },
   tables: {

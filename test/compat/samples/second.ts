@@ -112,7 +112,7 @@ const commands = {
   },
 };
 
-const place = { namespace: 3, key: utf8("key") };
+const item = { namespace: 3, key: utf8("key") };
 const identified = {
   clientId: "client-1",
   requestSeq: 300,
@@ -145,7 +145,7 @@ const records = {
   },
   dirty: {
     kind: "dirty",
-    ...place,
+    ...item,
     value: utf8("value"),
     isGone: false,
     expiresAt: 90_000.5,
@@ -182,7 +182,7 @@ const messages = {
     kept: [0xfedc_ba98],
   },
   "name-lost": { kind: "name-lost", ...head, common: sequence },
-  lost: { kind: "lost", ...head, common: sequence, records: [{ kind: "delete", ...place }] },
+  lost: { kind: "lost", ...head, common: sequence, records: [{ kind: "delete", ...item }] },
   relay: {
     kind: "relay",
     ...head,

@@ -87,9 +87,9 @@ export class MixedCluster implements AsyncDisposable {
     });
     for (const [at, { id, directory, config, address, httpAddress }] of planned.entries()) {
       const redis = hasRedis ? { redisProxy: `127.0.0.1:${ports.base + 150 + at}` } : {};
-      const places = { data: directory, listen: address, http: httpAddress, ...redis };
+      const location = { data: directory, listen: address, http: httpAddress, ...redis };
       const rest = { voters, shards, leaseMs, memory: "256mb", log: join(directory, "node.log") };
-      writeFileSync(config, JSON.stringify({ id, ...places, ...rest }));
+      writeFileSync(config, JSON.stringify({ id, ...location, ...rest }));
     }
     const programs = planned.map((node) => new NodeProgram(node));
     const cluster = new MixedCluster(data, ports, programs);

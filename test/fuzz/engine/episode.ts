@@ -41,8 +41,8 @@ export class Episode {
     const node = () => new FuzzNode(limits, swarm.pageBytes, version);
     const [a, b, c] = [node(), node(), node()];
     this.#nodes = [a, b, c];
-    const places = [[a, b, c] as const, [b, c, a] as const, [c, a, b] as const];
-    this.#shards = places.slice(0, swarm.shards).map((nodes, at) => {
+    const rotations = [[a, b, c] as const, [b, c, a] as const, [c, a, b] as const];
+    this.#shards = rotations.slice(0, swarm.shards).map((nodes, at) => {
       const copies = new Copies(shardId(at), nodes, { random, isPrompt: swarm.isPrompt });
       return new FuzzShard(copies, { random, swarm, limits });
     });

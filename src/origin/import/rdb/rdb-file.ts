@@ -54,11 +54,11 @@ export class RdbFile implements Disposable {
       }
       if (next.value >= checksumSince) demandChecksum(input);
     } catch (error) {
-      const place = (input?.position ?? 0) > headBytes ? ` at byte ${input?.position}` : "";
+      const suffix = (input?.offset ?? 0) > headBytes ? ` at byte ${input?.offset}` : "";
       input?.[Symbol.dispose]();
       throw new CacheError(
         "INVALID_ARGUMENT",
-        `${path} cannot be read${place}: ${messageOf(error)}`,
+        `${path} cannot be read${suffix}: ${messageOf(error)}`,
       );
     }
   }
@@ -124,14 +124,14 @@ function skipRest(parts: Iterator<Part>): void {
 }
 
 function demandChecksum(input: RdbInput): void {
-  const end = input.position;
+  const end = input.offset;
   const written = input.bytes(8).readBigUInt64LE();
   // A server with `rdbchecksum no` writes none.
   if (written !== 0n && written !== input.checksum(end)) {
     throw new DamagedFile("its checksum does not fit its content");
   }
   // Its keys may have been changed or deleted by what follows.
-  if (input.position < input.size && input.bytes(1).toString() === "*") {
+  if (input.offset < input.size && input.bytes(1).toString() === "*") {
     throw new DamagedFile(`commands of an append-only file follow: ${otherWay}`);
   }
 }

@@ -32,17 +32,17 @@ export class RdbInput implements Disposable {
     throw new DamagedFile("it is no regular file");
   }
 
-  get position(): number {
+  get offset(): number {
     return this.#start + this.#at;
   }
 
   /** The next bytes. They stay as they are. */
   bytes(count: number): Buffer {
     if (this.#at + count > this.#buffer.length) {
-      const left = this.size - this.position;
+      const left = this.size - this.offset;
       if (count > left) throw new DamagedFile("it ends too early: was it copied whole?");
       if (count > stringBytesMax) throw new DamagedFile("a string has more than 1 GiB");
-      this.#start = this.position;
+      this.#start = this.offset;
       this.#at = 0;
       this.#buffer = this.#read(this.#start, Math.min(left, Math.max(count, bufferBytes)));
     }
@@ -116,10 +116,10 @@ export class RdbInput implements Disposable {
     throw new DamagedFile("a length is malformed");
   }
 
-  #read(position: number, count: number): Buffer<ArrayBuffer> {
+  #read(offset: number, count: number): Buffer<ArrayBuffer> {
     const bytes = Buffer.allocUnsafe(count);
     for (let filled = 0; filled < count; ) {
-      const read = readSync(this.#file, bytes, filled, count - filled, position + filled);
+      const read = readSync(this.#file, bytes, filled, count - filled, offset + filled);
       if (read === 0) throw new DamagedFile("it has become shorter while it was read");
       filled += read;
     }

@@ -34,8 +34,8 @@ function withRoom(value: Uint8Array, bits: number): Uint8Array {
   return copy;
 }
 
-function setbit(items: Items, [, key = none, place, given]: Words): Reply {
-  const offset = offsetOf(place);
+function setbit(items: Items, [, key = none, offsetWord, given]: Words): Reply {
+  const offset = offsetOf(offsetWord);
   const noBit = "ERR bit is not an integer or out of range";
   const bit = Number(bigintOf(given, noBit));
   if (bit !== 0 && bit !== 1) throw new CommandError(noBit);
@@ -46,7 +46,7 @@ function setbit(items: Items, [, key = none, place, given]: Words): Reply {
   return old;
 }
 
-/** The bits between two places, which may count bytes, and from the end. */
+/** The bits between two offsets, which may count bytes, and from the end. */
 function bitsBetween(
   value: Uint8Array,
   { from, to, unit }: { readonly from: number; readonly to: number; readonly unit: string },
@@ -55,9 +55,9 @@ function bitsBetween(
   if (!["", "BYTE", "BIT"].includes(unit)) throw new CommandError(syntaxError);
   const width = unit === "BIT" ? 1 : 8;
   const length = (value.length * 8) / width;
-  const place = (at: number) => Math.max(0, at < 0 ? length + at : at);
-  const end = Math.min(place(to), length - 1) + 1;
-  return [Math.min(place(from), end) * width, end * width];
+  const fromStart = (at: number) => Math.max(0, at < 0 ? length + at : at);
+  const end = Math.min(fromStart(to), length - 1) + 1;
+  return [Math.min(fromStart(from), end) * width, end * width];
 }
 
 /** The number of bits that are set in each byte. */
@@ -147,15 +147,15 @@ function bitop(items: Items, [, name, to = none, ...keys]: Words): Reply {
 
 type Field = { readonly isSigned: boolean; readonly width: number; readonly at: number };
 
-function fieldOf(type: Uint8Array | undefined, place: Uint8Array | undefined): Field {
+function fieldOf(type: Uint8Array | undefined, offsetWord: Uint8Array | undefined): Field {
   const [, sign, digits = "0"] = /^([IU])([1-9]\d?)$/.exec(upper(type)) ?? [];
   const width = Number(digits);
   if (width < 1 || width > (sign === "I" ? 64 : 63)) {
     const hint = "Use something like i16 u8. Note that u64 is not supported but i64 is.";
     throw new CommandError(`ERR Invalid bitfield type. ${hint}`);
   }
-  const isCounted = place?.[0] === "#".charCodeAt(0);
-  const given = Number(bigintOf(isCounted ? place?.subarray(1) : place, noOffset));
+  const isCounted = offsetWord?.[0] === "#".charCodeAt(0);
+  const given = Number(bigintOf(isCounted ? offsetWord?.subarray(1) : offsetWord, noOffset));
   const at = isCounted ? given * width : given;
   if (at < 0 || at + width > limits.valueBytesMax * 8) throw new CommandError(noOffset);
   return { isSigned: sign === "I", width, at };

@@ -64,7 +64,7 @@ function centreAt(scores: Scores, member: Uint8Array | undefined): Point {
 }
 
 /**
- * Reads the option at a place into the search. Returns how many words it has; 0 = it is unknown.
+ * Reads the option at an index into the search. Returns how many words it has; 0 = it is unknown.
  */
 type OptionReader = (search: Search, words: Words, at: number, scores: Scores) => number;
 
@@ -151,14 +151,14 @@ function hitsOf(items: Items, scores: Scores, search: ReturnType<typeof searchOf
   const enough = flags.has("ANY") ? count : undefined;
   const hits: Hit[] = [];
   const ranges = rangesAround(centre, shape).map(({ min, max }) => {
-    const place = scores.below(min, false);
-    return { place, length: scores.below(max, false) - place };
+    const index = scores.below(min, false);
+    return { index, length: scores.below(max, false) - index };
   });
   const instead = "search a smaller area, or with COUNT … ANY";
   const candidates = ranges.reduce((sum, { length }) => sum + length, 0);
   if (enough === undefined) items.work.spend(candidates, instead);
-  for (const { place, length } of ranges) {
-    for (const [member, score] of scores.from(place, length)) {
+  for (const { index, length } of ranges) {
+    for (const [member, score] of scores.from(index, length)) {
       if (enough !== undefined) items.work.spend(1, instead);
       const meters = distanceWithin(centre, shape, pointOf(score));
       if (meters === undefined) continue;

@@ -46,7 +46,7 @@ export function scanItem<E>(
     else count = Math.min(integerOf(value), countMax);
   }
   const part = all.part(Number(cursor), count);
-  const page = Array.from(all.from(part.place, part.count), show);
+  const page = Array.from(all.from(part.index, part.count), show);
   const chosen = page.filter(([name]) => pattern === undefined || matchesGlob(pattern, name));
   return [String(part.next), isBare ? chosen.map(([name]) => name) : chosen.flat()];
 }

@@ -3,7 +3,7 @@
 import { bytesEqual, emptyBytes } from "../../../base/bytes.js";
 import { ok, type Reply } from "../../../resp/reply.js";
 import type { End, List } from "../collection-access.js";
-import { placesOf } from "../collections.js";
+import { indexRange } from "../collections.js";
 import { type ItemCommand, itemCommands } from "../command.js";
 import type { Items } from "../items.js";
 import { SmallList } from "../small-collections.js";
@@ -101,21 +101,21 @@ type Search = {
   readonly lookedMax?: number;
 };
 
-/** The places of a value, in the order in which they are found. */
+/** The indexes of a value, in the order in which they are found. */
 function search(items: Items, list: List, wanted: Search): number[] {
   const { value, from, matchesMax, lookedMax = list.size } = wanted;
   const end = Math.min(list.size, lookedMax);
-  const places: number[] = [];
-  for (let looked = 0; looked < end && places.length < matchesMax; looked += searchedAtOnce) {
+  const indexes: number[] = [];
+  for (let looked = 0; looked < end && indexes.length < matchesMax; looked += searchedAtOnce) {
     const count = Math.min(searchedAtOnce, end - looked);
     items.work.spend(count, parts);
     const first = from === "LEFT" ? looked : list.size - looked - count;
     const matches = [...list.from(first, count)].flatMap((one, at) => {
       return bytesEqual(one, value) ? [first + at] : [];
     });
-    places.push(...(from === "LEFT" ? matches : matches.reverse()));
+    indexes.push(...(from === "LEFT" ? matches : matches.reverse()));
   }
-  return places.slice(0, matchesMax);
+  return indexes.slice(0, matchesMax);
 }
 
 function insert(items: Items, [, key = none, where, pivot = none, value = none]: Words): Reply {
@@ -135,22 +135,22 @@ function remove(items: Items, [, key = none, wanted, value = none]: Words): Repl
   const list = items.list(key);
   const matchesMax = count === 0 ? list.size : Math.abs(count);
   const gone = search(items, list, { value, from: count < 0 ? "RIGHT" : "LEFT", matchesMax });
-  // From the end, so that the places before stay as they are.
+  // From the end, so that the indexes before stay as they are.
   for (const at of gone.sort((a, b) => b - a)) list.remove(at, 1);
   if (gone.length > 0) items.putList(key, list);
   return gone.length;
 }
 
-/** A place from 0 on; negative ones count from the end. */
-function placeIn({ size }: List, place: number): number {
-  return place < 0 ? size + place : place;
+/** An index from 0 on; negative ones count from the end. */
+function indexIn({ size }: List, index: number): number {
+  return index < 0 ? size + index : index;
 }
 
 const noRank =
   "ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... " +
   "or use negative to start from the end of the list";
 
-function positions(items: Items, words: Words): Reply {
+function lpos(items: Items, words: Words): Reply {
   const [, key = none, value = none] = words;
   let [rank, length] = [1, 0];
   let count: number | undefined;
@@ -238,9 +238,9 @@ export const listCommands = itemCommands("list", {
       run: (items, [, key = none, from, to]) => {
         const [start, end] = [integerOf(from), integerOf(to)];
         const list = items.list(key);
-        const wanted = placesOf(list.size, start, end);
-        const { place, count } = items.returned(wanted.place, wanted.count);
-        return [...list.from(place, count)];
+        const wanted = indexRange(list.size, start, end);
+        const { index, count } = items.returned(wanted.index, wanted.count);
+        return [...list.from(index, count)];
       },
     },
   ],
@@ -250,7 +250,7 @@ export const listCommands = itemCommands("list", {
     {
       run: (items, [, key = none, at]) => {
         const list = items.list(key);
-        return list.size === 0 ? null : (list.at(placeIn(list, integerOf(at))) ?? null);
+        return list.size === 0 ? null : (list.at(indexIn(list, integerOf(at))) ?? null);
       },
     },
   ],
@@ -262,9 +262,9 @@ export const listCommands = itemCommands("list", {
       run: (items, [, key = none, at, value = none]) => {
         const list = items.list(key);
         if (list.size === 0) throw new CommandError("ERR no such key");
-        const place = placeIn(list, integerOf(at));
-        if (list.at(place) === undefined) throw new CommandError("ERR index out of range");
-        list.set(place, value);
+        const index = indexIn(list, integerOf(at));
+        if (list.at(index) === undefined) throw new CommandError("ERR index out of range");
+        list.set(index, value);
         items.putList(key, list);
         return ok;
       },
@@ -281,7 +281,7 @@ export const listCommands = itemCommands("list", {
         const [start, end] = [integerOf(from), integerOf(to)];
         const list = items.list(key);
         const { size } = list;
-        const { place, count } = placesOf(size, start, end);
+        const { index, count } = indexRange(size, start, end);
         if (count === size) return ok;
         if (count === 0) {
           items.remove(key);
@@ -289,15 +289,15 @@ export const listCommands = itemCommands("list", {
         }
         // The pages of a list that is replaced are freed little by little.
         if (count < size / rewrittenPart && count <= rewrittenMax) {
-          items.putList(key, new SmallList([...list.from(place, count)]));
+          items.putList(key, new SmallList([...list.from(index, count)]));
           return ok;
         }
-        list.remove(place + count, size - place - count);
-        list.remove(0, place);
+        list.remove(index + count, size - index - count);
+        list.remove(0, index);
         items.putList(key, list);
         return ok;
       },
     },
   ],
-  lpos: [-3, "Finds a value in a list.", { run: positions }],
+  lpos: [-3, "Finds a value in a list.", { run: lpos }],
 });

@@ -6,7 +6,7 @@ import { literalPrefix, matchesGlob } from "../../../model/glob.js";
 import { errorReply, ok, type Reply } from "../../../resp/reply.js";
 import { type Client, type Command, clientCommands, isClientCommand } from "../client.js";
 import type { ValueKind } from "../collections.js";
-import { keyPlacesOf } from "../command.js";
+import { keyIndexesOf } from "../command.js";
 import { errorOf } from "../data.js";
 import { everyKeyOf, type KeyFilter } from "../keyspace.js";
 import {
@@ -123,8 +123,8 @@ function flagsOf(command: Command): Reply[] {
 /** A command as COMMAND describes it. */
 function described(command: Command): Reply {
   const { name, arity, keys, group } = command;
-  const places = keys !== undefined && "first" in keys ? keys : { first: 0, last: 0, step: 0 };
-  const { first, last, step } = places;
+  const keyRange = keys !== undefined && "first" in keys ? keys : { first: 0, last: 0, step: 0 };
+  const { first, last, step } = keyRange;
   const category: Reply = { kind: "status", text: `@${group}` };
   return [name, arity, flagsOf(command), first, last, step, [category], [], [], []];
 }
@@ -165,7 +165,7 @@ function command(client: Client, words: Words): Reply {
       const command = named(names[0] ?? "");
       if (command === undefined) return errorReply("ERR Invalid command specified");
       const rest = words.slice(2);
-      const keys = keyPlacesOf(command, rest).map((at) => rest[at] ?? none);
+      const keys = keyIndexesOf(command, rest).map((at) => rest[at] ?? none);
       const mayHaveNone =
         keys.length === 0 && command.group === "scripting" && command.keys !== undefined;
       return keys.length > 0 || mayHaveNone

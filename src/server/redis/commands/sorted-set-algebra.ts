@@ -97,7 +97,7 @@ function compared(inputs: readonly Input[], kind: Kind, { weights, join }: Wish)
   return result;
 }
 
-/** @param at the place of the number of keys */
+/** @param at the index of the number of keys */
 function inputsOf(items: Items, words: Words, at: number) {
   const name = textOf(words[0] ?? none).toLowerCase();
   const few = `ERR at least 1 input key is needed for '${name}' command`;

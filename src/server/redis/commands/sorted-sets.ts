@@ -30,9 +30,9 @@ function double(value: number): Reply {
 }
 
 /** Members, with their scores if the client wants them. */
-export function entriesReply(found: readonly Scored[], withScores: boolean): Reply {
-  if (!withScores) return found.map(([member]) => bytesOf(member));
-  const entries = found.map(([member, score]) => [bytesOf(member), double(score)] as const);
+export function entriesReply(members: readonly Scored[], withScores: boolean): Reply {
+  if (!withScores) return members.map(([member]) => bytesOf(member));
+  const entries = members.map(([member, score]) => [bytesOf(member), double(score)] as const);
   return { kind: "pairs", entries };
 }
 
@@ -98,7 +98,7 @@ export function addScores(items: Items, words: Words): Reply {
 
 const kinds = { BYSCORE: "score", BYLEX: "name" } as const;
 
-/** ZRANGE and ZRANGESTORE. @param at the place of the first bound */
+/** ZRANGE and ZRANGESTORE. @param at the index of the first bound */
 function rangeWish(words: Words, at: number): RangeWish & { readonly withScores: boolean } {
   let by: RangeWish["by"] = "rank";
   let limit: RangeWish["limit"];
@@ -131,8 +131,8 @@ function returned(
   isReverse: boolean,
 ): Scored[] {
   const scores = items.scores(key);
-  const { place, count } = find(scores);
-  return membersOf(scores, items.returned(place, count, isReverse), isReverse);
+  const { index, count } = find(scores);
+  return membersOf(scores, items.returned(index, count, isReverse), isReverse);
 }
 
 /** One of the older commands, each for one kind of range in one direction. */
@@ -163,26 +163,26 @@ function removeRange(by: RangeWish["by"]): ItemCommand["run"] {
     const find = partOf({ by, isReverse: false, from, to });
     const scores = items.scores(key);
     const part = find(scores);
-    const { place, count: gone } = part;
+    const { index, count: gone } = part;
     const left = scores.size - gone;
     items.work.spend(Math.min(gone, left), "remove a part of them");
     if (gone <= left) take(items, key, scores, part);
     else if (gone > 0) {
       // Writing the rest anew costs less, and the old pages are freed little by little.
-      const rest = [...scores.from(0, place), ...scores.from(place + gone, left)];
+      const rest = [...scores.from(0, index), ...scores.from(index + gone, left)];
       items.putScores(key, new SmallScores(rest));
     }
     return part.count;
   };
 }
 
-function take(items: Items, key: Uint8Array, scores: Scores, { place, count: gone }: Range): void {
+function take(items: Items, key: Uint8Array, scores: Scores, { index, count: gone }: Range): void {
   if (gone === 0) return;
   if (gone === scores.size) {
     items.remove(key);
     return;
   }
-  scores.remove(place, gone);
+  scores.remove(index, gone);
   items.putScores(key, scores);
 }
 
@@ -191,7 +191,7 @@ function taken(items: Items, key: Uint8Array, wish: { isMost: boolean; most: num
   const scores = items.scores(key);
   const taking = Math.min(wish.most, scores.size);
   items.work.spend(taking, "ask for fewer at a time");
-  const part = { place: wish.isMost ? scores.size - taking : 0, count: taking };
+  const part = { index: wish.isMost ? scores.size - taking : 0, count: taking };
   const entries = membersOf(scores, part, wish.isMost);
   take(items, key, scores, part);
   return entries;
@@ -206,8 +206,8 @@ function rank(isReverse: boolean): ItemCommand["run"] {
     const scores = items.scores(key);
     const score = scores.get(textOf(member));
     if (score === undefined) return option === undefined ? null : { kind: "no-list" };
-    const place = scores.rankOf(textOf(member));
-    const at = isReverse ? scores.size - 1 - place : place;
+    const index = scores.rankOf(textOf(member));
+    const at = isReverse ? scores.size - 1 - index : index;
     return option === undefined ? at : [at, double(score)];
   };
 }

@@ -98,10 +98,10 @@ function sorted(items: Items, elements: readonly string[], { by, isText }: Wish)
     const failure = "ERR One or more scores can't be converted into double";
     return weight === undefined || weight.length === 0 ? 0 : scoreOf(weight, failure);
   });
-  const places = [...elements.keys()].sort((a, b) => {
+  const indexes = [...elements.keys()].sort((a, b) => {
     return compare(weights[a], weights[b]) || compare(elements[a], elements[b]);
   });
-  return places.map((at) => elements[at] ?? "");
+  return indexes.map((at) => elements[at] ?? "");
 }
 
 const sort =

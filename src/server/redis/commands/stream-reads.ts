@@ -220,10 +220,10 @@ export const streamReadCommands = itemCommands("stream", {
   ],
 });
 
-/** The places of the words that stand for the last id of a stream, by the places of their keys. */
+/** The indexes of the words that stand for the last id of a stream, by those of their keys. */
 export function lastIdsIn(words: Words): ReadonlyMap<number, number> {
   const head = words.findIndex((word) => upper(word) === "STREAMS") + 1;
   const count = (words.length - head) / 2;
-  const places = Array.from({ length: count }, (_, at) => [head + at, head + count + at] as const);
-  return new Map(places.filter(([, from]) => textOf(words[from] ?? none) === "$"));
+  const pairs = Array.from({ length: count }, (_, at) => [head + at, head + count + at] as const);
+  return new Map(pairs.filter(([, from]) => textOf(words[from] ?? none) === "$"));
 }

@@ -31,7 +31,7 @@ const roughTrimMax = 10_000;
 
 type TrimOptions = { readonly trim: Trim | undefined; readonly isOnlyForOld: boolean };
 
-/** Reads the options from `at` on. Returns them, and the place of the first other word. */
+/** Reads the options from `at` on. Returns them, and the index of the first other word. */
 function trimOptions(words: Words, at: number): TrimOptions & { readonly next: number } {
   let [next, limit, isRough, isOnlyForOld] = [at, -1, false, false];
   let keeps: Trim["keeps"] | undefined;
@@ -103,8 +103,8 @@ function range(isReverse: boolean) {
     const stream = openStream(items, key);
     if (stream === undefined) return [];
     if (count === 0) return { kind: "no-list" };
-    const all = stream.placesOf(start, end, count, isReverse);
-    const part = items.returned(all.place, all.count, isReverse);
+    const all = stream.rangeOf(start, end, count, isReverse);
+    const part = items.returned(all.index, all.count, isReverse);
     return entryReplies(stream.entriesAt(part, isReverse));
   };
 }

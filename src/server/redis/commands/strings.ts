@@ -128,11 +128,11 @@ function getex(items: Items, words: Words): Reply {
   return value;
 }
 
-/** The part from `start` to `end`, both included; negative places count from the end. */
+/** The part from `start` to `end`, both included; negative indexes count from the end. */
 function rangeOf(value: Uint8Array, start: number, end: number): Uint8Array {
   if (start < 0 && end < 0 && start > end) return none;
-  const place = (at: number) => (at < 0 ? Math.max(0, value.length + at) : at);
-  return value.subarray(place(start), place(end) + 1);
+  const fromStart = (at: number) => (at < 0 ? Math.max(0, value.length + at) : at);
+  return value.subarray(fromStart(start), fromStart(end) + 1);
 }
 
 const getrange: ItemCommand["run"] = (items, [, key = none, start, end]) => {

@@ -19,7 +19,7 @@ import { CommandError, textOf, type Words } from "../words.js";
 import { isScript, mixedWork } from "./scripting.js";
 
 type Queued = Transaction["queued"][number];
-type Part = { readonly key: Uint8Array; readonly places: number[]; readonly commands: Words[] };
+type Part = { readonly key: Uint8Array; readonly indexes: number[]; readonly commands: Words[] };
 
 const execAborted = "EXECABORT Transaction discarded because of previous errors.";
 const apart =
@@ -70,8 +70,8 @@ function runsOf(queued: readonly Queued[], slotOf: SlotOf): Run[] {
     if (slot !== undefined) {
       const { parts } = present();
       const [key = emptyBytes] = keysOf(one.command, one.words);
-      const part = parts.get(slot) ?? { key, places: [], commands: [] };
-      part.places.push(at);
+      const part = parts.get(slot) ?? { key, indexes: [], commands: [] };
+      part.indexes.push(at);
       part.commands.push(one.words);
       parts.set(slot, part);
     } else if (isIndependent(one.command)) present().after.push(at);
@@ -172,8 +172,8 @@ async function exec(client: Client): Promise<Reply> {
   }
   const replies: Reply[] = queued.map(() => null);
   const keeps = client.services.data.keepsNext(client);
-  const runAlone = async (places: readonly number[]): Promise<void> => {
-    for (const at of places) {
+  const runAlone = async (indexes: readonly number[]): Promise<void> => {
+    for (const at of indexes) {
       const one = queued[at];
       if (one !== undefined) replies[at] = await alone(client, one);
     }
@@ -183,8 +183,8 @@ async function exec(client: Client): Promise<Reply> {
       await runAlone([run.alone]);
       continue;
     }
-    for (const { key, places, commands } of run.parts.values()) {
-      const isRead = places.every((at) => queued[at]?.command.writes !== true);
+    for (const { key, indexes, commands } of run.parts.values()) {
+      const isRead = indexes.every((at) => queued[at]?.command.writes !== true);
       const how = {
         work: commandsOf(commands),
         isRead,
@@ -197,7 +197,7 @@ async function exec(client: Client): Promise<Reply> {
       if (!("kind" in answer) && answer.isAborted) return { kind: "no-list" };
       // Nothing has happened yet.
       if ("kind" in answer && isTogether) return answer;
-      for (const [i, at] of places.entries()) {
+      for (const [i, at] of indexes.entries()) {
         replies[at] = "kind" in answer ? answer : (answer.replies[i] ?? null);
       }
     }

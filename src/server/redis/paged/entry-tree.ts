@@ -7,7 +7,7 @@
 // 1. It gets a kind in ../collections.ts: `kindOf` tells it from the first bytes of an item's
 //    value.
 // 2. `items.trees(key, kind)` opens its trees in a step, or new ones if there is no item. Each
-//    tree keeps its entries in the order of their keys (`seek`), or, without keys, by place
+//    tree keeps its entries in the order of their keys (`seek`), or, without keys, by index
 //    (`seekPlace`). A log whose ids ascend appends with `insert(tree.end(), id, entry)`, which
 //    fills pages whole.
 // 3. After changes, `items.putTrees(key, kind, trees)` writes the item. It removes one whose first
@@ -25,10 +25,10 @@ export type Entry = {
   readonly value: Uint8Array;
 };
 
-/** A place in a tree. It is valid until the tree changes. */
+/** An index in a tree. It is valid until the tree changes. */
 export type Spot = {
   /** How many entries are before it. */
-  readonly place: number;
+  readonly index: number;
   /** Whether `seek` found its key, or `seekPlace` an entry. */
   readonly isFound: boolean;
 };
@@ -36,20 +36,20 @@ export type Spot = {
 /** Entries in order. Finding and changing one takes some microseconds, however many there are. */
 export interface EntryTree<S extends Spot = Spot> {
   readonly size: number;
-  /** The entry with this key, or the place where it belongs. */
+  /** The entry with this key, or the index where it belongs. */
   seek(key: Uint8Array): S;
-  /** The entry at a place from 0 on. */
-  seekPlace(place: number): S;
-  /** The place behind the last entry. */
+  /** The entry at an index from 0 on. */
+  seekIndex(index: number): S;
+  /** The index behind the last entry. */
   end(): S;
   /** The entry that was found. */
   at(spot: S): Entry;
-  /** Adds an entry before this place. The caller keeps the order of the keys. */
+  /** Adds an entry before this index. The caller keeps the order of the keys. */
   insert(spot: S, key: Uint8Array, value: Uint8Array): void;
   /** Gives the entry that was found another value. */
   replace(spot: S, value: Uint8Array): void;
-  /** Removes so many entries from a place on. */
-  remove(place: number, count: number): void;
-  /** Up to `count` entries from a place on, in this order, or backwards from it. */
-  entries(place: number, count: number, isReverse?: boolean): Iterable<Entry>;
+  /** Removes so many entries from an index on. */
+  remove(index: number, count: number): void;
+  /** Up to `count` entries from an index on, in this order, or backwards from it. */
+  entries(index: number, count: number, isReverse?: boolean): Iterable<Entry>;
 }

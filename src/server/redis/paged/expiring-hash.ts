@@ -37,7 +37,7 @@ export class ExpiringHash extends PagedHash {
     return this.tree.size - this.#dueCount();
   }
 
-  get places(): number {
+  get length(): number {
     return this.tree.size;
   }
 
@@ -104,16 +104,16 @@ export class ExpiringHash extends PagedHash {
   }
 
   /** Both trees are in the order of the fields, so one pass over each finds those that are due. */
-  override *from(place: number, count: number): Generator<readonly [string, Uint8Array]> {
+  override *from(index: number, count: number): Generator<readonly [string, Uint8Array]> {
     if (this.#dueCount() === 0) {
-      yield* super.from(place, count);
+      yield* super.from(index, count);
       return;
     }
-    const [first] = this.tree.entries(place, 1);
-    const start = this.#byField.seek(first?.key ?? emptyBytes).place;
+    const [first] = this.tree.entries(index, 1);
+    const start = this.#byField.seek(first?.key ?? emptyBytes).index;
     const deadlines = this.#byField.entries(start, count);
     let next = deadlines.next();
-    for (const entry of super.from(place, count)) {
+    for (const entry of super.from(index, count)) {
       if (next.done === true || textOf(next.value.key) !== entry[0]) yield entry;
       else {
         if (scoreIn(next.value.value) > this.#now) yield entry;
@@ -135,11 +135,11 @@ export class ExpiringHash extends PagedHash {
   }
 
   #dueCount(): number {
-    return this.#byDeadline.seek(scoreOrder(Math.floor(this.#now) + 1, emptyBytes)).place;
+    return this.#byDeadline.seek(scoreOrder(Math.floor(this.#now) + 1, emptyBytes)).index;
   }
 
-  #deadlineAt(place: number): number | undefined {
-    const [entry] = this.#byDeadline.entries(place, 1);
+  #deadlineAt(index: number): number | undefined {
+    const [entry] = this.#byDeadline.entries(index, 1);
     return entry && scoreIn(entry.key, true);
   }
 }

@@ -14,7 +14,7 @@ export type Row = { readonly page: number; readonly entries: number; readonly ke
 /** Bytes of a row before its key's length. */
 const rowHead = 8;
 
-/** What {@link varintAt} read, since most reads want both: the number, and the place behind it. */
+/** What {@link varintAt} read, since most reads want both: the number, and the offset behind it. */
 export const read = { value: 0, next: 0 };
 
 /** Reads a number of up to 32 bits. */
@@ -73,14 +73,14 @@ export function rowBytes({ page, entries, key }: Row): Uint8Array {
   return bytes;
 }
 
-/** The place behind the entry that begins here. */
+/** The offset behind the entry that begins here. */
 export function entryEnd(bytes: Uint8Array, at: number): number {
   const key = varintAt(bytes, at);
   const value = varintAt(bytes, read.next);
   return read.next + key + value;
 }
 
-/** The place behind the row that begins here. */
+/** The offset behind the row that begins here. */
 export function rowEnd(bytes: Uint8Array, at: number): number {
   const key = varintAt(bytes, at + rowHead);
   return read.next + key;

@@ -1,5 +1,5 @@
 // Entries in pages, as a B+ tree that counts: every row above the leaves says how many entries are
-// below it, so that places are found like keys. See entry-tree.ts for its use.
+// below it, so that indexes are found like keys. See entry-tree.ts for its use.
 
 import { concatBytes, emptyBytes } from "../../../base/bytes.js";
 import { CacheError } from "../../../model/cache-error.js";
@@ -61,15 +61,15 @@ export class PageTree implements EntryTree<PathSpot> {
   seek(key: Uint8Array): PathSpot {
     const path: Turn[] = [];
     let { root: page, size: rest } = this.state;
-    if (rest === 0) return { place: 0, isFound: false, path };
-    let place = 0;
+    if (rest === 0) return { index: 0, isFound: false, path };
+    let index = 0;
     for (let level = this.state.height; level > 0; level--) {
       const bytes = this.#bytes(page);
       let at = 0;
       for (let next = rowEnd(bytes, 0); next < bytes.length; ) {
         const end = rowEnd(bytes, next);
         if (compareAt(bytes, end - read.value, end, key) > 0) break;
-        place += u32At(bytes, at + 4);
+        index += u32At(bytes, at + 4);
         at = next;
         next = end;
       }
@@ -78,7 +78,7 @@ export class PageTree implements EntryTree<PathSpot> {
     }
     const bytes = this.#bytes(page);
     let [at, order] = [0, -1];
-    for (rest = bytes.length; at < rest; place++) {
+    for (rest = bytes.length; at < rest; index++) {
       const keyLength = varintAt(bytes, at);
       const valueLength = varintAt(bytes, read.next);
       const end = read.next + keyLength;
@@ -87,15 +87,15 @@ export class PageTree implements EntryTree<PathSpot> {
       at = end + valueLength;
     }
     path.push({ page, at });
-    return { place, isFound: order === 0, path };
+    return { index, isFound: order === 0, path };
   }
 
-  seekPlace(place: number): PathSpot {
+  seekIndex(index: number): PathSpot {
     const path: Turn[] = [];
     const { root, size, height } = this.state;
-    if (size === 0) return { place: 0, isFound: false, path };
+    if (size === 0) return { index: 0, isFound: false, path };
     let page = root;
-    let rest = Math.min(place, size);
+    let rest = Math.min(index, size);
     for (let level = height; level > 0; level--) {
       const bytes = this.#bytes(page);
       let at = 0;
@@ -110,14 +110,14 @@ export class PageTree implements EntryTree<PathSpot> {
       page = u32At(bytes, at);
     }
     const bytes = this.#bytes(page);
-    let at = place < size ? 0 : bytes.length;
+    let at = index < size ? 0 : bytes.length;
     for (; rest > 0 && at < bytes.length; rest--) at = entryEnd(bytes, at);
     path.push({ page, at });
-    return { place: Math.min(place, size), isFound: place < size, path };
+    return { index: Math.min(index, size), isFound: index < size, path };
   }
 
   end(): PathSpot {
-    return this.seekPlace(this.size);
+    return this.seekIndex(this.size);
   }
 
   at({ path }: PathSpot): Entry {
@@ -125,7 +125,7 @@ export class PageTree implements EntryTree<PathSpot> {
     return entryAt(this.#bytes(page), at);
   }
 
-  insert({ path, place }: PathSpot, key: Uint8Array, value: Uint8Array): void {
+  insert({ path, index }: PathSpot, key: Uint8Array, value: Uint8Array): void {
     const { state } = this;
     const entry = entryBytes(key, value);
     if (state.size === 0) {
@@ -143,8 +143,8 @@ export class PageTree implements EntryTree<PathSpot> {
       state.size++;
       return;
     }
-    const isLast = place === state.size;
-    const cut = isLast ? bytes.length : place === 0 ? 0 : middleOf(bytes, at, entry.length);
+    const isLast = index === state.size;
+    const cut = isLast ? bytes.length : index === 0 ? 0 : middleOf(bytes, at, entry.length);
     // What is added at an end gets a page of its own, so that the others stay full.
     const isRight = cut === bytes.length || at > cut;
     const right = bytes.slice(cut);
@@ -180,12 +180,12 @@ export class PageTree implements EntryTree<PathSpot> {
     }
     const name = key.slice();
     this.removeFrom(spot, 1);
-    this.insert(name.length > 0 ? this.seek(name) : this.seekPlace(spot.place), name, value);
+    this.insert(name.length > 0 ? this.seek(name) : this.seekIndex(spot.index), name, value);
   }
 
-  remove(place: number, count: number): void {
-    for (let left = Math.min(count, this.size - place); left > 0; ) {
-      left -= this.removeFrom(this.seekPlace(place), left);
+  remove(index: number, count: number): void {
+    for (let left = Math.min(count, this.size - index); left > 0; ) {
+      left -= this.removeFrom(this.seekIndex(index), left);
     }
   }
 
@@ -207,11 +207,11 @@ export class PageTree implements EntryTree<PathSpot> {
     return gone;
   }
 
-  *entries(place: number, count: number, isReverse = false): Generator<Entry> {
+  *entries(index: number, count: number, isReverse = false): Generator<Entry> {
     let left = count;
-    let next = place;
+    let next = index;
     while (left > 0 && next >= 0 && next < this.size) {
-      const { page, at } = leafOf(this.seekPlace(next).path);
+      const { page, at } = leafOf(this.seekIndex(next).path);
       const bytes = this.#bytes(page);
       if (isReverse) {
         const starts: number[] = [];
@@ -254,18 +254,18 @@ export class PageTree implements EntryTree<PathSpot> {
     state.root = rows[0]?.page ?? 0;
   }
 
-  /** The page with the entry at a place, and how many entries it has from there on. */
-  leafAt(place: number): { readonly page: number; readonly rest: number } {
-    const { page, at } = leafOf(this.seekPlace(place).path);
+  /** The page with the entry at an index, and how many entries it has from there on. */
+  leafAt(index: number): { readonly page: number; readonly rest: number } {
+    const { page, at } = leafOf(this.seekIndex(index).path);
     return { page, rest: entriesIn(this.#bytes(page).subarray(at)) };
   }
 
-  /** The place of a page's first entry; undefined = no such page has entries of this tree. */
-  placeOf(page: number): number | undefined {
+  /** The index of a page's first entry; undefined = no such page has entries of this tree. */
+  indexOf(page: number): number | undefined {
     const bytes = this.#pages.get(page);
     if (bytes === undefined || bytes.length === 0 || this.size === 0) return undefined;
     const spot = this.seek(entryAt(bytes, 0).key);
-    return spot.isFound && leafOf(spot.path).page === page ? spot.place : undefined;
+    return spot.isFound && leafOf(spot.path).page === page ? spot.index : undefined;
   }
 
   /** Pages with these rows. */
@@ -399,7 +399,7 @@ function leafOf(path: readonly Turn[]): Turn {
   return path.at(-1) ?? { page: 0, at: 0 };
 }
 
-/** Leaves the place behind the entry in `read.next`. */
+/** Leaves the offset behind the entry in `read.next`. */
 function entryAt(bytes: Uint8Array, at: number): Entry {
   const keyLength = varintAt(bytes, at);
   const valueLength = varintAt(bytes, read.next);
@@ -430,7 +430,7 @@ function entriesBelow(rows: Uint8Array): number {
   return entries;
 }
 
-/** Where to cut a leaf that gets an entry at a place: in the middle, or beside a large entry. */
+/** Where to cut a leaf that gets an entry at an index: in the middle, or beside a large entry. */
 function middleOf(bytes: Uint8Array, at: number, added: number): number {
   if (added > pageMax / 2) return at;
   let [cut, next] = [0, entryEnd(bytes, 0)];

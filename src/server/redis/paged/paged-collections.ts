@@ -49,15 +49,15 @@ class PagedNames {
     this.#lastSought = undefined;
   }
 
-  /** Whole pages, since the cursor names one: changes in between move entries to other places. */
+  /** Whole pages, since the cursor names one: changes in between move entries to other indexes. */
   part(cursor: number, count: number): ScanPart {
     const { tree } = this;
     // A page that is gone was joined with another one, so everything is looked at once more.
-    const place = cursor === 0 ? 0 : (tree.placeOf(cursor - 1) ?? 0);
-    let end = place;
-    while (end < tree.size && end - place < count) end += tree.leafAt(end).rest;
+    const index = cursor === 0 ? 0 : (tree.indexOf(cursor - 1) ?? 0);
+    let end = index;
+    while (end < tree.size && end - index < count) end += tree.leafAt(end).rest;
     const next = end < tree.size ? tree.leafAt(end).page + 1 : 0;
-    return { place, count: end - place, next };
+    return { index, count: end - index, next };
   }
 }
 
@@ -75,8 +75,8 @@ export class PagedHash extends PagedNames implements Hash {
     this.write(field, value);
   }
 
-  *from(place: number, count: number): Generator<readonly [string, Uint8Array]> {
-    for (const { key, value } of this.tree.entries(place, count)) {
+  *from(index: number, count: number): Generator<readonly [string, Uint8Array]> {
+    for (const { key, value } of this.tree.entries(index, count)) {
       yield [textOf(key), value.slice()];
     }
   }
@@ -87,8 +87,8 @@ export class PagedMembers extends PagedNames implements Members {
     if (!this.has(member)) this.write(member, emptyBytes);
   }
 
-  *from(place: number, count: number): Generator<string> {
-    for (const { key } of this.tree.entries(place, count)) yield textOf(key);
+  *from(index: number, count: number): Generator<string> {
+    for (const { key } of this.tree.entries(index, count)) yield textOf(key);
   }
 }
 
@@ -105,40 +105,40 @@ export class PagedList implements List {
     return this.#tree.size;
   }
 
-  *from(place: number, count: number): Generator<Uint8Array> {
-    for (const { value } of this.#tree.entries(place, count)) yield value.slice();
+  *from(index: number, count: number): Generator<Uint8Array> {
+    for (const { value } of this.#tree.entries(index, count)) yield value.slice();
   }
 
-  at(place: number): Uint8Array | undefined {
-    if (place < 0 || place >= this.size) return undefined;
-    return this.#tree.at(this.#tree.seekPlace(place)).value.slice();
+  at(index: number): Uint8Array | undefined {
+    if (index < 0 || index >= this.size) return undefined;
+    return this.#tree.at(this.#tree.seekIndex(index)).value.slice();
   }
 
   push(end: End, added: readonly Uint8Array[]): void {
     const tree = this.#tree;
     for (const one of added) {
-      tree.insert(end === "LEFT" ? tree.seekPlace(0) : tree.end(), emptyBytes, one);
+      tree.insert(end === "LEFT" ? tree.seekIndex(0) : tree.end(), emptyBytes, one);
     }
   }
 
   take(end: End, count: number): Uint8Array[] {
     const wanted = Math.min(count, this.size);
-    const place = end === "LEFT" ? 0 : this.size - wanted;
-    const elements = [...this.from(place, wanted)];
-    this.remove(place, wanted);
+    const index = end === "LEFT" ? 0 : this.size - wanted;
+    const elements = [...this.from(index, wanted)];
+    this.remove(index, wanted);
     return end === "LEFT" ? elements : elements.reverse();
   }
 
-  set(place: number, value: Uint8Array): void {
-    this.#tree.replace(this.#tree.seekPlace(place), value);
+  set(index: number, value: Uint8Array): void {
+    this.#tree.replace(this.#tree.seekIndex(index), value);
   }
 
-  insert(place: number, value: Uint8Array): void {
-    this.#tree.insert(this.#tree.seekPlace(place), emptyBytes, value);
+  insert(index: number, value: Uint8Array): void {
+    this.#tree.insert(this.#tree.seekIndex(index), emptyBytes, value);
   }
 
-  remove(place: number, count: number): void {
-    this.#tree.remove(place, count);
+  remove(index: number, count: number): void {
+    this.#tree.remove(index, count);
   }
 }
 
@@ -165,8 +165,8 @@ export class PagedScores extends PagedNames implements Scores {
     this.write(member, bytesOfScore(score));
     const key = bytesOf(member);
     if (present !== undefined) this.#leave(key, present);
-    const place = scoreOrder(score, key);
-    this.#order.insert(this.#order.seek(place), place, emptyBytes);
+    const orderKey = scoreOrder(score, key);
+    this.#order.insert(this.#order.seek(orderKey), orderKey, emptyBytes);
   }
 
   override delete(member: string): boolean {
@@ -180,38 +180,38 @@ export class PagedScores extends PagedNames implements Scores {
     this.#order.removeFrom(this.#order.seek(scoreOrder(score, member)), 1);
   }
 
-  *from(place: number, count: number): Generator<Scored> {
-    for (const { key } of this.#order.entries(place, count)) {
+  *from(index: number, count: number): Generator<Scored> {
+    for (const { key } of this.#order.entries(index, count)) {
       yield [textOf(key.subarray(scoreOrderBytes)), scoreIn(key, true)];
     }
   }
 
   rankOf(member: string): number {
-    return this.#order.seek(scoreOrder(this.get(member) ?? 0, bytesOf(member))).place;
+    return this.#order.seek(scoreOrder(this.get(member) ?? 0, bytesOf(member))).index;
   }
 
   below(score: number, isOver: boolean): number {
     const key = scoreOrder(score, emptyBytes);
-    if (!isOver) return this.#order.seek(key).place;
+    if (!isOver) return this.#order.seek(key).index;
     // The next number in this order: no member has a key in between.
     let at = key.length - 1;
     while (at > 0 && key[at] === 0xff) key[at--] = 0;
     key[at] = (key[at] ?? 0) + 1;
-    return this.#order.seek(key).place;
+    return this.#order.seek(key).index;
   }
 
   belowName(name: string, isOver: boolean): number {
     const [first] = this.#order.entries(0, 1);
     const score = first === undefined ? 0 : scoreIn(first.key, true);
-    const { place, isFound } = this.#order.seek(scoreOrder(score, bytesOf(name)));
-    return isFound && isOver ? place + 1 : place;
+    const { index, isFound } = this.#order.seek(scoreOrder(score, bytesOf(name)));
+    return isFound && isOver ? index + 1 : index;
   }
 
-  remove(place: number, count: number): void {
-    const members = Array.from(this.#order.entries(place, count), ({ key }) => {
+  remove(index: number, count: number): void {
+    const members = Array.from(this.#order.entries(index, count), ({ key }) => {
       return key.slice(scoreOrderBytes);
     });
-    this.#order.remove(place, count);
+    this.#order.remove(index, count);
     for (const member of members) super.delete(textOf(member));
   }
 }

@@ -266,8 +266,8 @@ export function failLua(state: LuaState, text: string): never {
 /** The same; the message begins with the line of the script, as those of Lua's own libraries do. */
 export function failAtLine(state: LuaState, text: string): never {
   lauxlib.luaL_where(state, 1);
-  const place = lua.lua_tostring(state, -1) ?? utf8("");
-  return failLua(state, fromUtf8(place) + text);
+  const location = lua.lua_tostring(state, -1) ?? utf8("");
+  return failLua(state, fromUtf8(location) + text);
 }
 
 /** Lua's word for a type. */

@@ -230,7 +230,7 @@ function unpack(state: LuaState, from: number, most: number): Unpacker {
   return unpacker;
 }
 
-/** The values, behind the place where the next one begins, or -1. */
+/** The values, behind the offset where the next one begins, or -1. */
 function unpackSome(state: LuaState, most: number, from: number): number {
   lua.lua_settop(state, 1);
   lua.lua_pushnumber(state, 0);

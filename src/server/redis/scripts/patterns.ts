@@ -6,7 +6,7 @@ export class PatternError extends Error {
   override readonly name = "PatternError";
 }
 
-/** A part of the text that a pattern has found; `end` undefined = only the place was asked for. */
+/** A part of the text that a pattern has found; `end` undefined = only the offset was asked for. */
 export type Capture = { readonly start: number; readonly end: number | undefined };
 
 type Open = { start: number; end: number | undefined; isOpen: boolean };
@@ -81,10 +81,10 @@ export class PatternSearch {
    * @returns where the found part ends; undefined = it is not here
    * @throws {PatternError} when it is no pattern
    */
-  at(place: number, from = 0): number | undefined {
+  at(offset: number, from = 0): number | undefined {
     this.#captures = [];
     this.#depth = 0;
-    return this.#match(place, from);
+    return this.#match(offset, from);
   }
 
   /** What the pattern's groups found, after {@link at}. */
@@ -111,40 +111,40 @@ export class PatternSearch {
   /** Goes along the pattern as long as there is only one way. */
   #sequence(start: number, from: number): number | undefined {
     const [text, pattern] = [this.#text, this.#pattern];
-    let [place, at] = [start, from];
+    let [offset, at] = [start, from];
     while (at < pattern.length) {
       this.#step();
       const sign = pattern[at];
       const next = pattern[at + 1] ?? 0;
-      if (sign === openGroup) return this.#open(place, at + 1);
-      if (sign === closeGroup) return this.#close(place, at + 1);
+      if (sign === openGroup) return this.#open(offset, at + 1);
+      if (sign === closeGroup) return this.#close(offset, at + 1);
       if (sign === dollar && at + 1 === pattern.length) {
-        return place === text.length ? place : undefined;
+        return offset === text.length ? offset : undefined;
       }
       if (sign === percent && (next === code("b") || next === code("f") || isDigit(next))) {
-        const end = this.#special(place, at, next);
+        const end = this.#special(offset, at, next);
         if (end === undefined) return undefined;
-        place = end;
+        offset = end;
         at = next === code("f") ? this.#endOfItem(at + 2) : at + (next === code("b") ? 4 : 2);
         continue;
       }
       const end = this.#endOfItem(at);
       const repeated = pattern[end];
       if (repeated === star || repeated === plus) {
-        return this.#most(place, { at, end, least: repeated === plus ? 1 : 0 });
+        return this.#most(offset, { at, end, least: repeated === plus ? 1 : 0 });
       }
-      if (repeated === minus) return this.#fewest(place, at, end);
-      const fits = this.#fits(place, at, end);
+      if (repeated === minus) return this.#fewest(offset, at, end);
+      const fits = this.#fits(offset, at, end);
       if (repeated === question) {
-        const longer = fits ? this.#match(place + 1, end + 1) : undefined;
+        const longer = fits ? this.#match(offset + 1, end + 1) : undefined;
         if (longer !== undefined) return longer;
         at = end + 1;
       } else if (fits) {
-        place++;
+        offset++;
         at = end;
       } else return undefined;
     }
-    return place;
+    return offset;
   }
 
   /** Where the single character or set that begins here ends. */
@@ -166,8 +166,8 @@ export class PatternSearch {
     return end + 1;
   }
 
-  #fits(place: number, at: number, end: number): boolean {
-    const byte = this.#text[place];
+  #fits(offset: number, at: number, end: number): boolean {
+    const byte = this.#text[offset];
     if (byte === undefined) return false;
     const sign = this.#pattern[at];
     if (sign === dot) return true;
@@ -175,7 +175,7 @@ export class PatternSearch {
     return sign === openSet ? this.#isInSet(byte, at, end - 1) : sign === byte;
   }
 
-  /** @param last the place of the closing bracket */
+  /** @param last the offset of the closing bracket */
   #isInSet(byte: number, first: number, last: number): boolean {
     const pattern = this.#pattern;
     const isInverted = pattern[first + 1] === caret;
@@ -194,59 +194,59 @@ export class PatternSearch {
   }
 
   #most(
-    place: number,
+    offset: number,
     { at, end, least }: { readonly at: number; readonly end: number; readonly least: number },
   ): number | undefined {
     let count = 0;
-    for (; this.#fits(place + count, at, end); count++) this.#step();
+    for (; this.#fits(offset + count, at, end); count++) this.#step();
     for (; count >= least; count--) {
-      const matchEnd = this.#match(place + count, end + 1);
+      const matchEnd = this.#match(offset + count, end + 1);
       if (matchEnd !== undefined) return matchEnd;
     }
     return undefined;
   }
 
   #fewest(start: number, at: number, end: number): number | undefined {
-    for (let place = start; ; place++) {
-      const matchEnd = this.#match(place, end + 1);
+    for (let offset = start; ; offset++) {
+      const matchEnd = this.#match(offset, end + 1);
       if (matchEnd !== undefined) return matchEnd;
-      if (!this.#fits(place, at, end)) return undefined;
+      if (!this.#fits(offset, at, end)) return undefined;
     }
   }
 
-  #open(place: number, at: number): number | undefined {
-    const isPlace = this.#pattern[at] === closeGroup;
+  #open(offset: number, at: number): number | undefined {
+    const isOffset = this.#pattern[at] === closeGroup;
     if (this.#captures.length >= capturesMax) throw new PatternError("too many captures");
-    this.#captures.push({ start: place, end: undefined, isOpen: !isPlace });
-    const matchEnd = this.#match(place, isPlace ? at + 1 : at);
+    this.#captures.push({ start: offset, end: undefined, isOpen: !isOffset });
+    const matchEnd = this.#match(offset, isOffset ? at + 1 : at);
     if (matchEnd === undefined) this.#captures.pop();
     return matchEnd;
   }
 
-  #close(place: number, at: number): number | undefined {
+  #close(offset: number, at: number): number | undefined {
     const group = this.#captures.findLast(({ isOpen }) => isOpen);
     if (group === undefined) throw new PatternError("invalid pattern capture");
-    [group.end, group.isOpen] = [place, false];
-    const matchEnd = this.#match(place, at);
+    [group.end, group.isOpen] = [offset, false];
+    const matchEnd = this.#match(offset, at);
     if (matchEnd === undefined) [group.end, group.isOpen] = [undefined, true];
     return matchEnd;
   }
 
   /** Balanced brackets (%b), borders (%f) and repeated captures (%1). */
-  #special(place: number, at: number, kind: number): number | undefined {
-    if (kind === code("b")) return this.#balanced(place, at + 2);
-    if (kind === code("f")) return this.#isBorder(place, at + 2) ? place : undefined;
-    return this.#again(place, kind - code("1"));
+  #special(offset: number, at: number, kind: number): number | undefined {
+    if (kind === code("b")) return this.#balanced(offset, at + 2);
+    if (kind === code("f")) return this.#isBorder(offset, at + 2) ? offset : undefined;
+    return this.#again(offset, kind - code("1"));
   }
 
-  #balanced(place: number, at: number): number | undefined {
+  #balanced(offset: number, at: number): number | undefined {
     const [first, last] = [this.#pattern[at], this.#pattern[at + 1]];
     if (first === undefined || last === undefined) {
       throw new PatternError("unbalanced pattern");
     }
-    if (this.#text[place] !== first) return undefined;
+    if (this.#text[offset] !== first) return undefined;
     let open = 1;
-    for (let end = place + 1; end < this.#text.length; end++) {
+    for (let end = offset + 1; end < this.#text.length; end++) {
       this.#step();
       const byte = this.#text[end];
       if (byte === last) {
@@ -257,26 +257,26 @@ export class PatternSearch {
   }
 
   /** Whether a set begins to hold here. Before and behind the text stands a zero. */
-  #isBorder(place: number, at: number): boolean {
+  #isBorder(offset: number, at: number): boolean {
     if (this.#pattern[at] !== openSet) {
       throw new PatternError("missing '[' after '%f' in pattern");
     }
     const last = this.#endOfItem(at) - 1;
-    const [before = 0, here = 0] = [this.#text[place - 1], this.#text[place]];
+    const [before = 0, here = 0] = [this.#text[offset - 1], this.#text[offset]];
     return !this.#isInSet(before, at, last) && this.#isInSet(here, at, last);
   }
 
-  #again(place: number, index: number): number | undefined {
+  #again(offset: number, index: number): number | undefined {
     const group = this.#captures[index];
     if (group === undefined || group.isOpen) {
       throw new PatternError("invalid capture index");
     }
     const length = (group.end ?? group.start) - group.start;
-    if (place + length > this.#text.length) return undefined;
+    if (offset + length > this.#text.length) return undefined;
     for (let i = 0; i < length; i++) {
       this.#step();
-      if (this.#text[group.start + i] !== this.#text[place + i]) return undefined;
+      if (this.#text[group.start + i] !== this.#text[offset + i]) return undefined;
     }
-    return place + length;
+    return offset + length;
   }
 }

@@ -54,15 +54,15 @@ const compiledBytesMax = 1024 * 1024;
 /** An error that a script catches takes as long as so many instructions. */
 const instructionsPerError = 50;
 
-/** A compiled script: its place in the table at index 2, and the bytes of its source. */
-type Compiled = { readonly place: number; readonly bytes: number };
+/** A compiled script: its index in the table at index 2, and the bytes of its source. */
+type Compiled = { readonly index: number; readonly bytes: number };
 
 /** One interpreter for all scripts of the process; they run one after the other. */
 class Interpreter {
   readonly state: LuaState = lauxlib.luaL_newstate();
   /** By hash, oldest first. */
   readonly #compiled = new Map<string, Compiled>();
-  readonly #freePlaces = Array.from({ length: compiledMax }, (_, at) => compiledMax - at);
+  readonly #freeIndexes = Array.from({ length: compiledMax }, (_, at) => compiledMax - at);
   #bytes = 0;
 
   constructor() {
@@ -93,7 +93,7 @@ class Interpreter {
     const { state } = this;
     const cached = this.#compiled.get(sha);
     if (cached !== undefined) {
-      lua.lua_rawgeti(state, 2, cached.place);
+      lua.lua_rawgeti(state, 2, cached.index);
       return;
     }
     const { body } = headOf(source);
@@ -110,17 +110,17 @@ class Interpreter {
     if (bytes > compiledBytesMax) return;
     this.#bytes += bytes;
     for (const [oldest, one] of this.#compiled) {
-      if (this.#freePlaces.length > 0 && this.#bytes <= compiledBytesMax) break;
+      if (this.#freeIndexes.length > 0 && this.#bytes <= compiledBytesMax) break;
       this.#compiled.delete(oldest);
       this.#bytes -= one.bytes;
-      this.#freePlaces.push(one.place);
+      this.#freeIndexes.push(one.index);
       lua.lua_pushnil(state);
-      lua.lua_rawseti(state, 2, one.place);
+      lua.lua_rawseti(state, 2, one.index);
     }
-    const place = this.#freePlaces.pop() ?? 1;
-    this.#compiled.set(sha, { place, bytes });
+    const index = this.#freeIndexes.pop() ?? 1;
+    this.#compiled.set(sha, { index, bytes });
     lua.lua_pushvalue(state, -1);
-    lua.lua_rawseti(state, 2, place);
+    lua.lua_rawseti(state, 2, index);
   }
 }
 

@@ -52,7 +52,7 @@ function searching<T>(state: LuaState, run: () => T): T {
   }
 }
 
-/** The first place from `from` on where a pattern fits. A `^` allows no other place. */
+/** The first offset from `from` on where a pattern fits. A `^` allows no other offset. */
 function search(text: Uint8Array, pattern: Uint8Array, from: number): Match | undefined {
   const isFixed = pattern[0] === caret;
   const one = new PatternSearch(text, pattern, counter());
@@ -214,20 +214,20 @@ const gsub: Run = (state) => {
   return searching(state, () => {
     const one = new PatternSearch(text, pattern, counter());
     const pieces: Uint8Array[] = [];
-    let [count, place, kept] = [0, 0, 0];
-    while (count < most && place <= text.length) {
-      const end = one.at(place, isFixed ? 1 : 0);
+    let [count, offset, kept] = [0, 0, 0];
+    while (count < most && offset <= text.length) {
+      const end = one.at(offset, isFixed ? 1 : 0);
       if (end !== undefined) {
         count++;
-        const whole = { start: place, end };
-        const captured = [whole, one.capturesOrWhole(place, end)] as const;
-        pieces.push(text.subarray(kept, place));
+        const whole = { start: offset, end };
+        const captured = [whole, one.capturesOrWhole(offset, end)] as const;
+        pieces.push(text.subarray(kept, offset));
         pieces.push(
           ...(isText ? filled(state, text, replacement, captured) : looked(state, text, captured)),
         );
         kept = end;
       }
-      place = end !== undefined && end > place ? end : place + 1;
+      offset = end !== undefined && end > offset ? end : offset + 1;
       if (isFixed) break;
     }
     pieces.push(text.subarray(kept));

@@ -60,9 +60,9 @@ function put(tree: EntryTree, key: Uint8Array, value: Uint8Array): void {
 }
 
 function removeAll(tree: EntryTree, head: Uint8Array): number {
-  const { place } = tree.seek(head);
-  const count = tree.seek(behind(head)).place - place;
-  if (count > 0) tree.remove(place, count);
+  const { index } = tree.seek(head);
+  const count = tree.seek(behind(head)).index - index;
+  if (count > 0) tree.remove(index, count);
   return count;
 }
 
@@ -121,7 +121,7 @@ export class Groups {
   removeConsumer(group: string, name: string): number {
     const spot = this.#facts.seek(keyOf("c", group, name));
     if (!spot.isFound) return 0;
-    this.#facts.remove(spot.place, 1);
+    this.#facts.remove(spot.index, 1);
     const own = [...this.pendingFrom(group, lowestId)].filter(({ consumer }) => consumer === name);
     for (const { id } of own) this.#drop(group, id);
     return own.length;
@@ -130,14 +130,14 @@ export class Groups {
   /** The number of pending entries of a group. */
   pendingCount(group: string): number {
     const head = keyOf("", group);
-    return this.#pending.seek(behind(head)).place - this.#pending.seek(head).place;
+    return this.#pending.seek(behind(head)).index - this.#pending.seek(head).index;
   }
 
   /** The pending entries of a group in the order of their ids. */
   *pendingFrom(group: string, from: StreamId): Iterable<Pending> {
     const head = keyOf("", group);
-    const first = this.#pending.seek(pendingKey(group, from)).place;
-    const count = this.#pending.seek(behind(head)).place - first;
+    const first = this.#pending.seek(pendingKey(group, from)).index;
+    const count = this.#pending.seek(behind(head)).index - first;
     const entries = this.#pending.entries(first, count);
     for (const { key, value } of this.#stream.work.each(
       entries,
@@ -150,9 +150,9 @@ export class Groups {
   /** The last pending entry of a group. */
   lastPending(group: string): StreamId | undefined {
     const head = keyOf("", group);
-    const { place } = this.#pending.seek(behind(head));
+    const { index } = this.#pending.seek(behind(head));
     if (this.pendingCount(group) === 0) return undefined;
-    for (const { key } of this.#pending.entries(place - 1, 1)) return idIn(key, head.length);
+    for (const { key } of this.#pending.entries(index - 1, 1)) return idIn(key, head.length);
     return undefined;
   }
 
@@ -180,16 +180,16 @@ export class Groups {
   }
 
   #drop(group: string, id: StreamId): void {
-    const { place, isFound } = this.#pending.seek(pendingKey(group, id));
-    if (isFound) this.#pending.remove(place, 1);
+    const { index, isFound } = this.#pending.seek(pendingKey(group, id));
+    if (isFound) this.#pending.remove(index, 1);
   }
 
   /** The rows of a kind, with the last name of their keys. */
   #rows(kind: string, ...names: readonly string[]): { name: string; value: Uint8Array }[] {
     const head = keyOf(kind, ...names);
-    const { place } = this.#facts.seek(head);
-    const count = this.#facts.seek(behind(head)).place - place;
-    const rows = Array.from(this.#facts.entries(place, count), ({ key, value }) => ({
+    const { index } = this.#facts.seek(head);
+    const count = this.#facts.seek(behind(head)).index - index;
+    const rows = Array.from(this.#facts.entries(index, count), ({ key, value }) => ({
       name: textOf(key.subarray(head.length + 4)),
       value,
     }));

@@ -122,21 +122,21 @@ export class Stream {
 
   /** Up to `count` entries with ids from `from` to `to`, both included. */
   range(from: StreamId, to: StreamId, count: number, isReverse = false): Iterable<StreamEntry> {
-    const places = this.placesOf(from, to, count, isReverse);
-    this.work.spend(places.count, "name a smaller COUNT");
-    return this.entriesAt(places, isReverse);
+    const range = this.rangeOf(from, to, count, isReverse);
+    this.work.spend(range.count, "name a smaller COUNT");
+    return this.entriesAt(range, isReverse);
   }
 
-  /** The places of those entries. */
-  placesOf(from: StreamId, to: StreamId, count: number, isReverse: boolean): Range {
-    const start = this.#placeOf(from);
-    const end = to === highestId ? this.length : this.#placeOf(to + 1n);
+  /** The indexes of those entries. */
+  rangeOf(from: StreamId, to: StreamId, count: number, isReverse: boolean): Range {
+    const start = this.#indexOf(from);
+    const end = to === highestId ? this.length : this.#indexOf(to + 1n);
     const most = Math.max(0, Math.min(count, end - start));
-    return { place: isReverse ? end - most : start, count: most };
+    return { index: isReverse ? end - most : start, count: most };
   }
 
-  *entriesAt({ place, count: most }: Range, isReverse: boolean): Iterable<StreamEntry> {
-    const first = isReverse ? place + most - 1 : place;
+  *entriesAt({ index, count: most }: Range, isReverse: boolean): Iterable<StreamEntry> {
+    const first = isReverse ? index + most - 1 : index;
     for (const { key, value } of this.#log.entries(first, most, isReverse)) {
       yield { id: idIn(key), fields: fieldsIn(value) };
     }
@@ -153,16 +153,16 @@ export class Stream {
   }
 
   delete(id: StreamId): boolean {
-    const { place, isFound } = this.#log.seek(idBytes(id));
+    const { index, isFound } = this.#log.seek(idBytes(id));
     if (!isFound) return false;
-    this.#log.remove(place, 1);
+    this.#log.remove(index, 1);
     if (id > this.maxDeletedId) this.maxDeletedId = id;
     return true;
   }
 
   /** Removes the oldest entries. Returns how many. */
   trim({ keeps, isRough, limit }: Trim): number {
-    const surplus = "length" in keeps ? this.length - keeps.length : this.#placeOf(keeps.from);
+    const surplus = "length" in keeps ? this.length - keeps.length : this.#indexOf(keeps.from);
     const most = limit > 0 ? Math.min(surplus, limit) : surplus;
     const count = isRough ? most - (most % blockEntries) : most;
     if (count > 0) this.#log.remove(0, count);
@@ -188,8 +188,8 @@ export class Stream {
     return id === firstId ? entriesAdded - length + 1 : undefined;
   }
 
-  #placeOf(id: StreamId): number {
-    return this.#log.seek(idBytes(id)).place;
+  #indexOf(id: StreamId): number {
+    return this.#log.seek(idBytes(id)).index;
   }
 }
 

@@ -22,7 +22,7 @@ class WholeTree implements EntryTree {
     return this.#entries.length;
   }
 
-  /** The entry with this key, or the place where it belongs. */
+  /** The entry with this key, or the index where it belongs. */
   seek(key: Uint8Array): Spot {
     let low = 0;
     let high = this.#entries.length;
@@ -33,39 +33,39 @@ class WholeTree implements EntryTree {
       else high = middle;
     }
     const keyThere = this.#entries[low]?.key;
-    return { place: low, isFound: keyThere !== undefined && Buffer.compare(keyThere, key) === 0 };
+    return { index: low, isFound: keyThere !== undefined && Buffer.compare(keyThere, key) === 0 };
   }
 
-  seekPlace(place: number): Spot {
-    return { place, isFound: place >= 0 && place < this.size };
+  seekIndex(index: number): Spot {
+    return { index, isFound: index >= 0 && index < this.size };
   }
 
   end(): Spot {
-    return { place: this.size, isFound: false };
+    return { index: this.size, isFound: false };
   }
 
   /** The entry that was found. */
-  at({ place }: Spot): Entry {
-    return this.#entries[place] as Entry;
+  at({ index }: Spot): Entry {
+    return this.#entries[index] as Entry;
   }
 
-  insert({ place }: Spot, key: Uint8Array, value: Uint8Array): void {
-    this.#entries.splice(place, 0, { key, value });
+  insert({ index }: Spot, key: Uint8Array, value: Uint8Array): void {
+    this.#entries.splice(index, 0, { key, value });
   }
 
-  replace({ place }: Spot, value: Uint8Array): void {
-    const { key } = this.#entries[place] as Entry;
-    this.#entries[place] = { key, value };
+  replace({ index }: Spot, value: Uint8Array): void {
+    const { key } = this.#entries[index] as Entry;
+    this.#entries[index] = { key, value };
   }
 
-  remove(place: number, count: number): void {
-    this.#entries.splice(place, count);
+  remove(index: number, count: number): void {
+    this.#entries.splice(index, count);
   }
 
-  /** Up to `count` entries from a place on, in this order, or backwards from it. */
-  *entries(place: number, count: number, isReverse = false): Iterable<Entry> {
+  /** Up to `count` entries from an index on, in this order, or backwards from it. */
+  *entries(index: number, count: number, isReverse = false): Iterable<Entry> {
     for (let i = 0; i < count; i++) {
-      const entry = this.#entries[isReverse ? place - i : place + i];
+      const entry = this.#entries[isReverse ? index - i : index + i];
       if (entry === undefined) return;
       yield entry;
     }
