@@ -1,7 +1,7 @@
 // What a read returns: the value alone, or with its version, age and remaining time to live.
 
 import { cache } from "../gen/messages.js";
-import { type ReplyFrame, resultStatus } from "../wire/session-replies.js";
+import { type ReplyFrame, resultStatus } from "../wire/reply-frames.js";
 import type { NearFields } from "./near/near-item.js";
 
 /** The result of a `lookup`. */

@@ -9,7 +9,7 @@ import { limits } from "../model/limits.js";
 import type { ReadMode } from "../model/namespace-config.js";
 import { slotOf } from "../model/slot.js";
 import { readModes } from "../wire/read-modes.js";
-import type { GetFields } from "../wire/session-requests.js";
+import type { GetFields } from "../wire/request-frames.js";
 import {
   type CopyRead,
   GetOperation,

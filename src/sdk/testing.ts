@@ -9,7 +9,7 @@ import { parseDuration } from "../model/quantity.js";
 import { slotCount, slotOf } from "../model/slot.js";
 import { FrameReader } from "../wire/frame-reader.js";
 import { FrameWriter } from "../wire/frame-writer.js";
-import { ResultFrame } from "../wire/session-replies.js";
+import { ResultFrame } from "../wire/reply-frames.js";
 import type { Cache } from "./cache-client.js";
 import type { Attempt } from "./call/attempt.js";
 import { unbegunError, unreadableError } from "./call/call-failure.js";

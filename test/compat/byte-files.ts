@@ -5,13 +5,13 @@ import { raftSamples } from "./samples/raft.js";
 import { recordSamples } from "./samples/records.js";
 import { secondSamples } from "./samples/second.js";
 import { serviceSamples } from "./samples/service.js";
-import { sessionSamples } from "./samples/session.js";
+import { streamSamples } from "./samples/streams.js";
 
 type Samples = Readonly<Record<string, Readonly<Record<string, unknown>>>>;
 
 /** The examples of what each cluster version began with: format → name → value. */
 export const samplesByVersion: readonly Samples[] = [
-  { ...controlSamples, ...raftSamples, ...recordSamples, ...serviceSamples, ...sessionSamples },
+  { ...controlSamples, ...raftSamples, ...recordSamples, ...serviceSamples, ...streamSamples },
   secondSamples,
 ];
 

@@ -17,7 +17,7 @@ import { Router } from "../../src/sdk/map/router.js";
 import { NamespaceClient } from "../../src/sdk/namespace-client.js";
 import { FrameReader } from "../../src/wire/frame-reader.js";
 import { FrameWriter } from "../../src/wire/frame-writer.js";
-import { ResultFrame } from "../../src/wire/session-replies.js";
+import { ResultFrame } from "../../src/wire/reply-frames.js";
 
 it("who asks after an invalidation is not given what was read before it", async () => {
   const store = new FakeStore(["default"]);

@@ -29,7 +29,7 @@ import { clusterMapOf } from "../../src/sdk/map/shard-view.js";
 import { NamespaceClient } from "../../src/sdk/namespace-client.js";
 import { FrameReader } from "../../src/wire/frame-reader.js";
 import { FrameWriter } from "../../src/wire/frame-writer.js";
-import { ResultFrame } from "../../src/wire/session-replies.js";
+import { ResultFrame } from "../../src/wire/reply-frames.js";
 
 const { Status } = cache.v1.GetResponse;
 const { ReadMode: Mode } = cache.v1;

@@ -11,7 +11,7 @@ import type { FaultEvent } from "../../run-events.js";
 import { ClusterWatch } from "../../world/live/cluster-watch.js";
 import { type ClientWorld, LiveClient, type Routing } from "../../world/live/live-client.js";
 import type { LiveCluster } from "../../world/live/live-cluster.js";
-import { SdkClient } from "../../world/live/session-client.js";
+import { SdkClient } from "../../world/live/sdk-client.js";
 import type { Intent } from "../../world/sim/sim-client.js";
 import { configOf, MixedWorkload, workloadNamespaces } from "../workload.js";
 import type { Episode } from "./availability.js";

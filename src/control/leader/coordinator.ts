@@ -11,7 +11,7 @@ import { type ControlState, initialControlState } from "../state/control-state.j
 import { stateHash } from "../state/state-hash.js";
 import { type Divergence, StateHashes } from "./divergence.js";
 import { isReportAwaited } from "./effective.js";
-import type { Voters } from "./leader-place.js";
+import type { Voters } from "./leader-choice.js";
 import { type Addressed, Leadership } from "./leadership.js";
 import { type CoordinatorProposal, ProposalBook } from "./proposals.js";
 import { LeaseRounds } from "./read-rounds.js";

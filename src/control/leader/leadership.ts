@@ -21,7 +21,7 @@ import { FollowerPlan } from "./follower-plan.js";
 import { planEndOfGivingUp } from "./given-up.js";
 import { HandOvers } from "./hand-over.js";
 import { Hearing } from "./hearing.js";
-import { LeaderChoice, type Voters } from "./leader-place.js";
+import { LeaderChoice, type Voters } from "./leader-choice.js";
 import { LeftOutRegions } from "./left-out.js";
 import { Leveling } from "./leveling.js";
 import { MoveSchedule } from "./move-schedule.js";

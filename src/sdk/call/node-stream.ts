@@ -8,7 +8,7 @@ import { CacheError } from "../../model/cache-error.js";
 import type { FrameStream } from "../../stream/frame-stream.js";
 import { FrameReader } from "../../wire/frame-reader.js";
 import { FrameWriter } from "../../wire/frame-writer.js";
-import { ResultFrame, resultField } from "../../wire/session-replies.js";
+import { ResultFrame, resultField } from "../../wire/reply-frames.js";
 import type { Attempt } from "./attempt.js";
 import {
   belatedError,

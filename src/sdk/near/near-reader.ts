@@ -4,7 +4,7 @@
 import { cache } from "../../gen/messages.js";
 import type { Slot } from "../../model/ids.js";
 import { slotOf } from "../../model/slot.js";
-import type { ReplyFrame } from "../../wire/session-replies.js";
+import type { ReplyFrame } from "../../wire/reply-frames.js";
 import type { Codec } from "../codec.js";
 import type { Receipt } from "../receipt.js";
 import { isChangeable, StoredForm } from "../stored-form.js";

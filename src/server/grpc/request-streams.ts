@@ -3,7 +3,7 @@
 import type { FrameStream } from "../../stream/frame-stream.js";
 import type { Caller } from "../security/guard.js";
 import { TurnShare } from "../turn-share.js";
-import { RequestStream, type RequestStreamBackend } from "./session-stream.js";
+import { RequestStream, type RequestStreamBackend } from "./request-stream.js";
 import type { CallContext } from "./unary.js";
 
 export class RequestStreams {

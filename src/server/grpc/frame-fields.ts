@@ -8,7 +8,7 @@ import { clientId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { PlainSet } from "../../model/plain-set.js";
 import type { FrameReader } from "../../wire/frame-reader.js";
-import type { ItemFrame } from "../../wire/session-requests.js";
+import type { ItemFrame } from "../../wire/request-frames.js";
 import { loadRequest } from "./load-translation.js";
 import {
   identityOf,

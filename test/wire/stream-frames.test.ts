@@ -13,14 +13,14 @@ import {
   writeHit,
   writeMiss,
   writeStored,
-} from "../../src/wire/session-replies.js";
+} from "../../src/wire/reply-frames.js";
 import {
   ItemFrame,
   OperationFrame,
   operationField,
   writeGet,
   writeSet,
-} from "../../src/wire/session-requests.js";
+} from "../../src/wire/request-frames.js";
 import "../model/fixed-seed.js";
 
 const { SessionRequest, SessionResponse } = cache.v1;

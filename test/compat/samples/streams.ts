@@ -102,7 +102,7 @@ const results = {
 const hello = { protocol: 1, from: "n1", to: "n2" };
 
 /** By format and name; see formats.ts. */
-export const sessionSamples = {
+export const streamSamples = {
   "session-request": Object.fromEntries(
     Object.entries(operations).map(([name, operation]) => [
       name,

@@ -23,25 +23,19 @@ import type { ClientConnection } from "../../service/client-connection.js";
 import type { FrameStream } from "../../stream/frame-stream.js";
 import { FrameError, FrameReader } from "../../wire/frame-reader.js";
 import { readModes } from "../../wire/read-modes.js";
-import { resultStatus, writeHit, writeMiss, writeStored } from "../../wire/session-replies.js";
-import { ItemFrame, OperationFrame, operationField } from "../../wire/session-requests.js";
+import { resultStatus, writeHit, writeMiss, writeStored } from "../../wire/reply-frames.js";
+import { ItemFrame, OperationFrame, operationField } from "../../wire/request-frames.js";
 import type { ClientBound } from "../client-bounds.js";
 import { accessFor, dataRefusal } from "../security/data-access.js";
 import type { Caller } from "../security/guard.js";
 import type { TurnShare } from "../turn-share.js";
 import { errorEnding, errorMessage } from "./error-status.js";
+import { fillPlainSet, isLoadInRange, plainLoad, RepeatedText, shortKeys } from "./frame-fields.js";
 import { HeldLeases } from "./held-leases.js";
 import { OutgoingFrames } from "./outgoing-frames.js";
 import { batchResult } from "./reply-translation.js";
 import { keyField, namespaceName } from "./request-fields.js";
 import { batchItem } from "./request-translation.js";
-import {
-  fillPlainSet,
-  isLoadInRange,
-  plainLoad,
-  RepeatedText,
-  shortKeys,
-} from "./session-fields.js";
 import { answerBy, type CallContext, reported } from "./unary.js";
 
 export type RequestStreamBackend = {
