@@ -1,6 +1,6 @@
 // Mutants of near caches and their streams (ADR 14).
 
-import { alwaysFalse, alwaysTrue, replaced, valued, without } from "./change.js";
+import { alwaysFalse, alwaysTrue, dropped, replaced, valued, without } from "./change.js";
 import type { Mutant } from "./mutant.js";
 
 export const nearMutants: readonly Mutant[] = [
@@ -67,6 +67,14 @@ export const nearMutants: readonly Mutant[] = [
     change: alwaysTrue,
     scenarios: ["near-wait-after-hand-over"],
     seedsMax: 3,
+  },
+  {
+    name: "confirmed-without-the-news",
+    rule: "I23 a near cache that confirms uses no shard whose news it has passed over",
+    at: "confirmation-ends-old-proofs",
+    change: dropped,
+    scenarios: ["near-confirms-after-leaving"],
+    seedsMax: 5,
   },
   {
     name: "lost-write-stays-near",

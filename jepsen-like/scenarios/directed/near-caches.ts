@@ -230,6 +230,35 @@ const handedOver: Directed = {
   },
 };
 
+const confirmedUnheard: Directed = {
+  name: "near-confirms-after-leaving",
+  rule: "I23 a near cache that confirms uses no shard whose news it has passed over",
+  knobs: { shards: 1 },
+  script(stage) {
+    const primary = stage.primary(0);
+    const [next = primary] = stage.others(primary);
+    const key = stage.keyIn(0);
+    const old = stage.set(key, { namespace: "tagged", tags: ["red"] });
+    const near = nearClient(stage);
+    keep(stage, near, ["tagged", key, old]);
+    near.deafTo.add(primary.id).add(next.id);
+    const action = { f: "invalidate", tag: "red", everywhere: true } as const;
+    const asked = stage.begin({ namespace: "tagged", key: "", action });
+    stage.runFor(20);
+    // The map comes before the news, so the client no longer expects any from the first primary.
+    stage.handOver(0, next);
+    successor(stage, 0, primary);
+    stage.runFor(mapMs);
+    near.hearsMaps = false;
+    stage.handOver(0, primary);
+    successor(stage, 0, next);
+    near.deafTo.delete(primary.id);
+    stage.eventually("the invalidation has ended", () => asked.done);
+    neverNear(stage, near, ["tagged", key, old]);
+    near.stop();
+  },
+};
+
 const lost: Directed = {
   name: "near-lost-write",
   rule: "ADR 14 what a failover lost is not near any more",
@@ -393,6 +422,7 @@ export const nearScenarios: readonly Directed[] = [
   silent,
   newsBeforeQuestion,
   handedOver,
+  confirmedUnheard,
   lost,
   gap,
   again,

@@ -4,7 +4,7 @@
 import { EventEmitter } from "node:events";
 import type { Random } from "../../../src/base/random.js";
 import { cache } from "../../../src/gen/messages.js";
-import { nodeId } from "../../../src/model/ids.js";
+import { type NodeId, nodeId } from "../../../src/model/ids.js";
 import type { NearConnect } from "../../../src/sdk/near/near-cache.js";
 import { guarded } from "../../../src/server/grpc/guarded.js";
 import {
@@ -21,10 +21,10 @@ export type NearLinkOptions = {
   readonly scheduler: Scheduler;
   readonly random: Random;
   readonly door: SimDoor;
-  readonly nodes: ReadonlyMap<ReturnType<typeof nodeId>, SimNode>;
+  readonly nodes: ReadonlyMap<NodeId, SimNode>;
   readonly facts: Facts;
-  /** Whether the client's process stands still: it receives nothing, but its messages arrive. */
-  readonly isStill: () => boolean;
+  /** Whether the client receives nothing from a node for now. Its own messages arrive. */
+  readonly isDeafTo: (node: NodeId) => boolean;
 };
 
 /** The streams of one process; created once, as in a server. */
@@ -71,7 +71,7 @@ export function nearLink(options: NearLinkOptions): NearConnect {
     const up = new OneWay(way, (frame) => {
       node?.process.run("client", () => call.emit("data", Buffer.from(frame)));
     });
-    const isHeld = (): boolean => isCut() || options.isStill();
+    const isHeld = (): boolean => isCut() || options.isDeafTo(id);
     const down = new OneWay({ ...way, isCut: isHeld }, (frame) => {
       const response = cache.v1.SubscribeResponse.decode(frame);
       for (const { events, gap } of response.shards) {

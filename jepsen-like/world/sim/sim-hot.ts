@@ -17,7 +17,7 @@ import { type NearLinkOptions, nearLink } from "./near-link.js";
 import type { Question } from "./sim-door.js";
 import { learnMap } from "./sim-near.js";
 
-export type SimHotOptions = Omit<NearLinkOptions, "isStill"> & {
+export type SimHotOptions = Omit<NearLinkOptions, "isDeafTo"> & {
   readonly id: number;
   /** All its answers, near or not: none may be older than a second. */
   readonly answers: NearAnswer[];
@@ -50,7 +50,7 @@ export class SimHot {
     this.#options = options;
     const { scheduler, random, id, door, namespace: home } = options;
     const now = (): number => scheduler.now;
-    const connect = nearLink({ ...options, isStill: () => this.isStill });
+    const connect = nearLink({ ...options, isDeafTo: () => this.isStill });
     const settings = { maxBytes: 1024 ** 2, maxStalenessMs, namespaces: [home] };
     const near = { settings, clientId: `hot-${id}`, router: this.#router, connect, now };
     this.#hot = new HotKeys({

@@ -19,7 +19,7 @@ import type { NearAnswer } from "../../invariants/near-answers.js";
 import { type NearLinkOptions, nearLink } from "./near-link.js";
 import type { Attempt } from "./sim-door.js";
 
-export type SimNearOptions = Omit<NearLinkOptions, "isStill"> & {
+export type SimNearOptions = Omit<NearLinkOptions, "isDeafTo"> & {
   readonly id: number;
   readonly answers: NearAnswer[];
   /** Its clock's milliseconds for each true one. */
@@ -58,6 +58,8 @@ export class SimNear {
   readonly #asked: readonly NodeId[];
   /** Whether it gets new maps. */
   hearsMaps = true;
+  /** Nodes whose news are held back. */
+  readonly deafTo = new Set<NodeId>();
   #isStill = false;
   #stopped = false;
 
@@ -70,7 +72,7 @@ export class SimNear {
       settings: { maxBytes: 1024 ** 2, maxStalenessMs: 1000, namespaces: [] },
       clientId: `near-${id}`,
       router: this.#router,
-      connect: nearLink({ ...options, isStill: () => this.#isStill }),
+      connect: nearLink({ ...options, isDeafTo: (id) => this.#isStill || this.deafTo.has(id) }),
       now: () => scheduler.now * clockRate,
     });
   }

@@ -26,6 +26,8 @@ export class NearStream {
   readonly #followed = new Map<ShardId, { readonly shard: NearShard; readonly request: number }>();
   /** Shards whose news the node has started to send. */
   readonly #begun = new Set<NearShard>();
+  /** Shards whose news stopped coming here, and until when they were fresh at that time. */
+  readonly #interrupted = new Map<NearShard, number>();
   /** When the latest probes were sent, by their numbers. */
   readonly #sentAt = new Map<number, number>();
   /** The number of follow requests sent, and the latest that the node had received. */
@@ -52,7 +54,7 @@ export class NearStream {
     const request = ++this.#requests;
     for (const shard of shards) {
       this.#followed.set(shard.id, { shard, request });
-      this.#begun.delete(shard);
+      this.#interrupt(shard);
     }
     this.#send({
       following: request,
@@ -68,7 +70,7 @@ export class NearStream {
   /** Stops following a shard here. Later news of it from this node are ignored. */
   leave(shard: NearShard): void {
     this.#followed.delete(shard.id);
-    this.#begun.delete(shard);
+    this.#interrupt(shard);
   }
 
   /** Asks the node to prove that no change was missed. */
@@ -100,10 +102,28 @@ export class NearStream {
       }
       this.#parts.table.apply(shard, newsOf(news));
       this.#begun.add(shard);
+      this.#interrupted.delete(shard);
     }
     if (response.answers !== 0) this.#freshen(response.answers);
-    if (response.mark !== 0) this.#send({ reached: response.mark });
+    if (response.mark !== 0) this.#confirm(response.mark);
     return ended;
+  }
+
+  #interrupt(shard: NearShard): void {
+    if (this.#begun.delete(shard)) this.#interrupted.set(shard, shard.freshUntil);
+  }
+
+  /**
+   * Says that no value from before the mark is used any more. That includes shards whose news
+   * stopped before it, so their last proof ends here ⚑. A later proof covers what was missed.
+   */
+  #confirm(mark: number): void {
+    for (const [shard, freshUntil] of this.#interrupted) {
+      // ⚑ confirmation-ends-old-proofs
+      if (shard.freshUntil <= freshUntil) shard.freshUntil = Number.NEGATIVE_INFINITY;
+    }
+    this.#interrupted.clear();
+    this.#send({ reached: mark });
   }
 
   /** The answer proves that all changes up to the sending of the probe are known ⚑. */
