@@ -85,6 +85,14 @@ export const restartMutants: readonly Mutant[] = [
     seedsMax: 5,
   },
   {
+    name: "emptied-copy-kept",
+    rule: "§12 a copy that was given up before it was written does not come back as a whole one",
+    at: "emptied-copy-is-not-kept",
+    change: without(2, { of: 2 }),
+    scenarios: ["restart-stopped-while-writing"],
+    seedsMax: 3,
+  },
+  {
     name: "sealed-without-the-dead",
     rule: "§12 a copy keeps what an invalidation killed until that can not be undone",
     at: "sealed-with-the-dead",

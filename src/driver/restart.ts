@@ -150,13 +150,16 @@ export class Restart {
     }
     const copies: SealedCopies["copies"][number][] = [];
     const wall = clock.wall();
+    // Stopping empties the stores. What is written after that must not pass for a whole copy ⚑.
+    // ⚑ emptied-copy-is-not-kept
+    const isCutShort = (): boolean => clock.now() >= deadline || shards.isStopped;
     function* parts(): Generator<Uint8Array> {
       for (const { copy, parts: own } of sealed) {
         for (const part of own) {
-          if (clock.now() >= deadline) break;
+          if (isCutShort()) break;
           yield part;
         }
-        if (clock.now() >= deadline) break;
+        if (isCutShort()) break;
         copies.push(copy);
       }
       const { incarnation } = shards.self;

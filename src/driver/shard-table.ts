@@ -128,6 +128,8 @@ export class ShardTable {
   #copiesTickedAt: Instant = longAgo;
   /** Whether all copies are sealed, since the node ends. */
   isSealed = false;
+  /** Whether its copies have been given up. */
+  isStopped = false;
 
   constructor(options: ShardTableOptions) {
     this.#options = options;
@@ -389,6 +391,7 @@ export class ShardTable {
 
   /** Ends everything that waits, and drops all data. */
   stop(): void {
+    this.isStopped = true;
     this.#configsSince = undefined;
     this.#events.finish();
     for (const driver of this.#drivers.values()) {

@@ -251,6 +251,25 @@ const waitingSuccessor: Directed = {
   },
 };
 
+const stoppedWhileSealing: Directed = {
+  name: "restart-stopped-while-writing",
+  rule: "§12 a copy that was given up before it was written does not come back as a whole one",
+  script(stage) {
+    const { shards } = stage.cluster.control.newest;
+    for (const { id } of shards) stage.set(stage.keyIn(id));
+    const [node] = stage.others(stage.leader());
+    if (node === undefined) return;
+    node.disk.partMsMax = 0.01;
+    // The second request finds nothing left to write, and stops the process at once.
+    node.close();
+    node.close();
+    stage.until("its end", () => node.running === undefined);
+    node.boot();
+    stage.runFor(2 * stage.fullLeaseMs);
+    stage.eventually("all copies in sync", () => stage.isWhole());
+  },
+};
+
 /** Scripts of restarts. */
 export const restartScenarios: readonly Directed[] = [
   wholeCluster,
@@ -264,4 +283,5 @@ export const restartScenarios: readonly Directed[] = [
   slowSeal,
   lateRegistration,
   waitingSuccessor,
+  stoppedWhileSealing,
 ];
