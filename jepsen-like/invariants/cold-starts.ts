@@ -3,23 +3,72 @@
 // stopped has said that it comes back.
 
 import type { ControlState } from "../../src/control/state/control-state.js";
+import { isCurrent, isEligible } from "../../src/control/state/registry.js";
+import type { ShardId } from "../../src/model/ids.js";
 import type { Member, Shard } from "../../src/model/shard-map.js";
 import type { SimCluster } from "../world/sim/sim-cluster.js";
 import type { SimNode } from "../world/sim/sim-node.js";
 import { Violation } from "./violation.js";
 
-/** Checks the shards that began empty with this state. */
-export function checkColdStarts(
-  cluster: SimCluster,
-  state: ControlState,
-  before: ControlState,
-): void {
-  if (state.shards === before.shards || state.clusterVersion < 3) return;
-  for (const shard of state.shards) {
-    const last = before.shards[shard.id];
-    const isNew = last !== undefined && last.epoch > 0 && last.epoch !== shard.epoch;
-    if (isNew && shard.coldEpoch === shard.epoch) checkShard(cluster, last, before);
+/** A shard none of whose in-sync copies may serve. */
+type Outage = { readonly since: number; isRegionLost: boolean };
+
+/** Follows the control state, and checks each shard that begins empty. */
+export class ColdStartWatch {
+  readonly #cluster: SimCluster;
+  readonly #outages = new Map<ShardId, Outage>();
+
+  constructor(cluster: SimCluster) {
+    this.#cluster = cluster;
   }
+
+  moved(state: ControlState, before: ControlState): void {
+    const isSame = state.shards === before.shards && state.nodes === before.nodes;
+    if (isSame || state.clusterVersion < 3) return;
+    for (const shard of state.shards) {
+      const last = before.shards[shard.id];
+      const isNew = last !== undefined && last.epoch > 0 && last.epoch !== shard.epoch;
+      if (isNew && shard.coldEpoch === shard.epoch) {
+        this.#checkPatience(last, before);
+        // A script may lose single messages of a link that is open.
+        if (this.#cluster.network.intercept === undefined) checkShard(this.#cluster, last, before);
+      }
+      this.#note(shard, state);
+    }
+  }
+
+  #note(shard: Shard, state: ControlState): void {
+    if (shard.inSync.some((member) => isEligible(state.nodes, member))) {
+      this.#outages.delete(shard.id);
+      return;
+    }
+    const outage = this.#outages.get(shard.id) ?? { since: this.#cluster.now, isRegionLost: false };
+    outage.isRegionLost ||= isRegionLost(this.#cluster, shard, state);
+    this.#outages.set(shard.id, outage);
+  }
+
+  #checkPatience(shard: Shard, { settings, nodes }: ControlState): void {
+    const outage = this.#outages.get(shard.id);
+    if (outage?.isRegionLost !== true || settings.home === "" || settings.givenUp !== "") return;
+    if (!shard.inSync.some((member) => isCurrent(nodes, member))) return;
+    const waitedMs = this.#cluster.now - outage.since;
+    // The leader's clock may be fast, and it may have applied the fence before anybody looked.
+    if (waitedMs >= 0.9 * settings.regionPatienceMs - 500) return;
+    const when = `${waitedMs.toFixed(0)} ms after its region was lost`;
+    throw new Violation("I31", `shard ${shard.id} begins empty ${when}`);
+  }
+}
+
+/** Whether all nodes in the regions of a shard's in-sync copies are fenced, and down or cut off. */
+function isRegionLost(cluster: SimCluster, { inSync }: Shard, { nodes }: ControlState): boolean {
+  const leader = cluster.leader();
+  const regions = new Set(inSync.map(({ node }) => nodes.get(node)?.region));
+  if (leader === undefined) return false;
+  return [...nodes.values()].every(({ id, region, state }) => {
+    if (!regions.has(region) || state === "GONE") return true;
+    const isDown = cluster.nodes.get(id)?.running === undefined;
+    return state === "FENCED" && (isDown || cluster.network.isCut(id, leader.id));
+  });
 }
 
 /** The most by which the wall clocks of two machines may differ. */

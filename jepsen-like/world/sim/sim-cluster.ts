@@ -16,7 +16,7 @@ import type { GroupMember } from "../../../src/raft/membership.js";
 import { AdminHistory, operatorNamespaces, type SeenNamespace } from "../../admin-history.js";
 import { History } from "../../history.js";
 import type { Loss } from "../../invariants/async-writes.js";
-import { checkColdStarts } from "../../invariants/cold-starts.js";
+import { ColdStartWatch } from "../../invariants/cold-starts.js";
 import { ConfigWatch } from "../../invariants/config-watch.js";
 import { ControlWatch } from "../../invariants/control-watch.js";
 import { checkCopiesEqual } from "../../invariants/copies-watch.js";
@@ -118,6 +118,7 @@ export class SimCluster {
   readonly serving: ServingWatch;
   readonly configs: ConfigWatch;
   readonly knobs: ClusterKnobs;
+  readonly #coldStartWatch = new ColdStartWatch(this);
   readonly #raft = new RaftWatch();
   readonly #replies: ReplyWatch;
   /** True times at which shards started empty, by shard. */
@@ -484,8 +485,7 @@ export class SimCluster {
   #stateMoved(state: ControlState, before: ControlState): void {
     this.#recording?.moved(this.now, state, before);
     if (state.namespaces !== before.namespaces) this.#noteNamespaces(state, before);
-    // A script may lose single messages of a link that is open.
-    if (this.network.intercept === undefined) checkColdStarts(this, state, before);
+    this.#coldStartWatch.moved(state, before);
     for (const row of state.history) {
       if (row.index <= before.appliedIndex) continue;
       const who = [row.from, row.to].filter((name) => name !== "").join(" → ");

@@ -295,6 +295,10 @@ export class SimNetwork {
     return isHealthy ? openSince : Number.POSITIVE_INFINITY;
   }
 
+  isCut(from: NodeId, to: NodeId): boolean {
+    return this.#link(from, to).cut !== undefined;
+  }
+
   /** Restores one direction; held messages arrive now, in order. */
   mend(from: NodeId, to: NodeId): void {
     const link = this.#link(from, to);
