@@ -103,7 +103,7 @@ export class Writer {
   f64(value: number): this {
     this.#room(8);
     float.setFloat64(0, value, true);
-    for (const byte of floatBytes) this.#bytes[this.#length++] = byte;
+    for (let i = 0; i < 8; i++) this.#bytes[this.#length++] = floatBytes[i]!;
     return this;
   }
 

@@ -17,9 +17,15 @@ export const headBytes = 8;
 
 const keyLengthMax = 65_536;
 
+const head = new Uint8Array(headBytes);
+const headView = new DataView(head.buffer);
+
+/** Valid until the next call: a new array would cost a fifth of storing the item. */
 export function itemHead(keyLength: number, valueLength: number, hash: number): Uint8Array {
-  const lengths = [keyLength, keyLength >>> 8, valueLength, valueLength >>> 8];
-  return Uint8Array.of(...lengths, hash, hash >>> 8, hash >>> 16, hash >>> 24);
+  headView.setUint16(0, keyLength, true);
+  headView.setUint16(2, valueLength, true);
+  headView.setUint32(4, hash, true);
+  return head;
 }
 
 /** The key's length in a head that begins at `at`. */

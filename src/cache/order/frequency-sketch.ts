@@ -58,7 +58,8 @@ export class FrequencySketch {
     if (keys <= this.#keys) return;
     this.#keys = keys;
     const few = Math.max(keys, Math.min(keys * wordsPerKey, smallWords));
-    const wanted = keys > largeKeys ? keys * wordsPerLargeKey : 2 ** Math.ceil(Math.log2(few));
+    const powerOfTwo = 1 << (32 - Math.clz32(Math.ceil(few) - 1));
+    const wanted = keys > largeKeys ? keys * wordsPerLargeKey : powerOfTwo;
     if (this.#length >= wanted) return;
     while (this.#length < wanted) this.#enlarge();
     if (keys > largeKeys) return;
