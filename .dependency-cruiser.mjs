@@ -40,6 +40,7 @@ const worldly = {
     "src/gen",
   ],
   "src/server": [
+    "src/tls",
     "src/kubernetes",
     "src/origin",
     "src/service",

@@ -3,7 +3,9 @@
 
 import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { savedText } from "../../base/saved-text.js";
 import { makeDirectory } from "../../platform/make-directory.js";
+import { keyPairIn, PemError } from "../../tls/pem.js";
 import { UsageError } from "../flags.js";
 import { issue, type KeyPair, makeAuthority, type Subject } from "./authority.js";
 
@@ -56,8 +58,7 @@ export async function writeCertificate(
   { days, to = folder, file }: { days: number; to?: string; file: string },
 ): Promise<string> {
   const [certPath, keyPath] = authorityPaths(folder);
-  const authority: KeyPair = { cert: firstIn(readPart(certPath)), key: readPart(keyPath) };
-  const { cert, key } = await issue(authority, subject, days);
+  const { cert, key } = await issue(authorityIn(certPath, keyPath), subject, days);
   makeDirectory(to);
   const path = join(to, `${file}.pem`);
   writeSecret(join(to, `${file}.key`), key);
@@ -68,6 +69,21 @@ export async function writeCertificate(
 /** Writes a file that only its owner can read. */
 export function writeSecret(path: string, text: string): void {
   writeWhole(path, text, ownerOnly);
+}
+
+/** The authority in the form that signing needs, however its files were saved. */
+function authorityIn(certPath: string, keyPath: string): KeyPair {
+  const textOf = (source: string) => ({ text: readPart(source), source });
+  try {
+    const { chain, key } = keyPairIn(textOf(certPath), textOf(keyPath));
+    if (key.asymmetricKeyDetails?.namedCurve !== "prime256v1") {
+      const cure = "let that authority's own tools make the certificates";
+      throw new UsageError(`${keyPath} is no key of the curve P-256; ${cure}`);
+    }
+    return { cert: `${chain[0]}`, key: `${key.export({ type: "pkcs8", format: "pem" })}` };
+  } catch (error) {
+    throw error instanceof PemError ? new UsageError(error.message) : error;
+  }
 }
 
 function authorityPaths(folder: string): [cert: string, key: string] {
@@ -85,7 +101,7 @@ function writeWhole(path: string, text: string, mode: number): void {
 
 function readPart(path: string): string {
   try {
-    return readFileSync(path, "utf8");
+    return savedText(readFileSync(path));
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     const hint = code === "ENOENT" ? "; `holdfast cert init` makes an authority" : "";
