@@ -253,6 +253,33 @@ const namedCopies: Directed = {
   },
 };
 
+const namedWithoutHome: Directed = {
+  name: "cut-off-copy-is-named",
+  rule: "§9 where reads of any age are usual, who waits for all hears of a copy that is cut off",
+  script(stage) {
+    const leader = stage.leader();
+    const [apart = leader] = stage.others(leader);
+    stage.admin(leader, "a namespace", (admin, options, done) => {
+      const config = { read_mode: "any", max_bytes: "16mb" };
+      admin.createNamespace({ name: "lax", config }, options, done);
+    });
+    stage.runFor(500);
+    stage.cut([apart], stage.others(apart));
+    stage.eventually("its fence", () => {
+      return stage.cluster.control.newest.nodes.get(apart.id)?.state === "FENCED";
+    });
+    stage.runFor(2 * stage.fullLeaseMs);
+    const isComplete = (namespace: string): boolean => {
+      const what = { kind: "invalidate", namespace, tags: [], wholeNamespace: true } as const;
+      const asking = send(stage, leader, { ...what, wait: "ALL" });
+      stage.until("an answer", () => asking.answer !== undefined);
+      return asking.answer?.kind === "receipt" && asking.answer.complete;
+    };
+    stage.demand(!isComplete("lax"), "I23", "it is complete while a copy may answer old values");
+    stage.demand(isComplete("tagged"), "I22", "a copy that answers nothing is waited for");
+  },
+};
+
 /** Reads of every kind that copies may answer. They name no mode. */
 function readsOf(key: string): readonly DataRequest[] {
   const [namespace, name] = ["strict", utf8(key)];
@@ -590,6 +617,7 @@ export const regionScenarios: readonly Directed[] = [
   unresolved,
   cutOff,
   namedCopies,
+  namedWithoutHome,
   nearAtEveryDoor,
   votesGoHome,
   deadHome,
