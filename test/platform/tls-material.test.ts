@@ -1,5 +1,6 @@
 // A running node's certificates: which new ones it takes into use, and when it warns.
-import { mkdtempSync, rmSync } from "node:fs";
+import { createPrivateKey, generateKeyPairSync } from "node:crypto";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
@@ -48,6 +49,22 @@ async function watched(): Promise<TlsMaterial> {
 }
 
 const said = (text: string) => lines.filter((line) => line.text === text);
+
+it("says what is wrong with the key of an authority that was made elsewhere", async () => {
+  await initAuthority(folder, 100);
+  const path = join(folder, "ca.key");
+  const key = createPrivateKey(readFileSync(path));
+  const cipher = { cipher: "aes-256-cbc", passphrase: "secret" };
+  writeFileSync(path, key.export({ type: "pkcs8", format: "pem", ...cipher }));
+  await expect(issue(50)).rejects.toThrow(/ca\.key.*(encrypted|passphrase)/);
+  const { privateKey: other } = generateKeyPairSync("rsa", { modulusLength: 1024 });
+  writeFileSync(path, other.export({ type: "pkcs8", format: "pem" }));
+  await expect(issue(50)).rejects.toThrow(/ca\.key/);
+  // As OpenSSL's `ecparam -genkey` writes it, and an editor on Windows saves it.
+  const sec1 = `${key.export({ type: "sec1", format: "pem" })}`.replaceAll("\n", "\r\n");
+  writeFileSync(path, `\uFEFF${sec1}`);
+  await expect(issue(50)).resolves.toContain("node.pem");
+});
 
 it("keeps its certificate until the clocks of all have reached a new one", async () => {
   await initAuthority(folder, 100);
