@@ -125,7 +125,7 @@ export const restartMutants: readonly Mutant[] = [
     name: "wait-begins-anew",
     rule: "§12 the wait for a node ends, whoever leads meanwhile",
     at: "wait-outlives-its-leader",
-    change: valued("now"),
+    change: without(2, { of: 3 }),
     scenarios: ["return-is-awaited-briefly"],
     seedsMax: 5,
   },

@@ -63,9 +63,7 @@ export class LeaderDriver {
   /** Handles a change of this node's role. */
   changeRole(leading: boolean, term: Term, now: Instant): void {
     // A node may lead two terms with no other role in between. That is a new start, too.
-    if (leading && this.#term !== term) {
-      this.#coordinator.becomeLeader(term, now, this.#options.clock.wall());
-    }
+    if (leading && this.#term !== term) this.#coordinator.becomeLeader(term, now);
     if (leading !== this.#leading) this.#options.upgrade.changeRole(leading);
     if (!leading && this.#leading) this.#coordinator.stepDown();
     this.#leading = leading;

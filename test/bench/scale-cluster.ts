@@ -61,7 +61,7 @@ export class LargeCluster {
     this.#spreadOver(regions);
     this.#coordinator = new Coordinator({ expectedNodes: nodes });
     this.#coordinator.applied(this.#state, this.#now);
-    this.#coordinator.becomeLeader(1 as Term, this.#now, this.#now);
+    this.#coordinator.becomeLeader(1 as Term, this.#now);
   }
 
   /** Lets time pass. Returns the milliseconds of processor time that the leader took. */

@@ -42,7 +42,7 @@ it.each([4096, 16_384])("looks at about as many shards in a tick when there are 
   let state: ControlState = { ...grown(count), shards };
   const coordinator = new Coordinator({ expectedNodes: 4 });
   coordinator.applied(state, instant(0));
-  coordinator.becomeLeader(1 as Term, instant(0), 0);
+  coordinator.becomeLeader(1 as Term, instant(0));
   const ticks = 20;
   looks = 0;
   for (let tick = 1; tick <= ticks; tick++) {
@@ -66,7 +66,7 @@ it("looks at no shard while nothing changes and no deadline passes", () => {
   const shards = counted(state.shards, "primary", () => looks++);
   const coordinator = new Coordinator({ expectedNodes: 4 });
   coordinator.applied({ ...state, shards }, instant(0));
-  coordinator.becomeLeader(1 as Term, instant(0), 0);
+  coordinator.becomeLeader(1 as Term, instant(0));
   const looksWithin = (from: number, to: number): number => {
     looks = 0;
     for (let now = from; now < to; now += 25) {

@@ -165,7 +165,7 @@ export class World {
     this.#leads = true;
     this.coordinator = new Coordinator(this.#leader);
     this.coordinator.applied(this.state, this.now);
-    this.coordinator.becomeLeader(this.#term as Term, this.now, this.now);
+    this.coordinator.becomeLeader(this.#term as Term, this.now);
     this.heldProposals = [];
     this.heldReads = [];
     this.pump();

@@ -200,7 +200,7 @@ export class HostileWorld {
   #beginLeading(process: Process, term: number): void {
     if (term !== this.#term) return;
     process.leads = term;
-    process.coordinator.becomeLeader(term as Term, this.now(process), 0);
+    process.coordinator.becomeLeader(term as Term, this.now(process));
   }
 
   #stopLeading(process: Process): void {

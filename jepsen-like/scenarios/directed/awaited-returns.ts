@@ -85,6 +85,30 @@ const neverBack: Directed = {
   },
 };
 
+const fastClocks: Directed = {
+  name: "return-is-awaited-by-any-clock",
+  rule: "§12 a new leader whose clock is far ahead still waits for a node",
+  knobs,
+  script(stage) {
+    begin(stage);
+    const node = guest(stage);
+    const leader = stage.leader();
+    for (const other of stage.others(leader, node)) other.jumpWall(10 * waitMs);
+    stage.runFor(2 * stage.fullLeaseMs);
+    leave(stage, node);
+    const kept = rolesOf(stage, node).length;
+    stage.assume(kept > 0, "the node has copies");
+    stage.pause(leader);
+    stage.eventually("another leader", () => {
+      return stage.others(leader).some((one) => one.running?.driver.raftStatus().role === "leader");
+    });
+    stage.resume(leader);
+    stage.runFor(waitMs * 0.5);
+    const isKept = rolesOf(stage, node).length === kept;
+    stage.demand(isKept, "I22", "copies of a node that comes back were given up");
+  },
+};
+
 const secondAbsence: Directed = {
   name: "return-is-not-awaited-by-one-copy",
   rule: "§12 once a second node is away, no shard waits with one copy",
@@ -157,6 +181,7 @@ const stoppedTogether: Directed = {
 export const awaitedReturnScenarios: readonly Directed[] = [
   awaited,
   neverBack,
+  fastClocks,
   secondAbsence,
   closeStops,
   stoppedTogether,

@@ -1,10 +1,11 @@
 // Which nodes are not there, and what becomes of their copies (PROTOCOL §6.8, §12): those of a node
 // that said that it comes back keep their places for a while, all others are made elsewhere soon.
 
-import { after, type Duration, type Instant } from "../../base/time.js";
+import { after, type Instant } from "../../base/time.js";
 import type { NodeId } from "../../model/ids.js";
-import { memberText } from "../../model/shard-map.js";
-import type { NodeRecord } from "../state/control-state.js";
+import { type Member, memberText } from "../../model/shard-map.js";
+import type { ControlState, NodeRecord } from "../state/control-state.js";
+import { memberOf } from "../state/registry.js";
 import type { LeaderView } from "./roster.js";
 
 /** The absences at one moment. */
@@ -17,17 +18,37 @@ export type Absent = {
   readonly away: ReadonlySet<NodeId>;
 };
 
-/** An election, on both clocks of the new leader. */
-export type Election = { readonly at: Instant; readonly wall: number };
+/**
+ * When this process learned that nodes would leave and come back. It outlasts leaderships, and uses
+ * no clock but its own: those of two leaders may differ by more than the whole wait.
+ */
+export class Announcements {
+  #learnedAt = new Map<string, Instant>();
+
+  applied({ nodes }: ControlState, before: ControlState, now: Instant): void {
+    if (nodes === before.nodes) return;
+    const learnedAt = new Map<string, Instant>();
+    for (const record of nodes.values()) {
+      if (record.leftAt === undefined) continue;
+      const name = memberText(memberOf(record));
+      learnedAt.set(name, this.#learnedAt.get(name) ?? now);
+    }
+    this.#learnedAt = learnedAt;
+  }
+
+  of(member: Member): Instant | undefined {
+    return this.#learnedAt.get(memberText(member));
+  }
+}
 
 /** The absences that one leadership has seen. */
 export class Absences {
-  readonly #election: Election;
+  readonly #announcements: Announcements;
   /** Since when a process has not been live, or has been about to end. */
   readonly #since = new Map<string, Instant>();
 
-  constructor(election: Election) {
-    this.#election = election;
+  constructor(announcements: Announcements) {
+    this.#announcements = announcements;
   }
 
   at({ state, roster, time }: LeaderView): Absent {
@@ -46,7 +67,8 @@ export class Absences {
       }
       const name = memberText(member);
       seen.add(name);
-      const since = this.#since.get(name) ?? this.#begunAt(record, time.now);
+      // ⚑ wait-outlives-its-leader
+      const since = this.#since.get(name) ?? this.#announcements.of(member) ?? time.now;
       this.#since.set(name, since);
       // ⚑ return-is-awaited-briefly
       const isRecent = !time.hasCome(after(since, returnWaitMs));
@@ -56,14 +78,6 @@ export class Absences {
     }
     for (const name of this.#since.keys()) if (!seen.has(name)) this.#since.delete(name);
     return { lost, awaited, away };
-  }
-
-  /** When the absence began: an earlier leader may have heard that the node would leave. */
-  #begunAt({ leftAt }: NodeRecord, now: Instant): Instant {
-    const { at, wall } = this.#election;
-    const passed: Duration = leftAt === undefined ? 0 : wall - leftAt;
-    // ⚑ wait-outlives-its-leader
-    return passed > 0 ? after(at, -passed) : now;
   }
 }
 

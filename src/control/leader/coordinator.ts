@@ -9,6 +9,7 @@ import type { CommandResult } from "../commands/command.js";
 import type { Heartbeat, LeaseMessage } from "../lease/message.js";
 import { type ControlState, initialControlState } from "../state/control-state.js";
 import { stateHash } from "../state/state-hash.js";
+import { Announcements } from "./absences.js";
 import { type Divergence, StateHashes } from "./divergence.js";
 import { isReportAwaited } from "./effective.js";
 import type { Voters } from "./leader-choice.js";
@@ -69,6 +70,7 @@ export class Coordinator {
   readonly #options: CoordinatorOptions;
   readonly #hashes = new StateHashes(stateHash);
   readonly #rounds = new LeaseRounds();
+  readonly #announcements = new Announcements();
   readonly #book = new ProposalBook();
   #state: ControlState = initialControlState;
   #leadership: Leadership | undefined;
@@ -85,12 +87,12 @@ export class Coordinator {
     this.#options = options;
   }
 
-  /** @param wall the wall clock: entries of earlier leaders are told by it */
-  becomeLeader(term: Term, now: Instant, wall: number): void {
+  becomeLeader(term: Term, now: Instant): void {
     this.stepDown();
     this.#leadership = new Leadership({
       term,
-      election: { at: now, wall },
+      electedAt: now,
+      announcements: this.#announcements,
       state: this.#state,
       expectedNodes: this.#options.expectedNodes,
       plansAlways: this.#options.plansAlways ?? false,
@@ -145,6 +147,7 @@ export class Coordinator {
 
   /** The control state changed. */
   applied(state: ControlState, now: Instant): void {
+    this.#announcements.applied(state, this.#state, now);
     const before = this.#state;
     this.#state = state;
     this.#hashes.applied(state);

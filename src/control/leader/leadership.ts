@@ -10,7 +10,7 @@ import { LeaseChange } from "../lease/length.js";
 import type { HearingAnswer, Heartbeat, LeaseMessage, PositionAnswer } from "../lease/message.js";
 import { PermitLender } from "../origin/lender.js";
 import type { ControlState } from "../state/control-state.js";
-import { Absences, type Election } from "./absences.js";
+import { Absences, type Announcements } from "./absences.js";
 import { ColdStarts } from "./cold-shards.js";
 import { CopyRepair } from "./copy-repair.js";
 import { Detector, type DetectorLimits } from "./detector.js";
@@ -40,7 +40,8 @@ export type Addressed = { readonly to: NodeId; readonly message: LeaseMessage };
 
 export type LeadershipOptions = {
   readonly term: Term;
-  readonly election: Election;
+  readonly electedAt: Instant;
+  readonly announcements: Announcements;
   readonly state: ControlState;
   readonly expectedNodes: number;
   /** Plans even when nothing has changed. */
@@ -76,12 +77,12 @@ export class Leadership {
   readonly #replanning = new Replanning();
   readonly #plansAlways: boolean;
 
-  constructor({ term, election, state, expectedNodes, plansAlways }: LeadershipOptions) {
+  constructor(options: LeadershipOptions) {
+    const { term, electedAt, announcements, state, expectedNodes, plansAlways } = options;
     this.#term = term;
     this.#plansAlways = plansAlways;
-    const { at: electedAt } = election;
     this.#electedAt = electedAt;
-    this.#absences = new Absences(election);
+    this.#absences = new Absences(announcements);
     this.detector = new Detector(detectorLimits(state.settings), electedAt);
     this.#times = new ServeTimes(state, electedAt);
     this.#failovers = new Failovers(term, this.grantor);
