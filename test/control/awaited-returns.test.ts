@@ -76,7 +76,7 @@ describe("the copies of a node that ended as planned", () => {
     world.leave("n2");
     for (const at of [50_000, 100_000]) {
       world.run(from + at - world.now);
-      world.lead();
+      world.lead({ hasFollowed: true });
     }
     expect(copiedAnew(world)).toEqual([]);
     world.run(from + 125_000 - world.now);

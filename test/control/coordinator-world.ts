@@ -159,11 +159,11 @@ export class World {
     return shard;
   }
 
-  /** The leader begins, or a new one does. */
-  lead(): void {
+  /** The leader begins, or a new one does: one that has just started, unless it has followed. */
+  lead({ hasFollowed = false } = {}): void {
     this.#term++;
     this.#leads = true;
-    this.coordinator = new Coordinator(this.#leader);
+    if (!hasFollowed) this.coordinator = new Coordinator(this.#leader);
     this.coordinator.applied(this.state, this.now);
     this.coordinator.becomeLeader(this.#term as Term, this.now);
     this.heldProposals = [];
