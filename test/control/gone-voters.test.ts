@@ -30,6 +30,11 @@ it("makes five voters three when two are gone, and only then", () => {
   expect(step({ leaving: [n4, n5] })).toBeUndefined();
 });
 
+it("makes four voters three when one is gone", () => {
+  expect(step({ voters: ids.slice(0, 4), gone: [n4] })).toEqual({ add: [], remove: [n4] });
+  expect(step({ voters: ids.slice(0, 2), gone: [n1] })).toBeUndefined();
+});
+
 it("keeps three voters", () => {
   expect(step({ voters: ids.slice(0, 3), gone: [n1, n3] })).toBeUndefined();
 });
