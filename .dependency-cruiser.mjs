@@ -73,6 +73,7 @@ const worldly = {
   "src/kubernetes": ["src/sdk"],
   "src/adapters": ["src/sdk"],
   "src/origin": [
+    "src/tls",
     "src/sdk",
     "src/changes",
     "src/resp",

@@ -7,7 +7,7 @@ import { savedText } from "../base/saved-text.js";
 import { type CertifiedName, certifiedNameOf } from "../model/certified-name.js";
 import type { Logger } from "../ports/logger.js";
 import type { Metrics } from "../ports/metrics.js";
-import { certificatesIn, chainFrom, keyPairIn, PemError } from "../tls/pem.js";
+import { type Chain, certificatesIn, chainFrom, keyPairIn, PemError } from "../tls/pem.js";
 
 export type TlsPaths = { readonly cert: string; readonly key: string; readonly ca: string };
 
@@ -35,6 +35,8 @@ type Loaded = {
   readonly expiresAt: number;
   /** Whether the certificate can't outlast its authority, which needs to be renewed first. */
   readonly isAuthorityFirst: boolean;
+  /** Why no other node could connect with it, although clients may; undefined = they can. */
+  readonly flaw: string | undefined;
 };
 
 export class TlsMaterial implements Disposable {
@@ -68,6 +70,11 @@ export class TlsMaterial implements Disposable {
   /** Whom the certificate names. */
   get name(): CertifiedName | undefined {
     return this.#loaded.name;
+  }
+
+  /** Why no other node could connect to this one; undefined = they can. */
+  get flaw(): string | undefined {
+    return this.#loaded.flaw;
   }
 
   onChange(listener: (options: SecureContextOptions) => void): void {
@@ -130,6 +137,7 @@ export class TlsMaterial implements Disposable {
     ) {
       throw new TlsFileError(`${this.#paths.cert} names another node now`);
     }
+    if (loaded.flaw !== undefined && this.flaw === undefined) throw new TlsFileError(loaded.flaw);
     if (!isUsable(loaded) && isUsable(this.#loaded)) {
       const { beginsAt, expiresAt } = loaded;
       const times = `valid from ${isoOf(beginsAt)} until ${isoOf(expiresAt)}`;
@@ -192,7 +200,24 @@ function materialIn(
     beginsAt: Math.max(...path.map(({ validFrom }) => Date.parse(validFrom))),
     expiresAt,
     isAuthorityFirst: ends.lastIndexOf(expiresAt) > 0,
+    flaw: flawOf(path, paths),
   };
+}
+
+/** The extended key usages of a certificate that accepts connections, and that makes them. */
+const usages = { serverAuth: "1.3.6.1.5.5.7.3.1", clientAuth: "1.3.6.1.5.5.7.3.2" };
+
+function flawOf(path: Chain, { cert, ca }: TlsPaths): string | undefined {
+  const [leaf] = path;
+  const last = path.at(-1) ?? leaf;
+  if (last.issuer !== last.subject) {
+    return `${ca} has only an intermediate authority: add those above it, up to the root`;
+  }
+  // Node.js has this list only if the certificate limits its usages.
+  const allowed: readonly string[] | undefined = leaf.keyUsage;
+  const missing = Object.entries(usages).find(([, id]) => allowed?.includes(id) === false)?.[0];
+  const why = "a node both accepts connections and makes them";
+  return missing && `${cert} lacks the extended key usage ${missing}: ${why}`;
 }
 
 function contextOf(options: SecureContextOptions, paths: TlsPaths): SecureContext {

@@ -4,8 +4,10 @@ import { createPrivateKey, generateKeyPairSync } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
+import { oldAddressOf } from "../../src/origin/import/old-address.js";
 import { TlsMaterial, type TlsPaths } from "../../src/platform/tls-material.js";
+import { SecureChannels } from "../../src/sdk/call/secure-channel.js";
 import { securityOf } from "../../src/sdk/security-options.js";
 import { Authority } from "./secure-node.js";
 
@@ -112,7 +114,53 @@ describe("a node refuses", () => {
   });
 });
 
+describe("a node knows that no other could connect", () => {
+  it("with a certificate that is for one direction only", async () => {
+    using whole = await TlsMaterial.open(pair);
+    expect(whole.flaw).toBeUndefined();
+    const own = await authority.issue({ kind: "user", name: "ann" });
+    using material = await TlsMaterial.open({ ...pair, ...own });
+    expect(material.flaw).toContain(`${own.cert} lacks the extended key usage serverAuth`);
+  });
+
+  it("with an authority's file that does not reach up to the root", async () => {
+    // A certificate that is its own last authority, but was signed by another.
+    using material = await TlsMaterial.open({ ...pair, ca: pair.cert });
+    expect(material.flaw).toContain(`${pair.cert} has only an intermediate authority`);
+  });
+});
+
+describe("the importer", () => {
+  const url = "rediss://127.0.0.1:6379";
+
+  it("reads files as nodes do, and names what is wrong with them", () => {
+    const marked = saved(Buffer.from(`\ufeff${ca}${cert}`, "utf16le"));
+    expect(oldAddressOf({ url, cert: marked, key: pair.key }).tls?.cert).toBe(cert + ca);
+    const locked = saved(keyAs("pkcs8", "aes-256-cbc"));
+    expect(() => oldAddressOf({ url, cert: pair.cert, key: locked })).toThrow("is encrypted");
+    expect(() => oldAddressOf({ url, cert: pair.cert })).toThrow("cert and key belong together");
+  });
+});
+
 describe("a client", () => {
+  it("keeps its certificate while a new one is not valid yet", async () => {
+    const files = { ca: pair.ca, cert: saved(cert), key: saved(key) };
+    const channels = new SecureChannels({ tls: files, token: undefined });
+    const contextNow = () => channels.securityFor("127.0.0.1:1").secureContext;
+    const first = contextNow();
+    const later = Date.now() + 3 * 3_600_000;
+    vi.useFakeTimers({ toFake: ["Date"], now: later });
+    const next = await authority.issue({ kind: "node", name: "n2", hosts: [] });
+    writeFileSync(files.cert, readFileSync(next.cert));
+    writeFileSync(files.key, readFileSync(next.key));
+    vi.useRealTimers();
+    const whileEarly = contextNow();
+    vi.useFakeTimers({ toFake: ["Date"], now: later });
+    const onceValid = contextNow();
+    vi.useRealTimers();
+    expect([whileEarly === first, onceValid === first]).toEqual([true, false]);
+  });
+
   const token = `hf_0123456789ab_${"x".repeat(43)}`;
 
   it("takes a token with a line's end and a mark", () => {

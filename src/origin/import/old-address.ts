@@ -4,8 +4,10 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { connect, isIP, type Socket } from "node:net";
 import { connect as connectSecurely } from "node:tls";
+import { savedText } from "../../base/saved-text.js";
 import { CacheError } from "../../model/cache-error.js";
 import { ServerError } from "../../resp/reply-parser.js";
+import { certificatesIn, keyPairIn, PemError, type PemText } from "../../tls/pem.js";
 import { Connection, messageOf, Unreachable } from "./connection.js";
 import type { Dial } from "./redis-server.js";
 
@@ -27,7 +29,7 @@ export type OldAddress = {
   /** undefined = the URL names none. */
   readonly database: number | undefined;
   readonly credentials: readonly string[];
-  readonly tls: Readonly<Partial<Record<"ca" | "cert" | "key", Buffer>>> | undefined;
+  readonly tls: Readonly<Partial<Record<"ca" | "cert" | "key", string>>> | undefined;
 };
 
 /** By which `CLIENT LIST` tells importers from applications. */
@@ -44,25 +46,44 @@ export function oldAddressOf({ url, password, ...files }: OldServerOptions): Old
     throw invalid(`the old server's URL is ${form}; in a password, write # / ? as %23 %2F %3F`);
   }
   const isSecure = parsed.protocol.endsWith("ss:") || parsed.protocol === "valkeys:";
-  const tls: Partial<Record<"ca" | "cert" | "key", Buffer>> = {};
-  for (const name of ["ca", "cert", "key"] as const) {
-    const path = files[name];
-    if (path === undefined) continue;
-    if (!isSecure) throw invalid(`${name} is for a URL that begins with rediss://`);
-    try {
-      tls[name] = readFileSync(path);
-    } catch (error) {
-      throw invalid(`${name} cannot be read: ${messageOf(error)}`);
-    }
-  }
+  const named = (["ca", "cert", "key"] as const).find((name) => files[name] !== undefined);
+  if (named && !isSecure) throw invalid(`${named} is for a URL that begins with rediss://`);
   const [user, secret] = [decoded(parsed.username), decoded(parsed.password) || password];
   return {
     address: `${parsed.hostname}:${parsed.port || 6379}`,
     database: database[1] === undefined ? undefined : Number(database[1]),
     // As for redis-cli, a name alone is the password.
     credentials: [user, secret ?? ""].filter((word) => word !== ""),
-    tls: isSecure ? tls : undefined,
+    tls: isSecure ? tlsOf(files) : undefined,
   };
+}
+
+/** The files in the form that OpenSSL takes, however they were saved. */
+function tlsOf({
+  ca,
+  cert,
+  key,
+}: Pick<OldServerOptions, "ca" | "cert" | "key">): OldAddress["tls"] {
+  if ((cert === undefined) !== (key === undefined)) throw invalid("cert and key belong together");
+  try {
+    const authorities = ca === undefined ? undefined : certificatesIn(pemIn("ca", ca));
+    const pair = cert && key && keyPairIn(pemIn("cert", cert), pemIn("key", key));
+    return {
+      ...(authorities && { ca: authorities.join("") }),
+      ...(pair && { cert: pair.chain.join("") }),
+      ...(pair && { key: `${pair.key.export({ type: "pkcs8", format: "pem" })}` }),
+    };
+  } catch (error) {
+    throw error instanceof PemError ? invalid(error.message) : error;
+  }
+}
+
+function pemIn(name: string, path: string): PemText {
+  try {
+    return { text: savedText(readFileSync(path)), source: path };
+  } catch (error) {
+    throw invalid(`${name} cannot be read: ${messageOf(error)}`);
+  }
 }
 
 /** Opens connections to one database of the old server, or of another node of its cluster. */

@@ -1,6 +1,7 @@
 // How the client proves who it is, and that it speaks with a node: TLS and a token. Files are read
 // anew for every connection, so certificates change without a restart.
 
+import type { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import {
   checkServerIdentity,
@@ -34,10 +35,17 @@ export type SecuritySettings = {
   readonly token: TokenSource | undefined;
 };
 
+/** What was read from the files, with the client's own certificates. */
+type Material = {
+  readonly texts: string;
+  readonly context: SecureContext;
+  readonly chain: readonly X509Certificate[];
+};
+
 /** The credentials of one client. */
 export class SecureChannels {
   readonly #settings: SecuritySettings;
-  #read: { readonly texts: string; readonly context: SecureContext };
+  #read: Material;
 
   /** @throws {CacheError} INVALID_ARGUMENT when a file is missing or malformed */
   constructor(settings: SecuritySettings) {
@@ -71,10 +79,11 @@ export class SecureChannels {
     return token === undefined ? undefined : authorizationOf(token);
   }
 
-  /** The present one. While files are being replaced, the one before serves on. */
+  /** The present one. The one before serves on while files are replaced, or not valid yet. */
   #context(): SecureContext {
     try {
-      this.#read = contextOf(this.#settings.tls, this.#read);
+      const read = contextOf(this.#settings.tls, this.#read);
+      if (isValidNow(read) || !isValidNow(this.#read)) this.#read = read;
     } catch {
       // The files were right when the client began, and will be again.
     }
@@ -101,10 +110,12 @@ function withToken(source: TokenSource): CallCredentials {
   });
 }
 
-function contextOf(
-  { ca, cert, key }: TlsOptions,
-  before?: { readonly texts: string; readonly context: SecureContext },
-) {
+function isValidNow({ chain }: Material): boolean {
+  const now = Date.now();
+  return chain.every((one) => Date.parse(one.validFrom) <= now && now < Date.parse(one.validTo));
+}
+
+function contextOf({ ca, cert, key }: TlsOptions, before?: Material): Material {
   const read = { ca: pem("ca", ca), cert: pem("cert", cert), key: pem("key", key) };
   const texts = JSON.stringify(read);
   if (before?.texts === texts) return before;
@@ -116,7 +127,7 @@ function contextOf(
       ...(own && { key: own.export({ type: "pkcs8", format: "pem" }) }),
       minVersion: "TLSv1.2",
     });
-    return { texts, context };
+    return { texts, context, chain: chain ?? [] };
   } catch (error) {
     if (error instanceof PemError) throw invalid(error.message);
     const why = error instanceof Error ? error.message : String(error);

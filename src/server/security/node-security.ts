@@ -45,6 +45,11 @@ export async function openTls(
 ): Promise<NodeTls | undefined> {
   if (config.tls === undefined) return undefined;
   const material = await openMaterial(config);
+  const { flaw } = material;
+  const { join, voters, founders } = config;
+  const hasPeers = join !== undefined || voters.length > 1 || founders.length > 1;
+  if (flaw !== undefined && hasPeers) throw new UsageError(flaw);
+  if (flaw !== undefined) parts.logger.warn("no other node can connect to this one", { flaw });
   material.watch(parts);
   const plainToo = config.tls.optional;
   return { material, plainToo, doors: new TlsDoors({ material, plainToo, logger: parts.logger }) };
