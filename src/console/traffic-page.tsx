@@ -65,9 +65,9 @@ function NamespaceCard({
           {countText(items)} {items === 1 ? "item" : "items"} · evicts by {config["eviction"]} ·
           writes {config["write_concern"]}
           {failures > 0 && (
-            <em class="bad">
+            <em class="bad" title="Clients repeat what is worth it, so a call may have succeeded.">
               {" "}
-              · {plural(failures, "failed request")} within an hour, the last {failedWhen}
+              · {plural(failures, "failed attempt")} within an hour, the last {failedWhen}
             </em>
           )}
         </small>

@@ -123,6 +123,8 @@ function voteProblems(facts: HealthFacts): Problem[] {
     const cure = "`cachectl raft promote` gives others a vote";
     const who = voters.length === 1 ? "votes, and its loss" : "vote, and the loss of either";
     problems.push(grave(`${voters.join(" and ")} alone ${who} stops all: ${cure}`));
+  } else if (voters.length === 2) {
+    problems.push(remark("the loss of either of two voters stops all: a third node ends that"));
   }
   for (const id of lostVotes) {
     const cure = `\`cachectl raft remove ${id}\`, then \`raft promote ${id}\``;

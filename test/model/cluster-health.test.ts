@@ -49,6 +49,8 @@ describe("counts votes", () => {
     expect(alone.summary).toContain("n2 alone votes, and its loss stops all");
     expect(health({ voters: ["n1", "n2"] }).problems[0]).toContain("the loss of either stops all");
     expect(health({ voters: ["n1"], members: ["n1", "n2"] }).isHealthy).toBe(true);
+    const two = health({ voters: ["n1", "n2"], members: ["n1", "n2"] });
+    expect(two).toMatchObject({ isHealthy: true, isFlawless: false });
   });
 });
 
