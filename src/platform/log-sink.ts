@@ -13,6 +13,8 @@ export type LogSinkOptions = {
   readonly onLost: (lines: number) => void;
   /** Called when writing works again, with the number of lost lines and the reason. */
   readonly onRecovered: (lines: number, reason: string) => void;
+  /** Called once when the file at the path cannot be opened, so that the old one is used on. */
+  readonly onStuck?: (reason: string) => void;
   /** Characters that may wait for a slow disk or reader. Default: 4 Mi. */
   readonly queueMax?: number;
 };
@@ -41,6 +43,7 @@ export class LogSink {
   #lost = { lines: 0, reason: "" };
   /** Whether the file ends inside a line whose rest was dropped. */
   #isTorn = false;
+  #isStuck = false;
 
   constructor(options: LogSinkOptions) {
     this.#options = options;
@@ -113,7 +116,8 @@ export class LogSink {
             this.#fd = fd;
             // Late lines that cannot be written are lost, as others are.
             close(before, () => undefined);
-          }
+          } else if (!this.#isStuck) this.#options.onStuck?.(error.message);
+          this.#isStuck = error !== null;
           done();
         });
       });

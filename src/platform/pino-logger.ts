@@ -34,6 +34,7 @@ export function openPinoLogger(options: PinoLoggerOptions = {}): PinoLogger {
     ...(options.file === undefined ? { fd: 1 } : { fd: openLog(options.file), file: options.file }),
     onLost: options.onLost ?? (() => undefined),
     onRecovered: (lines, reason) => logger.warn({ lines, reason }, "log lines were lost"),
+    onStuck: (reason) => logger.warn({ reason }, "the log goes on in the file that was moved away"),
   });
   const logger = pino(
     {

@@ -2,6 +2,7 @@
 import {
   closeSync,
   existsSync,
+  mkdirSync,
   mkdtempSync,
   openSync,
   readFileSync,
@@ -21,7 +22,10 @@ describe("where log lines go", () => {
   const lost: number[] = [];
   const recovered: { lines: number; reason: string }[] = [];
 
-  const sinkOn = (path: string, options: { queueMax?: number; file?: string } = {}) => {
+  const sinkOn = (
+    path: string,
+    options: { queueMax?: number; file?: string; onStuck?: (reason: string) => void } = {},
+  ) => {
     fd = openSync(path, "a");
     return new LogSink({
       fd,
@@ -53,6 +57,20 @@ describe("where log lines go", () => {
     sink.flush();
     expect(readFileSync(file, "utf8")).toBe(lines.join(""));
     expect(lost).toEqual([]);
+  });
+
+  it("says once that no new file can be opened, and goes on in the old one", async () => {
+    const file = join(directory, "log");
+    const reasons: string[] = [];
+    const sink = sinkOn(file, { file, onStuck: (reason) => reasons.push(reason) });
+    renameSync(file, `${file}.1`);
+    mkdirSync(file);
+    for (const line of ["one\n", "two\n"]) {
+      sink.lookAgain();
+      sink.write(line);
+      await eventually(() => expect(readFileSync(`${file}.1`, "utf8")).toContain(line));
+    }
+    expect(reasons).toEqual([expect.stringContaining("EISDIR")]);
   });
 
   it("goes on in a new file when the old one was moved away", async () => {
