@@ -370,10 +370,11 @@ spec:
             - name: http
               containerPort: 7501
           # A started pod counts as ready only when every shard has all its copies and the votes bear
-          # another loss. So a rolling update never takes the last of either.
+          # another loss. So a rolling update never takes the last of either. A pod that is down holds
+          # up the update by itself, so the others wait for it for two minutes only.
           startupProbe:
             httpGet:
-              path: /readyz/copies
+              path: /readyz/copies?patience=120
               port: http
               scheme: HTTPS
             periodSeconds: 2

@@ -17,9 +17,12 @@ export function notReady(node: NodeDriver): string | undefined {
  * Why the next node must not be stopped now: the problems of the cluster as the log has them;
  * undefined = it may. A node that restarts is still a member, so its copies are missing until they
  * have caught up.
+ * @param isLate whether the asker has waited long enough for nodes that are down
  */
-export function unhealthy(node: NodeDriver): string | undefined {
-  const { isHealthy, problems } = healthOf(factsIn(node));
+export function unhealthy(node: NodeDriver, isLate: boolean): string | undefined {
+  const facts = factsIn(node);
+  if (isLate && facts.silent.length > 0) return undefined;
+  const { isHealthy, problems } = healthOf(facts);
   return isHealthy ? undefined : problems.join("; ");
 }
 

@@ -64,6 +64,7 @@ import { ImportGate } from "./import/import-gate.js";
 import { ImportedCache, importedInvalidations, importedKeys } from "./import/imported-cache.js";
 import type { NodeConfig } from "./node-config.js";
 import { measureFlushes, measureNode } from "./node-gauges.js";
+import { openRedisDoors } from "./open-redis-doors.js";
 import { Outside } from "./outside.js";
 import { keepLeasesPatient } from "./patient-leases.js";
 import { notReady, unhealthy } from "./readiness.js";
@@ -181,7 +182,7 @@ async function compose(
   await grpc.listen(config.listen, tls?.doors);
   if (config.http !== "")
     await http.listen(config.http, tls && ((hear) => tls.doors.secured(hear)));
-  await openRedisDoors(redis, config, logger);
+  const endRetries = await openRedisDoors(redis, config, logger);
   node.onTick(() => grpc.health.set(notReady(node) === undefined ? "SERVING" : "NOT_SERVING"));
   node.start();
   const unwatch = watchDescriptors(logger);
@@ -192,6 +193,7 @@ async function compose(
   const stop = async (): Promise<void> => {
     unwatch();
     endPatience();
+    endRetries();
     // Callers first, while the node can still forward their requests.
     await Promise.all([grpc.close(), http.close(), redis.close()]);
     node.stop();
@@ -321,7 +323,7 @@ function httpServer(
     console,
     commands,
     notReady: () => notReady(node),
-    unhealthy: () => unhealthy(node),
+    unhealthy: (isLate) => unhealthy(node, isLate),
     metricsType: metrics.contentType,
     isOutside: () => outside.isSure,
     metrics: async (seen) => {
@@ -357,24 +359,6 @@ function redisDoors(config: NodeConfig, { tls, backend, meter, ...parts }: Redis
     advertised: config.redis === "" ? "" : advertisedDoor(config.redis, config.advertise),
     isReady: () => notReady(parts.node) === undefined,
   });
-}
-
-/** A taken port costs only that door: the node serves all others. */
-async function openRedisDoors(
-  doors: RedisDoors,
-  { redis, redisProxy }: NodeConfig,
-  logger: PinoLogger,
-): Promise<void> {
-  for (const [kind, address] of [
-    ["cluster", redis],
-    ["proxy", redisProxy],
-  ] as const) {
-    if (address === "") continue;
-    await doors.listen(kind, address).catch((error: unknown) => {
-      const reason = error instanceof Error ? error.message : String(error);
-      logger.warn("no Redis door there", { kind, address, reason });
-    });
-  }
 }
 
 /** Milliseconds to sync the last of what is written when a node ends. */

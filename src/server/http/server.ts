@@ -21,7 +21,7 @@ export type HttpSources = {
   /** Why the node is not ready to serve, or undefined when it is. */
   readonly notReady: () => string | undefined;
   /** Why the next node must not be stopped, or undefined when it may. Default: it may. */
-  readonly unhealthy?: () => string | undefined;
+  readonly unhealthy?: (isLate: boolean) => string | undefined;
   /** @param seen the namespaces that the reader may see; undefined = all */
   readonly metrics: (seen: NamespaceView | undefined) => Promise<string | Uint8Array>;
   readonly metricsType: string;
@@ -56,11 +56,13 @@ export const pages: Readonly<Record<string, Page>> = {
   },
   /**
    * For rolling updates: the next node may stop only when this one, all copies and votes are back.
+   * With `?patience=SECONDS`, a node that is down holds up this process only for so long.
    */
   "/readyz/copies": {
     isOpen: true,
-    answer: (response, { notReady, unhealthy }) => {
-      answerReady(response, notReady() ?? unhealthy?.());
+    answer: (response, { notReady, unhealthy }, _seen, query) => {
+      const isLate = process.uptime() > Number(query.get("patience") ?? Number.NaN);
+      answerReady(response, notReady() ?? unhealthy?.(isLate));
     },
   },
   /**
