@@ -162,6 +162,14 @@ export const raftMutants: readonly Mutant[] = [
     test: "test/raft/founding.test.ts",
   },
   {
+    name: "listed-founder-believes-callers",
+    rule: "§3 R10",
+    at: "listed-founder-looks-too",
+    change: alwaysTrue,
+    scenarios: ["founding-by-identities-on-a-wiped-machine"],
+    seedsMax: 10,
+  },
+  {
     name: "founder-believes-callers",
     rule: "§3 R10",
     at: "founder-looks-where-it-was-told",

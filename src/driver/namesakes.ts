@@ -17,8 +17,8 @@ export type NamesakesOptions = {
   readonly node: NodeOptions;
   readonly calls: PeerCalls;
   readonly state: () => ControlState;
-  /** Whether this node has no cluster yet. */
-  readonly isFounding: () => boolean;
+  /** Whether this node has no cluster yet, and is to found one with a node of that name. */
+  readonly isFounding: (guest: NodeId) => boolean;
   /** Whether the leader confirmed this process within a lease. */
   readonly holdsLease: () => boolean;
   /** Whether this process was asked to stop: another one may already be there to replace it. */
@@ -132,7 +132,7 @@ export class Namesakes {
   #receive(guest: Guest, others: readonly Guest[]): Reception {
     // Other clusters may have the same names and still call this address: it learns none from them.
     // ⚑ founder-looks-where-it-was-told
-    if (this.#options.isFounding()) return "beside";
+    if (this.#options.isFounding(guest.node)) return "beside";
     const reception = this.#judge(guest, others);
     if (reception !== "welcome") return reception;
     this.#rivalries.delete(guest.process);

@@ -19,6 +19,7 @@ import type { PeerMessage } from "../ports/peer-transport.js";
 import type { Timer } from "../ports/timers.js";
 import { timingForLease } from "../raft/config.js";
 import type { LogEntry } from "../raft/log-entry.js";
+import { isRightfulVoter } from "../raft/membership.js";
 import { Raft } from "../raft/raft.js";
 import type { RoleState } from "../raft/ready.js";
 import type { Snapshot } from "../raft/snapshot.js";
@@ -142,7 +143,7 @@ export class NodeDriver {
     this.#namesakes = new Namesakes({
       ...asking,
       node: options,
-      isFounding: () => this.#founding.isOpen,
+      isFounding: (guest) => this.#isFoundingWith(guest),
       holdsLease: () => this.holdsLease(),
       isLeaving: () => this.#leaving,
       mayLive: (member) => this.#leaderDriver.mayLive(member),
@@ -202,9 +203,20 @@ export class NodeDriver {
     this.machine.listen((state, before) => this.#stateMoved(state, before));
     this.options.ports.transport.onMessage((from, message, process) => {
       // A node without a cluster listens only to those whom it called itself (R10).
-      const isHeard = !this.#founding.isOpen || this.#namesakes.isReached(from, process);
+      const isHeard = !this.#isFoundingWith(from) || this.#namesakes.isReached(from, process);
       if (isHeard) this.#receive(from, message);
     });
+  }
+
+  /** Whether the peer may be one of another cluster that has the same names. */
+  #isFoundingWith(peer: NodeId): boolean {
+    if (this.#founding.isOpen) return true;
+    // With a list of identities, the group is known at once, but not who calls under its names ⚑.
+    // ⚑ listed-founder-looks-too
+    if (this.state.clusterId !== undefined) return false;
+    const { self, voters } = this.options;
+    const isListed = isRightfulVoter({ voters, learners: [] }, self);
+    return isListed && voters.some(({ id }) => id === peer) && this.raftStatus().lastIndex === 0;
   }
 
   #restore({ state, meta }: Snapshot): void {
@@ -257,11 +269,6 @@ export class NodeDriver {
     this.#leaving = true;
     if (this.#process === undefined) done(0);
     else this.#restart.write(this.#process.shards, { state: this.state, deadline }, done);
-  }
-
-  /** Milliseconds of the last sync of the control log, while the disk is too slow for it. */
-  get slowDiskMs(): number | undefined {
-    return this.#raftDriver.slowDiskMs;
   }
 
   get leaving(): boolean {

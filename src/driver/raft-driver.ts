@@ -207,11 +207,6 @@ export class RaftDriver {
     this.#reads.clear();
   }
 
-  /** How slow the disk is, while it is too slow; else undefined. */
-  get slowDiskMs(): number | undefined {
-    return this.#slowDisk.lastMs;
-  }
-
   #tellOfLoss(): void {
     const { raft, logger } = this.#options;
     if (raft.hasLostEntries === this.#hasLost) return;

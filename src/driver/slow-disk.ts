@@ -18,11 +18,6 @@ export class SlowDisk {
     this.#logger = logger;
   }
 
-  /** How long the last slow sync took; undefined while the disk is well. */
-  get lastMs(): Duration | undefined {
-    return this.#lastMs;
-  }
-
   /** A sync has been under way for so long. */
   waits(milliseconds: Duration): void {
     if (milliseconds >= slowMs) this.#noteSlow(milliseconds);

@@ -56,15 +56,15 @@ const follows: Directed = {
 /**
  * n3 died and was never removed. Its machine is wiped, and founds another cluster at its address.
  */
-const wiped: Directed = {
-  name: "founding-on-a-wiped-machine",
+const wiped = (name: string, byName: boolean): Directed => ({
+  name,
   rule: "§3 R10",
   knobs,
   script(stage) {
     const n3 = stage.node(3);
     const founded = clusterId(stage);
     stage.kill(n3);
-    const others = stage.cluster.foundAnother([...stage.cluster.nodes.keys()]);
+    const others = stage.cluster.foundAnother([...stage.cluster.nodes.keys()], { byName });
     others.at(-1)?.boot();
     // The nodes of the old cluster call that address all the time.
     stage.runFor(1500);
@@ -76,7 +76,7 @@ const wiped: Directed = {
     for (const node of others) node.kill();
     n3.boot();
   },
-};
+});
 
 /** All machines of a cluster were to be emptied for a new one, and one was forgotten. */
 const forgotten: Directed = {
@@ -144,7 +144,8 @@ const losesADisk: Directed = {
 export const foundingScenarios: readonly Directed[] = [
   lostDisk,
   follows,
-  wiped,
+  wiped("founding-on-a-wiped-machine", true),
+  wiped("founding-by-identities-on-a-wiped-machine", false),
   forgotten,
   losesADisk,
 ];

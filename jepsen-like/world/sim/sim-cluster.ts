@@ -210,16 +210,16 @@ export class SimCluster {
    * Machines with empty disks that are to found another cluster, under names that this one has.
    * The last of them stands at the address of this cluster's node. Nobody watches them.
    */
-  foundAnother(ids: readonly NodeId[]): readonly SimNode[] {
+  foundAnother(ids: readonly NodeId[], { byName = true } = {}): readonly SimNode[] {
     const last = ids.at(-1);
     const addressOf = (id: NodeId) => (id === last ? firstAddressOf(id) : `${id}-other:7401`);
     const setting = (): NodeSetting => ({
       ...this.#setting(),
-      voters: [],
-      founders: ids,
+      voters: byName ? [] : nodes.map(({ id, storeId }) => ({ id, storeId })),
+      founders: byName ? ids : [],
       firstAddresses: new Map(ids.map((id) => [id, addressOf(id)])),
     });
-    return ids.map((id) => {
+    const nodes: readonly SimNode[] = ids.map((id) => {
       const unwatched = { began: () => undefined, ended: () => undefined };
       const options = { ...this.#optionsOf(id), setting, observer: () => unwatched };
       const node = new SimNode({ ...options, tap: (engine) => engine, isRemoved: () => false });
@@ -227,6 +227,7 @@ export class SimCluster {
       if (id !== last) node.end = nodeId(`${id}-other`);
       return node;
     });
+    return nodes;
   }
 
   /**
