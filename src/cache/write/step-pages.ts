@@ -23,6 +23,11 @@ type Draft = {
 /** Bytes of an edit besides what it adds. */
 const editHeadBytes = 8;
 
+export function tooManyPages(): CacheError {
+  const text = `a step changes at most ${limits.stepPagesMax} pages of collections`;
+  return new CacheError("INVALID_ARGUMENT", `${text}: change fewer elements at once`);
+}
+
 export class DraftPages implements StepPages {
   readonly #id: Uint8Array;
   readonly #footprint: number;
@@ -100,10 +105,7 @@ export class DraftPages implements StepPages {
   #draftOf(page: number): Draft {
     let draft = this.#drafts.get(page);
     if (draft !== undefined) return draft;
-    if (this.#drafts.size >= limits.stepPagesMax) {
-      const text = `a step changes at most ${limits.stepPagesMax} pages of a collection`;
-      throw new CacheError("INVALID_ARGUMENT", `${text}: change fewer elements at once`);
-    }
+    if (this.#drafts.size >= limits.stepPagesMax) throw tooManyPages();
     const bytes = this.#unchanged(page);
     const charged = bytes === undefined ? 0 : this.#chargeOf(bytes);
     draft = { charged, bytes, edits: bytes === undefined ? undefined : [], editBytes: 0 };

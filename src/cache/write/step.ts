@@ -32,7 +32,7 @@ import { type Decision, done, stillDirty, type Target } from "./decision.js";
 import { checkKey, checkTtl, type RequestRefusal, refuse } from "./request-check.js";
 import { roomFor } from "./room.js";
 import { freshFields } from "./set.js";
-import { DraftPages } from "./step-pages.js";
+import { DraftPages, tooManyPages } from "./step-pages.js";
 
 /** The cluster versions that introduced steps, and pages of their items. */
 const since = 2;
@@ -272,6 +272,8 @@ class StepView implements StepItems {
         this.#count(sizeOf(one.change));
       }
     }
+    // No copy could read a record with more.
+    if (written.length > limits.stepPagesMax) throw tooManyPages();
     return written;
   }
 
