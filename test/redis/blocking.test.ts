@@ -98,7 +98,7 @@ it("takes the shortest time for a time, and not for none", async () => {
 it("notices that a client has left, whatever it sent behind its wait", async () => {
   const socket = connect(door.proxy, "127.0.0.1").setNoDelay();
   socket.write("BRPOP q 0\r\n");
-  for (let sent = 0; sent < 3; sent++) {
+  for (let sent = 0; sent < 40; sent++) {
     await waiting(1);
     socket.write("PING\r\n");
   }

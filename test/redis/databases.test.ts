@@ -30,6 +30,16 @@ it("selects a namespace by its number, and refuses numbers of none", async () =>
   );
 });
 
+it("moves a client to the namespace that its unused database gets later", async () => {
+  const redis = door.client({ db: 9 });
+  await redis.ping();
+  const { index } = await client.admin.createNamespace("late", { redis_db: "9", max_bytes: "1mb" });
+  await client.admin.waitEffective("late", index, { timeoutMs: 20_000 });
+  await redis.set("k", "v");
+  expect(await client.namespace("late", { codec: text }).get("k")).toBe("v");
+  await client.admin.deleteNamespace("late");
+});
+
 it("has sixteen databases that are apart, and cost nothing until they are used", async () => {
   const [shop, blog, empty] = [0, 1, 2].map((db) => door.client({ db }));
   if (shop === undefined || blog === undefined || empty === undefined) throw new Error("no client");

@@ -71,8 +71,8 @@ export type SharedParts = {
 const pieceBytes = 256 * 1024;
 /** Bytes of running requests and their replies, above which no further request begins. */
 const owedBytesMax = 8 * 1024 * 1024;
-/** Chunks that are read ahead from a client that waits. */
-const lateChunksMax = 16;
+/** What is read ahead from a client that waits. */
+const lateMax = { chunks: 4096, bytes: 1024 * 1024 };
 /** Replies that may be due before a command that others may overtake holds them up, too. */
 const overtakenMax = 256;
 /** Requests between two looks at the clock. */
@@ -262,7 +262,7 @@ export class Connection implements Client, Holder {
     if (this.#isStopped) {
       this.#late.push(chunk);
       // Only a socket that is read tells that its client has left.
-      if (this.waits.isWaiting && this.#late.length < lateChunksMax) return;
+      if (this.waits.isWaiting && this.#hasRoomForLate()) return;
       this.#isPaused = true;
       this.#socket.pause();
       return;
@@ -271,10 +271,16 @@ export class Connection implements Client, Holder {
     this.#read();
   }
 
+  #hasRoomForLate(): boolean {
+    const bytes = this.#late.reduce((sum, { length }) => sum + length, 0);
+    return this.#late.length < lateMax.chunks && bytes < lateMax.bytes;
+  }
+
   /** Runs requests until one is incomplete, or something has to be awaited. */
   #read(): void {
     this.#options.writer.version = this.version;
     this.#fresh = 0;
+    if (this.database > 0) this.namespace = this.services.databases.present(this);
     if (this.#options.share.isSpent) this.#rest();
     try {
       this.#isStopped = !this.#runAll();

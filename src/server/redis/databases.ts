@@ -48,6 +48,12 @@ export class Databases {
     return isFree && clusterVersion >= versionNeeded ? name : undefined;
   }
 
+  /** The namespace of a client's database: another one may have been made since it was selected. */
+  present({ database, namespace }: { database: number; namespace: string }): string {
+    if (this.#options.node.state.namespaces.has(namespace)) return namespace;
+    return this.namespaceOf(database) ?? namespace;
+  }
+
   /** The databases that have a namespace, with its name. */
   all(): (readonly [number, string])[] {
     const others = [...this.#options.node.state.namespaces.values()]

@@ -5,7 +5,7 @@ import { createHash } from "node:crypto";
 import type { Peers } from "./peers.js";
 import { checkScript } from "./scripts/run-script.js";
 
-/** Scripts that a node keeps, and their bytes together. The oldest go first. */
+/** Scripts that a node keeps, and their bytes together. The least recently used go first. */
 const scriptsMax = 1024;
 const bytesMax = 16 * 1024 * 1024;
 
@@ -25,7 +25,7 @@ export class ScriptStore {
   /** Keeps a script here; returns its hash. */
   keep(source: Uint8Array): string {
     const sha = createHash("sha1").update(source).digest("hex");
-    if (this.#scripts.has(sha)) return sha;
+    if (this.get(sha) !== undefined) return sha;
     this.#scripts.set(sha, source.slice());
     this.#bytes += source.length;
     for (const [oldest, { length }] of this.#scripts) {
@@ -51,7 +51,11 @@ export class ScriptStore {
 
   /** @param sha in lower case */
   get(sha: string): Uint8Array | undefined {
-    return this.#scripts.get(sha);
+    const source = this.#scripts.get(sha);
+    if (source === undefined) return undefined;
+    this.#scripts.delete(sha);
+    this.#scripts.set(sha, source);
+    return source;
   }
 
   forget(): void {
