@@ -179,10 +179,7 @@ export class ReplyWriter {
     const isFresh = length === 0 && this.#bytes.length - this.#end < roomMin;
     if (!isFresh && this.#end + count <= this.#bytes.length) return;
     const needed = length + count;
-    if (needed > this.#bytesMax) {
-      const text = `the reply would have more than ${this.#bytesMax} bytes: ask for less at once`;
-      throw new CacheError("INVALID_ARGUMENT", text);
-    }
+    if (needed > this.#bytesMax) throw tooLong(this.#bytesMax);
     const wanted = Math.min(this.#bytesMax, length === 0 ? count : 2 * needed);
     const next = new Uint8Array(Math.max(pieceBytes, wanted));
     next.set(this.#bytes.subarray(this.#start, this.#end));
@@ -194,15 +191,26 @@ export class ReplyWriter {
 
 /**
  * Replies as bytes, each for itself, in memory that they share.
- * @throws {CacheError} INVALID_ARGUMENT when one is too long
+ * @throws {CacheError} INVALID_ARGUMENT when they are too long together
  */
 export function encodeReplies(replies: readonly Reply[], version: RespVersion): Uint8Array[] {
   const writer = new ReplyWriter(limits.respReplyBytesMax);
   writer.version = version;
+  let bytes = 0;
   return replies.map((reply) => {
     writer.reply(reply);
+    bytes += writer.length;
+    if (bytes > limits.respReplyBytesMax) throw tooLong(limits.respReplyBytesMax);
     return writer.take();
   });
+}
+
+/** How every error ends that a shorter read would avoid. */
+export const askForLess = "ask for less at once";
+
+function tooLong(bytesMax: number): CacheError {
+  const text = `the reply would have more than ${bytesMax} bytes: ${askForLess}`;
+  return new CacheError("INVALID_ARGUMENT", text);
 }
 
 /** The text of a number as Redis writes it. */

@@ -35,7 +35,11 @@ class PagesInMemory implements StepPages {
 
 function treeIn(pages: PagesInMemory): PageTree {
   let next = 0;
-  return new PageTree(pages, { root: 0, height: 0, size: 0 }, () => next++);
+  return new PageTree(
+    pages,
+    { root: 0, height: 0, size: 0 },
+    { newPage: () => next++, onRead: () => undefined },
+  );
 }
 
 type Pair = [key: string, value: string];

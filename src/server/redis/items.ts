@@ -38,9 +38,6 @@ import { type StreamTrees, streamTrees, WholeTrees } from "./streams/trees.js";
 import { bytesOf, CommandError, crossSlot, textOf, wrongType } from "./words.js";
 import { Work } from "./work.js";
 
-/** Elements in one part of a long answer: a node returns them within a few milliseconds. */
-const partMax = 2000;
-
 /** Larger collections are in pages: decoding this much takes as long as changing some pages. */
 const wholeBytesMax = 1536;
 /** The most bytes that a collection may have to be brought into pages. */
@@ -86,10 +83,12 @@ export class Items {
   /** Whether anything was changed. */
   isChanged = false;
   /**
-   * For a long answer that is read in parts: where this one begins, and how many elements the
-   * answer and this part have.
+   * For a long answer that is read in parts: where this one begins, how many elements it may have,
+   * and how many the answer and this part have.
    */
-  window: { readonly from: number; total: number; count: number } | undefined;
+  window:
+    | { readonly from: number; readonly most: number; total: number; count: number }
+    | undefined;
   /** The number of the present command. */
   #turn = 0;
   /** Keys by the last command that has read or changed them; undefined = nobody asks for them. */
@@ -209,7 +208,7 @@ export class Items {
     if (!this.#items.hasPages) {
       throw new CommandError("ERR fields can expire once all nodes run this release");
     }
-    const trees = new Trees(this.#items.newPages());
+    const trees = this.#newTrees();
     hashForm.fill(trees, hash as SmallHash);
     return new ExpiringHash(trees, this.now);
   }
@@ -239,7 +238,7 @@ export class Items {
     }
     const from = Math.min(window.from, count);
     window.total = count;
-    window.count = Math.min(count - from, partMax);
+    window.count = Math.min(count - from, window.most);
     const first = isReverse ? count - from - window.count : from;
     return { index: index + first, count: window.count };
   }
@@ -254,11 +253,16 @@ export class Items {
   trees(key: Uint8Array, kind: CollectionKind): Trees {
     const value = this.#valueOf(key, kind);
     const pages = value === undefined ? undefined : this.#items.pages(key);
-    if (value === undefined || pages === undefined) return new Trees(this.#items.newPages());
+    if (value === undefined || pages === undefined) return this.#newTrees();
     return new Trees(
       pages,
+      this.work,
       decoded(() => decodePaged(value)),
     );
+  }
+
+  #newTrees(): Trees {
+    return new Trees(this.#items.newPages(), this.work);
   }
 
   #open<Any extends Elements<unknown>, Whole extends Any>(
@@ -287,7 +291,7 @@ export class Items {
         this.put(key, encodeStream(trees), "keep");
         return;
       }
-      const paged = new Trees(this.#items.newPages());
+      const paged = this.#newTrees();
       for (let at = 0; at < streamTrees; at++) {
         const tree = trees.at(at);
         paged.at(at).fill(tree.entries(0, tree.size));
@@ -371,7 +375,7 @@ export class Items {
       this.put(key, value, "keep");
       return;
     }
-    const trees = new Trees(this.#items.newPages());
+    const trees = this.#newTrees();
     form.fill(trees, whole);
     this.putTrees(key, form.kind, trees);
   }
@@ -396,7 +400,7 @@ export class Items {
       return;
     }
     const old = this.trees(from, kind);
-    const trees = new Trees(this.#items.newPages());
+    const trees = this.#newTrees();
     for (const [at, { size }] of old.state.trees.entries()) {
       if (at === 0 || kind === "stream") this.work.spend(size, "read it in parts, and write these");
       trees.at(at).fill(old.at(at).entries(0, size));

@@ -5,9 +5,12 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { concatBytes, fromUtf8, utf8 } from "../../base/bytes.js";
 import { type ErrorReply, errorReply, type Reply } from "../../resp/reply.js";
+import { askForLess } from "../../resp/reply-writer.js";
 import type { StepCall } from "./steps.js";
 import type { Words } from "./words.js";
 
+/** Elements in one part: a node returns them within a few milliseconds. */
+const partMax = 2000;
 /** After so many changes it is read in one step, if that may take so long. */
 const triesMax = 3;
 /** Bytes of all parts together: they wait here for the client. */
@@ -28,9 +31,15 @@ export async function readLong(
   words: Words,
   step: (work: StepCall["work"]) => Promise<{ readonly replies: readonly Reply[] } | ErrorReply>,
 ): Promise<Reply> {
+  let most = partMax;
   const ask = async (from: number): Promise<Part | Reply> => {
-    const answer = await step({ kind: "part", from, command: words });
-    if ("kind" in answer) return answer;
+    const answer = await step({ kind: "part", from, most, command: words });
+    if ("kind" in answer) {
+      // Large elements need smaller parts.
+      if (from < 0 || most === 1 || !answer.text.endsWith(askForLess)) return answer;
+      most = Math.ceil(most / 8);
+      return ask(from);
+    }
     const [reply, ...rest] = answer.replies.map(bytesOfReply);
     const [total = "", count = "", mark = ""] = rest.map(
       (bytes) => fromUtf8(bytes).split("\r\n")[1],

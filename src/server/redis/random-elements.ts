@@ -42,5 +42,12 @@ export function someOf<E>(elements: Elements<E>, count: number, work: Work): E[]
     if (element === undefined) work.spend(1, instead);
     else if (chosen.push(element) === wanted) break;
   }
+  // Each one is copied for the reply, however often it was chosen.
+  if (all !== undefined) work.spendBytes(sizeOf(chosen));
   return chosen;
+}
+
+function sizeOf(part: unknown): number {
+  if (Array.isArray(part)) return part.reduce((sum: number, one) => sum + sizeOf(one), 0);
+  return typeof part === "string" || part instanceof Uint8Array ? part.length : 0;
 }

@@ -65,7 +65,7 @@ const stepCall = struct({
     /** Tells how keys are now, for clients that watch them. */
     marks: struct({ keys: words }),
     /** A read of many elements, from one of them on; −1 = all at once. Since cluster version 3. */
-    part: struct({ from: signed, command: words }),
+    part: struct({ from: signed, most: counter(), command: words }),
     /**
      * Commands among which some are EVALSHA or EVALSHA_RO, and the scripts that these name. If one
      * of those fails, nothing has an effect. Since cluster version 3.
@@ -200,7 +200,8 @@ function repliesOf(step: Step, work: StepCall["work"], budget: () => ScriptBudge
     case "marks":
       return work.keys.map((key) => markOf(items.item(key)));
     case "part": {
-      items.window = work.from < 0 ? undefined : { from: work.from, total: 0, count: 0 };
+      const { from, most } = work;
+      items.window = from < 0 ? undefined : { from, most, total: 0, count: 0 };
       const reply = run(step, work.command);
       const { total, count } = items.window ?? { total: 0, count: 0 };
       const [, key = new Uint8Array(0)] = work.command;

@@ -2,15 +2,20 @@
 // they read or change beyond those that the request names.
 
 import { CacheError } from "../../model/cache-error.js";
+import { askForLess } from "../../resp/reply-writer.js";
 import { type Elements, lengthOf } from "./collection-access.js";
 
 /** Elements that each command has for free: many small commands cost what their requests cost. */
 const freeElements = 128;
 
+/** Bytes of elements that a step may read: most are copied, and one may be asked for many times. */
+const bytesMax = 64 * 1024 * 1024;
+
 export class Work {
   /** The namespace's `max_step_elements`. */
   readonly max: number;
   #spent = 0;
+  #bytes = 0;
   /** What the present command has spent. */
   #own = 0;
 
@@ -36,6 +41,14 @@ export class Work {
     const text = `ERR this takes more than ${this.max} elements at once, and has had no effect`;
     const setting = "raise max_step_elements of the namespace";
     throw new CacheError("INVALID_ARGUMENT", `${text}: ${instead}, or ${setting}`);
+  }
+
+  /** Counts bytes of elements before they are copied. @throws {CacheError} see {@link spend} */
+  spendBytes(bytes: number): void {
+    this.#bytes += bytes;
+    if (this.#bytes <= bytesMax) return;
+    const text = `ERR this reads more than ${bytesMax} bytes, and has had no effect`;
+    throw new CacheError("INVALID_ARGUMENT", `${text}: ${askForLess}`);
   }
 
   /** All elements of a collection; see {@link spend}. */

@@ -195,7 +195,7 @@ export const hashCommands = itemCommands("hash", {
     {
       run: (items, words) =>
         scanItem(
-          words,
+          { words, work: items.work },
           () => items.hash(words[1] ?? none),
           ([name, value]) => [bytesOf(name), value],
           "NOVALUES",

@@ -5,6 +5,7 @@ import { matchesGlob } from "../../../model/glob.js";
 import type { Reply } from "../../../resp/reply.js";
 import type { Named } from "../collection-access.js";
 import { CommandError, integerOf, syntaxError, textOf, upper, type Words } from "../words.js";
+import type { Work } from "../work.js";
 
 /** A name, and what belongs to it. */
 type Shown = readonly [name: Uint8Array, ...rest: Reply[]];
@@ -20,7 +21,7 @@ const countMax = 2000;
  * @throws {CommandError} when the options are malformed
  */
 export function scanItem<E>(
-  words: Words,
+  { words, work }: { readonly words: Words; readonly work: Work },
   open: () => Named<E>,
   show: (element: E) => Shown,
   bare?: string,
@@ -46,6 +47,8 @@ export function scanItem<E>(
     else count = Math.min(integerOf(value), countMax);
   }
   const part = all.part(Number(cursor), count);
+  // One call alone is never too much, but a transaction may have thousands.
+  work.spend(Math.min(part.count, countMax, work.max), "scan outside of the transaction");
   const page = Array.from(all.from(part.index, part.count), show);
   const chosen = page.filter(([name]) => pattern === undefined || matchesGlob(pattern, name));
   return [String(part.next), isBare ? chosen.map(([name]) => name) : chosen.flat()];

@@ -102,7 +102,7 @@ export const setCommands = itemCommands("set", {
     {
       run: (items, words) =>
         scanItem(
-          words,
+          { words, work: items.work },
           () => items.members(words[1] ?? none),
           (one) => [bytesOf(one)],
         ),

@@ -257,7 +257,7 @@ function random(items: Items, words: Words): Reply {
 
 function scan(items: Items, words: Words): Reply {
   return scanItem(
-    words,
+    { words, work: items.work },
     () => items.scores(words[1] ?? none),
     ([name, score]) => [bytesOf(name), doubleText(score)],
     "NOSCORES",

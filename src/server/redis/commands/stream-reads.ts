@@ -20,6 +20,9 @@ import {
 } from "../words.js";
 
 const none = emptyBytes;
+/** The most entries for a reader that names no count, and about their most bytes for any. */
+const unnamedCount = 20_000;
+const replyBytes = 8 * 1024 * 1024;
 
 type Wanted = {
   readonly keys: Words;
@@ -82,7 +85,19 @@ function unbalanced(name: string, isGroups: boolean): CommandError {
 
 /** A reader that is far behind gets what one step may return, and the rest when it asks again. */
 function countFor({ work }: Stream, { count, keys }: Pick<Wanted, "count" | "keys">): number {
-  return Math.min(count || work.max, Math.max(1, Math.floor(work.max / keys.length)));
+  return Math.min(count || unnamedCount, Math.max(1, Math.floor(work.max / keys.length)));
+}
+
+/** The first of these entries that fit into one reply, and at least one. */
+function fitting(entries: Iterable<StreamEntry>, { keys }: Pick<Wanted, "keys">): StreamEntry[] {
+  const chosen: StreamEntry[] = [];
+  let room = replyBytes / keys.length;
+  for (const entry of entries) {
+    for (const { length } of entry.fields) room -= length;
+    if (room < 0 && chosen.length > 0) break;
+    chosen.push(entry);
+  }
+  return chosen;
 }
 
 function read(items: Items, words: Words): Reply {
@@ -105,7 +120,7 @@ function read(items: Items, words: Words): Reply {
     const entries = entryReplies(
       start === "last"
         ? stream.range(lowestId, highestId, 1, true)
-        : stream.range(start + 1n, highestId, countFor(stream, { count, keys })),
+        : fitting(stream.range(start + 1n, highestId, countFor(stream, { count, keys })), { keys }),
     );
     if (entries.length > 0) replies.push([key, entries]);
   }
@@ -127,7 +142,8 @@ type Reader = {
 /** The entries that nobody of the group has read. */
 function readNew({ stream, groups, group, wanted, wall }: Reader): Reply[] {
   const { consumer: name, isAcknowledged } = wanted;
-  const entries = [...stream.range(group.lastId + 1n, highestId, countFor(stream, wanted))];
+  const unread = stream.range(group.lastId + 1n, highestId, countFor(stream, wanted));
+  const entries = fitting(unread, wanted);
   if (entries.length === 0) return [];
   for (const { id } of entries) {
     const isCounted = group.entriesRead !== undefined && !stream.hasGapFrom(id);
@@ -147,14 +163,17 @@ function readNew({ stream, groups, group, wanted, wall }: Reader): Reply[] {
 
 /** What the consumer was given and has not acknowledged. */
 function readOwn({ groups, group, wanted, wall, stream }: Reader, from: StreamId): Reply[] {
-  const { consumer: name, count } = wanted;
+  const [name, count] = [wanted.consumer, countFor(stream, wanted)];
   const own: Pending[] = [];
   for (const one of groups.pendingFrom(group.name, from + 1n)) {
     if (one.consumer === name && own.push(one) === count) break;
   }
   const replies: Reply[] = [];
+  let room = replyBytes / wanted.keys.length;
   for (const pending of own) {
     const entry: StreamEntry | undefined = stream.entry(pending.id);
+    for (const { length } of entry?.fields ?? []) room -= length;
+    if (room < 0 && replies.length > 0) break;
     if (entry === undefined) replies.push([idText(pending.id), { kind: "no-list" }]);
     else {
       replies.push(entryReply(entry));

@@ -36,6 +36,14 @@ export type TreeState = {
   size: number;
 };
 
+/** What a tree asks of its collection. */
+export type TreeHost = {
+  /** A number that no page of the item has had. */
+  readonly newPage: () => number;
+  /** Hears the bytes of each entry before it is handed out. */
+  readonly onRead: (bytes: number) => void;
+};
+
 /** A page on the way to an entry, and where the row or the entry is in it. */
 type Turn = { readonly page: number; readonly at: number };
 
@@ -46,12 +54,13 @@ export class PageTree implements EntryTree<PathSpot> {
   readonly state: TreeState;
   readonly #pages: StepPages;
   readonly #newPage: () => number;
+  readonly #onRead: (bytes: number) => void;
 
-  /** @param newPage a number that no page of the item has had */
-  constructor(pages: StepPages, state: TreeState, newPage: () => number) {
+  constructor(pages: StepPages, state: TreeState, { newPage, onRead }: TreeHost) {
     this.#pages = pages;
     this.state = state;
     this.#newPage = newPage;
+    this.#onRead = onRead;
   }
 
   get size(): number {
@@ -122,7 +131,13 @@ export class PageTree implements EntryTree<PathSpot> {
 
   at({ path }: PathSpot): Entry {
     const { page, at } = leafOf(path);
-    return entryAt(this.#bytes(page), at);
+    return this.#handedOut(this.#bytes(page), at);
+  }
+
+  #handedOut(bytes: Uint8Array, at: number): Entry {
+    const entry = entryAt(bytes, at);
+    this.#onRead(read.next - at);
+    return entry;
   }
 
   insert({ path, index }: PathSpot, key: Uint8Array, value: Uint8Array): void {
@@ -217,10 +232,10 @@ export class PageTree implements EntryTree<PathSpot> {
         const starts: number[] = [];
         for (let start = 0; start <= at; start = entryEnd(bytes, start)) starts.push(start);
         for (; left > 0 && starts.length > 0; left--, next--)
-          yield entryAt(bytes, starts.pop() ?? 0);
+          yield this.#handedOut(bytes, starts.pop() ?? 0);
       } else {
         for (let start = at; left > 0 && start < bytes.length; left--, next++) {
-          const entry = entryAt(bytes, start);
+          const entry = this.#handedOut(bytes, start);
           start = read.next;
           yield entry;
         }
@@ -358,7 +373,10 @@ export class PageTree implements EntryTree<PathSpot> {
     this.#count(above.slice(0, -1), -gone);
   }
 
-  /** Joins a small leaf with the one behind it, or else before it, if they fit into one page. */
+  /**
+   * Joins a small leaf with the one behind it, or else before it, if they fit into one page. The
+   * later one keeps its number: a scan that removes what it has seen is about to ask for it.
+   */
   #join(path: readonly Turn[]): void {
     const turn = path.at(-2);
     if (turn === undefined) return;
@@ -371,14 +389,14 @@ export class PageTree implements EntryTree<PathSpot> {
     const second = rowEnd(rows, first);
     if (second >= rows.length) return;
     const [left, right] = [u32At(rows, first), u32At(rows, second)];
-    const [start, rest] = [this.#bytes(left).length, this.#bytes(right)];
-    if (start + rest.length > joinedMax) return;
+    const start = this.#bytes(left);
+    if (start.length + this.#bytes(right).length > joinedMax) return;
     const entries = u32At(rows, first + 4) + u32At(rows, second + 4);
     const end = rowEnd(rows, second);
-    this.#pages.edit(left, start, 0, rest.slice());
-    this.#pages.remove(right);
+    this.#pages.edit(right, 0, 0, start.slice());
+    this.#pages.remove(left);
     this.#pages.edit(turn.page, second, end - second, emptyBytes);
-    this.#pages.edit(turn.page, first + 4, 4, u32(entries));
+    this.#pages.edit(turn.page, first, 8, concatBytes([u32(right), u32(entries)]));
   }
 
   /** Removes top pages that have only one row. */

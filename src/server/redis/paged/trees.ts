@@ -1,7 +1,8 @@
 // The trees of one collection, which share its pages.
 
 import type { StepPages } from "../../../model/step.js";
-import { PageTree, type TreeState } from "./page-tree.js";
+import type { Work } from "../work.js";
+import { PageTree, type TreeHost, type TreeState } from "./page-tree.js";
 
 /** What the collection's item says of its pages. */
 export type PagedState = {
@@ -14,19 +15,26 @@ export type PagedState = {
   readonly keyExpiresAt?: number | undefined;
 };
 
-const nothing: PagedState = { nextPage: 0, trees: [] };
+/**
+ * New pages begin at a random number. The cursor of a scan names a page, and must not be taken for
+ * another one after the collection was written anew.
+ */
+function firstState(): PagedState {
+  return { nextPage: Math.floor(Math.random() * 2 ** 30), trees: [] };
+}
 
 export class Trees {
   readonly pages: StepPages;
   #nextPage: number;
   readonly #trees: PageTree[];
-  readonly #newPage = (): number => this.#nextPage++;
+  readonly #host: TreeHost;
 
   /** @param state absent = there is nothing in the pages yet */
-  constructor(pages: StepPages, { nextPage, trees }: PagedState = nothing) {
+  constructor(pages: StepPages, work: Work, { nextPage, trees }: PagedState = firstState()) {
+    this.#host = { newPage: () => this.#nextPage++, onRead: (bytes) => work.spendBytes(bytes) };
     this.pages = pages;
     this.#nextPage = nextPage;
-    this.#trees = trees.map((state) => new PageTree(pages, { ...state }, this.#newPage));
+    this.#trees = trees.map((state) => new PageTree(pages, { ...state }, this.#host));
   }
 
   /** How many trees there are. */
@@ -38,7 +46,7 @@ export class Trees {
   at(number: number): PageTree {
     while (this.#trees.length <= number) {
       const empty = { root: 0, height: 0, size: 0 };
-      this.#trees.push(new PageTree(this.pages, empty, this.#newPage));
+      this.#trees.push(new PageTree(this.pages, empty, this.#host));
     }
     return this.#trees[number] as PageTree;
   }

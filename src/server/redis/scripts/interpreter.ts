@@ -109,7 +109,8 @@ let budget: ScriptBudget | undefined;
 /** Tables that all scripts share, and none may change. */
 const sealed = new WeakSet<object>();
 
-function spend(bytes: number): void {
+/** Counts a string that is made or copied. */
+export function spend(bytes: number): void {
   budget?.spendBytes(bytes);
   spendText(bytes);
 }

@@ -22,7 +22,9 @@ local load, rep = load, string.rep
 local most = 16 * 1024 * 1024
 
 string.rep = function(s, n, separator)
-  if (#s + #(separator or "")) * n > most then error("resulting string too large", 2) end
+  local each = #tostring(s) + #(separator or "")
+  if each == 0 then return "" end
+  if each * n > most then error("resulting string too large", 2) end
   return rep(s, n, separator)
 end
 string.dump = nil

@@ -16,6 +16,7 @@ import {
   lua,
   lualib,
   setSealed,
+  spend,
   spendSteps,
 } from "./interpreter.js";
 import { jsonFunctions, jsonNull, resetJson } from "./json.js";
@@ -306,7 +307,10 @@ function argumentsOf(state: LuaState): Uint8Array[] | undefined {
     const type = lua.lua_type(state, at);
     if (type === lua.LUA_TNUMBER) words.push(utf8(doubleText(lua.lua_tonumber(state, at))));
     else if (type === lua.LUA_TSTRING) {
-      words.push((lua.lua_tostring(state, at) ?? new Uint8Array(0)).slice());
+      const word = lua.lua_tostring(state, at) ?? new Uint8Array(0);
+      // Short ones cost less than the call does.
+      if (word.length > 1024) spend(word.length);
+      words.push(word.slice());
     } else return undefined;
   }
   return words;

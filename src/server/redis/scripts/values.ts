@@ -123,7 +123,8 @@ export function replyAt(state: LuaState, index: number, mode: ScriptMode, depth 
     case lua.LUA_TNUMBER:
       return Math.trunc(lua.lua_tonumber(state, index)) || 0;
     case lua.LUA_TSTRING:
-      return (lua.lua_tostring(state, index) ?? new Uint8Array(0)).slice();
+      // No copy: strings never change, and a table may hold one of them many times.
+      return lua.lua_tostring(state, index) ?? new Uint8Array(0);
     case lua.LUA_TBOOLEAN: {
       const value = lua.lua_toboolean(state, index);
       if (mode.version === 3) return { kind: "boolean", value };

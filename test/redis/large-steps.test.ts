@@ -1,0 +1,106 @@
+// Short requests that ask for much: each is answered in parts, or refused before it takes the
+// node's memory or time.
+import type { Redis } from "ioredis";
+import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
+import { type OneDoor, startOneDoor } from "./one-door.js";
+
+let door: OneDoor;
+let redis: Redis;
+beforeAll(async () => {
+  door = await startOneDoor();
+  redis = door.client();
+});
+beforeEach(() => redis.flushdb());
+afterAll(() => door[Symbol.asyncDispose]());
+
+const large = "x".repeat(100_000);
+const times = <T>(length: number, one: (at: number) => T) =>
+  Array.from({ length }, (_, at) => one(at));
+
+it("refuses a transaction whose replies are too long together", async () => {
+  await redis.set("a", large);
+  const gets = redis.multi(times(1000, () => ["get", "a"]));
+  await expect(gets.exec()).rejects.toThrow(/more than 15728640 bytes/);
+});
+
+it("refuses to copy one large element thousands of times", async () => {
+  await redis.sadd("s", large);
+  await expect(redis.srandmember("s", -20_000)).rejects.toThrow(/reads more than/);
+  await redis.hset("h", "f", large);
+  await expect(redis.hmget("h", ...times(20_000, () => "f"))).rejects.toThrow(/reads more than/);
+  const many = "local t = {} for i = 1, 5000 do t[i] = ARGV[1] end";
+  await expect(redis.eval(`${many} return t`, 0, large)).rejects.toThrow(/ask for less/);
+  const call = redis.eval(`${many} return redis.call('exists', unpack(t))`, 0, large);
+  await expect(call).rejects.toThrow(/bytes of strings/);
+});
+
+it("ends scripts that would go on for minutes within one instruction", async () => {
+  expect(await redis.eval("return #string.rep('', 2e9)", 0)).toBe(0);
+  const doubled = "local t = {} for i = 1, 40 do t = { t, t } end return t";
+  await expect(redis.eval(doubled, 0)).rejects.toThrow(/the script takes more/);
+});
+
+it("lets a reader catch up with a stream of large entries", async () => {
+  for (let id = 1; id <= 170; id++) await redis.xadd("x", `${id}-1`, "f", large);
+  expect(await redis.xrange("x", "-", "+")).toHaveLength(170);
+  await redis.xgroup("CREATE", "x", "g", "0");
+  type Read = [string, [string, string[]][]][] | null;
+  const readers = {
+    alone: (last: string) => redis.xread("STREAMS", "x", last),
+    inGroup: () => redis.xreadgroup("GROUP", "g", "c", "STREAMS", "x", ">"),
+    pending: (last: string) => redis.xreadgroup("GROUP", "g", "c", "STREAMS", "x", last),
+  };
+  for (const read of Object.values(readers)) {
+    const ids: string[] = [];
+    for (let round = 0; round < 3; round++) {
+      const entries = ((await read(ids.at(-1) ?? "0")) as Read)?.[0]?.[1] ?? [];
+      ids.push(...entries.map(([id]) => id));
+    }
+    expect(ids).toEqual(times(170, (at) => `${at + 1}-1`));
+  }
+});
+
+const member = (at: number) => `${at}`.padStart(105, "m");
+
+it("scans all members that stay when most of a sorted set is removed meanwhile", async () => {
+  await redis.zadd("z", ...times(2000, (at) => [at % 5 < 3 ? 0 : 1, member(at)]).flat());
+  const seen = new Set<string>();
+  for (let [cursor, calls] = ["0", 0]; calls === 0 || cursor !== "0"; calls++) {
+    if (calls === 5) await redis.zremrangebyscore("z", 0, 0);
+    const [next, part] = await redis.zscan("z", cursor);
+    for (const one of part) seen.add(one);
+    cursor = next;
+  }
+  expect((await redis.zrange("z", 0, -1)).filter((one) => !seen.has(one))).toEqual([]);
+});
+
+it("does not begin anew while a scan removes most of what it sees", async () => {
+  await redis.sadd("s", times(3000, member));
+  let [cursor, returned] = ["0", 0];
+  do {
+    const [next, part] = await redis.sscan("s", cursor);
+    const gone = part.filter((one) => !one.endsWith("0"));
+    if (gone.length > 0) await redis.srem("s", gone);
+    [cursor, returned] = [next, returned + part.length];
+  } while (cursor !== "0");
+  expect(await redis.scard("s")).toBe(300);
+  expect(returned).toBeLessThan(2 * 3000);
+});
+
+it("counts the scans of a transaction", async () => {
+  await redis.sadd("s", times(2000, String));
+  const scans = redis.multi(times(100, () => ["sscan", "s", "0", "COUNT", "2000"]));
+  await expect(scans.exec()).rejects.toThrow(/more than 20000 elements/);
+});
+
+it("refuses a step whose collections together change more pages than a record holds", async () => {
+  const lists = ["{q}a", "{q}b"];
+  // Each of these elements has a page of its own.
+  const some = times(1000, () => "e".repeat(2100));
+  for (const list of lists)
+    for (let round = 0; round < 17; round++) await redis.rpush(list, ...some);
+  const trims = redis.multi(lists.map((list) => ["ltrim", list, "0", "8599"]));
+  await expect(trims.exec()).rejects.toThrow(/at most 16384 pages/);
+  expect(await redis.ltrim("{q}a", 0, 8599)).toBe("OK");
+  expect(await redis.llen("{q}b")).toBe(17_000);
+});
