@@ -88,21 +88,31 @@ const shrunk: Directed = {
   },
 };
 
+/**
+ * Stops three of five voters one after the other, and demands that the others go on serving.
+ * @param prepare what happens to each node before it is stopped
+ */
+function stopThreeVoters(stage: Stage, prepare?: (node: SimNode) => void): readonly SimNode[] {
+  untilFiveVote(stage);
+  const leaving = stage.others(stage.leader()).slice(0, 3);
+  for (const node of leaving) {
+    prepare?.(node);
+    node.terminate();
+    stage.until(`the end of ${node.id}`, () => node.running === undefined);
+  }
+  stage.runFor(1000);
+  stage.eventually("a leader and a shard that serves", () => answers(stage));
+  stage.set(stage.keyIn(0), { at: stage.others(...leaving) });
+  return leaving;
+}
+
 /** Three of five voters are stopped within seconds, while a sixth node has no vote. */
 const quickStops: Directed = {
   name: "votes-of-the-leaving",
   rule: "§3 R11 a node that would take the majority with it gives its vote away first",
   knobs: { nodes: 6, voters: 5, autoVoters: true },
   script(stage) {
-    untilFiveVote(stage);
-    const leaving = stage.others(stage.leader()).slice(0, 3);
-    for (const node of leaving) {
-      node.terminate();
-      stage.until(`the end of ${node.id}`, () => node.running === undefined);
-    }
-    stage.runFor(1000);
-    stage.eventually("a leader and a shard that serves", () => answers(stage));
-    stage.set(stage.keyIn(0), { at: stage.others(...leaving) });
+    stopThreeVoters(stage);
   },
 };
 
@@ -111,19 +121,12 @@ const drainedStops: Directed = {
   rule: "§3 R11 the vote of a node that was emptied passes on when it ends",
   knobs: { nodes: 6, voters: 5, autoVoters: true },
   script(stage) {
-    untilFiveVote(stage);
-    const leaving = stage.others(stage.leader()).slice(0, 3);
-    for (const node of leaving) {
+    const leaving = stopThreeVoters(stage, (node) => {
       stage.drain(node);
       stage.until(`the drain of ${node.id}`, () => {
         return stage.cluster.control.newest.nodes.get(node.id)?.drained === true;
       });
-      node.terminate();
-      stage.until(`the end of ${node.id}`, () => node.running === undefined);
-    }
-    stage.runFor(1000);
-    stage.eventually("a leader and a shard that serves", () => answers(stage));
-    stage.set(stage.keyIn(0), { at: stage.others(...leaving) });
+    });
     for (const node of leaving) {
       const record = () => stage.cluster.control.newest.nodes.get(node.id);
       node.boot();
