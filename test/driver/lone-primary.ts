@@ -8,7 +8,7 @@ import { type ControlState, initialControlState } from "../../src/control/state/
 import { HotKeys } from "../../src/driver/hot-keys/hot-keys.js";
 import { RoomWaits } from "../../src/driver/room-waits.js";
 import type { Executed } from "../../src/driver/shard-call.js";
-import { ShardDriver } from "../../src/driver/shard-driver.js";
+import { ShardDriver, type ShardDriverOptions } from "../../src/driver/shard-driver.js";
 import { LoadWaiters } from "../../src/driver/shard-loads.js";
 import type { DataRequest } from "../../src/model/data-request.js";
 import {
@@ -83,13 +83,9 @@ export function shard(
   };
 }
 
-/** A primary whose lease the test switches on and off. */
-export function primary() {
-  const answers: Executed[] = [];
-  const lease = { held: true };
-  /** How often the driver has said that there is something to do. */
-  const marks = { count: 0 };
-  const driver = new ShardDriver({
+/** The driver of shard 0 on a node that has nothing else. */
+export function loneDriver(parts: Partial<ShardDriverOptions>): ShardDriver {
+  return new ShardDriver({
     shard: shardId(0),
     self,
     store: createCacheEngine().open(shardId(0)),
@@ -104,10 +100,20 @@ export function primary() {
     hotKeys: new HotKeys(() => 0),
     origins: new Origins(new Random(1)),
     trustsOutages: false,
-    hasLease: () => lease.held,
+    hasLease: () => true,
     mapVersion: () => mapVersion(5),
-    dirty: () => void marks.count++,
+    dirty: () => undefined,
+    ...parts,
   });
+}
+
+/** A primary whose lease the test switches on and off. */
+export function primary() {
+  const answers: Executed[] = [];
+  const lease = { held: true };
+  /** How often the driver has said that there is something to do. */
+  const marks = { count: 0 };
+  const driver = loneDriver({ hasLease: () => lease.held, dirty: () => void marks.count++ });
   driver.configure(shard(5, [self, backup]), state, instant(0));
   const send = (request: DataRequest, now = 10, deadline = 1000): boolean =>
     driver.execute(request, {

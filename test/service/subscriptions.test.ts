@@ -3,20 +3,14 @@
 import { beforeEach, expect, it } from "vitest";
 import { simSteps } from "../../jepsen-like/world/sim/sim-steps.js";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
-import { Random } from "../../src/base/random.js";
 import { type Instant, instant } from "../../src/base/time.js";
 import { createCacheEngine } from "../../src/cache/cache-engine.js";
-import { Origins } from "../../src/control/origin/origins.js";
 import { type ControlState, initialControlState } from "../../src/control/state/control-state.js";
-import { HotKeys } from "../../src/driver/hot-keys/hot-keys.js";
-import { RoomWaits } from "../../src/driver/room-waits.js";
-import { ShardDriver } from "../../src/driver/shard-driver.js";
-import { LoadWaiters } from "../../src/driver/shard-loads.js";
+import type { ShardDriver } from "../../src/driver/shard-driver.js";
 import {
   configVersion,
   epoch,
   incarnation,
-  mapVersion,
   namespaceId,
   nodeId,
   sequence,
@@ -25,15 +19,12 @@ import {
 } from "../../src/model/ids.js";
 import { limits } from "../../src/model/limits.js";
 import { defaultNamespaceConfig } from "../../src/model/namespace-config.js";
-import { defaultSettings } from "../../src/model/settings.js";
 import type { Member, Shard } from "../../src/model/shard-map.js";
-import { CatchUpPacer } from "../../src/replication/catch-up-pacer.js";
-import { Contacts } from "../../src/replication/contacts.js";
-import { LogMemory } from "../../src/replication/log-memory.js";
 import type { DataNode } from "../../src/service/data-node.js";
 import type { ShardNews } from "../../src/service/invalidation/shard-news.js";
 import type { Telling } from "../../src/service/invalidation/subscription.js";
 import { Subscriptions } from "../../src/service/invalidation/subscriptions.js";
+import { loneDriver } from "../driver/lone-primary.js";
 
 const self: Member = { node: nodeId("n1"), incarnation: incarnation(1) };
 const id = shardId(0);
@@ -82,25 +73,8 @@ beforeEach(() => {
   now = instant(0);
   clockReads = 0;
   hasLease = true;
-  driver = new ShardDriver({
-    shard: id,
-    self,
-    store: createCacheEngine({ steps: simSteps }).open(id),
-    settings: defaultSettings,
-    metrics: { count: () => undefined, gauge: () => undefined, observe: () => undefined },
-    trims: { left: 2000 },
-    roomWaits: new RoomWaits(),
-    pacer: new CatchUpPacer(),
-    contacts: new Contacts(),
-    logMemory: new LogMemory(),
-    loadWaiters: new LoadWaiters(),
-    hotKeys: new HotKeys(() => 0),
-    origins: new Origins(new Random(1)),
-    trustsOutages: false,
-    hasLease: () => hasLease,
-    mapVersion: () => mapVersion(5),
-    dirty: () => undefined,
-  });
+  const store = createCacheEngine({ steps: simSteps }).open(id);
+  driver = loneDriver({ store, hasLease: () => hasLease });
   driver.configure(record(5, 1), state, now);
   const node = {
     clock: {
