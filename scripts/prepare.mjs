@@ -102,13 +102,13 @@ function compile(compiler, target) {
     maxBuffer: 1 << 28,
   });
   if (run.status === 0) return;
-  const told = `${run.stdout}${run.stderr}`.trim().split("\n").filter(Boolean);
-  const errors = told.filter((line) => /error TS\d+:/.test(line));
+  const lines = `${run.stdout}${run.stderr}`.trim().split("\n").filter(Boolean);
+  const errors = lines.filter((line) => /error TS\d+:/.test(line));
   // It is no error if there is nothing to compile: a tree may hold assets only.
   if (errors.length === 1 && errors[0].includes("error TS18003:")) return;
   const syntactic = errors.filter((line) => /error TS1\d{3}:/.test(line));
   if (syntactic.length > 0) throw new Error(`syntax errors\n${syntactic.join("\n")}`);
-  if (errors.length === 0) throw new Error(told.join("\n") || `the compiler failed: ${run.error}`);
+  if (errors.length === 0) throw new Error(lines.join("\n") || `the compiler failed: ${run.error}`);
   console.error(errors.slice(0, 5).join("\n"));
   console.error(`prepare: ${errors.length} declarations may be wrong; see npm run check`);
 }

@@ -12,17 +12,11 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import ts from "typescript";
+import { transformSync } from "esbuild";
 import { type MutatedFile, root } from "./marked-source.js";
 
 /** The entry program of a tree; it and all its imports are compiled. */
 export const judgeProgram = "jepsen-like/mutants/judge-process.js";
-
-const compilerOptions: ts.CompilerOptions = {
-  target: ts.ScriptTarget.ES2023,
-  module: ts.ModuleKind.ESNext,
-  verbatimModuleSyntax: true,
-};
 
 /** A compiled program and its mutated copies; `dispose` removes everything. */
 export class CompiledTree {
@@ -87,5 +81,6 @@ export class CompiledTree {
 }
 
 function erased(program: string): string {
-  return ts.transpileModule(program, { compilerOptions }).outputText;
+  const tsconfigRaw = { compilerOptions: { verbatimModuleSyntax: true } };
+  return transformSync(program, { loader: "ts", target: "node20", tsconfigRaw }).code;
 }

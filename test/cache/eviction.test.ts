@@ -66,6 +66,7 @@ describe("lru", () => {
 
   it("does not let thousands go at once for one large item, but makes room for it in steps", () => {
     const lone = new LoneShard({ config: { shareBytes: 120_000, config: { eviction: "lru" } } });
+    lone.recordsPerCheck = 50;
     for (let i = 0; i < 2700; i++) put(lone, `k${i}`);
     const large = setRequest("large", "v".repeat(100_000));
     expect(lone.refusal(large)).toMatch(/^OVERLOADED: more than 2048 items must leave/);
@@ -85,6 +86,7 @@ describe("lru", () => {
 
   it("fills the room that was made for a large item which never came again", () => {
     const lone = new LoneShard({ config: { shareBytes: 120_000, config: { eviction: "lru" } } });
+    lone.recordsPerCheck = 50;
     for (let i = 0; i < 2700; i++) put(lone, `k${i}`);
     expect(lone.refusal(setRequest("large", "v".repeat(100_000)))).toMatch(/^OVERLOADED/);
     const tick = () => {

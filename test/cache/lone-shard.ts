@@ -26,6 +26,8 @@ export class LoneShard {
   readonly records: SequencedRecord[] = [];
   last: number;
   now = 1000;
+  /** A check of the invariants reads every item, so a test with thousands asks for fewer. */
+  recordsPerCheck = 1;
 
   constructor(options: LoneOptions = {}, beginning = firstEpoch) {
     this.engine = createCacheEngine(options);
@@ -41,7 +43,7 @@ export class LoneShard {
     this.last++;
     this.store.apply(sequence(this.last), record, shardTime(this.now));
     this.records.push({ sequence: sequence(this.last), record });
-    this.store.checkInvariants();
+    if (this.last % this.recordsPerCheck === 0) this.store.checkInvariants();
     return this.last;
   }
 

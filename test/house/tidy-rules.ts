@@ -43,8 +43,14 @@ function isBelow(file: HouseFile, folders: readonly string[]): boolean {
   return folders.some((folder) => file.path.startsWith(`src/${folder}/`));
 }
 
+/** Several rules read each file, and parsing costs more than any of them. */
+const parsed = new WeakMap<HouseFile, ts.SourceFile>();
+
 function parse(file: HouseFile): ts.SourceFile {
-  return ts.createSourceFile(file.path, file.text, ts.ScriptTarget.ES2023, true);
+  const source =
+    parsed.get(file) ?? ts.createSourceFile(file.path, file.text, ts.ScriptTarget.ES2023, true);
+  parsed.set(file, source);
+  return source;
 }
 
 function lineOf(source: ts.SourceFile, offset: number): number {

@@ -106,10 +106,10 @@ export class RealCluster implements AsyncDisposable {
       const seen = await admin.status();
       const nodes = seen.nodes.filter((node) => node.pid !== null && node.state === "ACTIVE");
       const { total, serving, underReplicated } = seen.shards;
-      const counts = { active: nodes.length, known: total > 0, serving, underReplicated };
+      const counts = { active: nodes.length, hasShards: total > 0, serving, underReplicated };
       expect(counts, `nodes up, shards of ${total}`).toEqual({
         active: endpoints.length,
-        known: true,
+        hasShards: true,
         serving: total,
         underReplicated: endpoints.length === 1 ? total : 0,
       });
@@ -191,10 +191,10 @@ export class RealCluster implements AsyncDisposable {
 }
 
 /** One cluster for all tests of a file: starts it before the first and ends it after the last. */
-export function clusterOfFile(): () => RealCluster {
+export function clusterOfFile(options: ClusterOptions = {}): () => RealCluster {
   let cluster: RealCluster | undefined;
   beforeAll(async () => {
-    cluster = await RealCluster.start();
+    cluster = await RealCluster.start(options);
   });
   afterAll(async () => {
     await cluster?.[Symbol.asyncDispose]();

@@ -4,7 +4,9 @@ import { text } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
 import { clusterOfFile } from "./real-cluster.js";
 
-const cluster = clusterOfFile();
+const cluster = clusterOfFile({ flags: ["--shards", "16"] });
+/** Milliseconds between two questions: each is work for a node that has shards to move. */
+const askMs = 100;
 
 it("goes on when two of three voters are removed, one right after the other", async () => {
   const { admin } = cluster().client;
@@ -15,19 +17,19 @@ it("goes on when two of three voters are removed, one right after the other", as
   await eventually(async () => {
     const ids = (await admin.nodes()).map(({ id }) => id);
     expect(ids).toEqual(expect.arrayContaining([...joined]));
-  });
+  }, askMs);
   for (const node of ["n1", "n2"]) {
     const { id } = await admin.setNodeState({ node, state: "DRAINING" });
     await eventually(async () => {
       const [drain] = await admin.operations({ ids: [id] });
       expect(drain?.phase).toBe("done");
-    });
+    }, askMs);
     await admin.setNodeState({ node, state: "GONE" });
   }
   await eventually(async () => {
     const { voters } = await admin.raftStatus(cluster().addressOf("n3"));
     expect([...voters].sort()).toEqual(["n3", "n4", "n5"]);
-  });
+  }, askMs);
   expect(await items.get("kept")).toBe("here");
   await items.set("kept", "still", { writeConcern: "insync" });
   expect(await items.get("kept")).toBe("still");
