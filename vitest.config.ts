@@ -1,7 +1,7 @@
-// How the tests run. Many of them wait for real processes, others compute: two workers for each
-// core keep all cores busy. Test files share their worker's process, so what a file changes there
-// it puts back. The limits are far above what a test needs: on a busy machine it may take twenty
-// times as long.
+// How the tests run. There are two projects: tests that compute, and tests that wait for sockets,
+// timers and processes. Two workers for each core keep all cores busy. Test files share their
+// worker's process, so what a file changes there it puts back. The limits are far above what a test
+// needs: on a busy machine it may take twenty times as long.
 //
 // `npm test` leaves out the long files, `npm run test:long` runs only those, and without a mode
 // (`npx vitest run FILE`) every file can be named.
@@ -9,61 +9,98 @@ import { availableParallelism } from "node:os";
 import { configDefaults, defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
 
-const allFiles = ["test/**/*.test.ts", "jepsen-like/**/*.test.ts"];
-
-/** Files that take more than some ten seconds of a quiet machine, by what takes the time. */
-const longFiles = [
-  // Clusters of real processes under faults, and programs of others beside them.
-  "test/integration/**/*.test.ts",
-  "test/import/**/*.test.ts",
-  "test/queues/**/*.test.ts",
-  "test/server/{local-cluster,processes}.test.ts",
-  "test/sdk/reconnect.test.ts",
-  "test/simulation/live-smoke.test.ts",
-  "test/compat/stores.test.ts",
-  "test/console/page.test.ts",
-  "test/docs/examples.test.ts",
-  "test/origin/{behind,check,purge,restart,situations,tables}.test.ts",
-  // Many seeds of a simulation. Some with killed processes are in the short run.
-  "test/simulation/{swarm,negative,command,directed,mutants,pool,shrink}.test.ts",
-  "test/simulation/{disk,pause,partition,linearizability}.test.ts",
-  "jepsen-like/goldens/goldens.test.ts",
-  "test/raft/random-network.test.ts",
-  "test/replication/random-world.test.ts",
-  "test/control/{replanning,random-commands}.test.ts",
-  // Millions of items or requests.
-  "test/cache/{eviction,fuzz,hit-ratio,order-hit-ratio,order-large}.test.ts",
-  "test/cache/{copies.property,memory-bound,curve}.test.ts",
-  "test/driver/reclaimer.test.ts",
-  // Compilers and bundlers.
-  "test/house/{bundlers,prepare,proto,rules}.test.ts",
+/** Files that pass however little of a processor they get. All others wait. */
+const computingFiles = [
+  "test/{base,cache,changes,control,driver,house,model}/**/*.test.ts",
+  "test/{raft,replication,resp,service,wire}/**/*.test.ts",
+  "test/simulation/!(live-*).test.ts",
+  "test/tidy.test.ts",
+  "jepsen-like/**/*.test.ts",
 ];
 
-/** Files that start processes of their own and wait for them. */
-const waits = /\/test\/(?:integration\/|server\/local-cluster|simulation\/(?:live-smoke|swarm))/;
+/** Files that take more than some ten seconds of a quiet machine, by what takes the time. */
+const longFiles = {
+  waiting: [
+    // Clusters of real processes under faults, and programs of others beside them.
+    "test/integration/**/*.test.ts",
+    "test/import/**/*.test.ts",
+    "test/queues/**/*.test.ts",
+    "test/server/{local-cluster,processes}.test.ts",
+    "test/sdk/reconnect.test.ts",
+    "test/simulation/live-smoke.test.ts",
+    "test/compat/stores.test.ts",
+    "test/console/page.test.ts",
+    "test/docs/examples.test.ts",
+    "test/origin/{behind,check,follow,purge,restart,situations,tables}.test.ts",
+    "test/adapters/query-cache.test.ts",
+  ],
+  computing: [
+    // Many seeds of a simulation. Some with killed processes are in the short run.
+    "test/simulation/{swarm,negative,command,directed,mutants,pool,shrink}.test.ts",
+    "test/simulation/{disk,pause,partition,linearizability,change-time}.test.ts",
+    "jepsen-like/goldens/goldens.test.ts",
+    "test/raft/random-network.test.ts",
+    "test/replication/random-world.test.ts",
+    "test/control/{replanning,random-commands}.test.ts",
+    // Millions of items or requests.
+    "test/cache/{eviction,fuzz,hit-ratio,order-hit-ratio,order-large}.test.ts",
+    "test/cache/{copies.property,memory-bound,curve}.test.ts",
+    "test/driver/reclaimer.test.ts",
+    // Compilers and bundlers.
+    "test/house/{bundlers,prepare,proto,rules}.test.ts",
+  ],
+};
 
-/** Begins with the files that wait, so that none of them is left alone at the end. */
+const shared = {
+  pool: "forks",
+  isolate: false,
+  setupFiles: "test/between-files.ts",
+  testTimeout: 600_000,
+  hookTimeout: 600_000,
+} as const;
+
+/** The simulated world makes much garbage that dies young. */
+const engineOptions = ["--max-semi-space-size=32"];
+
+const longestFiles = /\/test\/(?:integration\/|server\/local-cluster|simulation\/(?:live-|swarm))/;
+
+/**
+ * Begins with the files that wait, and in each project with the longest, so that none of them is
+ * left alone at the end. A project's files stay together: its workers end when another one's begin.
+ */
 class WaitingFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const sorted = await super.sort(files);
-    const isWaiting = ({ moduleId }: TestSpecification) => waits.test(moduleId);
-    return [...sorted.filter(isWaiting), ...sorted.filter((file) => !isWaiting(file))];
+    const rankOf = ({ project, moduleId }: TestSpecification) =>
+      (project.name === "waiting" ? 0 : 2) + (longestFiles.test(moduleId) ? 0 : 1);
+    return (await super.sort(files)).sort((a, b) => rankOf(a) - rankOf(b));
   }
 }
 
-export default defineConfig(({ mode }) => ({
-  test: {
-    include: mode === "long" ? longFiles : allFiles,
-    exclude: [...configDefaults.exclude, ...(mode === "short" ? longFiles : [])],
-    pool: "forks",
-    isolate: false,
-    // A long file's cluster fills a core by itself, and starved nodes fail over.
-    maxWorkers: (mode === "long" ? 1 : 2) * availableParallelism(),
-    // The simulated world makes much garbage that dies young.
-    execArgv: ["--max-semi-space-size=32"],
-    sequence: { sequencer: WaitingFirst },
-    testTimeout: 600_000,
-    hookTimeout: 600_000,
-    teardownTimeout: 60_000,
-  },
-}));
+export default defineConfig(({ mode }) => {
+  const filesOf = (name: keyof typeof longFiles, all: string[], others: string[]) => ({
+    name,
+    include: mode === "long" ? longFiles[name] : all,
+    exclude: [...configDefaults.exclude, ...others, ...(mode === "short" ? longFiles[name] : [])],
+  });
+  const waiting = {
+    ...shared,
+    ...filesOf("waiting", ["test/**/*.test.ts"], computingFiles),
+    execArgv: engineOptions,
+  };
+  const computing = {
+    ...shared,
+    ...filesOf("computing", computingFiles, []),
+    // Node.js itself imports these files: Vite would make every use of an import a getter's call.
+    experimental: { viteModuleRunner: false, nodeLoader: false },
+    execArgv: [...engineOptions, "--import", "tsx"],
+  };
+  return {
+    test: {
+      projects: [{ test: waiting }, { test: computing }],
+      // A long file's cluster fills a core by itself, and starved nodes fail over.
+      maxWorkers: (mode === "long" ? 1 : 2) * availableParallelism(),
+      sequence: { sequencer: WaitingFirst },
+      teardownTimeout: 60_000,
+    },
+  };
+});

@@ -79,8 +79,11 @@ it("says in the same words each time that a port is not for gRPC", async () => {
   expect(
     ["Failed to connect", "read ECONNRESET"].map((text) => dialFailure(`${text} ${at}`)),
   ).toEqual([why, "read ECONNRESET"]);
-  await expect(connect({ endpoints: [address], timeoutMs: 500 })).rejects.toMatchObject({
-    message: `no node can be reached at ${address}; ${why}, or only with TLS`,
-  });
+  // On a busy machine the time may be over before the first attempt has failed.
+  await eventually(() =>
+    expect(connect({ endpoints: [address], timeoutMs: 500 })).rejects.toMatchObject({
+      message: `no node can be reached at ${address}; ${why}, or only with TLS`,
+    }),
+  );
   web.close();
 });
