@@ -49,13 +49,16 @@ export class TrafficLog {
       rows.map((row, at) => (row === undefined ? (isKnown(at) ? idle : null) : read(row)));
     const rate = each((row) => (1000 * row[1]) / slotMs, 0);
     rate[rate.length - 1] = rateNow(rows, { isFirst: first === present, passedMs, slotMs });
+    const bytes = each((row) => row[8], 0);
+    // Nodes report a slot a moment after it has begun. Their items are there meanwhile.
+    if (!this.#slots.has(present)) bytes[bytes.length - 1] = bytes.at(-2) ?? null;
     const last = rows.at(-1) ?? rows.at(-2);
     return {
       rate,
       p50: each((row) => row[3], null),
       p99: each((row) => row[4], null),
       hitRatio: each((row) => (row[5] + row[6] === 0 ? null : row[5] / (row[5] + row[6])), null),
-      bytes: each((row) => row[8], 0),
+      bytes,
       items: last?.[7] ?? 0,
       failures: rows.reduce((sum, row) => sum + (row?.[2] ?? 0), 0),
       failedWhen: lastFailure(rows, slotMs),
@@ -85,7 +88,7 @@ export function latest(values: readonly (number | null)[]): number | null {
   return values[latestAt(values)] ?? null;
 }
 
-/** Where the latest known value is; the last place if there is none. */
+/** Where the latest known value is; the last index if there is none. */
 export function latestAt(values: readonly (number | null)[]): number {
   const index = values.findLastIndex((value) => value !== null);
   return index < 0 ? values.length - 1 : index;

@@ -1,9 +1,10 @@
-// Makes the picture of the README: the console of a real cluster under load, a second after one of
-// its nodes was killed. `npm run picture` on a quiet machine, and look at it before you commit it.
+// Makes the picture of the README: the console of a real cluster under load, once it shows the
+// failover after kill -9. `npm run picture` on a quiet machine; look at it before you commit it.
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { text } from "../../src/sdk/index.js";
+import { slotMs } from "../../src/service/traffic/traffic-history.js";
 import { BenchCluster } from "../bench/cluster.js";
 import { home } from "../bench/machine.js";
 import { openBrowser } from "./browser.js";
@@ -34,6 +35,8 @@ const page = await browser.newPage({
 });
 await page.goto(`http://127.0.0.1:${basePort + httpOffset}/#cluster`);
 await delay(warmUpSeconds * 1000);
+// In the middle of a slot of the charts: at its beginning they have no new values yet.
+await delay((1.5 * slotMs - (Date.now() % slotMs)) % slotMs);
 // Neither the node of the page nor the leader: the usual case is the loss of one node among many.
 const { leader } = await cluster.client.admin.status();
 cluster.program(leader === "n2" ? "n3" : "n2").kill();

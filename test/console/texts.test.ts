@@ -1,7 +1,7 @@
 // The sentences of the console.
 import { expect, it } from "vitest";
 import { shardText } from "../../src/console/shard-text.js";
-import { latest, latestAt, whenText } from "../../src/console/traffic-log.js";
+import { latest, latestAt, TrafficLog, whenText } from "../../src/console/traffic-log.js";
 import { initialControlState } from "../../src/control/state/control-state.js";
 import { defaultNamespaceConfig, settingRows } from "../../src/model/namespace-config.js";
 import { parseNamespaceAssignments } from "../../src/model/namespace-schema.js";
@@ -86,4 +86,17 @@ it("puts the unknown losses of one failover into one row", () => {
     ["Shard 5", null],
   ]);
   expect(lossViews(state).at(-1)?.text).toContain("began empty");
+});
+
+it("shows the memory of the slot before until a node has reported the present one", () => {
+  const log = new TrafficLog();
+  const slotAt = (at: number, bytes: number) => ({
+    at,
+    rows: [["", 0, 0, null, null, 0, 0, 1, bytes] as const],
+  });
+  const time = { slotMs: 20_000, present: 8, passedMs: 300 };
+  log.take({ ...time, slots: [slotAt(7, 500)] });
+  expect(log.of("").bytes.slice(-3)).toEqual([null, 500, 500]);
+  log.take({ ...time, slots: [slotAt(8, 0)] });
+  expect(log.of("").bytes.slice(-3)).toEqual([null, 500, 0]);
 });
