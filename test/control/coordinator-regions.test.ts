@@ -137,6 +137,15 @@ describe("a home region that was away", () => {
     for (const { copies } of layouts(world)) expect(copies).toEqual(["eu", "us"]);
   });
 
+  it("gets them back later if one of its nodes stays away", () => {
+    const world = away();
+    world.node("n2").speaks = false;
+    world.run(30_000);
+    expect(lead(world)).toEqual(new Set(["us"]));
+    world.run(45_000);
+    expect(lead(world)).toEqual(new Set(["eu"]));
+  });
+
   it("leaves a copy in a third region meanwhile, so that writes still survive a region", () => {
     const world = World.serving({ regions, shards: 4, settings: { survive: "region" } });
     for (const name of ["n1", "n2"]) world.node(name).alive = false;
@@ -300,6 +309,17 @@ describe("copies that only others hear", () => {
     world.run(7000);
     expect(world.state.settings.givenUp).toBe("eu");
     for (const name of ["n1", "n2"]) world.node(name).speaks = true;
+    world.run(7000);
+    expect(world.state.settings.givenUp).toBe("");
+  });
+
+  it("are given up no longer once their nodes are removed", () => {
+    const { world } = cutFrom("n3");
+    world.run(4000);
+    world.commit({ kind: "change-settings", change: { ...change, home: "us", givenUp: "eu" } });
+    world.run(7000);
+    const removal = { kind: "set-node-state", state: "GONE", resting: false, reason: "" } as const;
+    for (const name of ["n1", "n2"]) world.commit({ ...removal, node: world.member(name) });
     world.run(7000);
     expect(world.state.settings.givenUp).toBe("");
   });

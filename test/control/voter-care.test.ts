@@ -38,6 +38,17 @@ it("votes are spread over zones, and a node that is to leave gets none", () => {
   expect(nextVoters(stateOf(zones, ["n4"]), ids("n1"), others)).toEqual(ids("n5", "n2"));
 });
 
+it("no votes are added that would give one region the majority", () => {
+  const spread = (regions: readonly string[]) => {
+    const { nodes, ...state } = stateOf(regions);
+    const placed = new Map([...nodes].map(([id, node]) => [id, { ...node, region: node.zone }]));
+    const settings = { ...state.settings, home: "eu" };
+    return nextVoters({ ...state, settings, nodes: placed }, ids("n1", "n2", "n3"), others);
+  };
+  expect(spread(["eu", "us", "ap", "eu", "eu"])).toEqual([]);
+  expect(spread(["eu", "us", "ap", "eu", "us"])).toEqual(ids("n4", "n5"));
+});
+
 it("no vote is ever taken away", () => {
   expect(nextVoters(stateOf(["a"]), ids("n1", "n2", "n3"), others)).toEqual([]);
 });

@@ -1,15 +1,17 @@
-// When primaries return to their home region (PROTOCOL §13): once all its nodes have been there for
-// a while, so that a region that comes and goes does not move them each time.
+// When primaries return to their home region (PROTOCOL §13): once its nodes have been there for a
+// while, so that a region that comes and goes does not move them each time.
 
 import { after, type Duration, type Instant } from "../../base/time.js";
 import type { LeaderView } from "./roster.js";
 
 const restMs: Duration = 5000;
+/** The same while a node there is missing: it may never come back. */
+const incompleteRestMs: Duration = 60_000;
 
 /** The home region as one leadership sees it. */
 export class Homecoming {
-  /** Since when this region has been whole. */
-  #whole: { readonly region: string; readonly since: Instant } | undefined;
+  /** Since when the same nodes of this region have been there. */
+  #present: { readonly names: string; readonly since: Instant } | undefined;
 
   /** The home region if primaries may go there; undefined = not now, or there is none. */
   region({ state, roster, time }: LeaderView): string | undefined {
@@ -17,12 +19,15 @@ export class Homecoming {
     const nodes = roster.all.filter(
       ({ record }) => record.region === home && record.state !== "GONE",
     );
-    if (home === "" || nodes.length === 0 || !nodes.every(({ live }) => live)) {
-      this.#whole = undefined;
+    const live = nodes.filter((node) => node.live);
+    if (home === "" || live.length === 0) {
+      this.#present = undefined;
       return undefined;
     }
-    if (this.#whole?.region !== home) this.#whole = { region: home, since: time.now };
+    const names = live.map(({ record }) => record.id).join();
+    if (this.#present?.names !== names) this.#present = { names, since: time.now };
+    const waitMs = live.length === nodes.length ? restMs : incompleteRestMs;
     // ⚑ home-rests-first
-    return time.hasCome(after(this.#whole.since, restMs)) ? home : undefined;
+    return time.hasCome(after(this.#present.since, waitMs)) ? home : undefined;
   }
 }

@@ -3,6 +3,7 @@
 
 import type { NodeId } from "../../model/ids.js";
 import type { ControlState, NodeRecord } from "../state/control-state.js";
+import { spreadProblem } from "./vote-spread.js";
 
 /**
  * How many nodes vote in a cluster of this size. Always odd: one more voter would not tolerate
@@ -37,7 +38,11 @@ export function nextVoters(
     records.push(next);
     chosen.push(next.id);
   }
-  return chosen;
+  const isSpread = (ids: readonly NodeId[]): boolean =>
+    spreadProblem(state.nodes, state.settings.home, ids) === undefined;
+  // Three votes in three regions outlive any of them. Five, of which one region has three, do not.
+  const spoils = voters.length > 1 && isSpread(voters) && !isSpread([...voters, ...chosen]);
+  return spoils ? [] : chosen;
 }
 
 /** The node whose region, then whose zone, has the fewest placed nodes. */

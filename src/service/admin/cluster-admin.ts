@@ -114,7 +114,7 @@ export class ClusterAdmin {
     const wanted = { nodes, settings: { ...settings, home } };
     if (isAutomatic && nextSwap(wanted, voters, others) !== undefined) return undefined;
     const cure = isAutomatic
-      ? "start another node there, or a witness in a third region"
+      ? "start nodes or witnesses where votes are missing, or take two away by `raft remove`"
       : "move votes by `cachectl raft promote` and `raft remove`, or set auto_voters=on";
     return `${problem}, so a cut link could stop ${home}: ${cure}`;
   }
