@@ -11302,6 +11302,9 @@ export namespace cache {
             /** InvalidateRequest wait. */
             wait: cache.v1.InvalidateRequest.Wait;
 
+            /** The caller's region, for REGION. If no node is there: that of the node which is asked. */
+            region: string;
+
             /**
              * Creates a new InvalidateRequest instance using the specified properties.
              * @param [properties] Properties to set
@@ -11351,6 +11354,9 @@ export namespace cache {
 
                 /** InvalidateRequest wait */
                 wait?: (cache.v1.InvalidateRequest.Wait|null)|undefined;
+
+                /** The caller's region, for REGION. If no node is there: that of the node which is asked. */
+                region?: (string|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -16469,6 +16469,7 @@ export const cache = $root.cache = (() => {
             InvalidateRequest.prototype.tags = $util.emptyArray;
             InvalidateRequest.prototype.mode = 0;
             InvalidateRequest.prototype.wait = 0;
+            InvalidateRequest.prototype.region = "";
 
             InvalidateRequest.create = function(properties) {
                 return new InvalidateRequest(properties);
@@ -16493,6 +16494,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(32).int32(message.mode);
                 if (message.wait != null && $Object.hasOwnProperty.call(message, "wait") && message.wait !== 0)
                     writer.uint32(40).int32(message.wait);
+                if (message.region != null && $Object.hasOwnProperty.call(message, "region") && message.region !== "")
+                    writer.uint32(50).string(message.region);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -16567,6 +16570,15 @@ export const cache = $root.cache = (() => {
                                 message.wait = value;
                             else
                                 delete message.wait;
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.region = value;
+                            else
+                                delete message.region;
                             continue;
                         }
                     }

@@ -169,9 +169,9 @@ export class CacheClient implements AsyncDisposable {
     this.#outage = outage;
     const answers = async (address: string): Promise<boolean> =>
       (await pingMs({ pool, now }, address, answerMsMax)) !== undefined;
-    const isolation = new Isolation({ health: this.#health, now, nodes: router, answers });
-    this.#isolation = isolation;
     const detours = new Detours({ now, answers });
+    const isolation = new Isolation({ health: this.#health, now, nodes: router, answers, detours });
+    this.#isolation = isolation;
     const onRegion = (region: string) => router.moveTo(region);
     this.#measured = new MeasuredRegion({ pool, now, configured: settings.region, onRegion });
     const shared = { pool, router, settings, now, sleep, outage };

@@ -28,7 +28,7 @@ export type InvalidatorParts = GuardParts & {
   readonly router: Router;
   readonly backoff: BackoffOptions;
   readonly isolation?: Pick<Isolation, "entry" | "refused">;
-  readonly detours?: Pick<Detours, "to" | "any" | "failed">;
+  readonly detours?: Pick<Detours, "to" | "toAny" | "failed">;
   readonly settings: { readonly timeoutMs: number; readonly attemptsMax: number };
 };
 
@@ -61,7 +61,7 @@ export type InvalidateOptions = CallOptions & {
   readonly soft?: boolean | undefined;
   /**
    * Whom the call waits for: the primaries, every in-sync copy (the default), every copy in the
-   * region of the node that is asked, or every copy and every near cache.
+   * client's region, or every copy and every near cache.
    */
   readonly wait?: InvalidateWait | undefined;
 };
@@ -140,9 +140,10 @@ export class Invalidator {
     const { router, now, isolation, detours } = this.#parts;
     if (tried.size === 0 && isolation?.entry !== undefined) return isolation.entry;
     const primary = key && router.primaryAddress(router.shardOf(slotOf(key)));
-    const way =
-      tried.size > 0 ? undefined : key === undefined ? detours?.any : detours?.to(primary);
-    if (way !== undefined) return way;
+    const leads = (address: string): boolean =>
+      router.map.shards.some((shard) => router.primaryAddress(shard) === address);
+    const way = key === undefined ? detours?.toAny(leads) : detours?.to(primary);
+    if (way !== undefined && !tried.has(way)) return way;
     if (key === undefined || tried.size > 0) return router.any(tried, now());
     return router.route(slotOf(key), [], now()).address;
   }
@@ -157,6 +158,8 @@ export class Invalidator {
     const wait = waits[options.wait ?? "in-sync"];
     const mode = options.soft ? Mode.SOFT : Mode.HARD;
     const patience = wait > waits["in-sync"] ? everybodyTimeoutMs : tryTimeoutMs;
+    // The node that is asked may be in another region.
+    const region = options.wait === "region" ? this.#parts.router.region : "";
     const tried = new Set<string>();
     let uncertain = false;
     for (let attempt = 1; ; attempt++) {
@@ -165,7 +168,7 @@ export class Invalidator {
       try {
         const target = { pool, address, timeoutMs, signal: options.signal };
         const method = cacheServiceDefinition.invalidate;
-        return receiptOf(await callUnary(method, { ...request, wait, mode }, target));
+        return receiptOf(await callUnary(method, { ...request, wait, mode, region }, target));
       } catch (error) {
         if (!(error instanceof CacheError)) throw error;
         if (error.retryable) detours?.failed(address);

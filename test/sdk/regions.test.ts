@@ -48,6 +48,8 @@ class World {
   now = 1000;
   /** Whether a silent primary answers when it is asked whether it is there. */
   isBack = false;
+  /** Nodes that answer when the client looks for a way out of its region. */
+  reachable: string[] = [];
   readonly items: NamespaceClient<string>;
 
   /** @param more nodes without a copy, with their regions */
@@ -76,14 +78,16 @@ class World {
     const parts = { clusterId: "c", mapVersion: mapVersion(7), shards: [shard], nodes };
     router.learn(clusterMapOf({ ...parts, readPolicies }), 0);
     const now = () => this.now;
+    const detours = new Detours({ now, answers: async () => this.isBack });
+    const answers = async (address: string) => this.reachable.includes(address);
     this.items = new NamespaceClient("users", text, {
       router,
       streams: { submit: (attempt) => this.#take(attempt), cancel: () => undefined },
       identities: new IdentitySource(clientId("c")),
       budget: new RetryBudget(),
       outage: { isOn: false, failed: () => undefined },
-      isolation: new Isolation({ health, now, nodes: router, answers: async () => false }),
-      detours: new Detours({ now, answers: async () => this.isBack }),
+      isolation: new Isolation({ health, now, nodes: router, answers, detours }),
+      detours,
       own: new OwnWrites(),
       backoff: dataBackoff,
       fallback,
@@ -281,6 +285,26 @@ it("learns the way round a dead link, and returns once the primary answers", asy
   await vi.advanceTimersByTimeAsync(0);
   await world.items.set("k", "v");
   expect(world.destinations().at(-1)).toBe("eu1:1");
+});
+
+it("takes the way round for rare calls and for reads, when its own region is cut off", async () => {
+  const world = new World("bounded", { ap1: "ap" });
+  world.reachable = ["ap1:1"];
+  world.answer = ({ at, operation }) => {
+    if (at !== "ap1:1") return at === "us1:1" ? "cut off" : "silent";
+    return operation.set ? { set: { status: 1, version: 9, achieved: 1 } } : hit("v");
+  };
+  await expect(world.items.get("k")).rejects.toMatchObject({ code: "NO_PRIMARY" });
+  await vi.advanceTimersByTimeAsync(0);
+  world.destinations();
+  for (let call = 0; call < 2; call++) {
+    world.now += 30_000;
+    const read = world.items.get("k");
+    await vi.advanceTimersByTimeAsync(500);
+    expect(await read).toBe("v");
+    await world.items.set("k", "v");
+    expect(world.destinations()).toEqual(["us1:1", "ap1:1", "ap1:1"]);
+  }
 });
 
 it("asks its own region after a far node was silent, since that knows what is cut off", async () => {

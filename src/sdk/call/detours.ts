@@ -31,9 +31,12 @@ export class Detours {
     return way.via;
   }
 
-  /** Some node that reaches what the client does not, for requests to several shards. */
-  get any(): string | undefined {
-    for (const primary of this.#ways.keys()) return this.to(primary);
+  /**
+   * Some node that reaches what the client does not, for requests to several shards.
+   * @param leads whether a node still is a primary: one that died is never passed round again
+   */
+  toAny(leads: (address: string) => boolean): string | undefined {
+    for (const primary of this.#ways.keys()) if (leads(primary)) return this.to(primary);
     return undefined;
   }
 

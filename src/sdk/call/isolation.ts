@@ -1,6 +1,7 @@
 // Detects that the client's region is cut off: its nodes say so, and no other node answers.
 // Whatever needs a primary then fails at once.
 
+import type { Detours } from "./detours.js";
 import type { NodeHealth } from "./node-health.js";
 
 export type IsolationParts = {
@@ -16,6 +17,8 @@ export type IsolationParts = {
   };
   /** Whether a node answers. Resolves within a second or so. */
   readonly answers: (address: string) => Promise<boolean>;
+  /** Hears of a node elsewhere that answers, for each one there that does not. */
+  readonly detours?: Pick<Detours, "noteDetour">;
 };
 
 /** For so many milliseconds a node that said that it is cut off is not asked by others. */
@@ -97,11 +100,15 @@ export class Isolation {
     if (at - this.#restAskedAt < askMs) return;
     this.#restAskedAt = at;
     const { health, answers, now } = this.#parts;
+    let way: string | undefined;
     for (let count = 0; count < Math.min(askedMax, rest.length); count++) {
       const address = rest[this.#turn++ % rest.length] ?? "";
       void answers(address).then((isThere) => {
-        if (isThere) this.#reached();
-        else health.silent(address, at, now());
+        if (isThere) {
+          way ??= address;
+          this.#reached();
+        } else health.silent(address, at, now());
+        if (way !== undefined) this.#noteWay(way);
       });
     }
   }
@@ -115,10 +122,20 @@ export class Isolation {
       const next = silent[this.#turn++ % Math.max(1, silent.length)];
       const isBack = next !== undefined && (await answers(next));
       if (this.#entry === undefined) return;
-      if (isBack) this.#reached();
-      else this.#askLater();
+      if (isBack) {
+        this.#noteWay(next);
+        this.#reached();
+      } else this.#askLater();
     }, askMs);
     this.#timer.unref();
+  }
+
+  /** The next request may come much later, and must not have to find the way again. */
+  #noteWay(via: string): void {
+    const { nodes, health, detours, now } = this.#parts;
+    for (const one of nodes.elsewhere) {
+      if (one !== via && health.isSuspect(one, now())) detours?.noteDetour(one, via);
+    }
   }
 
   #reached(): void {

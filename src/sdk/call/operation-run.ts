@@ -178,7 +178,7 @@ export class OperationRun<Result> implements AttemptOwner {
     if (tellsOfCluster(failure)) this.#refusal = failure;
     const learned = details?.shard !== undefined && this.#learn(details.shard);
     this.#isCutOffThere = details?.isCutOff === true;
-    const isInVain = this.#isCutOffThere && this.#isIsolatedAt(attempt);
+    const isInVain = this.#isCutOffThere && !this.#detour() && this.#isIsolatedAt(attempt);
     if (!failure.retryable || details === undefined || isInVain) {
       this.#fail(failure);
       return;
@@ -223,7 +223,7 @@ export class OperationRun<Result> implements AttemptOwner {
   #attempt(at: number): void {
     const { router } = this.#parts;
     const near = this.#operation.anyCopy ? this.#copy(at) : undefined;
-    const around = near ?? this.#neighbour() ?? this.#entry() ?? this.#detour();
+    const around = near ?? this.#detour() ?? this.#neighbour() ?? this.#entry();
     this.#submit(around ?? router.route(this.#operation.slot, this.#tried, at), at);
   }
 
@@ -250,7 +250,7 @@ export class OperationRun<Result> implements AttemptOwner {
     const { slot } = this.#operation;
     const address = detours?.to(router.primaryAddress(router.shardOf(slot)));
     if (address === undefined) return undefined;
-    if (this.#attempts > 0) {
+    if (this.#last?.address === address || this.#tried.some((one) => one.address === address)) {
       detours?.failed(address);
       return undefined;
     }

@@ -67,6 +67,11 @@ export class Router {
     this.#addresses = endpoints;
   }
 
+  /** Where this client runs; empty = not known. */
+  get region(): string {
+    return this.#locality.region;
+  }
+
   /** This client turned out to run in another region. */
   moveTo(region: string): void {
     this.#locality = { ...this.#locality, region };

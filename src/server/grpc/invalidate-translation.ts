@@ -33,6 +33,7 @@ export function invalidation(message: cache.v1.InvalidateRequest, deadline: Inst
     wholeNamespace: keys.length === 0 && tags.length === 0,
     soft,
     wait: wait(message.wait),
+    region: message.region,
     deadline,
   };
 }

@@ -32,10 +32,12 @@ export type Invalidation = {
   /** Whether the items may still be served as stale, within their grace. */
   readonly soft: boolean;
   /**
-   * The copies that the call waits for: the primaries, all in-sync copies, all copies in this
-   * node's region, or all copies and near caches.
+   * The copies that the call waits for: the primaries, all in-sync copies, all copies in the
+   * caller's region, or all copies and near caches.
    */
   readonly wait: "PRIMARY" | "IN_SYNC" | "REGION" | "ALL";
+  /** The caller's region, if it has said so. Default: that of this node. */
+  readonly region?: string;
   readonly deadline: Instant;
   /** The trace of the caller, for the log. */
   readonly trace?: TraceContext | undefined;
@@ -171,8 +173,7 @@ export class InvalidationService {
     }
     const { namespace, wait, deadline } = invalidation;
     const waits = wait === "REGION" || wait === "ALL";
-    const here = this.#node.map().nodes.get(this.#node.self)?.region;
-    const region = wait === "REGION" ? here : undefined;
+    const region = wait === "REGION" ? this.#regionOf(invalidation) : undefined;
     const until = after(waits ? deadline : began, waits ? -answerMs : traceMs);
     const what = { namespace, began, parts: reached, region };
     const followed = { ...what, isAwaited: waits, deadline: until };
@@ -182,6 +183,15 @@ export class InvalidationService {
       respond({ ok: true, receipt: receiptOf(receiptId, confirmed, appliedMsOf(trace)) });
     });
     if (!waits) respond({ ok: true, receipt: receiptOf(id, parts, new Map()) });
+  }
+
+  /** A caller whose own nodes are cut off asks one elsewhere, and still means its own. */
+  #regionOf({ region }: Invalidation): string | undefined {
+    const { nodes } = this.#node.map();
+    const isThere = [...nodes.values()].some((one) => {
+      return one.region === region && one.state !== "GONE";
+    });
+    return isThere ? region : nodes.get(this.#node.self)?.region;
   }
 
   #shardParts({ namespace, tags, wait, soft }: Invalidation): InvalidateShardRequest[] {

@@ -96,7 +96,8 @@ class Observation {
     this.#node = node;
     this.#began = node.clock.now();
     this.#end = end;
-    this.#isEverywhere = question.region === undefined && mayReadOld(node, question.namespace);
+    const isAllMeant = question.region === undefined || isShutOut(node, question.region);
+    this.#isEverywhere = isAllMeant && mayReadOld(node, question.namespace);
     this.#shards = observedShardsOf(node, question, this.#isEverywhere);
   }
 
@@ -162,6 +163,13 @@ class Observation {
   }
 }
 
+/** Whether no node of a region takes part, as after a cut link. One alone has more likely died. */
+function isShutOut({ state }: DataNode, region: string): boolean {
+  return [...state.nodes.values()].every((one) => {
+    return one.region !== region || one.state === "FENCED" || one.state === "GONE";
+  });
+}
+
 /** Whether a node that is cut off may go on answering reads of the namespace. */
 function mayReadOld({ state }: DataNode, namespace = ""): boolean {
   const { readMode, staleIfCutOff } = state.namespaces.get(namespace)?.config ?? {};
@@ -187,7 +195,9 @@ function observedShardsOf(
     if (driver === undefined || record?.primary === undefined || !driver.mayServe()) continue;
     const all = [record.primary, ...record.backups, ...followersOf(record)];
     const listed = all.filter((member) => isMeant(member.node));
-    const unlisted = shutOut.map(memberOf).filter((member) => !hasMember(listed, member));
+    const unlisted = shutOut.map(memberOf).filter((member) => {
+      return isMeant(member.node) && !hasMember(listed, member);
+    });
     const members = [...listed, ...unlisted];
     const copies = members.map((member) => ({ member, ms: undefined }));
     observed.push({ driver, shard, sequence, copies });
