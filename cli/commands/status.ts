@@ -54,13 +54,18 @@ function statusRecord(status: ClusterStatus) {
   return { ...head, ...versions, lostVotes, ...regions, ...doubt };
 }
 
-function homeText({ regions, nodes }: ClusterStatus): [string, string][] {
+function homeText({ regions, nodes, shards }: ClusterStatus): [string, string][] {
   if (regions === null) return [];
   const { home, survive, leftOut } = regions;
   const isThere = nodes.some(({ region, state, pid }) => {
     return region === home && state !== "GONE" && pid !== null;
   });
-  if (!isThere) return [["home", `${home}, where no node answers: others serve in its place`]];
+  const cure = "`cachectl region home OTHER --lost` ends the wait";
+  const meanwhile =
+    shards.serving === shards.total
+      ? "others serve in its place"
+      : `its shards wait for region_patience; ${cure}`;
+  if (!isThere) return [["home", `${home}, where no node answers: ${meanwhile}`]];
   const survived =
     leftOut.length > 0 ? `node only, since ${leftOut.join(", ")} is left out` : survive;
   return [["home", `${home}; writes survive the loss of a ${survived}`]];

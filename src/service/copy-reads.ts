@@ -41,7 +41,7 @@ export class CopyReads {
     const hasOwn = atLeast === noSequence || copy.has(shard.epoch, atLeast);
     switch (readMode) {
       case "any":
-        return hasOwn || this.#node.isCutOff() ? copy.readAny(request, now) : undefined;
+        return hasOwn ? copy.readAny(request, now) : undefined;
       case "session": {
         const seen = (request.kind === "get" && request.seen) || [];
         const isLost = seen.some((one) => copy.replica.lost(one));
