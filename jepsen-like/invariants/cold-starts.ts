@@ -10,7 +10,7 @@ import type { SimCluster } from "../world/sim/sim-cluster.js";
 import type { SimNode } from "../world/sim/sim-node.js";
 import { Violation } from "./violation.js";
 
-/** A shard none of whose in-sync copies may serve. */
+/** A shard that has no primary which may serve. */
 type Outage = { readonly since: number; isRegionLost: boolean };
 
 /** Follows the control state, and checks each shard that begins empty. */
@@ -38,11 +38,13 @@ export class ColdStartWatch {
   }
 
   #note(shard: Shard, state: ControlState): void {
-    if (shard.inSync.some((member) => isEligible(state.nodes, member))) {
+    if (shard.primary !== undefined && isEligible(state.nodes, shard.primary)) {
       this.#outages.delete(shard.id);
       return;
     }
     const outage = this.#outages.get(shard.id) ?? { since: this.#cluster.now, isRegionLost: false };
+    // A copy that may serve again ends the loss of its region.
+    if (shard.inSync.some((member) => isEligible(state.nodes, member))) outage.isRegionLost = false;
     outage.isRegionLost ||= isRegionLost(this.#cluster, shard, state);
     this.#outages.set(shard.id, outage);
   }

@@ -1,6 +1,7 @@
 // I22: the state that a healed cluster must reach within a limit. Names what is missing.
 
 import type { ControlState } from "../../src/control/state/control-state.js";
+import { holdsItems } from "../../src/control/state/registry.js";
 import { copiesAt, countAt, isAt, sitesOf } from "../../src/control/state/sites.js";
 import type { NodeId } from "../../src/model/ids.js";
 import { followersOf, holdersOf, type Shard } from "../../src/model/shard-map.js";
@@ -90,7 +91,7 @@ function missingShard(cluster: SimCluster): string | undefined {
 /** With a home region, every region has each shard, and none has it twice without need. */
 function missingFollower(shard: Shard, { nodes, settings }: ControlState): string | undefined {
   if (settings.home === "") return undefined;
-  const regions = new Set([...nodes.values()].map(({ region }) => region));
+  const regions = new Set([...nodes.values()].filter(holdsItems).map(({ region }) => region));
   const regionsOf = (members: readonly { readonly node: string }[]) =>
     members.map(({ node }) => nodes.get(node as never)?.region ?? "");
   const held = new Set(regionsOf(holdersOf(shard)));

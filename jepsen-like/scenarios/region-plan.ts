@@ -38,6 +38,7 @@ export function spreadOut(plan: Plan): Plan {
       // With several in a region, one passes the records on.
       followers: random.pick([1, 2]),
     },
+    witness: random.chance(0.3) ? "ap" : "",
   };
   // Only version 2 has regions.
   const { release: _, ...knobs } = plan.knobs;

@@ -27,6 +27,7 @@ import type { Stage } from "./stage.js";
 /** Two nodes in Europe, where home is, two in America, one in Asia. */
 export function threeRegions(
   settings: RegionKnobs["settings"] = {},
+  witness = "",
 ): NonNullable<Directed["knobs"]> {
   return {
     nodes: 5,
@@ -35,6 +36,7 @@ export function threeRegions(
     settings: { ...settingsForLease(1000), copies: 2 },
     regions: {
       of: ["eu", "us", "ap", "eu", "us"],
+      witness,
       distanceMs: { "eu us": 40, "ap eu": 75, "ap us": 60 },
       settings: { home: "eu", ...settings },
     },
@@ -250,6 +252,9 @@ const namedCopies: Directed = {
     const text =
       "an invalidation everywhere is complete, and a region that is cut off has the items";
     stage.demand(!isComplete, "I23", text);
+    const own = send(stage, home, { ...what, wholeNamespace: true, wait: "REGION", region: "us" });
+    stage.until("an answer", () => own.answer !== undefined);
+    stage.demand(own.answer?.kind !== "receipt" || !own.answer.complete, "I23", text);
   },
 };
 

@@ -80,7 +80,7 @@ function withoutUs(stage: Stage, others: readonly SimNode[]): void {
 const link: Play = {
   name: "what-fails-link",
   cells: {
-    fails: "the link between `eu` and `us`, while `ap` reaches both",
+    fails: "the link between `eu` and `us`, while `ap` reaches both and is no witness",
     serves: "`eu`",
     reads: untilBound,
     lost: "nothing",
@@ -97,13 +97,12 @@ const abroad: Play = {
   script: (stage) => withoutUs(stage, stage.others(...stage.region("us"))),
 };
 
-const oneLeft = "`us`, with `survive=region` and no third region for the copies";
+const oneLeft = "`us` or its link to `eu`, with `survive=region` and a witness";
+const withWitness = threeRegions({ survive: "region", regionPatienceMs: 4000 }, "ap");
 
-/** `us` ends, and home waits for it in vain. Returns the value that only home has. */
+/** Home waits in vain for `us`, which keeps its items. Returns the value that only home has. */
 function goOnAlone(stage: Stage, key: string): string {
-  // Asia helps to decide, and cannot take a copy.
-  for (const to of stage.region("ap")) stage.drop({ to, kind: "replication" });
-  for (const node of stage.region("us")) stage.kill(node);
+  stage.cut(stage.region("us"), stage.region("eu"));
   const write = () => answerText(call(stage, stage.primary(0), setRequest(key, stage.value())));
   stage.runFor(3500);
   const early = write();
@@ -118,10 +117,10 @@ const alone: Play = {
   cells: {
     fails: oneLeft,
     serves: "`eu`; what waits for copies is refused at first, and goes on after `region_patience`",
-    reads: "everybody reads in `eu`",
+    reads: `${untilBound}; all others in \`eu\``,
     cure: "nothing: `us` is taken up again by itself",
   },
-  knobs: threeRegions({ survive: "region", regionPatienceMs: 4000 }),
+  knobs: withWitness,
   script(stage) {
     const [key = ""] = fill(stage).keys();
     const value = goOnAlone(stage, key);
@@ -129,7 +128,8 @@ const alone: Play = {
       const answer = stage.get(key, { at: stage.region(region) });
       stage.demand(answer === value, "I22", `${region} finds ${answer}, not ${value}`);
     }
-    stage.cluster.bootAll();
+    demandReadsUntilBound(stage, stage.region("us"), key);
+    stage.mend(stage.region("us"), stage.region("eu"));
     const isWhole = () => stage.cluster.control.newest.settings.leftOut === "";
     stage.eventually("two regions", isWhole, 30_000);
     for (const node of stage.region("eu")) stage.kill(node);
@@ -141,13 +141,13 @@ const alone: Play = {
 const lostMeanwhile: Play = {
   name: "what-fails-eu-after-us",
   cells: { fails: oneLeft, lost: "nothing, unless `eu` is lost before `us` has caught up" },
-  knobs: threeRegions({ survive: "region", regionPatienceMs: 4000 }),
+  knobs: withWitness,
   script(stage) {
     const [key = ""] = fill(stage).keys();
     goOnAlone(stage, key);
     const us = stage.region("us");
     for (const to of us) stage.drop({ to, kind: "replication" });
-    for (const node of us) node.boot();
+    stage.mend(us, stage.region("eu"));
     stage.runFor(3000);
     for (const node of stage.region("eu")) stage.kill(node);
     stage.runFor(15_000);

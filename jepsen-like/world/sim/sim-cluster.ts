@@ -359,6 +359,7 @@ export class SimCluster {
     return {
       id,
       region: this.regionOf(id),
+      isWitness: this.regionOf(id) === this.knobs.regions?.witness,
       scheduler,
       random: random.fork(),
       network,

@@ -53,7 +53,9 @@ export type Question =
       readonly tags: readonly string[];
       readonly wholeNamespace: boolean;
       /** Default: IN_SYNC. */
-      readonly wait?: "IN_SYNC" | "ALL";
+      readonly wait?: "IN_SYNC" | "REGION" | "ALL";
+      /** The caller's. Default: the node's. */
+      readonly region?: string;
     };
 
 /** Gets every answer at the moment it leaves a node, before the client does. */
@@ -206,8 +208,8 @@ function invalidate(
   soft: boolean,
   { deadline, respond }: { deadline: Instant; respond: (attempt: Attempt) => void },
 ): void {
-  const { namespace, tags, wholeNamespace, wait = "IN_SYNC" } = question;
-  const request = { namespace, keys: [], tags, wholeNamespace, soft, wait, deadline };
+  const { namespace, tags, wholeNamespace, wait = "IN_SYNC", region = "" } = question;
+  const request = { namespace, keys: [], tags, wholeNamespace, soft, wait, region, deadline };
   invalidation.invalidate(request, (result) => {
     if (result.ok) respond({ kind: "receipt", ...result.receipt });
     else respond({ kind: "error", error: result.error });

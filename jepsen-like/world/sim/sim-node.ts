@@ -70,6 +70,7 @@ export type RecoveredGroup = {
 export type SimNodeOptions = {
   readonly id: NodeId;
   readonly region: string;
+  readonly isWitness: boolean;
   readonly scheduler: Scheduler;
   readonly random: Random;
   readonly network: SimNetwork;
@@ -552,7 +553,7 @@ export class SimNode {
       httpAddress: `${id}:7501`,
       region: this.#options.region,
       zone: id,
-      memoryBytes,
+      memoryBytes: this.#options.isWitness ? 0 : memoryBytes,
       peers: new Map(),
       seed: random.u32(),
       engine: tap(createCacheEngine({ limits: engineLimits, memory, steps: simSteps }), of),

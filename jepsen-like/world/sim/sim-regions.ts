@@ -6,6 +6,8 @@ import type { SettingsChange } from "../../../src/model/cluster-settings.js";
 export type RegionKnobs = {
   /** The regions of n1, n2, …. */
   readonly of: readonly string[];
+  /** The region whose nodes only vote. Default: none. */
+  readonly witness?: string;
   /** One-way milliseconds between two regions, by their names in alphabetical order: "eu us". */
   readonly distanceMs: Readonly<Record<string, number>>;
   /** Settings of the cluster once it runs. */
