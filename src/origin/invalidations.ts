@@ -80,8 +80,11 @@ export class Invalidations {
   readonly #cache: InvalidationsCache;
   /** By kind, namespace and node. */
   readonly #lanes = new Map<string, Lane>();
-  /** Mapped namespaces that do not exist. Each is told once. */
-  readonly #absent = new Set<string>();
+  /**
+   * Mapped namespaces that do not exist. Each is reported once, but not that of cached queries:
+   * the first worker creates it.
+   */
+  readonly #absent = new Set<string>([queriesName]);
 
   constructor(cache: InvalidationsCache) {
     this.#cache = cache;

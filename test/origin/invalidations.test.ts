@@ -118,3 +118,20 @@ it("invalidates the whole namespace where the cache refuses a name", async () =>
   await sent;
   expect(requests.map(({ node }) => node)).toEqual([nodeOf("1"), "whole"]);
 });
+
+it.each([
+  ["users", 1],
+  ["queries", 0],
+])("reports that namespace %s is missing %i times", async (namespace, times) => {
+  const missing = new CacheError("UNKNOWN_NAMESPACE", "it is unknown");
+  const { invalidations } = cacheWith(() => Promise.reject(missing));
+  const onFailure = vi.fn();
+  for (const key of ["1", "2"]) {
+    const targets = new Targets();
+    targets.addKey(namespace, key);
+    const sent = invalidations.send(targets, { ...terms, onFailure });
+    await vi.runAllTimersAsync();
+    await sent;
+  }
+  expect(onFailure).toHaveBeenCalledTimes(times);
+});
