@@ -55,13 +55,13 @@ const memoryPerBudget = 1.12 / 0.9;
 const busyMax = 0.6;
 
 /**
- * Microseconds of a node for a request, for the message that carries it, and for each KiB. Writes
- * and copies are fitted to the sets of `bench:sdk`; reads and KiB are estimates.
+ * Microseconds of a node for a request, for the message that carries it, and for each KiB. They are
+ * fitted to `bench:size` on a slow machine, which measures a write together with its copy.
  */
 const costsUs = {
-  read: { request: 4, message: 110, kib: 2 },
-  write: { request: 5, message: 220, kib: 5 },
-  copy: { request: 2, message: 150, kib: 5 },
+  read: { request: 20, message: 120, kib: 11 },
+  write: { request: 42, message: 190, kib: 35 },
+  copy: { request: 21, message: 130, kib: 25 },
 };
 
 export function sizeOf(demand: Demand): ClusterSize {
