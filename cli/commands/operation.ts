@@ -267,6 +267,11 @@ function subjectOf(operation: OperationView): string {
   if (kind === "split") {
     return into === null ? `shard ${shard} at slot ${at}` : `shard ${shard} → ${shard}, ${into}`;
   }
+  if (kind === "merge") {
+    const { other, renumbered = null } = operation;
+    const more = renumbered === null ? "" : `; shard ${renumbered} is now shard ${other}`;
+    return `shards ${shard}, ${other} → ${shard}${more}`;
+  }
   if (kind === "drain") return node ?? "–";
   if (kind === "rebalance") return `${progress.movesTotal} shards`;
   return from === null ? `shard ${shard} → ${to}` : `shard ${shard}: ${from} → ${to}`;

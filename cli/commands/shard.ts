@@ -1,5 +1,5 @@
-// `cachectl shard list|show|move|split|failover`: which node serves which slots, and changes of
-// that.
+// `cachectl shard list|show|move|split|merge|failover`: which node serves which slots, and changes
+// of that.
 
 import { type Command, Option } from "commander";
 import { slotCount } from "../../src/model/slot.js";
@@ -28,6 +28,7 @@ export function addShard(program: Command, register: RegisterVerb): void {
   });
   addMove(shard, register);
   addSplit(shard, register);
+  addMerge(shard, register);
   addFailover(shard, register);
 }
 
@@ -81,6 +82,23 @@ function addSplit(shard: Command, register: RegisterVerb): void {
     const shard = shardArgument(argument(call, 0));
     const work = context.client.admin.splitShard({ shard, at, reason }, { requestId });
     return follow(context, await context.change(`beginning to split shard ${shard}`, work), call);
+  });
+}
+
+function addMerge(shard: Command, register: RegisterVerb): void {
+  const merge = withBeginOptions(
+    shard
+      .command("merge")
+      .description("makes one shard of two with adjacent slots; the last shard gets the freed id")
+      .argument("<id>", "the number of one")
+      .argument("<other>", "that of its neighbour"),
+  );
+  register<BeginOptions>(merge, async (context, call) => {
+    const { reason, requestId } = call.options;
+    const [shard, other] = [shardArgument(argument(call, 0)), shardArgument(argument(call, 1))];
+    const work = context.client.admin.mergeShards({ shard, other, reason }, { requestId });
+    const doing = `beginning to merge shards ${shard} and ${other}`;
+    return follow(context, await context.change(doing, work), call);
   });
 }
 

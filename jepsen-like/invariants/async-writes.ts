@@ -2,19 +2,31 @@
 // linearizable. After a failover an acknowledged one may be gone, but only beyond the sequence that
 // the loss record says was kept.
 
+import { utf8 } from "../../src/base/bytes.js";
 import type { LossRecord } from "../../src/control/state/control-state.js";
+import type { SlotRange } from "../../src/model/shard-map.js";
+import { slotOf } from "../../src/model/slot.js";
 import { type Operation, operationText } from "../history.js";
 import { checkLinearizable, type Model } from "./linearizability.js";
 import { type KeyEvent, lastAttemptAt, mayComeAgain, timedEvents } from "./object-models.js";
 import { demand, Violation } from "./violation.js";
 
 /** The relevant fields of a loss record. */
-export type Loss = Pick<LossRecord, "shard" | "toEpoch" | "keptThrough">;
+export type Loss = Pick<LossRecord, "shard" | "toEpoch" | "keptThrough"> & {
+  /** The shard's slots then. Without them, ids never change their slots. */
+  readonly slots?: SlotRange | undefined;
+};
+
+/** Whether a loss is one of the shard that had an operation's key. */
+export function isLossOf({ shard, slots }: Loss, { key, answer }: Operation): boolean {
+  if (slots === undefined) return shard === answer?.shard;
+  const slot = slotOf(utf8(key));
+  return slots.lo <= slot && slot <= slots.hi;
+}
 
 /** A record that an acknowledged write proves or a read shows, and the operation that says so. */
 type Mark = {
   readonly operation: Operation;
-  readonly shard: number;
   readonly epoch: number;
   readonly sequence: number;
 };
@@ -60,11 +72,11 @@ function mayHaveDeleted(deletes: readonly Operation[], write: Mark, read: Mark):
 
 function isGivenUp(write: Mark, read: Mark, losses: readonly Loss[]): boolean {
   return losses.some(
-    ({ shard, toEpoch, keptThrough }) =>
-      shard === write.shard &&
-      keptThrough < write.sequence &&
-      toEpoch > write.epoch &&
-      toEpoch <= read.epoch,
+    (loss) =>
+      loss.keptThrough < write.sequence &&
+      loss.toEpoch > write.epoch &&
+      loss.toEpoch <= read.epoch &&
+      isLossOf(loss, write.operation),
   );
 }
 
@@ -72,16 +84,16 @@ function writeMark(operation: Operation): Mark | undefined {
   const { action, answer, ending } = operation;
   if (ending !== "ok" || answer === undefined || action.f === "get") return undefined;
   if (answer.stored === false) return undefined;
-  const { shard, epoch } = answer;
+  const { epoch } = answer;
   const sequence = action.f === "delete" ? answer.sequence : answer.version;
-  return sequence === 0 ? undefined : { operation, shard, epoch, sequence };
+  return sequence === 0 ? undefined : { operation, epoch, sequence };
 }
 
 function readMark(operation: Operation): Mark | undefined {
   const { action, answer, ending, linearizable } = operation;
   if (ending !== "ok" || answer === undefined) return undefined;
   if (action.f !== "get" || !linearizable) return undefined;
-  return { operation, shard: answer.shard, epoch: answer.epoch, sequence: answer.version };
+  return { operation, epoch: answer.epoch, sequence: answer.version };
 }
 
 /** The state of a key of which nothing is known yet. */
@@ -119,9 +131,8 @@ export function checkEpochs(
       const until = Math.max(endedAt, lastAttemptAt(operation, stoodStillMs));
       return invokedAt <= end && until >= begin;
     });
-    const drops = losses.filter(
-      ({ shard, toEpoch }) => shard === ours[0]?.answer?.shard && toEpoch <= epoch,
-    );
+    const [first] = ours;
+    const drops = losses.filter((loss) => first && loss.toEpoch <= epoch && isLossOf(loss, first));
     const events = timedEvents(
       [...ours, ...perhaps.map(asUnknown)],
       drops.map(() => begin),

@@ -5,6 +5,7 @@ import { type ControlState, initialControlState } from "../../src/control/state/
 import { brokenInvariant, brokenState } from "../../src/control/state/invariants.js";
 import { stateHash } from "../../src/control/state/state-hash.js";
 import type { NodeId } from "../../src/model/ids.js";
+import { lastRenumbering } from "../../src/model/shard-map.js";
 import type { RunningNode, SimNode } from "../world/sim/sim-node.js";
 import { type InvariantName, Violation } from "./violation.js";
 
@@ -94,6 +95,7 @@ export class ControlWatch {
 function fallen(before: ControlState, after: ControlState): string | undefined {
   for (const old of before.shards) {
     const shard = after.shards[old.id];
+    if (shard === undefined && lastRenumbering(after.shards) > old.epoch) continue;
     const isLater =
       shard !== undefined && shard.epoch >= old.epoch && shard.configVersion >= old.configVersion;
     if (!isLater) return `I6: shard ${old.id} fell behind epoch ${old.epoch}`;

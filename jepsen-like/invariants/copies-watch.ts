@@ -23,8 +23,8 @@ export function checkCopiesEqual(nodes: Iterable<SimNode>, shardCount: number): 
       const copy = driver.shard(shard as never);
       if (copy === undefined || !isSettled(copy)) continue;
       const last = copy.replica.last();
-      // A copy that has not applied a split yet still has the items of both halves.
-      const extent = `${last} to slot ${copy.record?.slots.hi}`;
+      // A copy that has not applied a split or merge yet still has the items of other slots.
+      const extent = `${last} to slot ${copy.record?.slots.hi} since ${copy.record?.idSince}`;
       const other = byExtent.get(extent);
       if (other === undefined) {
         byExtent.set(extent, { node: id, copy });

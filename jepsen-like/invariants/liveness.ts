@@ -52,7 +52,7 @@ function missingNode(cluster: SimCluster): string | undefined {
 
 function missingShard(cluster: SimCluster): string | undefined {
   const { shards, nodes } = cluster.control.newest;
-  if (shards.length < cluster.knobs.shards) return "shards are missing";
+  if (shards.length === 0) return "shards are missing";
   const sites = sitesOf(cluster.control.newest);
   const copies = Math.min(copiesAt(sites), cluster.knobs.nodes);
   for (const shard of shards) {

@@ -3,7 +3,7 @@
 // add was refused is a phantom (I10, I16).
 
 import { type Operation, operationText } from "../history.js";
-import type { Loss } from "./async-writes.js";
+import { isLossOf, type Loss } from "./async-writes.js";
 import { demand } from "./violation.js";
 
 /** The facts needed to judge a member. */
@@ -41,11 +41,11 @@ function isLost(add: Operation, read: Operation, { coldStarts, losses }: MemberF
   if (!read.linearizable) return false;
   if (coldStarts.some((at) => at >= invokedAt && at <= read.endedAt)) return false;
   const isGivenUp = losses?.some(
-    ({ shard, keptThrough, toEpoch }) =>
-      shard === answer.shard &&
-      keptThrough < answer.version &&
-      toEpoch > answer.epoch &&
-      toEpoch <= (read.answer?.epoch ?? 0),
+    (loss) =>
+      isLossOf(loss, add) &&
+      loss.keptThrough < answer.version &&
+      loss.toEpoch > answer.epoch &&
+      loss.toEpoch <= (read.answer?.epoch ?? 0),
   );
   return isGivenUp !== true;
 }

@@ -24,6 +24,10 @@ export type LedgerRecord = {
 /** The state with which a primary began its epoch. */
 export type EpochStart = {
   readonly shard: number;
+  /** See {@link ShardLife}. */
+  readonly idSince?: number | undefined;
+  /** Earlier sequences are those of the shards that it was merged from. */
+  readonly mergedThrough?: number | undefined;
   readonly epoch: number;
   readonly ordinal: number;
   readonly beginning: "kept" | "cold";
@@ -43,7 +47,11 @@ export type EpochStart = {
   readonly parent: number;
 };
 
+/** A shard's id, and since when that has stood for these slots: merges give ids to other shards. */
+export type ShardLife = number | { readonly id: number; readonly idSince?: number | undefined };
+
 type ShardLedger = {
+  readonly idSince: number;
   readonly records: Map<number, LedgerRecord>;
   /** Sequences of the valid records, ascending. */
   standing: number[];
@@ -56,11 +64,13 @@ type ShardLedger = {
 
 /** All records of all shards of a run. */
 export class RecordLedger {
-  readonly #shards = new Map<number, ShardLedger>();
+  /** By id, the oldest first. */
+  readonly #shards = new Map<number, ShardLedger[]>();
 
   /** A copy applies a record, possibly again. `hash` = the record's fingerprint. */
-  applied(shard: number, sequence: number, record: DataRecord, hash: number): void {
-    const ledger = this.#of(shard);
+  applied(life: ShardLife, sequence: number, record: DataRecord, hash: number): void {
+    const ledger = this.#of(life);
+    const { id: shard } = lifeOf(life);
     const earlier = ledger.records.get(sequence);
     if (earlier !== undefined) {
       demand(earlier.hash === hash, "I9", () => `shard ${shard} has two records ${sequence}`);
@@ -84,11 +94,13 @@ export class RecordLedger {
   }
 
   /** After a split, the valid records of the old shard are the past of the new one, too. */
-  forked(shard: number, into: number): void {
-    if (this.#shards.has(into)) return;
+  forked(shard: ShardLife, into: ShardLife): void {
+    const { id, idSince } = lifeOf(into);
+    if (this.#shards.get(id)?.some((one) => one.idSince === idSince)) return;
     const { records, standing, epochs, lateEpochs, identities } = this.#of(shard);
     const present = standing.flatMap((sequence) => records.get(sequence) ?? []);
-    this.#shards.set(into, {
+    this.#add(id, {
+      idSince,
       records: new Map(present.map((record) => [record.sequence, { ...record }])),
       standing: [...standing],
       epochs: [...epochs],
@@ -99,8 +111,8 @@ export class RecordLedger {
 
   /** A primary logs the first record of its epoch. */
   epochBegan(start: EpochStart): void {
-    const { shard, epoch, ordinal } = start;
-    const ledger = this.#of(shard);
+    const { shard, idSince, epoch, ordinal } = start;
+    const ledger = this.#of({ id: shard, idSince });
     const last = ledger.epochs.at(-1);
     if (last !== undefined && last.epoch >= epoch) {
       if (!ledger.epochs.some((earlier) => earlier.epoch === epoch)) ledger.lateEpochs.push(start);
@@ -130,9 +142,11 @@ export class RecordLedger {
   }
 
   /** A node answers ok for a record. */
-  acked(ack: { shard: number; sequence: number; insync: boolean }): void {
-    const { shard, sequence, insync } = ack;
-    const ledger = this.#of(shard);
+  acked(ack: { shard: number; epoch?: number; sequence: number; insync: boolean }): void {
+    const { shard, epoch = 0, sequence, insync } = ack;
+    const ledger = this.#at(shard, epoch);
+    // A repetition is answered with the version that one of the parts gave.
+    if (sequence <= (ledger.epochs[0]?.mergedThrough ?? 0)) return;
     const record = ledger.records.get(sequence);
     demand(record !== undefined, "I9", () => `shard ${shard}: ack of unknown record ${sequence}`);
     if (insync) record.acked = "insync";
@@ -149,7 +163,7 @@ export class RecordLedger {
     return this.#of(shard).epochs;
   }
 
-  record(shard: number, sequence: number): LedgerRecord | undefined {
+  record(shard: ShardLife, sequence: number): LedgerRecord | undefined {
     return this.#of(shard).records.get(sequence);
   }
 
@@ -158,8 +172,9 @@ export class RecordLedger {
    * everything up to `keptThrough` was kept.
    */
   checkLosses(losses: readonly LossRecord[]): void {
-    for (const [shard, ledger] of this.#shards) {
-      const ours = losses.filter((loss) => loss.shard === shard);
+    const all = [...this.#shards].flatMap(([id, lives]) => lives.map((one) => [id, one] as const));
+    for (const [shard, ledger] of all) {
+      const ours = losses.filter((loss) => this.#at(loss.shard, loss.toEpoch) === ledger);
       for (const loss of ours) checkKept(ledger, loss);
       for (const record of ledger.records.values()) {
         if (record.lostAt === 0 || record.acked === "no") continue;
@@ -202,20 +217,33 @@ export class RecordLedger {
     ledger.identities.set(entry.identity, entry.sequence);
   }
 
-  #of(shard: number): ShardLedger {
-    let ledger = this.#shards.get(shard);
-    if (ledger === undefined) {
-      ledger = {
-        records: new Map(),
-        standing: [],
-        epochs: [],
-        lateEpochs: [],
-        identities: new Map(),
-      };
-      this.#shards.set(shard, ledger);
-    }
+  #of(life: ShardLife): ShardLedger {
+    const { id, idSince } = lifeOf(life);
+    const empty = { standing: [], epochs: [], lateEpochs: [] };
+    return (
+      this.#shards.get(id)?.find((one) => one.idSince === idSince) ??
+      this.#add(id, { idSince, records: new Map(), identities: new Map(), ...empty })
+    );
+  }
+
+  /** The shard that had the id at an epoch. */
+  #at(id: number, epoch: number): ShardLedger {
+    return this.#shards.get(id)?.findLast(({ idSince }) => idSince <= epoch) ?? this.#of(id);
+  }
+
+  #add(id: number, ledger: ShardLedger): ShardLedger {
+    const lives = [...(this.#shards.get(id) ?? []), ledger];
+    this.#shards.set(
+      id,
+      lives.sort((a, b) => a.idSince - b.idSince),
+    );
     return ledger;
   }
+}
+
+function lifeOf(life: ShardLife): { readonly id: number; readonly idSince: number } {
+  if (typeof life === "number") return { id: life, idSince: 0 };
+  return { id: life.id, idSince: life.idSince ?? 0 };
 }
 
 /** The copy of a new primary: the last sequence of each epoch in its lineage. */

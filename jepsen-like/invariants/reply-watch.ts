@@ -48,8 +48,8 @@ export class ReplyWatch {
   /** Checks an answer as it leaves a node. */
   answered(node: RunningNode, question: Question, attempt: Attempt): void {
     if (attempt.kind === "receipt" && attempt.complete) {
-      for (const { shard, sequence } of attempt.parts) {
-        this.#ledger.acked({ shard, sequence, insync: true });
+      for (const { shard, epoch, sequence } of attempt.parts) {
+        this.#ledger.acked({ shard, epoch, sequence, insync: true });
       }
     }
     if (attempt.kind !== "reply" || question.kind !== "data") return;
@@ -61,7 +61,7 @@ export class ReplyWatch {
     const insync = this.#repliesInsync(question.request);
     const sequence = writtenSequence(reply);
     if (sequence > 0) {
-      this.#ledger.acked({ shard: reply.fence.shard, sequence, insync });
+      this.#ledger.acked({ ...reply.fence, sequence, insync });
       if (insync) this.#demandReplicated(node, reply, sequence);
     }
     const { request } = question;

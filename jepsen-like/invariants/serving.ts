@@ -1,6 +1,7 @@
-// I7: at every instant at most one node may serve a given shard as primary. Every node is asked by
+// I7: at every instant at most one node may serve a given slot as primary. Every node is asked by
 // its own predicate and clock, even paused ones: they may be in the middle of a reply.
 
+import type { ShardDriver } from "../../src/driver/shard-driver.js";
 import type { NodeId, ShardId } from "../../src/model/ids.js";
 import type { RunningNode, SimNode } from "../world/sim/sim-node.js";
 import { demand } from "./violation.js";
@@ -42,7 +43,7 @@ export class ServingWatch {
       }
       if (before === epoch) continue;
       epochs.set(copy.shard, epoch);
-      this.#checkAlone(running, copy.shard, epoch);
+      this.#checkAlone(running, copy);
     }
   }
 
@@ -51,18 +52,22 @@ export class ServingWatch {
     if (stillPrimary) this.#lapses++;
   }
 
-  #checkAlone(running: RunningNode, shard: ShardId, epoch: number): void {
+  #checkAlone(running: RunningNode, { record }: ShardDriver): void {
+    if (record === undefined) return;
+    const { lo, hi } = record.slots;
     const others = [...this.#nodes.values()].flatMap((node) => node.processes());
     for (const { process, driver } of others) {
       if (driver === running.driver) continue;
-      const copy = driver.shard(shard);
-      if (copy === undefined) continue;
-      const both = process.observe(() => copy.mayServe());
-      demand(!both, "I7", () => {
-        const one = `${running.driver.self} (epoch ${epoch})`;
-        const other = `${driver.self} (epoch ${copy.record?.epoch})`;
-        return `${one} and ${other} serve shard ${shard}`;
-      });
+      for (const copy of driver.copies()) {
+        const slots = copy.record?.slots;
+        if (slots === undefined || slots.hi < lo || hi < slots.lo) continue;
+        const both = process.observe(() => copy.mayServe());
+        demand(!both, "I7", () => {
+          const one = `${running.driver.self} (epoch ${record.epoch})`;
+          const other = `${driver.self} (epoch ${copy.record?.epoch})`;
+          return `${one} and ${other} serve shard ${record.id}`;
+        });
+      }
     }
   }
 

@@ -8,6 +8,7 @@ import { hotKeyMutants } from "./catalogue-hot-keys.js";
 import { leaseMutants } from "./catalogue-lease.js";
 import { leaseChangeMutants } from "./catalogue-lease-changes.js";
 import { loadMutants } from "./catalogue-loads.js";
+import { mergeMutants } from "./catalogue-merges.js";
 import { moveMutants } from "./catalogue-moves.js";
 import { nearMutants } from "./catalogue-near.js";
 import { originMutants } from "./catalogue-origins.js";
@@ -31,6 +32,7 @@ export const catalogue: readonly Mutant[] = [
   ...failoverMutants,
   ...moveMutants,
   ...splitMutants,
+  ...mergeMutants,
   ...serviceMutants,
   ...copyReadMutants,
   ...nearMutants,

@@ -21,6 +21,7 @@ export type Coverage = {
   readonly moveCommitted: number;
   readonly moveAborted: number;
   readonly split: number;
+  readonly merge: number;
   /** Changes of the control plane's voters. */
   readonly membershipChange: number;
   readonly election: number;
@@ -80,6 +81,7 @@ export const noCoverage: Coverage = {
   moveCommitted: 0,
   moveAborted: 0,
   split: 0,
+  merge: 0,
   membershipChange: 0,
   election: 0,
   forward: 0,
@@ -142,6 +144,7 @@ export function coverageOf(cluster: SimCluster): Coverage {
     moveCommitted: ended("move", "done"),
     moveAborted: ended("move", "aborted"),
     split: ended("split", "done"),
+    merge: ended("merge", "done"),
     election,
     forward: metrics.value("holdfast_forwards_total"),
     copiesCompared: cluster.copiesCompared,

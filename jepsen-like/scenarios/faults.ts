@@ -51,6 +51,8 @@ import {
 } from "./faults/region-faults.js";
 import {
   drainNode,
+  mergeShards,
+  mergeStorm,
   moveShard,
   removeNode,
   reshardStorm,
@@ -129,6 +131,8 @@ export const faults = {
   "pause-in-hand-over-transferred": (context) => pauseInPhase(context, "transferred"),
   "move-shard": (context) => moveShard(context),
   "split-shard": (context) => splitShard(context),
+  "merge-shards": (context) => mergeShards(context),
+  "merge-storm": (context) => mergeStorm(context),
   "drain-node": (context) => drainNode(context, anyNode(context)),
   "remove-node": (context) => removeNode(context, anyNode(context)),
   "reshard-storm": (context) => reshardStorm(context),

@@ -57,7 +57,7 @@ export function planOf(seed: number, overrides: PlanOverrides = {}): Plan {
   const voters = nodes === 4 ? 3 : random.pick([3, nodes]);
   const copies = random.pick([2, 2, 2, 2, 3, 3, 1]);
   const onNoReplica = random.chance(0.2) ? "wait" : "cold";
-  const plan: Plan = {
+  const drawn: Plan = {
     seed,
     knobs: {
       nodes,
@@ -88,10 +88,27 @@ export function planOf(seed: number, overrides: PlanOverrides = {}): Plan {
     nearCaches: random.pick([0, 0, 1, 2]),
     loaders: random.pick([0, 0, 2, 3]),
   };
+  const plan = overrides.only === undefined ? withMerges(drawn) : drawn;
   // Some clusters begin with the older release, and are upgraded if the seed says so.
   if (random.chance(0.2)) return { ...plan, knobs: { ...plan.knobs, release: firstRelease } };
   // In most runs, no wait for a stopped node would ever end.
   return random.chance(0.5) ? { ...plan, returnWaitMs: random.pick([0, 2000, 6000]) } : plan;
+}
+
+const mergeFaults: readonly FaultName[] = ["merge-shards", "merge-storm"];
+
+/**
+ * A merge needs a whole cluster, which is rare between other faults. So some seeds ask for merges
+ * all along, beside their other faults.
+ */
+function withMerges(plan: Plan): Plan {
+  const random = new Random(plan.seed ^ 0x3e26e);
+  if (!random.chance(0.35)) return plan;
+  const { faultsMs, knobs } = plan;
+  const { leaseMs } = knobs.settings;
+  const drawn = drawFaults(random, { faultsMs, leaseMs, names: mergeFaults });
+  const merges = drawn.filter(() => random.chance(0.4));
+  return { ...plan, faults: [...plan.faults, ...merges].sort((a, b) => a.at - b.at) };
 }
 
 function drawNetwork(random: Random): ClusterKnobs["network"] {
@@ -122,7 +139,8 @@ const hardFaults: readonly FaultName[] = ["tear-last-write", "hand-over-and-cut"
 /** Some seeds use every fault, some only a few, repeatedly. */
 function drawNames(random: Random): readonly FaultName[] {
   const share = random.chance(0.3) ? 1 : 0.15 + random.float() * 0.5;
-  const drawn = [...faultNames, ...hardFaults].filter(() => random.chance(share));
+  const names = faultNames.filter((name) => !mergeFaults.includes(name));
+  const drawn = [...names, ...hardFaults].filter(() => random.chance(share));
   return drawn.length === 0 ? ["kill", "pause", "isolate"] : drawn;
 }
 

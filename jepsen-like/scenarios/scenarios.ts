@@ -83,6 +83,11 @@ export const scenarios: readonly Scenario[] = [
     live: large,
   },
   {
+    name: "merges",
+    summary: "simulated shards are merged and split in turn, over crashes, pauses and cut links",
+    faults: /merge|^kill(-primary|-leader)?$|terminate|^restart|pause-primary|^isolate|hand-over$/,
+  },
+  {
     name: "membership",
     summary: "who votes in the control plane changes under cut links and crashes",
     faults: /change-voters|cut|isolate|split|partition|bridge|clog|kill|terminate|replace|restart/,

@@ -116,7 +116,7 @@ export function victimsFor(
   }
   if (bytes <= 0 && count <= 0) return victims;
   if (namespace.evicts)
-    state.splitItems?.bringColdest(state, namespace.id, { bytes, items: count });
+    state.waitingItems?.bringColdest(state, namespace.id, { bytes, items: count });
   const taken = victims.length;
   let visited = 0;
   namespace.order.visit((item) => {

@@ -11,7 +11,7 @@ import type { ArenaOptions } from "./memory/arena.js";
 import { NodeMemory } from "./node-memory.js";
 import { PastCounts } from "./past-counts.js";
 import { CacheShardStore } from "./shard-store.js";
-import type { SplitItems } from "./split-items.js";
+import type { WaitingItems } from "./waiting-items.js";
 
 export type CacheEngineOptions = {
   /**
@@ -25,8 +25,8 @@ export type CacheEngineOptions = {
   readonly steps?: StepProgram;
 };
 
-/** Items of a split store that one maintenance step moves to their shard. */
-const dividedPerStep = 256;
+/** Items of a split or merged store that one maintenance step moves to their shard. */
+const movedPerStep = 256;
 
 /** The factor by which the allowance of the shards grows or shrinks from one call to the next. */
 const allowanceStep = 1.02;
@@ -39,8 +39,8 @@ export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine
   const stores = new Map<ShardId, CacheShardStore>();
   const rules: CacheRules = { clusterVersion: spokenVersions.newest };
   const past = new PastCounts();
-  /** Split stores whose items are still being divided, oldest first. */
-  const splits: SplitItems[] = [];
+  /** The items of split and merged stores that have yet to move, oldest first. */
+  const waiting: WaitingItems[] = [];
   let allowance = 1;
   const open = (shard: ShardId): CacheShardStore => {
     assert(!stores.has(shard), () => `shard ${shard} has no store yet`);
@@ -49,13 +49,24 @@ export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine
     memory.copies = stores.size;
     return store;
   };
+  const storeOf = (shard: ShardId): CacheShardStore => {
+    const store = stores.get(shard);
+    assert(store !== undefined, () => `shard ${shard} has a store`);
+    return store;
+  };
   return {
     open,
+    merge(shard, parts, at) {
+      const sources = parts.map((part) => ({ ...part, store: storeOf(part.shard) }));
+      for (const part of parts) stores.delete(part.shard);
+      const store = open(shard);
+      waiting.push(store.merge(sources, at));
+      return store;
+    },
     fork(shard, kept, parts) {
-      const store = stores.get(shard);
-      assert(store !== undefined, () => `shard ${shard} has a store to split`);
+      const store = storeOf(shard);
       const children = parts.map((part) => ({ store: open(part.shard), slots: part.slots }));
-      splits.push(store.fork(kept, children));
+      waiting.push(store.fork(kept, children));
       return children.map((child) => child.store);
     },
     drop(shard) {
@@ -78,25 +89,34 @@ export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine
     bytesUsed: () => memory.bytes,
     bytesHeld: () => memory.heldBytes,
     allowance(isRoomAwaited) {
-      const bytesMax = memory.bytesMax();
-      if (allowance === 1 && !isRoomAwaited && memory.bytes <= bytesMax) return 1;
-      const holdings = [...stores.values()].flatMap((store) => store.holdings());
-      const isFull = memory.bytes > bytesMax;
-      const fair = allowanceFor(holdings, bytesMax, allowance);
-      // Grow slowly, since freed memory is about to be used again. A copy that did not fit is not
-      // counted yet, so shrink until it fits.
-      // Shards that have more than their shares may fill the memory although all shares fit.
-      allowance =
-        isRoomAwaited || isFull
-          ? Math.max(leastAllowance, Math.min(fair, allowance / allowanceStep))
-          : Math.min(fair, allowance * allowanceStep);
+      allowance = nextAllowance(allowance, { memory, stores, isRoomAwaited });
       return allowance;
     },
     tidy() {
-      const [split] = splits;
-      if (split === undefined) return memory.tidy();
-      if (split.divide(dividedPerStep)) splits.shift();
+      const [oldest] = waiting;
+      if (oldest === undefined) return memory.tidy();
+      if (oldest.moveSome(movedPerStep)) waiting.shift();
       return true;
     },
   };
+}
+
+type Contents = {
+  readonly memory: NodeMemory;
+  readonly stores: ReadonlyMap<ShardId, CacheShardStore>;
+  readonly isRoomAwaited: boolean;
+};
+
+function nextAllowance(allowance: number, { memory, stores, isRoomAwaited }: Contents): number {
+  const bytesMax = memory.bytesMax();
+  if (allowance === 1 && !isRoomAwaited && memory.bytes <= bytesMax) return 1;
+  const holdings = [...stores.values()].flatMap((store) => store.holdings());
+  const isFull = memory.bytes > bytesMax;
+  const fair = allowanceFor(holdings, bytesMax, allowance);
+  // Grow slowly, since freed memory is about to be used again. A copy that did not fit is not
+  // counted yet, so shrink until it fits.
+  // Shards that have more than their shares may fill the memory although all shares fit.
+  return isRoomAwaited || isFull
+    ? Math.max(leastAllowance, Math.min(fair, allowance / allowanceStep))
+    : Math.min(fair, allowance * allowanceStep);
 }

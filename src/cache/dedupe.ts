@@ -90,7 +90,11 @@ export class DedupeTable {
       session.floor = ackedUpTo;
       session.rows.dropUpTo(ackedUpTo);
     }
-    session.rows.add(requestSeq, { outcome, version, insync, result });
+    this.#addRow(session, requestSeq, { outcome, version, insync, result });
+  }
+
+  #addRow(session: Session, requestSeq: number, row: DedupeRow): void {
+    session.rows.add(requestSeq, row);
     if (session.rows.size > this.#limits.rowsPerClientMax) {
       session.floor = Math.max(session.floor, session.rows.dropOldest());
     }
@@ -136,6 +140,36 @@ export class DedupeTable {
     for (const session of this.#inOrder()) table.#add({ ...session, rows: session.rows.copy() });
     for (const [client, highest] of this.#forgotten) table.#forgotten.set(client, highest);
     return table;
+  }
+
+  /**
+   * The outcomes of merged shards. A request that either may have forgotten counts as forgotten.
+   * @param parts with how far their clocks were behind
+   */
+  static union(
+    parts: readonly { readonly table: DedupeTable; readonly behindMs: number }[],
+    limits: DedupeLimits,
+  ): DedupeTable {
+    const union = new DedupeTable(limits);
+    const floorOf = (table: DedupeTable, client: string): number =>
+      table.#sessions.get(client)?.floor ?? table.#forgotten.get(client) ?? 0;
+    const highestFloor = (client: string): number =>
+      Math.max(...parts.map(({ table }) => floorOf(table, client)));
+    for (const { table } of parts) {
+      for (const client of table.#forgotten.keys()) union.#noteEnded(client, highestFloor(client));
+    }
+    for (const { table, behindMs } of parts) {
+      for (const { client, highest, rows } of table.#inOrder()) {
+        const session = union.#sessions.get(client) ?? union.#begin(client);
+        session.floor = Math.max(session.floor, highestFloor(client));
+        session.highest = Math.max(session.highest, session.floor, highest);
+        for (const [requestSeq, { outcome, ...row }] of rows.entries()) {
+          const expiresAt = shardTime(outcome.expiresAt && outcome.expiresAt + behindMs);
+          union.#addRow(session, requestSeq, { ...row, outcome: { ...outcome, expiresAt } });
+        }
+      }
+    }
+    return union;
   }
 
   /** Appends the whole table. Equal tables have equal encodings. */
@@ -209,7 +243,11 @@ export class DedupeTable {
     this.#sessions.delete(client);
     this.#unlink(session);
     // ⚑ expired-leaves-floor
-    this.#forgotten.set(client, Math.max(session.highest, session.floor));
+    this.#noteEnded(client, Math.max(session.highest, session.floor));
+  }
+
+  #noteEnded(client: string, highest: number): void {
+    this.#forgotten.set(client, highest);
     if (this.#forgotten.size <= this.#limits.clientsMax) return;
     for (const oldest of this.#forgotten.keys()) {
       this.#forgotten.delete(oldest);

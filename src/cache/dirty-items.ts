@@ -47,6 +47,17 @@ export class DirtyItems {
     for (const id of fenced) this.#fenced.add(id);
   }
 
+  /** The items of merged shards. A fence counts only if it was raised for the slots of all. */
+  static union(parts: readonly DirtyItems[]): DirtyItems {
+    const all = parts.map((part) => part.tables());
+    const namespaces = [...new Set(parts.flatMap((part) => part.namespaces))].map((id) => {
+      const rows = parts.flatMap((part) => [...part.of(id)]);
+      return { id, rows: rows.sort((a, b) => a.since - b.since) };
+    });
+    const fenced = all[0]?.fenced.filter((id) => parts.every((part) => part.isFenced(id))) ?? [];
+    return new DirtyItems({ namespaces, fenced });
+  }
+
   get isEmpty(): boolean {
     return this.#namespaces.size === 0;
   }

@@ -70,8 +70,8 @@ export class Namespace {
   readonly counts: { -readonly [name in keyof NamespaceCounts]: number } = { ...noCounts };
   /** The recent duration of loads in ms, as far as this copy was the primary; 0 = unknown. */
   loadMs = 0;
-  /** While a split shard's items are being divided: all of them, and this half's estimated part. */
-  undivided: { readonly whole: Namespace; readonly part: number } | undefined = undefined;
+  /** After a split or merge: where its items wait, and this shard's estimated part of them. */
+  waiting: { readonly among: readonly Namespace[]; readonly part: number } | undefined = undefined;
 
   constructor(id: NamespaceId, settings: NamespaceSettings, { memory, tags }: Surroundings) {
     this.id = id;
@@ -145,7 +145,7 @@ export class Namespace {
   /** Whether it has no state except its config and invalidations of the whole namespace. */
   get isUnused(): boolean {
     const { stamps, soft, counts } = this;
-    const isEmpty = this.items === 0 && this.undivided === undefined && this.droppedAt === 0;
+    const isEmpty = this.items === 0 && this.waiting === undefined && this.droppedAt === 0;
     if (this.pageOwner !== 0) return false;
     const isUnmarked = stamps.newest === stamps.all && soft.newest === 0;
     if (!isEmpty || !isUnmarked || stamps.floor !== 0 || this.loadMs !== 0) return false;
@@ -208,20 +208,19 @@ export class Namespace {
     return { bytes, limit: `the shard's share of max_bytes${short}` };
   }
 
-  /** Σ footprint, including the estimated part of undivided items. */
+  /** Σ footprint, including the estimated part of the items that wait. */
   heldBytes(): number {
-    const { undivided } = this;
-    return undivided === undefined
-      ? this.bytes
-      : this.bytes + Math.floor(undivided.whole.bytes * undivided.part);
+    return this.waiting === undefined ? this.bytes : this.bytes + this.#waitingPart("bytes");
   }
 
-  /** The number of items, including the estimated part of undivided ones. */
+  /** The number of items, including the estimated part of those that wait. */
   heldItems(): number {
-    const { undivided } = this;
-    return undivided === undefined
-      ? this.items
-      : this.items + Math.floor(undivided.whole.items * undivided.part);
+    return this.waiting === undefined ? this.items : this.items + this.#waitingPart("items");
+  }
+
+  #waitingPart(measure: "bytes" | "items"): number {
+    const { among = [], part = 0 } = this.waiting ?? {};
+    return Math.floor(part * among.reduce((sum, one) => sum + one[measure], 0));
   }
 
   /** Whether it exceeds its share and all that others leave of the budget. */

@@ -9,6 +9,7 @@ import type { PagesOf } from "../model/data-record.js";
 import type { NamespaceId, Sequence, ShardTime } from "../model/ids.js";
 import { isPageKey } from "../model/page-key.js";
 import { type RemovalCause, walkEnd } from "../model/shard-store.js";
+import { slotOf } from "../model/slot.js";
 import { DedupeTable } from "./dedupe.js";
 import { DirtyItems } from "./dirty-items.js";
 import { Expirations, neverFresh } from "./expirations.js";
@@ -17,6 +18,7 @@ import type { ItemContent, ItemFields } from "./item-extras.js";
 import type { ItemLayout } from "./item-layout.js";
 import type { CacheLimits, CacheRules } from "./limits.js";
 import { LoadLeases } from "./load-leases.js";
+import { MergedPast } from "./merged-past.js";
 import { Namespace } from "./namespace.js";
 import { NamespaceTable } from "./namespace-table.js";
 import type { NodeMemory } from "./node-memory.js";
@@ -30,8 +32,8 @@ import { WriteTimes } from "./write-times.js";
 /** The cluster version from which on a shard may have more than its share. */
 const commonBudgetsSince = 3;
 
-/** Items of a split shard that are not divided yet; see split-items.ts. */
-export type UndividedItems = {
+/** Items that have yet to come after a split or merge; see waiting-items.ts. */
+export type ItemSupply = {
   claim(
     child: ShardState,
     name: { readonly namespace: NamespaceId; readonly key: Uint8Array; readonly hash: number },
@@ -42,7 +44,7 @@ export type UndividedItems = {
     id: NamespaceId,
     need: { readonly bytes: number; readonly items: number },
   ): void;
-  divide(max: number): boolean;
+  moveSome(max: number): boolean;
 };
 
 export class ShardState {
@@ -59,7 +61,7 @@ export class ShardState {
   readonly floors: TagFloors<TagOwner>;
   dedupe: DedupeTable;
   leases: LoadLeases;
-  writeTimes = new WriteTimes();
+  #writeTimes = new WriteTimes();
   /** The items that their origin does not have yet. */
   dirty = new DirtyItems();
   readonly pages = new PageGroups();
@@ -76,8 +78,9 @@ export class ShardState {
   leads = false;
   /** The last record before it began to lead. Another copy answered the reads until then. */
   ledSince = 0 as Sequence;
-  /** The items still to be divided after a split of this shard, or of the one it came from. */
-  splitItems: UndividedItems | undefined = undefined;
+  /** What is left of the shards that it was merged from. */
+  past = new MergedPast();
+  waitingItems: ItemSupply | undefined = undefined;
   /** By the number that marks a namespace's items. */
   readonly #byOwner = new Map<number, Namespace>();
   /** Namespaces that may exceed their shares. */
@@ -145,8 +148,8 @@ export class ShardState {
     if (last !== none && items.matches(last, owner, key, hash)) return last;
     let item = index.seek(hash);
     while (item !== none && !items.matches(item, owner, key, hash)) item = index.next();
-    if (item !== none || this.splitItems === undefined) return item;
-    return this.splitItems.claim(this, { namespace: namespace.id, key, hash });
+    if (item !== none || this.waitingItems === undefined) return item;
+    return this.waitingItems.claim(this, { namespace: namespace.id, key, hash });
   }
 
   /** Whether an item is neither invalidated, not even softly, nor expired. */
@@ -161,12 +164,18 @@ export class ShardState {
     return isKept || this.isDirty(namespace, item);
   }
 
+  /** The last record that may have deleted a key. A merge stands for all that came before it. */
+  deletedAt(hash: number): Sequence {
+    // ⚑ merge-ends-loads
+    return Math.max(this.keyStamps.at(hash), this.past.tables.through) as Sequence;
+  }
+
   /**
    * The greatest sequence that a miss reveals: a delete in the key's bucket, or the record that
    * killed the present item. Keys in the same bucket may wait unnecessarily, but never too little.
    */
   revealedByMiss(namespace: Namespace, hash: number, present: Handle): Sequence {
-    const deleted = this.keyStamps.at(hash);
+    const deleted = this.deletedAt(hash);
     if (present === none) return deleted;
     const softened = namespace.softenedBy(present)?.sequence ?? 0;
     return Math.max(deleted, namespace.killOf(present), softened) as Sequence;
@@ -209,7 +218,7 @@ export class ShardState {
     version: Sequence,
     writtenAt: ShardTime,
   ): void {
-    this.writeTimes.note(version, writtenAt);
+    this.#timesOf(version, key).note(version, writtenAt);
     const hash = hash32(key, namespace.seed);
     const present = this.find(namespace, key, hash);
     if (present === none) {
@@ -234,7 +243,7 @@ export class ShardState {
    */
   seed(namespace: Namespace, key: Uint8Array, fields: ItemFields, frequency: number): void {
     const { version, writtenAt } = fields;
-    this.writeTimes.note(version, writtenAt);
+    this.#timesOf(version, key).note(version, writtenAt);
     const hash = hash32(key, namespace.seed);
     const present = this.find(namespace, key, hash);
     if (present === none) {
@@ -262,7 +271,15 @@ export class ShardState {
 
   /** When an item was written; see {@link WriteTimes}. */
   writtenAt(item: Handle): ShardTime {
-    return this.writeTimes.at(this.items.version(item));
+    const version = this.items.version(item);
+    return this.#timesOf(version, item).at(version);
+  }
+
+  /** Before a merge, two records may have had the same sequence. */
+  #timesOf(version: Sequence, of: Handle | Uint8Array): WriteTimes {
+    // ⚑ merged-ages-stay
+    if (version > this.past.tables.through) return this.#writeTimes;
+    return this.past.writeTimesOf(slotOf(typeof of === "number" ? this.items.key(of) : of));
   }
 
   /** Removes an item to make room. */
@@ -294,16 +311,23 @@ export class ShardState {
   }
 
   /**
-   * Gives an item to another shard on this node, where it ranks behind earlier ones.
+   * Gives an item to another shard on this node, where it ranks behind earlier ones. False = that
+   * one lacks its namespace, so it was freed.
    * @param isContinued whether that shard goes on from this one's records. If not, an item that has
    * left here may still be there, and need its pages.
+   * @param retimed how far this shard's clock is behind, and the item's expiry by the other one
    */
-  give(item: Handle, to: ShardState, isContinued: boolean): void {
+  give(
+    item: Handle,
+    to: ShardState,
+    isContinued: boolean,
+    retimed?: { readonly behindMs: number; readonly expiresAt: ShardTime },
+  ): boolean {
     const from = this.ownerOf(item);
     const namespace = to.namespaces.get(from.id);
     if (namespace === undefined) {
       this.take(item, false);
-      return;
+      return false;
     }
     const hash = this.items.keyHash(item);
     const isPage = this.isPage(from, item);
@@ -316,12 +340,15 @@ export class ShardState {
     if (isPage) to.#ownPages(namespace);
     else to.own(namespace);
     const version = this.items.version(item);
-    to.writeTimes.note(version, this.writeTimes.at(version));
+    const writtenAt = (this.writtenAt(item) + (retimed?.behindMs ?? 0)) as ShardTime;
+    to.#timesOf(version, item).note(version, writtenAt);
     this.#leave(from, item, false);
+    if (retimed !== undefined) this.items.setExpiresAt(item, retimed.expiresAt);
     this.items.setOwner(item, isPage ? namespace.pageOwner : namespace.owner);
     to.#enter(namespace, item, hash, leftAt);
     if (pages !== undefined) to.pages.claim(namespace, pages, this.items.key(item));
     if (!isPage) namespace.order.seed(item, frequency);
+    return true;
   }
 
   #hasItemLeft(page: Handle): boolean {
@@ -348,6 +375,8 @@ export class ShardState {
     this.dedupe = from.dedupe.copy();
     this.leases = from.leases.copy();
     this.dirty = from.dirty;
+    // ⚑ halves-know-merges
+    this.past = new MergedPast(from.past.tables);
   }
 
   /** Adds a used namespace. */
@@ -403,11 +432,11 @@ export class ShardState {
 
   /**
    * Uses the common budgets of the shards that the node leads, or the shard's own. Copies that only
-   * follow evict nothing. While a split shard's items are divided, nobody knows what each half has.
+   * follow evict nothing. While items wait after a split, nobody knows what each half has.
    */
   chooseBudgets(): void {
     const isSupported = this.rules.clusterVersion >= commonBudgetsSince;
-    this.namespaces.shareBudgets(this.leads && isSupported && this.splitItems === undefined);
+    this.namespaces.shareBudgets(this.leads && isSupported && this.waitingItems === undefined);
     this.suspectAll();
   }
 
@@ -460,9 +489,10 @@ export class ShardState {
     this.tags.clear();
     this.dedupe.clear();
     this.leases.clear();
-    this.writeTimes = new WriteTimes();
+    this.#writeTimes = new WriteTimes();
+    this.past = new MergedPast();
     this.dirty = new DirtyItems();
-    this.splitItems = undefined;
+    this.waitingItems = undefined;
   }
 
   /** The last record that may have killed items of any namespace; 0 = none. */
@@ -477,7 +507,7 @@ export class ShardState {
 
   /** A step of a walk over all items; see {@link HashIndex.range}. */
   range(from: number, out: Handle[], max?: number): number {
-    const end = this.splitItems?.claimFrom(from) ?? walkEnd;
+    const end = this.waitingItems?.claimFrom(from) ?? walkEnd;
     const to = this.index.range(from, out, max);
     if (to <= end) return to;
     // Behind the claimed items, others may still be missing.

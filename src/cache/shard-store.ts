@@ -9,12 +9,12 @@ import type {
   GroupRecord,
   SetRecord,
 } from "../model/data-record.js";
-import type { NamespaceId, Sequence, ShardId, ShardTime } from "../model/ids.js";
+import type { NamespaceId, Sequence, ShardId, ShardTime, Slot } from "../model/ids.js";
 import type { SampledItem, Steps } from "../model/item-sample.js";
 import type { NamespaceStats } from "../model/namespace-stats.js";
 import { isPageKey } from "../model/page-key.js";
 import { type PlainSet, PlainSetRecord } from "../model/plain-set.js";
-import type { SlotRange } from "../model/shard-map.js";
+import type { Merge, SlotRange } from "../model/shard-map.js";
 import {
   type DirtyItem,
   type Evaluation,
@@ -31,6 +31,7 @@ import {
   type ResolvedNamespace,
   type SampleWish,
   type ShardStore,
+  type StorePast,
   type WalkChunk,
   walkEnd,
 } from "../model/shard-store.js";
@@ -41,16 +42,17 @@ import { overflow } from "./budget.js";
 import { digestOf } from "./digest.js";
 import { hashOf } from "./key-hash.js";
 import type { CacheLimits, CacheRules } from "./limits.js";
+import { mergeInto } from "./merged-items.js";
 import type { Namespace } from "./namespace.js";
 import type { NodeMemory } from "./node-memory.js";
 import { type Handle, none } from "./order/item-access.js";
 import type { PastCounts } from "./past-counts.js";
 import { sampleItems } from "./sample-items.js";
 import { ShardState } from "./shard-state.js";
-import { SplitItems } from "./split-items.js";
 import { isRefreshDue, refreshLoadsMax, staleness } from "./stale.js";
 import { Sweeper } from "./sweeper.js";
 import { encodeTables, loadTables } from "./tables-codec.js";
+import { WaitingItems } from "./waiting-items.js";
 import { copiesAt, copyOf, hottestOf, keysFrom, namesFrom, walkFrom } from "./walk.js";
 import { evaluate } from "./write/evaluate.js";
 import { decidePlain } from "./write/plain-set.js";
@@ -233,8 +235,8 @@ export class CacheShardStore implements ShardStore {
   }
 
   overflow(max: number): readonly DataRecord[] {
-    // While a split shard's items are divided, the hottest are the first to be here.
-    return this.#state.splitItems === undefined ? overflow(this.#state, max) : [];
+    // While items wait after a split or merge, the hottest are the first to be here.
+    return this.#state.waitingItems === undefined ? overflow(this.#state, max) : [];
   }
 
   sweep(acked: Sequence, max: number): number {
@@ -286,17 +288,10 @@ export class CacheShardStore implements ShardStore {
   }
 
   setAside(): boolean {
-    const left = this.#state;
     if (!this.comparesItems) return false;
-    while (left.splitItems?.divide(Number.POSITIVE_INFINITY) === false);
-    this.#past.note(this.shard, this.stats());
+    const left = this.#giveUpState();
     this.#dropAside();
     this.#aside = left;
-    left.namespaces.shareBudgets(false);
-    this.#state = new ShardState(left);
-    this.#state.counts = left.counts;
-    this.#state.leads = left.leads;
-    this.#sweeper = new Sweeper(this.#state);
     // Stamps are kept for the items in use.
     left.tags.clear();
     return true;
@@ -424,9 +419,9 @@ export class CacheShardStore implements ShardStore {
   fork(
     kept: SlotRange,
     parts: readonly { readonly store: CacheShardStore; readonly slots: SlotRange }[],
-  ): SplitItems {
+  ): WaitingItems {
     const left = this.#state;
-    while (left.splitItems?.divide(Number.POSITIVE_INFINITY) === false);
+    while (left.waitingItems?.moveSome(Number.POSITIVE_INFINITY) === false);
     left.namespaces.shareBudgets(false);
     this.#state = new ShardState(left);
     this.#sweeper = new Sweeper(this.#state);
@@ -440,13 +435,41 @@ export class CacheShardStore implements ShardStore {
       store.#state.ledSince = left.ledSince;
       store.#sweeper.restart();
     }
-    // The new owners decide about the undivided items.
+    // The new owners decide about the items that wait.
     left.tags.clear();
     this.#state.namespaces.countOn(left.namespaces);
-    return new SplitItems(
+    return WaitingItems.ofSplit(
       left,
       children.map(({ store, slots }) => ({ state: store.#state, slots })),
     );
+  }
+
+  /** Takes over the items and tables of other stores; see {@link CacheEngine.merge}. */
+  merge(
+    parts: readonly (StorePast & { readonly store: CacheShardStore })[],
+    at: Pick<Merge, "last" | "time">,
+  ): WaitingItems {
+    const states = parts.map(({ store, ...part }) => ({ ...part, state: store.#giveUpState() }));
+    const waiting = mergeInto(this.#state, states, at);
+    this.#sweeper.restart();
+    return waiting;
+  }
+
+  /** Returns all that it has, and is empty from now on. */
+  #giveUpState(): ShardState {
+    const left = this.#state;
+    while (left.waitingItems?.moveSome(Number.POSITIVE_INFINITY) === false);
+    this.#past.note(this.shard, this.stats());
+    left.namespaces.shareBudgets(false);
+    this.#state = new ShardState(left);
+    this.#state.counts = left.counts;
+    this.#state.leads = left.leads;
+    this.#sweeper = new Sweeper(this.#state);
+    return left;
+  }
+
+  hadLost(slot: Slot, sequence: Sequence): boolean {
+    return this.#state.past.hasLost(slot, sequence);
   }
 
   digest(now: ShardTime): number {
@@ -469,7 +492,7 @@ export class CacheShardStore implements ShardStore {
     out.length = items.length;
     out.version = items.version(item);
     out.expiresAt = items.expiresAt(item);
-    out.writtenAt = this.#state.writeTimes.at(out.version);
+    out.writtenAt = this.#state.writtenAt(item);
     out.reveals = items.insync(item) ? out.version : noSequence;
   }
 

@@ -90,9 +90,9 @@ export class Sweeper {
 
   /** Frees pages whose items have left. */
   #sweepPages(max: number): number {
-    const { pages, splitItems, freePage } = this.#state;
-    // Their items may still be undivided.
-    return splitItems === undefined ? pages.free(this.#acked, max, freePage) : 0;
+    const { pages, waitingItems, freePage } = this.#state;
+    // Their items may still wait.
+    return waitingItems === undefined ? pages.free(this.#acked, max, freePage) : 0;
   }
 
   #sweepExpired(max: number): number {

@@ -19,6 +19,7 @@ import { VersionedFormat } from "../model/versioned-format.js";
 import { type DedupeLimits, DedupeTable } from "./dedupe.js";
 import { DirtyItems, dirtyTables, noDirtyTables } from "./dirty-items.js";
 import { LoadLeases, leaseRows } from "./load-leases.js";
+import { MergedPast, noPastTables, pastTables } from "./merged-past.js";
 import { Namespace } from "./namespace.js";
 import type { ShardState } from "./shard-state.js";
 import { softMarks } from "./soft-stamps.js";
@@ -63,6 +64,7 @@ function tablesWith<T>(namespace: Shape<T>, limits: DedupeLimits) {
     dedupe,
     leases: leaseRows,
     dirty: since(2, dirtyTables, noDirtyTables),
+    past: since(3, pastTables, noPastTables),
   });
 }
 
@@ -92,9 +94,9 @@ export function encodeSharedTables(state: ShardState): Uint8Array {
   return writer.finish();
 }
 
-function valuesOf({ expirations, keyStamps, dedupe, leases, dirty }: ShardState) {
+function valuesOf({ expirations, keyStamps, dedupe, leases, dirty, past }: ShardState) {
   const { through, passedAt } = expirations;
-  const rows = { leases: leases.rows(), dirty: dirty.tables() };
+  const rows = { leases: leases.rows(), dirty: dirty.tables(), past: past.tables };
   // ⚑ tables-key-stamps
   return { through, passedAt, keyStamps: keyStamps.entries(), dedupe, ...rows };
 }
@@ -115,6 +117,8 @@ export function loadTables(state: ShardState, bytes: Uint8Array): void {
   state.leases = new LoadLeases(state.limits.loadLeasesMax, leases);
   // ⚑ tables-dirty-items
   state.dirty = new DirtyItems(dirty);
+  // ⚑ tables-merged-past
+  state.past = new MergedPast(tables.past, state.past);
   state.expirations.load(tables.through, tables.passedAt);
   loadNamespaces(state, tables.namespaces);
 }

@@ -16,6 +16,7 @@ const alarming: ReadonlySet<string> = new Set<HistoryKind>([
   "hand-over-aborted",
   "move-aborted",
   "split-aborted",
+  "merge-aborted",
   "recovery",
   "regions",
 ]);
@@ -40,6 +41,8 @@ const installing: ReadonlySet<string> = new Set<HistoryKind>([
   "hand-over",
   "hand-over-aborted",
   "split",
+  "merge",
+  "renumber",
 ]);
 
 function fieldsOf({ kind, index, shards, from, to, reason }: HistoryRow) {

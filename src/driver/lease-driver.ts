@@ -10,7 +10,7 @@ import type { ControlState } from "../control/state/control-state.js";
 import { stateHash } from "../control/state/state-hash.js";
 import { idRanges } from "../model/id-ranges.js";
 import type { Epoch, MapVersion, NodeId, ShardId, Term } from "../model/ids.js";
-import { type Member, type Shard, sameMember } from "../model/shard-map.js";
+import { isReplaced, type Member, type Shard, sameMember } from "../model/shard-map.js";
 import type { Clock } from "../ports/clock.js";
 import type { Logger } from "../ports/logger.js";
 import type { Metrics } from "../ports/metrics.js";
@@ -97,6 +97,9 @@ export class LeaseDriver {
       this.#waits.changeSettings(after.settings);
     }
     if (after.shards === before.shards) return;
+    for (const { id, epoch } of before.shards) {
+      if (isReplaced(epoch, after.shards[id])) this.#waits.lost(id);
+    }
     for (const shard of after.shards) {
       const old = before.shards[shard.id];
       if (old === shard) continue;

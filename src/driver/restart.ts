@@ -7,7 +7,7 @@ import { type SealedCopies, sealedCopies } from "../control/commands/command.js"
 import type { ControlState } from "../control/state/control-state.js";
 import type { ClusterId, Sequence, ShardId, ShardTime } from "../model/ids.js";
 import { limits } from "../model/limits.js";
-import { followersOf, hasMember, type Member } from "../model/shard-map.js";
+import { followersOf, hasMember, type Member, type Shard } from "../model/shard-map.js";
 import { CopyReader, type RestoredCopy } from "../replication/sealed-copy.js";
 import type { NodePorts } from "./node-options.js";
 import type { ShardTable } from "./shard-table.js";
@@ -64,7 +64,7 @@ export class Restart {
     const left = this.#left;
     if (left === undefined || checkpoints === undefined) return;
     const awaited = this.#awaited(shards.self, state);
-    if (awaited.size === 0) {
+    if (awaited.length === 0) {
       this.#left = undefined;
       const isForeign = left.clusterId !== state.clusterId;
       const reason = isForeign ? "another cluster's" : "older than what the shards have by now";
@@ -105,7 +105,7 @@ export class Restart {
       }
       this.#reading = undefined;
       const tookMs = Math.round(clock.now() - began);
-      logger.info("copies restored", { shards: awaited.size, awayMs, tookMs });
+      logger.info("copies restored", { shards: awaited.length, awayMs, tookMs });
     });
   }
 
@@ -191,12 +191,12 @@ export class Restart {
   }
 
   /** The shards that have this process in the place of the one that left them. */
-  #awaited(self: Member, state: ControlState): ReadonlySet<ShardId> {
-    const awaited = new Set<ShardId>();
+  #awaited(self: Member, state: ControlState): readonly Shard[] {
+    const awaited: Shard[] = [];
     for (const { shard: id, lo, hi } of this.copiesOf(state.clusterId)?.copies ?? []) {
       const shard = state.shards[id];
       const isSame = shard?.slots.lo === lo && shard.slots.hi === hi;
-      if (isSame && hasMember([...shard.backups, ...followersOf(shard)], self)) awaited.add(id);
+      if (isSame && hasMember([...shard.backups, ...followersOf(shard)], self)) awaited.push(shard);
     }
     return awaited;
   }

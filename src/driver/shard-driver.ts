@@ -48,12 +48,13 @@ import {
   ReadResult,
   type ShardStore,
 } from "../model/shard-store.js";
+import { slotOf } from "../model/slot.js";
 import type { Metrics } from "../ports/metrics.js";
 import type { CatchUpPacer } from "../replication/catch-up-pacer.js";
 import type { Contacts } from "../replication/contacts.js";
 import type { LogMemory } from "../replication/log-memory.js";
 import type { ReplicationMessage } from "../replication/message.js";
-import { Replica } from "../replication/replica.js";
+import { type MergedCopy, Replica } from "../replication/replica.js";
 import type { RestoredCopy } from "../replication/sealed-copy.js";
 import { ConfigLog, type LatestNews } from "./config-records.js";
 import { CopyDemands, readBy, waitsForPrimaryOnly } from "./copy-demands.js";
@@ -78,6 +79,7 @@ export type ShardDriverOptions = {
   readonly metrics: Metrics;
   /** The copy that this one was split from. */
   readonly origin?: ShardDriver | undefined;
+  readonly merged?: MergedCopy | undefined;
   /** The copy as the node's process before this one left it, and the time when it was read. */
   readonly restored?: { readonly copy: RestoredCopy; readonly now: Instant } | undefined;
   /** Whether items count after an outage of any length. */
@@ -153,6 +155,7 @@ export class ShardDriver {
       logMemory: options.logMemory,
       origin: options.origin?.replica,
       regionOf,
+      merged: options.merged,
       restored: options.restored,
     });
     const { store, replica } = this;
@@ -400,10 +403,17 @@ export class ShardDriver {
     return allowed * (1 - driftPct / 100);
   }
 
+  /** Whether this copy's past lacks something that a session has seen of the key's shard. */
+  hasLost({ key, seen }: GetRequest): boolean {
+    const { replica, store } = this;
+    // ⚑ merged-knows-losses
+    return seen?.some((one) => replica.lost(one) || store.hadLost(slotOf(key), one)) === true;
+  }
+
   /** As primary: whether something that a session has seen is missing in the shard's past. */
-  surelyLost(seen: readonly Sequence[]): boolean {
-    const { replica } = this;
-    const isLost = seen.some((one) => replica.lost(one) || one > replica.last());
+  surelyLost(request: GetRequest): boolean {
+    const isLost =
+      this.hasLost(request) || Math.max(0, ...(request.seen ?? [])) > this.replica.last();
     // Only a primary that may serve knows: a deposed one may lack records that exist elsewhere ⚑.
     // ⚑ lost-needs-lease
     return isLost && this.mayServe();

@@ -18,6 +18,8 @@ import {
   copiesOf,
   hasMember,
   holdersOf,
+  isReplaced,
+  isWithin,
   type Member,
   memberText,
   type Shard,
@@ -40,6 +42,7 @@ import type { RestoredCopy } from "../replication/sealed-copy.js";
 import { Allowances } from "./allowances.js";
 import { type NamespaceNews, namespaceNews } from "./config-records.js";
 import type { HotKeys } from "./hot-keys/hot-keys.js";
+import { join, joiningsOf } from "./merged-copies.js";
 import { Reclaimer } from "./reclaimer.js";
 import { RoomWaits } from "./room-waits.js";
 import { ShardDriver, type ShardDriverOptions } from "./shard-driver.js";
@@ -118,8 +121,8 @@ export class ShardTable {
   readonly #reclaimer: Reclaimer;
   readonly #events: ShardEvents;
   readonly #logMemory: LogMemory;
-  /** Copies that are still to be read from the disk, and the one being read. */
-  #awaited: Set<ShardId> = new Set();
+  /** Copies still to be read from the disk, with their shards' epochs, and the one being read. */
+  #awaited = new Map<ShardId, Epoch>();
   #reading: ShardId | undefined;
   /** The namespaces before changes that are still to be logged. */
   #configsSince: ControlState["namespaces"] | undefined;
@@ -171,8 +174,9 @@ export class ShardTable {
       for (const driver of this.#drivers.values()) driver.changeSettings(next.settings);
     }
     if (next.namespaces !== before.namespaces) this.#options.origins.reconfigure(next, now);
+    if (next.shards !== before.shards) this.#mergeAll(next, now);
     // ⚑ fork-before-map
-    if (next.shards.length > before.shards.length) this.#forkAll(next);
+    if (next.shards !== before.shards) this.#forkAll(next);
     for (const shard of next.shards) {
       if (before.shards[shard.id] !== shard || !this.#knows(shard)) {
         this.#configure(shard, next, now);
@@ -215,8 +219,8 @@ export class ShardTable {
   }
 
   /** These copies are about to be read from the disk: until then they are silent. */
-  awaitCopies(shards: ReadonlySet<ShardId>): void {
-    this.#awaited = new Set(shards);
+  awaitCopies(shards: readonly Shard[]): void {
+    this.#awaited = new Map(shards.map(({ id, epoch }) => [id, epoch]));
   }
 
   /** A store for an awaited copy; undefined when it is not wanted, or not any more. */
@@ -229,11 +233,13 @@ export class ShardTable {
   /** An awaited copy is there: it takes part from now on. */
   restore(store: ShardStore, copy: RestoredCopy, now: Instant): void {
     const shard = this.#state.shards[store.shard];
+    const epochBefore = this.#awaited.get(store.shard) ?? 0;
     this.#awaited.delete(store.shard);
     this.#reading = undefined;
-    if (shard === undefined) return;
-    this.#open(store, this.#state, { restored: { copy, now } });
-    this.#configure(shard, this.#state, now);
+    // Shards may have been merged while it was read.
+    if (isReplaced(epochBefore, shard)) this.#options.engine.drop(store.shard);
+    else this.#open(store, this.#state, { restored: { copy, now } });
+    if (shard !== undefined) this.#configure(shard, this.#state, now);
     this.#options.wake();
   }
 
@@ -367,12 +373,13 @@ export class ShardTable {
   reports(): { reports: PrimaryReport[]; released: ReleasedShard[] } {
     const reports: PrimaryReport[] = [];
     const released: ReleasedShard[] = [];
+    const now = this.#options.clock.now();
     for (const driver of this.#drivers.values()) {
       if (driver.replica.role() !== "primary") continue;
       const epoch = driver.replica.epoch();
       reports.push({ shard: driver.shard, epoch, namespacesVersion: driver.configsLoggedTo });
       const release = driver.replica.released();
-      if (release !== undefined) released.push(release);
+      if (release !== undefined) released.push({ ...release, time: driver.replica.shardTime(now) });
     }
     return { reports, released };
   }
@@ -471,6 +478,26 @@ export class ShardTable {
     }
   }
 
+  /** Joins or drops the copies of merged shards, before any of them uses the new map (ADR 35). */
+  #mergeAll(state: ControlState, now: Instant): void {
+    const replaced = [...this.#drivers.values()].filter(({ record, shard }) => {
+      // ⚑ replaced-copy-goes
+      return record !== undefined && isReplaced(record.epoch, state.shards[shard]);
+    });
+    if (replaced.length === 0) return;
+    const shards = state.shards.filter(({ id }) => !this.#awaited.has(id));
+    const joinings = joiningsOf(replaced, shards, this.#options.self);
+    const used = new Set(joinings.flatMap(({ parts }) => parts.map(({ copy }) => copy)));
+    for (const copy of replaced) {
+      if (used.has(copy)) this.#close(copy);
+      else this.#drop(copy.shard);
+    }
+    for (const joining of joinings) {
+      const { store, merged } = join(this.#options.engine, joining, now);
+      this.#open(store, state, { merged });
+    }
+  }
+
   /**
    * Splits the copies of split shards before any of them uses the new map (ADR 15). If this process
    * has skipped some log entries, it may find several new parts at once.
@@ -497,7 +524,8 @@ export class ShardTable {
         shard.id !== driver.shard &&
         isWithin(shard.slots, held) &&
         this.#holds(shard) &&
-        !this.#drivers.has(shard.id),
+        !this.#drivers.has(shard.id) &&
+        !this.#awaited.has(shard.id),
     );
     const kept = state.shards[driver.shard]?.slots ?? held;
     const children = parts.map(({ id, slots }) => ({ shard: id, slots }));
@@ -508,7 +536,7 @@ export class ShardTable {
   #open(
     store: ShardStore,
     state: ControlState,
-    from: Pick<ShardDriverOptions, "origin" | "restored"> = {},
+    from: Pick<ShardDriverOptions, "origin" | "merged" | "restored"> = {},
   ): ShardDriver {
     const { self, metrics, hasLease, mapVersion, trustsOutages, origins } = this.#options;
     const { shard } = store;
@@ -540,14 +568,19 @@ export class ShardTable {
   }
 
   #drop(shard: ShardId): void {
-    this.#dropAt.delete(shard);
     const driver = this.#drivers.get(shard);
     if (driver === undefined) return;
+    this.#close(driver);
+    this.#options.engine.drop(shard);
+  }
+
+  /** Ends a copy, except for its store. */
+  #close(driver: ShardDriver): void {
+    this.#dropAt.delete(driver.shard);
     driver.stop();
     driver.replica.close();
-    this.#drivers.delete(shard);
+    this.#drivers.delete(driver.shard);
     this.#dirty.delete(driver);
-    this.#options.engine.drop(shard);
   }
 
   readonly #drain = (driver: ShardDriver): true => {
@@ -642,9 +675,4 @@ export class ShardTable {
       this.#options.transport.send(to.node, "bulk", { kind: "replication", payload });
     }
   }
-}
-
-/** Whether `range` contains all of `slots`. */
-function isWithin(slots: SlotRange, range: SlotRange): boolean {
-  return range.lo <= slots.lo && slots.hi <= range.hi;
 }

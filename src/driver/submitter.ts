@@ -10,7 +10,12 @@ import {
   encodeCommandResult,
   encodeLoggedCommand,
 } from "../control/codec.js";
-import type { Command, CommandResult, LoggedCommand } from "../control/commands/command.js";
+import {
+  type Command,
+  type CommandResult,
+  firstVersionOf,
+  type LoggedCommand,
+} from "../control/commands/command.js";
 import type { ControlState } from "../control/state/control-state.js";
 import { CacheError } from "../model/cache-error.js";
 import type { ClusterVersion } from "../model/cluster-version.js";
@@ -216,6 +221,11 @@ export class Submitter {
     const answer = refusal(logged.command) ?? registration;
     if (answer !== undefined) {
       settle("done", answer);
+      return;
+    }
+    // The sender has applied an upgrade that this node has not: it asks again.
+    if (firstVersionOf(logged.command.kind) > raft.version) {
+      settle("not-leader", undefined);
       return;
     }
     let index = 0;

@@ -1356,6 +1356,95 @@ export namespace cache {
         }
 
         /**
+         * Properties of a MergeShardsRequest.
+         * @deprecated Use cache.v1.MergeShardsRequest.$Properties instead.
+         */
+        interface IMergeShardsRequest extends cache.v1.MergeShardsRequest.$Properties {
+        }
+
+        /** Represents a MergeShardsRequest. */
+        class MergeShardsRequest {
+
+            /**
+             * Constructs a new MergeShardsRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.MergeShardsRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** In any order. The lower id stays, and the cluster's last shard gets the other one. */
+            shard: number;
+
+            /** MergeShardsRequest other. */
+            other: number;
+
+            /** MergeShardsRequest reason. */
+            reason: string;
+
+            /** MergeShardsRequest requestId. */
+            requestId: string;
+
+            /** MergeShardsRequest basisIndex. */
+            basisIndex: number;
+
+            /**
+             * Creates a new MergeShardsRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns MergeShardsRequest instance
+             */
+            static create(properties: cache.v1.MergeShardsRequest.$Shape): cache.v1.MergeShardsRequest & cache.v1.MergeShardsRequest.$Shape;
+            static create(properties?: cache.v1.MergeShardsRequest.$Properties): cache.v1.MergeShardsRequest;
+
+            /**
+             * Encodes the specified MergeShardsRequest message. Does not implicitly {@link cache.v1.MergeShardsRequest.verify|verify} messages.
+             * @param message MergeShardsRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.MergeShardsRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a MergeShardsRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.MergeShardsRequest & cache.v1.MergeShardsRequest.$Shape} MergeShardsRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.MergeShardsRequest & cache.v1.MergeShardsRequest.$Shape;
+        }
+
+        namespace MergeShardsRequest {
+
+            /** Properties of a MergeShardsRequest. */
+            interface $Properties {
+
+                /** In any order. The lower id stays, and the cluster's last shard gets the other one. */
+                shard?: (number|null)|undefined;
+
+                /** MergeShardsRequest other */
+                other?: (number|null)|undefined;
+
+                /** MergeShardsRequest reason */
+                reason?: (string|null)|undefined;
+
+                /** MergeShardsRequest requestId */
+                requestId?: (string|null)|undefined;
+
+                /** MergeShardsRequest basisIndex */
+                basisIndex?: (number|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a MergeShardsRequest. */
+            type $Shape = cache.v1.MergeShardsRequest.$Properties;
+        }
+
+        /**
          * Properties of a PlanRebalanceRequest.
          * @deprecated Use cache.v1.PlanRebalanceRequest.$Properties instead.
          */
@@ -3695,10 +3784,10 @@ export namespace cache {
             /** Operation id. */
             id: number;
 
-            /** hand-over, move, split, drain or rebalance. */
+            /** hand-over, move, split, merge, drain or rebalance. */
             kind: string;
 
-            /** For a hand-over, move or split. */
+            /** For a hand-over, move, split or merge. */
             shard?: (number|null)|undefined;
 
             /** Operation to. */
@@ -3716,7 +3805,7 @@ export namespace cache {
             /** The node that is drained. */
             node: string;
 
-            /** The drain or rebalance that it is part of; 0 = none. */
+            /** The drain, rebalance or merge that it is part of; 0 = none. */
             parent: number;
 
             /** The present step in words: `copying`. */
@@ -3739,6 +3828,12 @@ export namespace cache {
 
             /** Operation into. */
             into?: (number|null)|undefined;
+
+            /** For a merge: the shard that is taken in, and the former id of the one that has got its id. */
+            other?: (number|null)|undefined;
+
+            /** Operation renumbered. */
+            renumbered?: (number|null)|undefined;
 
             /**
              * Creates a new Operation instance using the specified properties.
@@ -3775,10 +3870,10 @@ export namespace cache {
                 /** Operation id */
                 id?: (number|null)|undefined;
 
-                /** hand-over, move, split, drain or rebalance. */
+                /** hand-over, move, split, merge, drain or rebalance. */
                 kind?: (string|null)|undefined;
 
-                /** For a hand-over, move or split. */
+                /** For a hand-over, move, split or merge. */
                 shard?: (number|null)|undefined;
 
                 /** Operation to */
@@ -3796,7 +3891,7 @@ export namespace cache {
                 /** The node that is drained. */
                 node?: (string|null)|undefined;
 
-                /** The drain or rebalance that it is part of; 0 = none. */
+                /** The drain, rebalance or merge that it is part of; 0 = none. */
                 parent?: (number|null)|undefined;
 
                 /** The present step in words: `copying`. */
@@ -3819,6 +3914,12 @@ export namespace cache {
 
                 /** Operation into */
                 into?: (number|null)|undefined;
+
+                /** For a merge: the shard that is taken in, and the former id of the one that has got its id. */
+                other?: (number|null)|undefined;
+
+                /** Operation renumbered */
+                renumbered?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -5240,7 +5341,7 @@ export namespace cache {
             /** Whether a node that joins gets its share of the shards automatically. */
             autoBalance: boolean;
 
-            /** Whether hot or large shards are split automatically. */
+            /** Whether hot or large shards are split automatically, and merged again when they are small. */
             autoSplit: boolean;
 
             /** ClusterSettings asOf. */
@@ -5308,7 +5409,7 @@ export namespace cache {
                 /** Whether a node that joins gets its share of the shards automatically. */
                 autoBalance?: (boolean|null)|undefined;
 
-                /** Whether hot or large shards are split automatically. */
+                /** Whether hot or large shards are split automatically, and merged again when they are small. */
                 autoSplit?: (boolean|null)|undefined;
 
                 /** ClusterSettings asOf */
@@ -12092,6 +12193,12 @@ export namespace cache {
             followers: cache.v1.Member[];
 
             /**
+             * Sequences up to this one are those of shards that were merged into it: each holds only for some
+             * of its slots. All copies have them. 0 = it was not merged.
+             */
+            mergedThrough: number;
+
+            /**
              * Creates a new ShardRecord instance using the specified properties.
              * @param [properties] Properties to set
              * @returns ShardRecord instance
@@ -12155,6 +12262,12 @@ export namespace cache {
 
                 /** In regions without a copy: they receive every record, but are never in sync. */
                 followers?: (cache.v1.Member.$Properties[]|null)|undefined;
+
+                /**
+                 * Sequences up to this one are those of shards that were merged into it: each holds only for some
+                 * of its slots. All copies have them. 0 = it was not merged.
+                 */
+                mergedThrough?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -2022,6 +2022,140 @@ export const cache = $root.cache = (() => {
             return SplitShardRequest;
         })();
 
+        v1.MergeShardsRequest = (function() {
+
+            const MergeShardsRequest = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            MergeShardsRequest.prototype.shard = 0;
+            MergeShardsRequest.prototype.other = 0;
+            MergeShardsRequest.prototype.reason = "";
+            MergeShardsRequest.prototype.requestId = "";
+            MergeShardsRequest.prototype.basisIndex = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+
+            MergeShardsRequest.create = function(properties) {
+                return new MergeShardsRequest(properties);
+            };
+
+            MergeShardsRequest.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.shard != null && $Object.hasOwnProperty.call(message, "shard") && message.shard !== 0)
+                    writer.uint32(8).uint32(message.shard);
+                if (message.other != null && $Object.hasOwnProperty.call(message, "other") && message.other !== 0)
+                    writer.uint32(16).uint32(message.other);
+                if (message.reason != null && $Object.hasOwnProperty.call(message, "reason") && message.reason !== "")
+                    writer.uint32(26).string(message.reason);
+                if (message.requestId != null && $Object.hasOwnProperty.call(message, "requestId") && message.requestId !== "")
+                    writer.uint32(34).string(message.requestId);
+                if (message.basisIndex != null && $Object.hasOwnProperty.call(message, "basisIndex") && (typeof message.basisIndex === "object" ? message.basisIndex.low || message.basisIndex.high : message.basisIndex !== 0))
+                    writer.uint32(40).uint64(message.basisIndex);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            MergeShardsRequest.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.cache.v1.MergeShardsRequest();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.shard = value;
+                            else
+                                delete message.shard;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.other = value;
+                            else
+                                delete message.other;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.reason = value;
+                            else
+                                delete message.reason;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.requestId = value;
+                            else
+                                delete message.requestId;
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.basisIndex = value;
+                            else
+                                delete message.basisIndex;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return MergeShardsRequest;
+        })();
+
         v1.PlanRebalanceRequest = (function() {
 
             const PlanRebalanceRequest = function (properties) {
@@ -5613,6 +5747,8 @@ export const cache = $root.cache = (() => {
             Operation.prototype.progress = null;
             Operation.prototype.at = null;
             Operation.prototype.into = null;
+            Operation.prototype.other = null;
+            Operation.prototype.renumbered = null;
 
             let $oneOfFields;
 
@@ -5631,6 +5767,18 @@ export const cache = $root.cache = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(Operation.prototype, "_into", {
                 get: $util.oneOfGetter($oneOfFields = ["into"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(Operation.prototype, "_other", {
+                get: $util.oneOfGetter($oneOfFields = ["other"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(Operation.prototype, "_renumbered", {
+                get: $util.oneOfGetter($oneOfFields = ["renumbered"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -5677,6 +5825,10 @@ export const cache = $root.cache = (() => {
                     writer.uint32(120).uint32(message.at);
                 if (message.into != null && $Object.hasOwnProperty.call(message, "into"))
                     writer.uint32(128).uint32(message.into);
+                if (message.other != null && $Object.hasOwnProperty.call(message, "other"))
+                    writer.uint32(136).uint32(message.other);
+                if (message.renumbered != null && $Object.hasOwnProperty.call(message, "renumbered"))
+                    writer.uint32(144).uint32(message.renumbered);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -5837,6 +5989,20 @@ export const cache = $root.cache = (() => {
                                 break;
                             message.into = reader.uint32();
                             message._into = "into";
+                            continue;
+                        }
+                    case 17: {
+                            if (wireType !== 0)
+                                break;
+                            message.other = reader.uint32();
+                            message._other = "other";
+                            continue;
+                        }
+                    case 18: {
+                            if (wireType !== 0)
+                                break;
+                            message.renumbered = reader.uint32();
+                            message._renumbered = "renumbered";
                             continue;
                         }
                     }
@@ -17592,6 +17758,7 @@ export const cache = $root.cache = (() => {
             ShardRecord.prototype.takeover = 0;
             ShardRecord.prototype.primaryAddress = "";
             ShardRecord.prototype.followers = $util.emptyArray;
+            ShardRecord.prototype.mergedThrough = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
 
             ShardRecord.create = function(properties) {
                 return new ShardRecord(properties);
@@ -17630,6 +17797,8 @@ export const cache = $root.cache = (() => {
                 if (message.followers != null && message.followers.length)
                     for (let i = 0; i < message.followers.length; ++i)
                         $root.cache.v1.Member.encode(message.followers[i], writer.uint32(90).fork(), _depth + 1).ldelim();
+                if (message.mergedThrough != null && $Object.hasOwnProperty.call(message, "mergedThrough") && (typeof message.mergedThrough === "object" ? message.mergedThrough.low || message.mergedThrough.high : message.mergedThrough !== 0))
+                    writer.uint32(96).uint64(message.mergedThrough);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -17750,6 +17919,15 @@ export const cache = $root.cache = (() => {
                             if (!(message.followers && message.followers.length))
                                 message.followers = [];
                             message.followers.push($root.cache.v1.Member.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 12: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.mergedThrough = value;
+                            else
+                                delete message.mergedThrough;
                             continue;
                         }
                     }

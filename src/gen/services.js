@@ -65,6 +65,15 @@ export const adminServiceDefinition = {
     responseSerialize: (message) => cache.v1.AdminChange.encode(message).finish(),
     responseDeserialize: (bytes) => cache.v1.AdminChange.decode(bytes),
   },
+  mergeShards: {
+    path: "/cache.v1.AdminService/MergeShards",
+    requestStream: false,
+    responseStream: false,
+    requestSerialize: (message) => cache.v1.MergeShardsRequest.encode(message).finish(),
+    requestDeserialize: (bytes) => cache.v1.MergeShardsRequest.decode(bytes),
+    responseSerialize: (message) => cache.v1.AdminChange.encode(message).finish(),
+    responseDeserialize: (bytes) => cache.v1.AdminChange.decode(bytes),
+  },
   planRebalance: {
     path: "/cache.v1.AdminService/PlanRebalance",
     requestStream: false,

@@ -3,6 +3,7 @@
 
 import {
   counter,
+  flag,
   lackable,
   list,
   optional,
@@ -22,6 +23,7 @@ import type {
   NodeId,
   Sequence,
   ShardId,
+  ShardTime,
   Slot,
   StoreId,
 } from "./ids.js";
@@ -69,6 +71,32 @@ export const choice = struct({
 });
 export type Choice = ValueOf<typeof choice>;
 
+/** A shard that a merge has taken in, as its primary released it. */
+const mergedPart = struct({
+  slots: slotRange,
+  epoch: counter<Epoch>(),
+  last: counter<Sequence>(),
+  /** How far its clock was behind that of the merged shard. */
+  behindMs: counter(),
+});
+export type MergedPart = ValueOf<typeof mergedPart>;
+
+/** Everything that a node needs to make the same copy of the parts as all others (PROTOCOL §7). */
+const merge = struct({
+  /** The first epoch in the lineage of its copies: after those of the parts, before its own. */
+  epoch: counter<Epoch>(),
+  /** The sequence and the shard time at which its copies begin: no part has a later one. */
+  last: counter<Sequence>(),
+  time: counter<ShardTime>(),
+  parts: list(mergedPart),
+  /** The epochs that may have begun with a loss: these, and all up to `lossesKnownAfter`. */
+  lossEpochs: list(counter<Epoch>()),
+  lossesKnownAfter: counter<Epoch>(),
+  /** Greater than that of every earlier merge of these slots. */
+  count: counter(),
+});
+export type Merge = ValueOf<typeof merge>;
+
 export const shard = struct({
   id: counter<ShardId>(),
   slots: slotRange,
@@ -82,8 +110,8 @@ export const shard = struct({
   takeover: word<Takeover>(["clean", "fenced"]),
   beginning: word<Beginning>(["kept", "cold"]),
   /**
-   * The epoch of the last cold start, where the history of every valid copy begins. A process that
-   * missed that epoch and becomes primary later can thus tell that its data is invalid.
+   * The epoch of the last cold start or merge, where the history of every valid copy begins. A
+   * process that missed that epoch and leads later can thus tell that its data is invalid.
    */
   coldEpoch: counter<Epoch>(),
   /** Copies besides the primary that were in sync once. Those not in `inSync` catch up again. */
@@ -113,6 +141,12 @@ export const shard = struct({
   chosen: lackable(since(3, optional(choice), undefined), undefined),
   /** Nodes to which an operator moved a copy of this very shard; undefined = none. */
   pinned: lackable(since(3, optional(list(text<NodeId>())), undefined), undefined),
+  /** The last merge of its slots. */
+  merge: lackable(since(3, optional(merge), undefined), undefined),
+  /** Before this epoch, its id may have stood for other slots. Only merges free an id. */
+  idSince: lackable(since(3, optional(counter<Epoch>()), undefined), undefined),
+  /** Set if an automatic split made the boundary below it. Only such a one goes by itself. */
+  isSplitOff: lackable(since(3, optional(flag), undefined), undefined),
 });
 export interface Shard extends ValueOf<typeof shard> {}
 
@@ -190,4 +224,22 @@ export function expectationOf(shard: Shard): ShardExpectation {
 /** `member` as text for logs: `n1@42`. */
 export function memberText(member: Member | undefined): string {
   return member === undefined ? "none" : `${member.node}@${member.incarnation}`;
+}
+
+/** Whether `range` contains all of `slots`. */
+export function isWithin(slots: SlotRange, range: SlotRange): boolean {
+  return range.lo <= slots.lo && slots.hi <= range.hi;
+}
+
+/**
+ * Whether what is known of a shard id from that epoch belongs to another shard.
+ * @param present the shard that has the id now
+ */
+export function isReplaced(epoch: number, present: Pick<Shard, "idSince"> | undefined): boolean {
+  return present === undefined || epoch < (present.idSince ?? 0);
+}
+
+/** The last epoch at which an id was given to other slots; 0 = no shards were ever merged. */
+export function lastRenumbering(shards: readonly Shard[]): number {
+  return shards.reduce((last, { idSince = 0 }) => Math.max(last, idSince), 0);
 }

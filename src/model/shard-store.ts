@@ -24,13 +24,13 @@ import type {
   StepRequest,
   TouchRequest,
 } from "./data-request.js";
-import type { NamespaceId, Sequence, ShardId, ShardTime } from "./ids.js";
+import type { NamespaceId, Sequence, ShardId, ShardTime, Slot } from "./ids.js";
 import type { SampledItem, SampleQuota, Steps } from "./item-sample.js";
 import type { CurveCounts } from "./miss-curve.js";
 import type { NamespaceConfig } from "./namespace-config.js";
 import type { NamespaceStats } from "./namespace-stats.js";
 import type { PlainSet } from "./plain-set.js";
-import type { SlotRange } from "./shard-map.js";
+import type { Merge, MergedPart, SlotRange } from "./shard-map.js";
 import type { StepWait } from "./step.js";
 
 /** The result of a read. The caller reuses one object for all reads. */
@@ -246,6 +246,9 @@ export type ShardStore = {
   ): "stale" | "negative" | "miss";
   /** Whether any caller has a load lease. */
   hasLeases(): boolean;
+
+  /** Whether the shard that had this slot before a merge had lost the record by a failover. */
+  hadLost(slot: Slot, sequence: Sequence): boolean;
   /** Whether a caller may load a key during the next `leaseMs`. Changes nothing. */
   loadRight(name: KeyName, now: ShardTime, leaseMs: number): LoadRight;
   /**
@@ -390,6 +393,12 @@ export type CurveObserver = {
   readonly tableBytes: number;
 };
 
+/** What a merged store must know of one of its parts, beside its contents. */
+export type StorePast = Pick<MergedPart, "slots" | "behindMs"> & {
+  /** Failovers may have lost the sequences between each two of these. */
+  readonly lost: readonly { readonly after: Sequence; readonly before: Sequence }[];
+};
+
 /** All shard stores of a node, and the memory they share. */
 export type CacheEngine = {
   /** Opens an empty store for a shard that has none here. */
@@ -402,6 +411,16 @@ export type CacheEngine = {
    * tables are large. Items move when they are used, and gradually in {@link CacheEngine.tidy}.
    */
   fork(shard: ShardId, kept: SlotRange, parts: readonly StorePart[]): readonly ShardStore[];
+  /**
+   * Opens a store with the live items of others, which are dropped. Versions, expiries and outcomes
+   * of requests stay; loads that began before come too late. Items move as after a fork.
+   * @param parts in the order of their slots
+   */
+  merge(
+    shard: ShardId,
+    parts: readonly (StorePast & { readonly shard: ShardId })[],
+    at: Pick<Merge, "last" | "time">,
+  ): ShardStore;
   /** Follows the rules of this cluster version from now on; before the first call, the newest. */
   speak(version: ClusterVersion): void;
   readonly curves: CurveObserver;

@@ -5,6 +5,8 @@ import { assert } from "../base/assert.js";
 import { counter, list, struct, type ValueOf } from "../base/shape.js";
 import type { Epoch, Sequence } from "../model/ids.js";
 import { streamSequence } from "../model/sequence.js";
+import type { Merge } from "../model/shard-map.js";
+import type { StorePast } from "../model/shard-store.js";
 
 /** One epoch of a shard's history, as this copy has it. */
 const lineageEntry = struct({
@@ -77,6 +79,22 @@ export function isLost(lineage: Lineage, sequence: Sequence): boolean {
   const next = lineage.find((entry) => entry.start > sequence);
   // ⚑ inherited-is-not-lost
   return next !== undefined && sequence > next.inherited;
+}
+
+/**
+ * The sequences that {@link isLost} is true for, where any of them can have been given out. After a
+ * hand-over there are none.
+ */
+export function lostRanges(
+  lineage: Lineage,
+  { lossEpochs, lossesKnownAfter }: Pick<Merge, "lossEpochs" | "lossesKnownAfter">,
+): StorePast["lost"] {
+  return lineage.flatMap(({ epoch, start, inherited }, index) => {
+    const before = lineage[index - 1]?.epoch ?? 0;
+    const isLoss = lossEpochs.some((one) => before < one && one <= epoch);
+    const mayHaveLost = isLoss || inherited === 0 || before < lossesKnownAfter;
+    return mayHaveLost && start > 0 ? [{ after: inherited, before: start }] : [];
+  });
 }
 
 /** The last sequence of the epoch at `index` that this copy has. */

@@ -10,15 +10,16 @@ import {
   hasMember,
   holdersOf,
   type Member,
+  type Merge,
   type Shard,
   sameMember,
 } from "../model/shard-map.js";
-import type { ShardStore } from "../model/shard-store.js";
+import type { ShardStore, StorePast } from "../model/shard-store.js";
 import { Backup, type RoundCounter } from "./backup.js";
 import { type CatchUpPace, CatchUpPacer } from "./catch-up-pacer.js";
 import { Contacts } from "./contacts.js";
 import { Fence } from "./fencing.js";
-import { isLost, sharedWithReader } from "./lineage.js";
+import { isLost, lostRanges, sharedWithReader } from "./lineage.js";
 import { LogMemory } from "./log-memory.js";
 import type { ReplicationMessage } from "./message.js";
 import { Outbox } from "./outbox.js";
@@ -37,6 +38,8 @@ import { ShardCopy } from "./shard-copy.js";
 
 export type { ReplicationSettings } from "./settings.js";
 
+export type MergedCopy = { readonly merge: Merge; readonly time: ShardTime; readonly now: Instant };
+
 export type ReplicaOptions = {
   readonly shard: ShardId;
   readonly self: Member;
@@ -45,6 +48,8 @@ export type ReplicaOptions = {
   readonly settings: ReplicationSettings;
   /** After a split: the replica of the old shard. `store` already has its part. */
   readonly origin?: Replica | undefined;
+  /** After a merge: the shard's time now. `store` already has the contents of the parts. */
+  readonly merged?: MergedCopy | undefined;
   /** The copy as the node's process before this one left it; the store has its items. */
   readonly restored?: { readonly copy: RestoredCopy; readonly now: Instant } | undefined;
   /** Shared by all replicas of a process; without it, catch-up has no speed limit. */
@@ -92,7 +97,8 @@ export class Replica {
       memory: options.logMemory ?? new LogMemory(),
     });
     if (options.origin !== undefined) this.#copy.inherit(options.origin.#copy);
-    const { restored } = options;
+    const { merged, restored } = options;
+    if (merged !== undefined) this.#copy.beginMerged(merged.merge, merged);
     if (restored !== undefined) restoreInto(this.#copy, restored.copy, restored.now);
   }
 
@@ -308,6 +314,11 @@ export class Replica {
   /** Whether this copy's past lacks a record that some primary once acknowledged. */
   lost(sequence: Sequence): boolean {
     return isLost(this.#copy.lineage, sequence);
+  }
+
+  /** See {@link lostRanges}. */
+  lostBefore(merge: Merge): StorePast["lost"] {
+    return lostRanges(this.#copy.lineage, merge);
   }
 
   /** The latest records, for those who follow the changes. */

@@ -2,10 +2,11 @@
 // applies records to the store, so nothing else can change an item.
 
 import { assert } from "../base/assert.js";
+import type { Instant } from "../base/time.js";
 import type { DataRecord } from "../model/data-record.js";
-import type { Epoch, Sequence } from "../model/ids.js";
+import type { Epoch, Sequence, ShardTime } from "../model/ids.js";
 import { noSequence } from "../model/sequence.js";
-import type { Member, Shard } from "../model/shard-map.js";
+import type { Member, Merge, Shard } from "../model/shard-map.js";
 import { type ShardStore, walkEnd } from "../model/shard-store.js";
 import { type Lineage, lineageAt, lineageWith } from "./lineage.js";
 import type { StreamRecord } from "./message.js";
@@ -115,6 +116,12 @@ export class ShardCopy {
     this.startAt(from.lineage, from.last, from.cursor);
     this.log.follow(from.log, inheritedRecordsMax);
     this.splitAt = from.splitAt;
+  }
+
+  /** Begins as the copy that a merge makes. It shares no past with any copy of the parts. */
+  beginMerged({ epoch, last }: Merge, clock: { time: ShardTime; now: Instant }): void {
+    this.clock.beginAt(clock.time, clock.now);
+    this.startAt([{ epoch, start: noSequence, inherited: noSequence }], last, walkEnd);
   }
 
   /** Starts from the data installed into the store. */

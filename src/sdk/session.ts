@@ -23,7 +23,7 @@ export class Session {
     this.#parts = parts;
     this.#seen = new SeenSlots(
       tokenOf(token ?? ""),
-      (slot) => parts.router.shardOf(slot)?.slots ?? { lo: slot, hi: slot },
+      (slot) => parts.router.shardOf(slot) ?? { slots: { lo: slot, hi: slot } },
     );
   }
 

@@ -342,7 +342,7 @@ export class CacheService {
     };
     const driver = this.#node.shard(shard.id);
     const { request } = ongoing;
-    if (request.kind === "get" && driver?.surelyLost(request.seen ?? [])) {
+    if (request.kind === "get" && driver?.surelyLost(request)) {
       this.#refuse(ongoing, "WRITE_LOST", `shard ${shard.id} lost a write of this session`);
       return;
     }
@@ -514,7 +514,7 @@ export class CacheService {
     const ready = this.#parking.take(
       (shard) => this.#mayProceed(map, shard, atTick),
       ({ options }, shard) => {
-        if (shard === undefined) return true;
+        if (shard === undefined || shard >= map.shards.length) return true;
         // A request routed by a newer epoch waits until this node's map has caught up.
         if (options.epoch > (map.shards[shard]?.epoch ?? 0)) return false;
         // One request tests whether the owner is reachable. The others follow if it is.
@@ -529,7 +529,8 @@ export class CacheService {
   }
 
   #mayProceed(map: ShardMap, id: ShardId | undefined, atTick: boolean): boolean {
-    if (id === undefined) return map.shards.length > 0;
+    // ⚑ parked-follow-merges
+    if (id === undefined || id >= map.shards.length) return map.shards.length > 0;
     const shard = map.shards[id];
     if (shard?.primary === undefined) return false;
     if (shard.primary.node !== this.#node.self) {

@@ -44,7 +44,7 @@ export class CopyReads {
         return hasOwn ? copy.readAny(request, now) : undefined;
       case "session": {
         const seen = (request.kind === "get" && request.seen) || [];
-        const isLost = seen.some((one) => copy.replica.lost(one));
+        const isLost = request.kind === "get" && copy.hasLost(request);
         const hasAll = copy.has(shard.epoch, seen.at(-1) ?? noSequence);
         // ⚑ session-reads-own-writes
         return !isLost && hasOwn && hasAll ? copy.readAny(request, now) : undefined;

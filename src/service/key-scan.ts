@@ -1,7 +1,7 @@
 // Lists the keys of a namespace, some at a time. A cursor is a slot and a hash in the walk
 // order of its shard, so it stays valid whatever moves. When a shard has been split, the part
-// behind the cut is listed again: a key may come twice, but none is missed. Several shards are
-// asked at once where one is not enough for a page.
+// behind the cut is listed again, and a merged one from its beginning: a key may come twice, but
+// none is missed. Several shards are asked at once where one is not enough for a page.
 
 import { emptyBytes } from "../base/bytes.js";
 import type { Instant } from "../base/time.js";
@@ -66,8 +66,11 @@ const looksMin = 64;
 /** Shards that one scan asks at the same time. */
 const asksAtOnceMax = 16;
 const versionNeeded = 2;
+const positionEnd = slotCount * walkEnd;
+/** A cursor also says how often its shard was merged, as far as so many values can. */
+const mergeMarks = 64;
 /** The greatest cursor, and one more. */
-export const cursorEnd = slotCount * walkEnd;
+export const cursorEnd = positionEnd * mergeMarks;
 
 export class KeyScan {
   readonly #options: KeyScanOptions;
@@ -135,6 +138,8 @@ type Call = {
   readonly respond: (answer: ScannedKeys | CacheError) => void;
 };
 
+type MarkedReply = ScanReply & { readonly mark: number };
+
 /** One answer in the making. */
 class Page {
   readonly #options: KeyScanOptions;
@@ -145,8 +150,10 @@ class Page {
   /** Everything before this slot, and before this hash in its shard, is in the answer. */
   #slot: number;
   #hash: number;
+  /** The mark of the shard in which that hash was reached. */
+  #mark: number;
   /** By the slot from which each was asked; undefined = the answer is on its way. */
-  readonly #replies = new Map<number, ScanReply | CacheError | undefined>();
+  readonly #replies = new Map<number, MarkedReply | CacheError | undefined>();
   #looked = 0;
   /** Shards that were read to their end, and how many to ask at once. */
   #ended = 0;
@@ -160,7 +167,8 @@ class Page {
     this.#call = call;
     this.#begun = options.clock.now();
     this.#looks = Math.min(limits.scanLooksMax, Math.max(count, looksMin));
-    this.#slot = Math.floor(cursor / walkEnd);
+    this.#slot = Math.floor((cursor % positionEnd) / walkEnd);
+    this.#mark = Math.floor(cursor / positionEnd);
     this.#hash = cursor % walkEnd;
   }
 
@@ -185,20 +193,21 @@ class Page {
       this.#looked >= request.count &&
       this.#options.clock.now() - this.#begun > scanMs;
     if (this.#entries.length >= request.count || isLong) {
-      return this.#end({ entries: this.#entries, cursor: slot * walkEnd + this.#hash });
+      return this.#end({ entries: this.#entries, cursor: this.#cursor() });
     }
     if (reply !== undefined) return this.#take(reply);
     this.#askFrom(slot);
     return this.#replies.get(slot) !== undefined;
   }
 
-  #take(reply: ScanReply | CacheError): boolean {
+  #take(reply: MarkedReply | CacheError): boolean {
     this.#replies.delete(this.#slot);
     if (reply instanceof CacheError) return this.#end(reply);
     for (const one of reply.entries) this.#entries.push(one);
     this.#looked += this.#looks;
     if (reply.cursor < walkEnd) {
       this.#hash = reply.cursor;
+      this.#mark = reply.mark;
       return true;
     }
     this.#ended++;
@@ -208,6 +217,13 @@ class Page {
     const likely = Math.ceil((missing * this.#ended) / Math.max(1, this.#entries.length));
     this.#width = Math.max(1, Math.min(2 * this.#width, asksAtOnceMax, likely));
     return true;
+  }
+
+  #cursor(): number {
+    const position = this.#slot * walkEnd + this.#hash;
+    // The first shard begins anew, and 0 would say that all is listed.
+    if (position === 0) return positionEnd;
+    return (this.#hash === 0 ? 0 : this.#mark) * positionEnd + position;
   }
 
   #move(slot: number, hash: number): void {
@@ -248,15 +264,24 @@ class Page {
 
   #ask(at: number, hash: number): void {
     const { namespace, prefix, pattern, headBytes, past, readMode } = this.#call.request;
-    const range = { slot: slot(at), cursor: hash, looks: this.#looks };
+    const { shards, slotTable } = this.#options.map();
+    const shard = shards[slotTable[at] ?? -1];
+    const mark = shard?.merge === undefined ? 0 : 1 + (shard.merge.count % (mergeMarks - 1));
+    // Keys of the other part may stand before the hash.
+    // ⚑ merged-is-listed-anew
+    const cursor = mark === this.#mark ? hash : 0;
+    const range = { slot: slot(at), cursor, looks: this.#looks };
     const what = { namespace, prefix, pattern, headBytes, readMode };
     const request = { kind: "scan", ...what, ...range } as const;
     const options = { deadline: this.#call.deadline, mayForward: true, epoch: 0, past };
     this.#replies.set(at, undefined);
     this.#options.cache.execute(request, options, (executed) => {
       if (!executed.ok) this.#replies.set(at, executed.error);
-      else if (executed.reply.kind === "scan") this.#replies.set(at, executed.reply);
-      else {
+      else if (executed.reply.kind === "scan") {
+        const { reply } = executed;
+        const isMergedSince = cursor > 0 && reply.slots.hi > (shard?.slots.hi ?? slotCount);
+        this.#replies.set(at, { ...reply, mark, cursor: isMergedSince ? 0 : reply.cursor });
+      } else {
         const text = "a scan was answered with something else";
         this.#replies.set(at, new CacheError("INTERNAL", text));
       }

@@ -54,6 +54,16 @@ describe("shard split", () => {
   });
 });
 
+describe("shard merge", () => {
+  it("waits for its end, and says which shard has another id now", async () => {
+    const { code, json } = await cachectlJson([...at, "shard", "merge", "0", "1"]);
+    expect(code).toBe(0);
+    expect(json).toMatchObject({ kind: "merge", shard: 0, other: 1, renumbered: 3, phase: "done" });
+    const { out } = await cachectl([...at, "shard", "merge", "0", "1"]);
+    expect(out).toContain("shards 0, 1 → 0; shard 3 is now shard 1");
+  });
+});
+
 describe("node", () => {
   it("drain and remove wait until the node is empty", async () => {
     const drained = await cachectlJson([...at, "node", "drain", "n2"]);

@@ -130,6 +130,10 @@ const contents: { [K in Command["kind"]]: Record<string, fc.Arbitrary<unknown>> 
   },
   "begin-split": { shard: counter, at: counter, reason: text },
   split: { expect: expectation, lastSequence: counter },
+  "begin-merge": { at: counter, reason: text },
+  merge: {
+    items: fc.array(fc.record({ expect: expectation, lastSequence: counter, time: counter })),
+  },
   "begin-drain": { node: member, reason: text },
   "cancel-operation": { id: counter, reason: text },
   "report-loss": {

@@ -4,7 +4,7 @@ import fc from "fast-check";
 import type { Command } from "../../src/control/commands/command.js";
 import { firstVersionOf } from "../../src/control/commands/command.js";
 import type { ControlState } from "../../src/control/state/control-state.js";
-import { handOverOf, splitsByShard } from "../../src/control/state/operation.js";
+import { handOverOf, mergeOf, splitsByShard } from "../../src/control/state/operation.js";
 import { spokenVersions } from "../../src/model/cluster-version.js";
 import type { Incarnation, NodeId } from "../../src/model/ids.js";
 import { defaultNamespaceConfig } from "../../src/model/namespace-config.js";
@@ -43,6 +43,8 @@ const weights: Readonly<Record<Exclude<Command["kind"], "bootstrap">, number>> =
   "begin-moves": 6,
   "begin-split": 4,
   split: 5,
+  "begin-merge": 2,
+  merge: 4,
   "begin-drain": 2,
   "cancel-operation": 3,
   "create-namespace": 1,
@@ -178,6 +180,14 @@ class Resolver {
         if (shard === undefined) throw new Error("no shard");
         return { kind: "split", expect: this.#expect(shard), lastSequence: 1 };
       }
+      case "begin-merge":
+        return {
+          kind: "begin-merge",
+          at: this.#pick(this.#state.shards).slots.lo,
+          reason: "random",
+        };
+      case "merge":
+        return this.#merge();
       case "hand-over-shard": {
         const [shard] = this.#shards();
         if (shard === undefined) throw new Error("no shard");
@@ -274,6 +284,14 @@ class Resolver {
     return { kind: "begin-split", shard: shard.id, at: at as never, reason: "random" };
   }
 
+  #merge(): Command {
+    const items = this.#state.shards.map((shard) => {
+      const release = { lastSequence: 1 as never, time: (1 + this.#number(99)) as never };
+      return { expect: this.#expect(shard), ...release };
+    });
+    return { kind: "merge", items };
+  }
+
   /** One that is under way, where there is any. */
   #operation(): number {
     const open = [...this.#state.operations.values()].filter((one) => one.endedAt === undefined);
@@ -331,7 +349,8 @@ class Resolver {
           const others = shard.inSync.filter((member) => !sameMember(member, shard.primary));
           const { primary } = shard;
           const isSplit =
-            primary !== undefined && splitsByShard(this.#state.operations).has(shard.id);
+            primary !== undefined &&
+            (splitsByShard(this.#state.operations).has(shard.id) || mergeOf(this.#state.underWay));
           return { expect: this.#expect(shard), to: isSplit ? primary : this.#oneOf(others) };
         });
         return { kind, items, reason };

@@ -12,7 +12,7 @@ import { ControlMachine } from "../../src/driver/control-machine.js";
 import { PeerCalls } from "../../src/driver/peer-calls.js";
 import type { RaftDriver } from "../../src/driver/raft-driver.js";
 import { type Submitted, Submitter } from "../../src/driver/submitter.js";
-import { logIndex, type NodeId, nodeId } from "../../src/model/ids.js";
+import { logIndex, type NodeId, nodeId, slot } from "../../src/model/ids.js";
 import { limits } from "../../src/model/limits.js";
 import type { PeerTransport } from "../../src/ports/peer-transport.js";
 import { threeNodes } from "../control/machine.js";
@@ -41,7 +41,7 @@ function strandedNode(voters: readonly NodeId[], leader?: NodeId, state?: Contro
   if (state !== undefined) machine.restore(encodeControlState(state), logIndex(state.appliedIndex));
   const submitter = new Submitter({
     self: nodeId("n9"),
-    raft: { propose: () => ({ ok: false }) } as unknown as RaftDriver,
+    raft: { version: 1, propose: () => ({ ok: false }) } as unknown as RaftDriver,
     machine,
     calls,
     clock,
@@ -133,4 +133,14 @@ it("tells a process that is registered so, without another entry in the log", ()
   expect(register(record.bootId)).toMatchObject([{ result: { ok: true, value: incarnation } }]);
   // Another process must get into the log, which takes no proposal here.
   expect(register("another")).toMatchObject([{ ok: false }]);
+});
+
+it("proposes no command of a cluster version that it has not reached, and stays alive", () => {
+  const { submitter, clock, run } = strandedNode([nodeId("n9")], nodeId("n9"));
+  const ended: Submitted[] = [];
+  const command = { kind: "begin-merge", at: slot(7), reason: "" } as const;
+  const terms = { requestId: undefined, basisIndex: 0, deadline: after(clock.now(), 500) };
+  submitter.submit({ command, ...terms }, (submitted) => ended.push(submitted));
+  run(600);
+  expect(ended).toMatchObject([{ ok: false }]);
 });

@@ -40,6 +40,10 @@ export class FakeAdmin {
         const asked = { kind: "split", reason, to: "", node: "" };
         return this.#begin(requestId, asked, { shard, at: at ?? 8192, into: 4 });
       },
+      mergeShards: ({ requestId, reason, shard, other }: cache.v1.MergeShardsRequest) => {
+        const asked = { kind: "merge", reason, to: "", node: "" };
+        return this.#begin(requestId, asked, { shard, other, renumbered: 3 });
+      },
       setNodeState: (request: cache.v1.SetNodeStateRequest) =>
         this.#begin(request.requestId, { kind: "drain", to: "", ...request }),
       planRebalance: dated(() => ({

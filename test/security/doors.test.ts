@@ -84,6 +84,7 @@ const doors: Readonly<Record<string, readonly string[]>> = {
   ],
   "nodes, shards, voters, settings, history": [
     ...["SetNodeState", "FailoverShard", "MoveShard", "SplitShard", "Rebalance", "ChangeVoters"],
+    "MergeShards",
     ...["CancelOperation", "SetCluster", "UpgradeCluster", "ListHistory", "BackUpCluster"],
     "ReloadNode",
     "MoveMemory",

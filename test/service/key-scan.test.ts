@@ -1,5 +1,5 @@
-// Listing keys while their shards are split, with answers in any order: no key may be missed that
-// is there all the while.
+// Listing keys while their shards are split and merged, with answers in any order: no key may be
+// missed that is there all the while.
 import { expect, it } from "vitest";
 import { Random } from "../../src/base/random.js";
 import { type Instant, instant } from "../../src/base/time.js";
@@ -38,6 +38,9 @@ class Shards {
   /** Where the shards begin, as the primaries know it and as this node does. */
   #starts: number[];
   #mapStarts: number[];
+  /** How often the shard that begins at a slot was merged. */
+  #merges: ReadonlyMap<number, number> = new Map();
+  #mapMerges = this.#merges;
   #map: ShardMap | undefined;
   readonly waiting: (() => void)[] = [];
   asked = 0;
@@ -58,16 +61,35 @@ class Shards {
   split(): void {
     const cut = this.random.between(1, slotCount - 1);
     this.#starts = [...new Set([...this.#starts, cut])].sort((a, b) => a - b);
-    if (this.random.chance(0.5)) return;
-    this.#mapStarts = this.#starts;
-    this.#map = undefined;
+    if (!this.random.chance(0.5)) this.learn();
+  }
+
+  /** Merges two random neighbours. This node hears of it now, or at the next change. */
+  merge(): void {
+    if (this.#starts.length === 1) return;
+    const at = this.random.between(1, this.#starts.length - 1);
+    const [lo = 0, other = 0] = this.#starts.slice(at - 1);
+    const count = Math.max(this.#merges.get(lo) ?? 0, this.#merges.get(other) ?? 0) + 1;
+    this.#starts = this.#starts.toSpliced(at, 1);
+    this.#merges = new Map(this.#merges).set(lo, count);
+    if (this.random.chance(0.5)) this.learn();
+  }
+
+  learn(): void {
+    [this.#mapStarts, this.#mapMerges, this.#map] = [this.#starts, this.#merges, undefined];
   }
 
   map(): ShardMap {
     if (this.#map !== undefined) return this.#map;
     const shards = this.#mapStarts.map((lo, at) => {
       const slots = { lo: slot(lo), hi: slot((this.#mapStarts[at + 1] ?? slotCount) - 1) };
-      return { ...template, id: shardId(at), slots } as unknown as Shard;
+      const count = this.#mapMerges.get(lo);
+      return {
+        ...template,
+        id: shardId(at),
+        slots,
+        merge: count ? { count } : undefined,
+      } as unknown as Shard;
     });
     this.#map = shardMapOf({ ...initialControlState, shards, mapVersion: mapVersion(1) });
     return this.#map;
@@ -122,6 +144,7 @@ function listAll(shards: Shards, count: number, meanwhile: () => void): string[]
     if (page instanceof CacheError) throw page;
     for (const { key } of page.entries) keys.push(Buffer.from(key).toString());
     ({ cursor } = page);
+    meanwhile();
   } while (cursor !== 0);
   return keys;
 }
@@ -131,6 +154,17 @@ it("returns every key while shards are split, whatever answer comes first", () =
     const shards = new Shards(seed, { shards: 12, keys: 700 });
     const keys = listAll(shards, shards.random.between(1, 300), () => {
       if (shards.random.chance(0.2)) shards.split();
+    });
+    expect(new Set(keys).size, `seed ${seed}`).toBe(shards.items.length);
+  }
+});
+
+it("returns every key while shards are merged", () => {
+  for (let seed = 1; seed <= 40; seed++) {
+    const shards = new Shards(seed, { shards: 6, keys: 1500 });
+    const keys = listAll(shards, shards.random.between(1, 300), () => {
+      if (shards.random.chance(0.2)) shards.merge();
+      else if (shards.random.chance(0.3)) shards.learn();
     });
     expect(new Set(keys).size, `seed ${seed}`).toBe(shards.items.length);
   }

@@ -17,6 +17,7 @@ import { levelingScenarios } from "./levelings.js";
 import { limitScenarios } from "./limits.js";
 import { loadScenarios } from "./load-leases.js";
 import { memoryScenarios } from "./memory.js";
+import { mergeScenarios } from "./merges.js";
 import { movedNodeScenarios } from "./moved-nodes.js";
 import { moveScenarios } from "./moves.js";
 import { namesakeScenarios } from "./namesakes.js";
@@ -56,6 +57,7 @@ export const directedScenarios: readonly Directed[] = [
   ...levelingScenarios,
   ...newcomerScenarios,
   ...splitScenarios,
+  ...mergeScenarios,
   ...serviceScenarios,
   ...copyReadScenarios,
   ...fanOutScenarios,

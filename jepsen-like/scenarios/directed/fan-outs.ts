@@ -24,7 +24,7 @@ import type { Stage } from "./stage.js";
  * Starts an invalidation through a node, of a whole namespace unless `more` says otherwise; the
  * caller's answer is added to the list.
  */
-function begin(
+export function beginInvalidation(
   stage: Stage,
   at: SimNode,
   timeoutMs: number,
@@ -43,7 +43,7 @@ function begin(
 
 /** Invalidates a whole namespace through a node, and returns the caller's answer. */
 function invalidate(stage: Stage, at: SimNode, timeoutMs: number): Invalidated {
-  const results = begin(stage, at, timeoutMs);
+  const results = beginInvalidation(stage, at, timeoutMs);
   stage.eventually("an answer to an invalidation", () => results.length > 0, 2 * timeoutMs);
   const [first] = results;
   if (first === undefined) throw new Error("unreachable: it was told");
@@ -103,7 +103,7 @@ const duringSplit: Directed = {
     stage.split(0);
     const all: Invalidated[][] = [];
     while (stage.cluster.control.newest.shards.length === 1) {
-      all.push(begin(stage, node, 1000));
+      all.push(beginInvalidation(stage, node, 1000));
       stage.runFor(0.5);
     }
     stage.runFor(1100);
@@ -140,7 +140,7 @@ const refusedFirst: Directed = {
     stage.runFor(50);
     // Shard 1 applies the invalidation, but receives no acks from its copies.
     const acks = stage.drop({ replication: aboutShard(1, "ack") });
-    const results = begin(stage, leader, 400, { namespace });
+    const results = beginInvalidation(stage, leader, 400, { namespace });
     stage.eventually("an answer to an invalidation", () => results.length > 0, 1000);
     acks.discard();
     alone.discard();
@@ -170,7 +170,7 @@ const tracesInTheWay: Directed = {
     stage.until("a copy that lags", () => stage.shard(0).inSync.length === 2);
     const traced: Invalidated[][] = [];
     for (let i = 0; i < 300; i++) {
-      traced.push(begin(stage, leader, 1000));
+      traced.push(beginInvalidation(stage, leader, 1000));
       stage.runFor(10);
     }
     stage.runFor(100);
@@ -181,7 +181,11 @@ const tracesInTheWay: Directed = {
     // Shard 1 has all its copies.
     const began = stage.now;
     const keys = [utf8(stage.keyIn(1))];
-    const last = begin(stage, leader, 3000, { keys, wholeNamespace: false, wait: "ALL" });
+    const last = beginInvalidation(stage, leader, 3000, {
+      keys,
+      wholeNamespace: false,
+      wait: "ALL",
+    });
     stage.eventually("an answer to an invalidation", () => last.length > 0, 4000);
     lag.discard();
     const [first] = last;
@@ -207,7 +211,7 @@ const splitWhileOneLags: Directed = {
     const lag = stage.drop({ from: primary, to: behind, replication: aboutShard(shard) });
     stage.until("a copy that lags", () => !isInSync(stage, shard, behind));
     const what = { keys: [utf8(key)], wholeNamespace: false, wait: "ALL" } as const;
-    const results = begin(stage, primary, 10_000, what);
+    const results = beginInvalidation(stage, primary, 10_000, what);
     stage.runFor(200);
     stage.assume(results.length === 0, "it waits for the copy that lags");
     // The new shard's copy catches up later than the old one's, as if it had more items.
@@ -250,7 +254,7 @@ const twoKeysOfOneShard: Directed = {
         message.records.some(({ record }) => "key" in record && bytesEqual(record.key, bytes)),
     });
     const what = { keys: [utf8(first), bytes], wholeNamespace: false, wait: "ALL" } as const;
-    const results = begin(stage, leader, 2000, what);
+    const results = beginInvalidation(stage, leader, 2000, what);
     stage.eventually("an answer to an invalidation", () => results.length > 0, 3000);
     const [result] = results;
     const isComplete = result?.ok === true && result.receipt.complete;

@@ -6,6 +6,8 @@ import { ReplicationLog } from "../../../src/replication/replication-log.js";
 import { SimNear, type SimNearOptions } from "../../world/sim/sim-near.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
+import { beginInvalidation } from "./fan-outs.js";
+import { merge } from "./merges.js";
 import { aboutShard, call, castOf, setRequest, settle, successor } from "./parts.js";
 import { keyOf } from "./splits.js";
 import type { Stage } from "./stage.js";
@@ -413,6 +415,49 @@ const demanding: Directed = {
   },
 };
 
+const merged: Directed = {
+  name: "near-merge",
+  rule: "§7 a near cache that has missed changes before a merge keeps no value of its shards",
+  script(stage) {
+    const items = [0, 1, 2]
+      .map((id) => stage.keyIn(id))
+      .map((key) => [key, stage.set(key)] as const);
+    const near = nearClient(stage);
+    for (const [key, old] of items) keep(stage, near, ["strict", key, old]);
+    near.setStill(true);
+    const values = items.map(([key]) => stage.set(key));
+    merge(stage);
+    stage.runFor(stalenessMs);
+    near.setStill(false);
+    stage.runFor(mapMs);
+    items.forEach(([key, old], at) => {
+      neverNear(stage, near, ["strict", key, old]);
+      keep(stage, near, ["strict", key, values[at] ?? ""]);
+    });
+    near.stop();
+  },
+};
+
+const mergedUnheard: Directed = {
+  name: "near-merge-while-awaited",
+  rule: "§9 an invalidation that waits for a near cache is completed by its shard's new id",
+  script(stage) {
+    const key = stage.keyIn(2);
+    const near = nearClient(stage);
+    keep(stage, near, ["strict", key, stage.set(key)]);
+    near.setStill(true);
+    const results = beginInvalidation(stage, stage.leader(), 5000, { wait: "ALL" });
+    stage.runFor(50);
+    merge(stage);
+    stage.assume(results.length === 0, "it waits for the near cache");
+    stage.eventually("an answer", () => results.length > 0);
+    const [result] = results;
+    const isComplete = result?.ok === true && result.receipt.complete;
+    stage.demand(isComplete, "I22", "an invalidation has waited for a shard that is no more");
+    near.stop();
+  },
+};
+
 export const nearScenarios: readonly Directed[] = [
   deposed,
   late,
@@ -427,6 +472,8 @@ export const nearScenarios: readonly Directed[] = [
   gap,
   again,
   split,
+  merged,
+  mergedUnheard,
   unheard,
   demanding,
 ];

@@ -33,7 +33,7 @@ export function castWithoutLeader(stage: Stage): Cast {
   return castOfShard(stage, id);
 }
 
-function castOfShard(stage: Stage, shard: number): Cast {
+export function castOfShard(stage: Stage, shard: number): Cast {
   const leader = stage.leader();
   const primary = stage.primary(shard);
   const holders = stage.shard(shard).backups.map(({ node }) => node);

@@ -382,7 +382,7 @@ const writes: Directed = {
 };
 
 /** Reports of nodes that are this busy and have no hot key: simulated nodes never tire. */
-function workOf(busy: HotKeysOfAll["busy"]): Pick<HotKeyReports, "ask"> {
+export function workOf(busy: HotKeysOfAll["busy"]): Pick<HotKeyReports, "ask"> {
   const work: Partial<HotKeysOfAll> = { busy, keys: [] };
   return { ask: (_deadline, respond) => respond(work as HotKeysOfAll) };
 }

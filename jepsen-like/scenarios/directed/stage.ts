@@ -338,6 +338,13 @@ export class Stage {
     });
   }
 
+  /** Asks for a merge of two shards, and does not wait for it. */
+  merge(shard: number, other: number): void {
+    this.#operate(({ resharding }, options) => {
+      resharding.mergeShards({ shard, other, reason: "the script asks" }, options, () => undefined);
+    });
+  }
+
   /** Cancels an operation, and does not wait for it. */
   cancel(id: number): void {
     this.#operate(({ resharding }, options) => {

@@ -11,6 +11,7 @@ import { type GivenTask, OriginWorkers } from "../../../src/service/origin/origi
 import type { RunningNode, SimNode } from "../../world/sim/sim-node.js";
 import { SimTable } from "../../world/sim/sim-table.js";
 import type { Directed } from "./directed.js";
+import { merge } from "./merges.js";
 import { castOf, castWithoutLeader, comeBack, depose, setRequest, settle } from "./parts.js";
 import { stopAll } from "./restarts.js";
 import type { Stage } from "./stage.js";
@@ -310,6 +311,25 @@ const restarted: Directed = {
   },
 };
 
+const merged: Directed = {
+  name: "behind-merge",
+  rule: "PROTOCOL §14 dirty items of merged shards reach their origin",
+  script(stage) {
+    const shop = new Shop(stage);
+    const keys = [0, 1, 2].map((shard) => stage.keyIn(shard));
+    for (const key of keys) shop.write(key, "old");
+    shop.catchUp();
+    shop.isOpen = false;
+    for (const key of keys) shop.write(key, "new");
+    merge(stage);
+    for (const key of keys) {
+      stage.demand(shop.read(key) === "new", "I26", `the cache has lost the change of ${key}`);
+    }
+    shop.isOpen = true;
+    for (const key of keys) shop.judge(key, (row) => row === "new");
+  },
+};
+
 const oldFiles: Directed = {
   name: "behind-old-files",
   rule: "PROTOCOL §14 dirty items in a restored backup are not written again",
@@ -393,6 +413,7 @@ export const writeBehindScenarios: readonly Directed[] = [
   newLife,
   awaitedCopies,
   restarted,
+  merged,
   oldFiles,
   storm,
 ];

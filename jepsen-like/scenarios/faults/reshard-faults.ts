@@ -59,6 +59,44 @@ export function splitShard(context: FaultContext): Begun {
   return isAsked ? { whom: `shard ${shard}`, undo: nothingToUndo } : undefined;
 }
 
+/** Merges a random shard with the one above it, or splits the only one. */
+export function mergeShards(context: FaultContext): Begun {
+  const { cluster, random } = context;
+  const { shards } = cluster.control.newest;
+  const upper = shards.filter(({ slots }) => slots.lo > 0);
+  if (upper.length === 0) return splitShard(context);
+  const { id: other, slots } = random.pick(upper);
+  const shard = shards.findIndex((one) => one.slots.hi + 1 === slots.lo);
+  const request = { shard, other, reason: "the suite asks" };
+  const isAsked = ask(anyNode(context), ({ resharding }, options) => {
+    resharding.mergeShards(request, options, () => undefined);
+  });
+  return isAsked ? { whom: `shards ${shard} and ${other}`, undo: nothingToUndo } : undefined;
+}
+
+/** Each merge costs the checkers time, too. */
+const mergeStormStrikes = 4;
+
+/** Merges and splits in turn, so that ids are freed and used again. */
+export function mergeStorm(context: FaultContext): Begun {
+  const { cluster, random } = context;
+  const every = random.pick(stormEveryMs);
+  let left = mergeStormStrikes;
+  const strike = (): void => {
+    if (left-- <= 0) return;
+    const mergeChance = cluster.shardCount > cluster.knobs.shards ? 0.7 : 0.4;
+    if (random.chance(0.03)) cancelSome(context);
+    else if (random.chance(mergeChance)) mergeShards(context);
+    else splitShard(context);
+    cluster.scheduler.after(every * (0.5 + random.float()), strike);
+  };
+  strike();
+  const undo = (): void => {
+    left = 0;
+  };
+  return { whom: `every ${every} ms`, undo };
+}
+
 /** Drains a node and takes it back at the end, however far the drain has come. */
 export function drainNode(context: FaultContext, node: SimNode): Begun {
   const request = { node: node.id, reason: "the suite asks" };

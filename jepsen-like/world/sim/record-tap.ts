@@ -22,7 +22,7 @@ export type TapListener = {
   }): void;
   dropped(of: TappedDriver, shard: ShardId): void;
   /** An engine has created a separate store for a part of a shard. */
-  forked(shard: ShardId, into: ShardId): void;
+  forked(of: TappedDriver, shard: ShardId, into: ShardId): void;
   /** A mutation had already taken effect before. */
   repeated(): void;
 };
@@ -36,9 +36,11 @@ export function tapEngine(
   const open = engine.open.bind(engine);
   const drop = engine.drop.bind(engine);
   const fork = engine.fork.bind(engine);
+  const merge = engine.merge.bind(engine);
+  engine.merge = (shard, parts, at) => tapStore(merge(shard, parts, at), of, listener);
   engine.open = (shard) => tapStore(open(shard), of, listener);
   engine.fork = (shard, kept, parts) => {
-    for (const part of parts) listener.forked(shard, part.shard);
+    for (const part of parts) listener.forked(of, shard, part.shard);
     return fork(shard, kept, parts).map((store) => tapStore(store, of, listener));
   };
   engine.drop = (shard) => {

@@ -8,7 +8,13 @@ import type { CompactionPolicy } from "../../../src/driver/raft-driver.js";
 import { epoch, type NodeId, nodeId, type ShardId, type StoreId } from "../../../src/model/ids.js";
 import { limits } from "../../../src/model/limits.js";
 import type { Settings } from "../../../src/model/settings.js";
-import { hasMember, holdersOf } from "../../../src/model/shard-map.js";
+import {
+  hasMember,
+  holdersOf,
+  isReplaced,
+  type Shard,
+  type SlotRange,
+} from "../../../src/model/shard-map.js";
 import { slotOf } from "../../../src/model/slot.js";
 import type { PeerFacts } from "../../../src/ports/peer-transport.js";
 import type { RaftConfig } from "../../../src/raft/config.js";
@@ -121,8 +127,12 @@ export class SimCluster {
   readonly #coldStartWatch = new ColdStartWatch(this);
   readonly #raft = new RaftWatch();
   readonly #replies: ReplyWatch;
-  /** True times at which shards started empty, by shard. */
-  readonly #coldStarts = new Map<number, number[]>();
+  /** True times at which shards started empty, and their slots. */
+  readonly #coldStarts: { readonly at: number; readonly slots: SlotRange | undefined }[] = [];
+  /** Each shard's record whenever it got other slots, the oldest first. */
+  readonly #extents: Shard[] = [];
+  /** What each process had applied before its present step. */
+  readonly #appliedBefore = new WeakMap<NodeDriver, number>();
   /** Epochs in which followers took over. */
   readonly #promotions = new Set<number>();
   /** Shards whose items may be stale from an epoch on, since nobody knows how long they rested. */
@@ -194,7 +204,7 @@ export class SimCluster {
 
   /** The number of shards in the newest control state. */
   get shardCount(): number {
-    return Math.max(this.knobs.shards, this.control.newest.shards.length);
+    return this.control.newest.shards.length || this.knobs.shards;
   }
 
   /** How many pairs of copies were compared so far. */
@@ -293,29 +303,27 @@ export class SimCluster {
 
   /** When the shard of a slot started empty. */
   coldStartsOf(slot: number): readonly number[] {
-    const shard = this.control.newest.shards.find(
-      ({ slots }) => slots.lo <= slot && slot <= slots.hi,
-    );
-    return shard === undefined ? [] : (this.#coldStarts.get(shard.id) ?? []);
+    const ours = this.#coldStarts.filter(({ slots }) => {
+      return slots !== undefined && slots.lo <= slot && slot <= slots.hi;
+    });
+    return ours.map(({ at }) => at);
   }
 
-  /**
-   * The losses as clients see them: a loss of a shard made by a split also counts for the shard
-   * that had the key when it was written.
-   */
+  /** The losses as clients see them: by slots, since shards are split and merged. */
   lossesSeen(): readonly Loss[] {
-    const { losses, history } = this.control.newest;
     // Where a follower took over, all items are stale: most clients find none.
-    const seen: Loss[] = losses.map((loss) => {
+    const seen: Loss[] = this.control.newest.losses.map((loss) => {
       return this.#promotions.has(loss.toEpoch) ? { ...loss, keptThrough: 0 } : loss;
     });
-    seen.push(...this.#distrusted);
-    for (const { kind, shards } of history.toReversed()) {
-      const [shard, into] = shards;
-      if (kind !== "split" || shard === undefined) continue;
-      seen.push(...seen.filter((loss) => loss.shard === into).map((loss) => ({ ...loss, shard })));
-    }
-    return seen;
+    return [...seen, ...this.#distrusted].map((loss) => {
+      return { ...loss, slots: this.#slotsAt(loss.shard, loss.toEpoch) };
+    });
+  }
+
+  /** The slots that an id stood for at an index of the log. */
+  #slotsAt(shard: number, index: number): SlotRange | undefined {
+    const ours = this.#extents.filter(({ id }) => id === shard);
+    return (ours.findLast(({ epoch }) => epoch <= index) ?? ours[0])?.slots;
   }
 
   /** The node that claims to lead in the highest term. */
@@ -380,7 +388,7 @@ export class SimCluster {
       },
       onTimeUnknown: () => {
         for (const { id: shard, epoch: last } of this.control.newest.shards) {
-          this.#startedEmpty(shard);
+          this.#startedEmpty(shard, last);
           this.#distrusted.push({ shard, toEpoch: epoch(last + 1), keptThrough: 0 });
         }
       },
@@ -422,6 +430,7 @@ export class SimCluster {
         } else this.control.checkReplaced(present);
         this.serving.check(present, reason === "timer");
         this.#replies.stepEnded(present);
+        this.#appliedBefore.set(present.driver, present.driver.state.appliedIndex);
       },
     };
   }
@@ -430,13 +439,16 @@ export class SimCluster {
     return {
       applied: ({ of, shard, sequence, record }) => {
         if (record.kind === "evict") this.facts.evictions++;
-        if (record.kind === "epoch" && this.ledger.record(shard, sequence) === undefined) {
+        const life = of()?.shard(shard)?.record ?? shard;
+        if (record.kind === "epoch" && this.ledger.record(life, sequence) === undefined) {
           this.#epochBegins(of(), shard);
         }
-        this.ledger.applied(shard, sequence, record, recordHash(record));
+        this.ledger.applied(life, sequence, record, recordHash(record));
       },
       dropped: (of, shard) => this.#checkDrop(of(), shard),
-      forked: (shard, into) => this.ledger.forked(shard, into),
+      forked: (of, shard, into) => {
+        this.ledger.forked(of()?.shard(shard)?.record ?? shard, of()?.state.shards[into] ?? into);
+      },
       repeated: () => {
         this.facts.repeated++;
       },
@@ -447,7 +459,7 @@ export class SimCluster {
     const copy = driver?.shard(shard);
     const record = copy?.record;
     if (driver === undefined || copy === undefined || record === undefined) return;
-    const { epoch, ordinal, beginning } = record;
+    const { epoch, ordinal, beginning, idSince, merge } = record;
     const { last: inherited, epoch: parent } = copy.replica.position();
     const cold = driver.state.history.findLast(
       ({ kind, shards, index }) =>
@@ -458,7 +470,7 @@ export class SimCluster {
     );
     const coldAt = cold?.index ?? 0;
     const staleAt = stale?.index ?? 0;
-    const began = { coldAt, staleAt, inherited, parent };
+    const began = { coldAt, staleAt, inherited, parent, idSince, mergedThrough: merge?.last };
     this.ledger.epochBegan({ shard, epoch, ordinal, beginning, ...began });
   }
 
@@ -469,6 +481,8 @@ export class SimCluster {
     // A process that was asked to stop, or cannot continue, forgets everything.
     if (driver?.leaving !== false || record === undefined || member === undefined) return;
     if (driver.stopped) return;
+    // The copy was one of the shard that had this id before.
+    if (isReplaced(this.#appliedBefore.get(driver) ?? 0, record)) return;
     const processes = this.nodes.get(driver.self)?.processes() ?? [];
     if (processes.find((one) => one.driver === driver)?.process.doomed === true) return;
     const named = hasMember(holdersOf(record), member);
@@ -488,27 +502,25 @@ export class SimCluster {
     this.#recording?.moved(this.now, state, before);
     if (state.namespaces !== before.namespaces) this.#noteNamespaces(state, before);
     this.#coldStartWatch.moved(state, before);
+    for (const shard of state.shards === before.shards ? [] : state.shards) {
+      const { lo, hi } = before.shards[shard.id]?.slots ?? {};
+      if (shard.slots.lo !== lo || shard.slots.hi !== hi) this.#extents.push(shard);
+    }
     for (const row of state.history) {
       if (row.index <= before.appliedIndex) continue;
       const who = [row.from, row.to].filter((name) => name !== "").join(" → ");
       const shards = row.shards.length === 0 ? "" : ` shards ${row.shards.join(",")}`;
       this.trace.event(this.now, `control ${row.index} ${row.kind} ${who}${shards}`);
-      const [shard, into] = row.shards;
-      if (row.kind === "split" && shard !== undefined && into !== undefined) {
-        this.#coldStarts.set(into, [...(this.#coldStarts.get(shard) ?? [])]);
-      }
       if (row.kind === "promotion") this.#promotions.add(row.index);
       // Clients that accept no stale values find nothing there, either.
       if (row.kind !== "cold-start" && row.kind !== "promotion") continue;
-      for (const shard of row.shards) this.#startedEmpty(shard);
+      for (const shard of row.shards) this.#startedEmpty(shard, row.index);
     }
   }
 
   /** From now on clients may miss what the shard had. */
-  #startedEmpty(shard: ShardId): void {
-    const times = this.#coldStarts.get(shard) ?? [];
-    times.push(this.now);
-    this.#coldStarts.set(shard, times);
+  #startedEmpty(shard: ShardId, index: number): void {
+    this.#coldStarts.push({ at: this.now, slots: this.#slotsAt(shard, index) });
   }
 }
 

@@ -72,7 +72,7 @@ export function outdatedBy(
   loadStamp: number,
   tags: readonly string[],
 ): number {
-  const deleted = state.keyStamps.at(hash);
+  const deleted = state.deletedAt(hash);
   const softened = soft.of(loadStamp, tags)?.sequence ?? 0;
   return Math.max(loadStamp < deleted ? deleted : 0, stamps.tooLateFor(loadStamp, tags), softened);
 }

@@ -134,6 +134,8 @@ class StepView implements StepItems {
   readonly #decision: Decision;
   readonly #request: StepRequest;
   readonly #slot: Slot;
+  /** Values may contain times. So after a merge, steps go on by the clock that their slot had. */
+  readonly #behindMs: number;
   readonly #drafts = new Map<string, Draft>();
   #bytes = 0;
   #keysMax: number = limits.stepChangesMax;
@@ -149,11 +151,15 @@ class StepView implements StepItems {
     this.key = request.key;
     this.last = last;
     this.hasWaited = (request.waitedMs ?? 0) > 0;
-    this.now = now;
+    // ⚑ steps-keep-their-clock
+    this.#behindMs = decision.state.past.behindMs(this.#slot);
+    this.now = (now - this.#behindMs) as ShardTime;
   }
 
   get(key: Uint8Array): StepItem | undefined {
-    return this.#draftOf(key).item;
+    const { item } = this.#draftOf(key);
+    if (this.#behindMs === 0 || item === undefined || item.expiresAt === 0) return item;
+    return { ...item, expiresAt: (item.expiresAt - this.#behindMs) as ShardTime };
   }
 
   get hasPages(): boolean {
@@ -324,10 +330,10 @@ class StepView implements StepItems {
     if (present === none) {
       this.#reveal(this.#decision.revealedByMiss(target));
       this.hasMissed = true;
-      namespace.countMiss(target.hash, this.now);
+      namespace.countMiss(target.hash, this.#decision.now);
       return { key, target, item: undefined, kept: this.#plain(), change: undefined };
     }
-    namespace.countHit(present, target.hash, this.now);
+    namespace.countHit(present, target.hash, this.#decision.now);
     const fields = state.items.fields(present);
     const { value, version, expiresAt: expires, stamp } = fields;
     if (fields.insync) this.#reveal(version);

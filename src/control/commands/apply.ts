@@ -16,6 +16,7 @@ import {
   applyTransfer,
 } from "./hand-over.js";
 import { applyReportLoss } from "./losses.js";
+import { applyBeginMerge, applyMerge } from "./merges.js";
 import { applyMoveMemory } from "./move-memory.js";
 import { applyBeginDrain, applyBeginMoves, applyCancelOperation } from "./moves.js";
 import {
@@ -107,6 +108,10 @@ function applyKind(draft: Draft, command: Command): CommandResult {
       return applyBeginSplit(draft, command);
     case "split":
       return applySplit(draft, command);
+    case "begin-merge":
+      return applyBeginMerge(draft, command);
+    case "merge":
+      return applyMerge(draft, command);
     case "begin-drain":
       return applyBeginDrain(draft, command);
     case "cancel-operation":

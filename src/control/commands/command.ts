@@ -29,6 +29,7 @@ import type {
   NodeId,
   Sequence,
   ShardId,
+  ShardTime,
   Slot,
 } from "../../model/ids.js";
 import { namespaceConfig } from "../../model/namespace-config.js";
@@ -157,7 +158,7 @@ const command = union({
   "begin-moves": struct({
     items: list(moveItem),
     together: flag,
-    /** The drain that they belong to; 0 = none. */
+    /** The drain or merge that they belong to; 0 = none. */
     parent: counter(),
     reason,
   }),
@@ -166,7 +167,13 @@ const command = union({
   /** Gives up an operation and everything that belongs to it. */
   "cancel-operation": struct({ id: counter(), reason }),
   /** Asks to split a shard: the slots from `at` on become a new shard. */
-  "begin-split": struct({ shard: counter<ShardId>(), at: counter<Slot>(), reason }),
+  "begin-split": struct({
+    shard: counter<ShardId>(),
+    at: counter<Slot>(),
+    reason,
+    /** Whether nobody asked for it, so that the halves may merge again by themselves. */
+    isAutomatic: lackable(since(3, optional(flag), undefined), undefined),
+  }),
   /**
    * Splits a shard whose primary released it to itself. Both halves keep the copies and get a new
    * epoch. `lastSequence` comes from the Release: it is the sequence of the SPLIT record.
@@ -289,6 +296,17 @@ const command = union({
   ),
   /** The leader finds nothing more to give to these newcomers. */
   "settle-newcomers": kindSince(3, struct({ nodes: list(member) })),
+  /** Asks to make one shard of those that have the slots `at - 1` and `at`. */
+  "begin-merge": kindSince(3, struct({ at: counter<Slot>(), reason })),
+  /** Merges shards that their primaries released to themselves; `items` come from the Releases. */
+  merge: kindSince(
+    3,
+    struct({
+      items: list(
+        struct({ expect, lastSequence: counter<Sequence>(), time: counter<ShardTime>() }),
+      ),
+    }),
+  ),
 });
 
 export type Command = ValueOf<typeof command>;
@@ -312,6 +330,8 @@ export type AbortHandOver = Of<"abort-hand-over">;
 export type BeginMoves = Of<"begin-moves">;
 export type BeginSplit = Of<"begin-split">;
 export type Split = Of<"split">;
+export type BeginMerge = Of<"begin-merge">;
+export type MergeShards = Of<"merge">;
 export type BeginDrain = Of<"begin-drain">;
 export type CancelOperation = Of<"cancel-operation">;
 export type CreateNamespace = Of<"create-namespace">;

@@ -15,7 +15,9 @@ import type { Draft } from "../state/draft.js";
 import {
   type HandOverRecord,
   type MoveRecord,
+  mergeOf,
   movesByShard,
+  pausedBy,
   splitsByShard,
 } from "../state/operation.js";
 import { isActive, isEligible } from "../state/registry.js";
@@ -129,14 +131,20 @@ function beginRefusal(draft: Draft, shard: Shard, to: Member): Refusal | undefin
   if (shard.pendingOp !== undefined) {
     return conflict(`operation ${shard.pendingOp} is under way on shard ${shard.id}`);
   }
-  // A shard is split by a hand-over to its own primary.
-  if (sameMember(primary, to) && !splitsByShard(draft.underWay).has(shard.id)) {
+  if (sameMember(primary, to) && !mayPause(draft, shard)) {
     return conflict(`${memberText(to)} is the primary of shard ${shard.id} already`);
   }
   if (!hasMember(shard.inSync, to)) {
     return conflict(`${memberText(to)} is not in sync in shard ${shard.id}`);
   }
   return isActive(draft.nodes, to) ? undefined : conflict(`${memberText(to)} is not active`);
+}
+
+/** A shard is split or merged by a hand-over to its own primary. */
+function mayPause({ underWay, shards }: Draft, shard: Shard): boolean {
+  const merge = mergeOf(underWay);
+  if (merge !== undefined) return pausedBy(merge, shards).includes(shard);
+  return splitsByShard(underWay).has(shard.id);
 }
 
 /** Makes each target the primary at a new epoch, without a wait: the old primary released. */

@@ -23,6 +23,7 @@ import { currentRecord, holdsItems, isActive } from "../state/registry.js";
 import { isAt, sitesOf } from "../state/sites.js";
 import type { BeginDrain, BeginMoves, CancelOperation, CommandResult } from "./command.js";
 import { abortHandOver } from "./hand-over.js";
+import { endPauses } from "./merges.js";
 import { settleAll } from "./newcomers.js";
 import { Batch, conflict, done, type Refusal, refused } from "./outcome.js";
 import { cancelSplit } from "./splits.js";
@@ -152,6 +153,8 @@ function cancel(draft: Draft, operation: OperationRecord, reason: string): Refus
   }
   if (operation.kind === "move") return cancelMove(draft, operation, reason);
   if (operation.kind === "split") return cancelSplit(draft, operation, reason);
+  const refusal = operation.kind === "merge" ? endPauses(draft, operation, reason) : undefined;
+  if (refusal !== undefined) return refusal;
   for (const move of movesByShard(draft.underWay).values()) {
     // A move that can no longer be undone runs to its end.
     if (move.parent === operation.id) cancelMove(draft, move, reason);
@@ -159,6 +162,9 @@ function cancel(draft: Draft, operation: OperationRecord, reason: string): Refus
   const ended = { phase: "aborted", outcome: reason, endedAt: draft.index } as const;
   draft.putOperation({ ...operation, ...ended });
   if (operation.kind === "drain") takeBack(draft, operation.node, reason);
+  if (operation.kind === "merge") {
+    draft.note({ kind: "merge-aborted", shards: [operation.shard, operation.other], reason });
+  }
   // ⚑ cancelled-share-stays-cancelled
   if (operation.kind === "rebalance") settleAll(draft);
   return undefined;

@@ -70,7 +70,7 @@ export class Batch {
 }
 
 /** The shard if it is in exactly the expected state, else the reason. */
-function expected(draft: Draft, expect: ShardExpectation): Shard | Refusal {
+export function expected(draft: Draft, expect: ShardExpectation): Shard | Refusal {
   const shard = draft.shard(expect.shard);
   if (shard === undefined) return noShard(expect.shard);
   // ⚑ in-sync-config-version

@@ -3,9 +3,10 @@
 
 import type { ShardId, Slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
-import { memberText, type Shard, sameMember } from "../../model/shard-map.js";
+import { ordinalLimit } from "../../model/sequence.js";
+import { lastRenumbering, memberText, type Shard, sameMember } from "../../model/shard-map.js";
 import type { Draft } from "../state/draft.js";
-import { type SplitOperation, splitsByShard } from "../state/operation.js";
+import { mergeOf, type SplitOperation, splitsByShard } from "../state/operation.js";
 import { isEligible } from "../state/registry.js";
 import type { BeginSplit, CommandResult, Split } from "./command.js";
 import { abortHandOver } from "./hand-over.js";
@@ -14,14 +15,15 @@ import { hasEpochsLeft, installed } from "./shard-change.js";
 
 /** Records the request; the result's value is the operation's id. */
 export function applyBeginSplit(draft: Draft, command: BeginSplit): CommandResult {
-  const { at, reason } = command;
+  const { at, reason, isAutomatic } = command;
   const batch = new Batch(draft);
   let id = 0;
   batch.shard(command.shard, (shard) => {
     const refusal = cutRefusal(draft, shard, at);
     if (refusal !== undefined) return refusal;
     const head = { kind: "split", shard: shard.id, basis: shard.epoch, phase: "queued" } as const;
-    id = draft.beginOperation({ ...head, at, into: undefined, reason });
+    const mark = isAutomatic === true ? { isAutomatic } : {};
+    id = draft.beginOperation({ ...head, at, into: undefined, reason, ...mark });
     return undefined;
   });
   return batch.result(id);
@@ -37,6 +39,8 @@ function cutRefusal(draft: Draft, shard: Shard, at: Slot): Refusal | undefined {
   const existing = splitsByShard(draft.underWay).get(shard.id);
   if (existing !== undefined)
     return conflict(`operation ${existing.id} splits shard ${shard.id} already`);
+  const merge = mergeOf(draft.underWay);
+  if (merge !== undefined) return conflict(`operation ${merge.id} merges shards; wait for its end`);
   return fullRefusal(draft);
 }
 
@@ -90,10 +94,21 @@ function divide(draft: Draft, shard: Shard, split: SplitOperation): void {
     beginning: "kept",
   });
   draft.putShard({ ...next, slots: { lo, hi: (split.at - 1) as Slot } });
-  draft.putShard({ ...next, id: into, slots: { lo: split.at, hi } });
+  const { isSplitOff, ...upper } = { ...next, id: into, slots: { lo: split.at, hi } };
+  const mark = split.isAutomatic === true ? { isSplitOff: true } : {};
+  draft.putShard({ ...withFreedId(draft, upper), ...mark });
   draft.putOperation({ ...split, phase: "done", into, endedAt: draft.index });
   const shards = [shard.id, into];
   draft.note({ kind: "split", shards, to: primary.node, reason: split.reason });
+}
+
+/** After a merge, the next id may have had other slots. Its sequences go on above theirs. */
+function withFreedId({ shards }: Draft, shard: Shard): Shard {
+  // ⚑ freed-id-is-marked
+  if (lastRenumbering(shards) === 0) return shard;
+  const highest = shards.reduce((most, { ordinal }) => Math.max(most, ordinal), shard.ordinal);
+  const ordinal = highest + 1 < ordinalLimit ? highest + 1 : highest;
+  return { ...shard, ordinal, idSince: shard.epoch };
 }
 
 /** Gives up a split that has not been made yet. */

@@ -19,6 +19,7 @@ import {
   type HandOverRecord,
   handOverOf,
   type MoveRecord,
+  mergeOf,
   movesByShard,
   type SplitOperation,
   splitsByShard,
@@ -143,7 +144,9 @@ export class HandOvers {
     const patience = ready ? handOverPatienceMs : state.settings.leaseMs;
     // ⚑ hand-over-ends
     const isHopeless = !inSync || time.hasCome(after(since, patience));
-    if (ready && released !== undefined) {
+    // Shards that pause for a merge go on together; see merging.ts.
+    const isMerged = sameMember(to, shard.primary) && mergeOf(state.underWay) !== undefined;
+    if (ready && released !== undefined && !isMerged) {
       const { lastSequence } = released;
       // A shard that its primary released to itself is to be split.
       if (sameMember(to, shard.primary)) findings.split.push({ expect, lastSequence });
@@ -301,7 +304,7 @@ function targetOf(
 }
 
 /** The Release that this leader itself received from the shard's present primary ⚑. */
-function releaseOf(
+export function releaseOf(
   shard: Shard,
   operation: number,
   primary: RosterEntry,

@@ -24,6 +24,7 @@ import { Hearing } from "./hearing.js";
 import { LeaderChoice, type Voters } from "./leader-choice.js";
 import { LeftOutRegions } from "./left-out.js";
 import { Leveling } from "./leveling.js";
+import { Merging } from "./merging.js";
 import { MoveSchedule } from "./move-schedule.js";
 import { Newcomers } from "./newcomers.js";
 import { NodeStates } from "./node-states.js";
@@ -58,6 +59,7 @@ export class Leadership {
   readonly #colds: ColdStarts;
   readonly #promotions: Promotions;
   readonly #handOvers = new HandOvers();
+  readonly #merging = new Merging();
   readonly #hearing: Hearing;
   readonly #leaderChoice = new LeaderChoice();
   readonly #nodes = new NodeStates();
@@ -199,6 +201,7 @@ export class Leadership {
     messages.push(...this.#promotions.plan(followed, cluster, book));
     this.#nodes.plan(cluster, book);
     messages.push(...this.#handOvers.plan(cluster, book));
+    this.#merging.plan(cluster, book);
     const isGiving = (node: NodeId) => this.#handOvers.isGiving(node);
     messages.push(...this.#copies.plan(cluster, book, absent, isGiving));
     messages.push(...this.#followers.plan(cluster, book, absent.lost));

@@ -24,6 +24,7 @@ import {
   nodeName,
   type Sequence,
   type ShardId,
+  type ShardTime,
   type Term,
 } from "../../model/ids.js";
 import { VersionedFormat } from "../../model/versioned-format.js";
@@ -49,6 +50,8 @@ const releasedShard = struct({
   /** The hand-over it answers. */
   operation: counter(),
   lastSequence: counter<Sequence>(),
+  /** The shard's time, read at the same instant for all shards of the heartbeat. */
+  time: lackable(since(3, optional(counter<ShardTime>()), undefined), undefined),
 });
 
 /** How much longer nobody may answer for a shard, milliseconds from receipt. */

@@ -121,6 +121,12 @@ export class Draft {
     this.#mapChanged = true;
   }
 
+  /** Removes the shard with the greatest id, whose slots another one has got. */
+  dropLastShard(): void {
+    this.#ownShards = this.shards.slice(0, -1);
+    this.#mapChanged = true;
+  }
+
   putNamespace(namespace: NamespaceRecord): void {
     const namespaces = SortedMap.of(this.namespaces).with(namespace.name, namespace);
     this.#change({ namespaces });

@@ -8,6 +8,8 @@ import {
   copiesOf,
   hasMember,
   holdersOf,
+  isReplaced,
+  lastRenumbering,
   type Member,
   memberText,
   type Shard,
@@ -77,7 +79,8 @@ function brokenCounters(before: ControlState, after: ControlState): Broken {
 
 function brokenShards(before: ControlState, after: ControlState): Broken {
   if (after.shards === before.shards && after.nodes === before.nodes) return undefined;
-  if (before.shards.length > after.shards.length) return "a shard vanished";
+  const hasMerged = () => lastRenumbering(after.shards) > before.appliedIndex;
+  if (before.shards.length > after.shards.length && !hasMerged()) return "a shard vanished";
   for (const [id, shard] of after.shards.entries()) {
     const earlier = before.shards[id];
     if (shard === earlier && after.nodes === before.nodes) continue;
@@ -123,7 +126,8 @@ function brokenShard(state: ControlState, shard: Shard): Broken {
 function brokenStep(before: Shard, after: Shard, index: { before: number; after: number }): Broken {
   const fresh = (version: number) => version > index.before && version <= index.after;
   if (!fresh(after.configVersion)) return "it changed without a new configVersion";
-  if (after.coldEpoch < before.coldEpoch) return "its coldEpoch fell";
+  const isSame = !isReplaced(before.epoch, after);
+  if (isSame && after.coldEpoch < before.coldEpoch) return "its coldEpoch fell";
   if (after.epoch === before.epoch) {
     if (after.ordinal !== before.ordinal) return "I6: an ordinal without an epoch";
     if (after.primary !== undefined && memberText(after.primary) !== memberText(before.primary)) {
@@ -200,6 +204,8 @@ function brokenPending(state: ControlState): Broken {
       return `operation ${id} goes on without its target`;
     }
   }
+  const merges = [...state.underWay.values()].filter(({ kind }) => kind === "merge").length;
+  if (merges > (splitting.size === 0 ? 1 : 0)) return "a merge runs beside a split or merge";
   return pending === 0 ? undefined : "an operation is under way that no shard names";
 }
 
@@ -239,8 +245,8 @@ function brokenBounds(state: ControlState): Broken {
   if (history.length > limits.historyRowsMax) return "too many history rows";
   if (losses.length > limits.lossRowsMax) return "too many loss records";
   if (requests.size > limits.adminRequestsMax) return "too many remembered requests";
-  // At most a hand-over, a move and a split per shard, a drain per node, and one rebalance.
-  const openMax = 3 * shards.length + nodes.size + 1;
+  // At most a hand-over, a move and a split per shard, a drain per node, a rebalance and a merge.
+  const openMax = 3 * shards.length + nodes.size + 2;
   if (operations.size > limits.operationRowsMax + openMax) return "too many operations";
   if (namespaces.size > limits.namespacesMax) return "too many namespaces";
   return nodes.size > limits.nodesMax ? "too many nodes" : undefined;

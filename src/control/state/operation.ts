@@ -4,7 +4,9 @@
 
 import {
   counter,
+  flag,
   joined,
+  kindSince,
   lackable,
   optional,
   since,
@@ -66,7 +68,7 @@ export const operation = joined(
       from: member,
       to: member,
       what: word(["copy", "role"]),
-      /** The drain or rebalance that it is part of; 0 = none. */
+      /** The drain, rebalance or merge that it is part of; 0 = none. */
       parent: counter(),
       phase: word(["queued", "moving", "done", "aborted"]),
     }),
@@ -90,7 +92,22 @@ export const operation = joined(
       /** The new shard, once it exists. */
       into: optional(counter<ShardId>()),
       phase: word(["queued", "done", "aborted"]),
+      isAutomatic: lackable(since(3, optional(flag), undefined), undefined),
     }),
+    /**
+     * Makes one shard of two neighbours. Queued while `other` moves to the nodes of `shard`, and
+     * until their primary has released both to itself. `shard` has the lower id, and keeps it.
+     */
+    merge: kindSince(
+      3,
+      struct({
+        ...onShard,
+        other: counter<ShardId>(),
+        /** The id that the shard had before which has got that of `other`. */
+        renumbered: optional(counter<ShardId>()),
+        phase: word(["queued", "done", "aborted"]),
+      }),
+    ),
   }),
 );
 
@@ -99,6 +116,7 @@ type Of<Kind extends OperationRecord["kind"]> = Extract<OperationRecord, { kind:
 export type HandOverRecord = Of<"hand-over">;
 export type MoveRecord = Of<"move">;
 export type SplitOperation = Of<"split">;
+export type MergeOperation = Of<"merge">;
 export type DrainRecord = Of<"drain">;
 export type RebalanceRecord = Of<"rebalance">;
 
@@ -136,9 +154,26 @@ export function splitsByShard(underWay: Operations): ReadonlyMap<ShardId, SplitO
 
 /** The slot at which to split a shard, while its primary hands it over to itself for that. */
 export function cutOf(underWay: Operations, shard: Shard | undefined): Slot | undefined {
-  if (shard === undefined) return undefined;
-  if (!sameMember(handOverOf(underWay, shard)?.to, shard.primary)) return undefined;
+  if (shard === undefined || pauseOf(underWay, shard) === undefined) return undefined;
   return splitsByShard(underWay).get(shard.id)?.at;
+}
+
+/** The merge that is under way. There is at most one, and no split beside it. */
+export function mergeOf(underWay: Operations): MergeOperation | undefined {
+  for (const one of underWay.values()) if (one.kind === "merge") return one;
+  return undefined;
+}
+
+/** The shards that pause for a merge: the two, and the last one, which gets the freed id. */
+export function pausedBy(merge: MergeOperation, shards: readonly Shard[]): readonly Shard[] {
+  const ids = new Set([merge.shard, merge.other, shards.length - 1]);
+  return [...ids].flatMap((id) => shards[id] ?? []);
+}
+
+/** The hand-over of a shard to its own primary, for a split or a merge. */
+export function pauseOf(underWay: Operations, shard: Shard): HandOverRecord | undefined {
+  const handOver = handOverOf(underWay, shard);
+  return sameMember(handOver?.to, shard.primary) ? handOver : undefined;
 }
 
 /** The drain of a node that is under way. */

@@ -115,6 +115,8 @@ export class InvalidationFeed {
     if (this.#isClosed) return;
     const { map } = this.#parts.cache;
     const moved = new Map<Link, number[]>();
+    // A merge has freed these ids.
+    for (const id of this.#shards.keys()) if (id >= map.shards.length) this.#shards.delete(id);
     for (const { id, slots, primary, primaryAddress } of map.shards) {
       const address = (primary && map.nodes.get(primary.node)?.address) || primaryAddress;
       const followed = this.#followedShard(id, slots);

@@ -184,6 +184,18 @@ export class AdminClient {
     return this.#change(admin.splitShard, { shard, ...where, reason }, options);
   }
 
+  /**
+   * Begins to make one shard of two with adjacent slots; `id` of the result is the operation. The
+   * lower of their ids stays, and the cluster's last shard gets the other one.
+   */
+  async mergeShards(
+    merge: { readonly shard: number; readonly other: number; readonly reason?: string | undefined },
+    options: AdminOptions = {},
+  ): Promise<ChangeView> {
+    const { shard, other, reason = "" } = merge;
+    return this.#change(admin.mergeShards, { shard, other, reason }, options);
+  }
+
   /** Drains a node (an operation, whose id is returned), reactivates it, or removes it for good. */
   async setNodeState(
     change: {

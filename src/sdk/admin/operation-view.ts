@@ -16,7 +16,7 @@ export type ProgressView = {
 
 export type OperationView = {
   readonly id: number;
-  /** `hand-over`, `move`, `split`, `drain` or `rebalance`. */
+  /** `hand-over`, `move`, `split`, `merge`, `drain` or `rebalance`. */
   readonly kind: string;
   /** null for operations on more than one shard. */
   readonly shard: number | null;
@@ -27,7 +27,10 @@ export type OperationView = {
   /** For a split: the first slot of the new shard, and the new shard's id once it exists. */
   readonly at: number | null;
   readonly into: number | null;
-  /** The drain or rebalance that this operation belongs to. */
+  /** Only for a merge: the shard that is taken in, and the former id of the one that got its id. */
+  readonly other?: number;
+  readonly renumbered?: number | null;
+  /** The drain, rebalance or merge that this operation belongs to. */
   readonly parent: number | null;
   /** `queued`, `moving` or `releasing`, and finally `done`, `aborted` or `superseded`. */
   readonly phase: string;
@@ -62,7 +65,7 @@ export type RebalanceView = {
 };
 
 export function operationViewOf(operation: cache.v1.Operation.$Properties): OperationView {
-  const { progress, shard, parent } = operation;
+  const { progress, shard, parent, other, renumbered = null } = operation;
   return {
     id: operation.id ?? 0,
     kind: operation.kind ?? "",
@@ -72,6 +75,7 @@ export function operationViewOf(operation: cache.v1.Operation.$Properties): Oper
     node: operation.node || null,
     at: operation.at ?? null,
     into: operation.into ?? null,
+    ...(typeof other === "number" ? { other, renumbered } : {}),
     parent: parent || null,
     phase: operation.phase ?? "",
     step: operation.step ?? "",

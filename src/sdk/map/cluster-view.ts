@@ -48,7 +48,7 @@ export type ClusterSettingsView = VersionView & {
   readonly autoVoters: boolean;
   /** Whether a node that joins gets its share of the shards automatically. */
   readonly autoBalance: boolean;
-  /** Whether hot or large shards are split automatically. */
+  /** Whether hot or large shards are split automatically, and merged again when they are small. */
   readonly autoSplit: boolean;
   /** How long the copies of a node that was stopped keep their places for its return. */
   readonly returnWaitMs: number;

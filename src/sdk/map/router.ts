@@ -135,7 +135,9 @@ export class Router {
   /** Takes one shard's record from a refusal. Returns whether it was newer. */
   learnShard(shard: ShardView, now: number): boolean {
     const before = this.#map.shards[shard.id];
-    if (!isNewer(shard, before)) return false;
+    // The map lacks a shard from before its own version only if that was merged.
+    const isGone = before === undefined && shard.epoch <= this.#map.mapVersion;
+    if (isGone || !isNewer(shard, before)) return false;
     this.#note(before, shard, now);
     this.#take(mapWithShards(this.#map, [shard]));
     return true;

@@ -4,16 +4,19 @@ import type { Sequence, Slot } from "../../model/ids.js";
 import { SessionToken } from "../../model/session-token.js";
 import type { SlotRange } from "../../model/shard-map.js";
 import type { Seen } from "../call/operation.js";
+import type { ShardView } from "./shard-view.js";
+
+/** The shard of a slot, whose slots share one series of sequences. */
+type ShardOf = (slot: Slot) => Pick<ShardView, "slots" | "mergedThrough">;
 
 /** The newest version that a session has seen, for each slot. */
 export class SeenSlots implements Seen {
-  readonly #slotsAround: (slot: Slot) => SlotRange;
+  readonly #shardOf: ShardOf;
   token: SessionToken;
 
-  /** @param slotsAround the slots of the same shard, which share one series of sequences */
-  constructor(token: SessionToken, slotsAround: (slot: Slot) => SlotRange) {
+  constructor(token: SessionToken, shardOf: ShardOf) {
     this.token = token;
-    this.#slotsAround = slotsAround;
+    this.#shardOf = shardOf;
   }
 
   tokenOf(slot: Slot): Uint8Array {
@@ -31,9 +34,10 @@ export class SeenSlots implements Seen {
   }
 
   note(slot: Slot, sequence: number): void {
-    if (sequence > this.token.of(slot)) {
-      this.token.note(this.#slotsAround(slot), sequence as Sequence);
-    }
+    if (sequence <= this.token.of(slot)) return;
+    const { slots, mergedThrough = 0 } = this.#shardOf(slot);
+    // A version from before a merge could be taken for a lost write of the other part.
+    this.token.note(slots, Math.max(sequence, mergedThrough) as Sequence);
   }
 
   /** Notes an invalidation: the session must not read anything older. */
@@ -43,6 +47,6 @@ export class SeenSlots implements Seen {
 
   /** Forgets the slot's shard after the writes that the session saw were lost. */
   forget(slot: Slot): void {
-    this.token.forget(this.#slotsAround(slot));
+    this.token.forget(this.#shardOf(slot).slots);
   }
 }

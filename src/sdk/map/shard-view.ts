@@ -23,6 +23,8 @@ export type ShardView = Pick<
 > & {
   /** The primary's address, "host:port", when the record was made. Empty = unknown. */
   readonly primaryAddress: string;
+  /** Sequences up to this one are those of shards that were merged into it. */
+  readonly mergedThrough?: number;
 };
 
 /** All shards and nodes at one map version. */

@@ -48,6 +48,7 @@ export function shardViewOf(record: cache.v1.ShardRecord.$Properties): ShardView
     joining: (record.joining ?? []).map(memberOf),
     inSync: (record.inSync ?? []).map(memberOf),
     followers: record.followers?.length ? record.followers.map(memberOf) : undefined,
+    ...(record.mergedThrough ? { mergedThrough: record.mergedThrough } : {}),
     primaryAddress: record.primaryAddress ?? "",
   };
 }

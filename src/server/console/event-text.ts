@@ -79,6 +79,12 @@ const tellings: Readonly<Record<HistoryKind, Telling>> = {
   ],
   split: ["move", (row) => `Shard ${row.shards[0]} was split in two${because(row)}.`],
   "split-aborted": ["move", (row, shards) => `${shards} was not split${because(row)}.`],
+  merge: ["move", (row) => `Shards ${row.shards.join(" and ")} became one${because(row)}.`],
+  "merge-aborted": [
+    "move",
+    (row) => `Shards ${row.shards.join(" and ")} stay apart${because(row)}.`,
+  ],
+  renumber: ["move", ({ shards }) => `Shard ${shards[0]} is now shard ${shards[1]}.`],
   loss: ["failure", (row, shards) => `${shards} lost writes on ${row.from}${because(row)}.`],
   recovery: ["failure", (row) => `The cluster was recovered by hand${because(row)}.`],
   upgrade: ["cluster", ({ reason }) => `The cluster was upgraded to ${reason}.`],

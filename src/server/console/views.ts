@@ -163,6 +163,7 @@ export function operationViews({ reports }: Watched, state: ControlState): Opera
       "hand-over": `Handing shard ${shard} over to ${to?.node}`,
       move: `Moving shard ${shard} from ${from?.node} to ${to?.node}`,
       split: `Splitting shard ${shard}`,
+      merge: `Merging shard ${shard} with its neighbour`,
       drain: `Emptying ${node}`,
       rebalance: "Balancing the load",
     };

@@ -91,12 +91,9 @@ export function cacheHandlers(
     });
   }
 
-  /** The session token after the reply. Reads pass the caller's token, if it sent one. */
-  const seen = (
-    reply: DataReply,
-    read?: { readonly sessionToken: Uint8Array; readonly key: Uint8Array },
-  ): { sessionToken: Uint8Array } => ({
-    sessionToken: tokenAfter(reply.fence, backend.map(), read),
+  /** The session token after the reply. Reads have the caller's token, if it sent one. */
+  const seen = (reply: DataReply, request: Parameters<typeof tokenAfter>[2]) => ({
+    sessionToken: tokenAfter(reply.fence, backend.map(), request),
   });
 
   return {
@@ -104,18 +101,21 @@ export function cacheHandlers(
       ...getResponse(of("get", reply), backend.region),
       ...(request.readMode === ReadMode.SESSION ? seen(reply, request) : {}),
     })),
-    set: operation(setRequest, (reply) => ({ ...setResponse(of("set", reply)), ...seen(reply) })),
-    delete: operation(deleteRequest, (reply) => ({
+    set: operation(setRequest, (reply, { key }) => ({
+      ...setResponse(of("set", reply)),
+      ...seen(reply, { key }),
+    })),
+    delete: operation(deleteRequest, (reply, { key }) => ({
       ...deleteResponse(of("delete", reply)),
-      ...seen(reply),
+      ...seen(reply, { key }),
     })),
-    touch: operation(touchRequest, (reply) => ({
+    touch: operation(touchRequest, (reply, { key }) => ({
       ...touchResponse(of("touch", reply)),
-      ...seen(reply),
+      ...seen(reply, { key }),
     })),
-    increment: operation(incrementRequest, (reply) => ({
+    increment: operation(incrementRequest, (reply, { key }) => ({
       ...incrementResponse(of("increment", reply)),
-      ...seen(reply),
+      ...seen(reply, { key }),
     })),
     limit: operation(limitRequest, (reply) => coordinationResult(of("step", reply)).limit),
     lock: operation(lockRequest, (reply) => coordinationResult(of("step", reply)).lock),
@@ -129,9 +129,9 @@ export function cacheHandlers(
     ),
     invalidate: invalidateHandler(context, backend, pasts),
     scan: scanHandler(context, backend),
-    fill: operation(fillRequest, (reply) => ({
+    fill: operation(fillRequest, (reply, { key }) => ({
       ...fillResponse(of("fill", reply)),
-      ...seen(reply),
+      ...seen(reply, { key }),
     })),
   };
 }

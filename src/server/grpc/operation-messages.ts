@@ -52,15 +52,27 @@ function operationMessage(
       const { shard, at, into } = operation;
       return { ...head, shard, at, ...(into === undefined ? {} : { into }) };
     }
+    case "merge": {
+      const { shard, other, renumbered = null } = operation;
+      return {
+        ...head,
+        shard,
+        other,
+        renumbered,
+        progress: progressOf(partsOf(id, state), reports),
+      };
+    }
     case "drain":
     case "rebalance": {
-      const parts = [...state.operations.values()].filter(
-        (one): one is MoveRecord => one.kind === "move" && one.parent === id,
-      );
       const node = kind === "drain" ? operation.node : "";
-      return { ...head, node, progress: progressOf(parts, reports) };
+      return { ...head, node, progress: progressOf(partsOf(id, state), reports) };
     }
   }
+}
+
+function partsOf(id: number, { operations }: ControlState): readonly MoveRecord[] {
+  const moves = [...operations.values()].filter((one) => one.kind === "move");
+  return moves.filter(({ parent }) => parent === id);
 }
 
 /** The progress of all parts together, using their primaries' reports. */

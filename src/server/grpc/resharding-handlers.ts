@@ -1,4 +1,4 @@
-// The part of AdminService that moves data: moves, splits, rebalances and their operations.
+// The part of AdminService that moves data: moves, splits, merges, rebalances and their operations.
 
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
 import type { cache } from "../../gen/messages.js";
@@ -23,6 +23,13 @@ export function reshardingHandlers(
       const asked = { shard, at: at ?? undefined, reason: reasonOf(request) };
       resharding.splitShard(asked, options, respond);
     }),
+    mergeShards: changeHandler<cache.v1.MergeShardsRequest>(
+      context,
+      (request, options, respond) => {
+        const { shard, other } = request;
+        resharding.mergeShards({ shard, other, reason: reasonOf(request) }, options, respond);
+      },
+    ),
     rebalance: changeHandler<cache.v1.RebalanceRequest>(context, (request, options, respond) => {
       const { onto } = request;
       resharding.rebalance({ onto, reason: reasonOf(request) }, options, respond);

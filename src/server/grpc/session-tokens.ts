@@ -27,19 +27,21 @@ export function tokenOf(bytes: Uint8Array): SessionToken {
 
 /**
  * The token after a reply: the old one, plus what the reply revealed.
- * @param read the session's read that was answered
+ * @param sessionToken that of the session's read that was answered
  */
 export function tokenAfter(
   reply: ReplyFence,
   map: ShardMap,
-  read?: { readonly sessionToken: Uint8Array; readonly key: Uint8Array },
+  { key, sessionToken }: { readonly key: Uint8Array; readonly sessionToken?: Uint8Array },
 ): Uint8Array {
-  const token = read === undefined ? new SessionToken() : tokenOf(read.sessionToken);
-  if (read !== undefined) {
-    const keySlot = slotOf(read.key);
-    token.confirm(keySlot, token.of(keySlot));
-  }
-  const slots = map.shards[reply.shard]?.slots;
-  if (slots !== undefined) token.note(slots, reply.sequence as Sequence);
+  const token = sessionToken === undefined ? new SessionToken() : tokenOf(sessionToken);
+  const keySlot = slotOf(key);
+  token.confirm(keySlot, token.of(keySlot));
+  const shard = map.shards[map.slotTable[keySlot] ?? -1];
+  const { epoch = 0, last = 0 } = shard?.merge ?? {};
+  // A sequence from before a merge could be taken for a lost write of the other part.
+  if (shard?.id === reply.shard && reply.epoch > epoch) {
+    token.note(shard.slots, Math.max(reply.sequence, last) as Sequence);
+  } else token.note({ lo: keySlot, hi: keySlot }, reply.sequence as Sequence);
   return token.bytes();
 }

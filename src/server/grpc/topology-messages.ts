@@ -49,6 +49,7 @@ export function shardRecordMessage(shard: Shard, map: ShardMap): cache.v1.ShardR
     joining: [...shard.joining],
     inSync: [...shard.inSync],
     followers: [...followersOf(shard)],
+    ...(shard.merge && { mergedThrough: shard.merge.last }),
     takeover: takeover === "clean" ? Takeover.CLEAN : Takeover.FENCED,
     primaryAddress: primary === undefined ? "" : (map.nodes.get(primary.node)?.address ?? ""),
   };
@@ -98,6 +99,9 @@ export function deltaUpdate(
   now: Topology,
 ): cache.v1.WatchTopologyResponse.$Properties | undefined {
   const { state, map } = now;
+  // A change cannot say that a shard is gone.
+  // ⚑ merged-map-is-whole
+  if (map.shards.length < before.map.shards.length) return fullUpdate(now);
   // ⚑ map-change-has-shards
   const shards = changedShards(before.map, map);
   const { nodes, removedNodes } = changedNodes(before.map, map);

@@ -7,7 +7,7 @@ import { after, type Instant } from "../../base/time.js";
 import type { PeerCalls } from "../../driver/peer-calls.js";
 import type { Epoch, NodeId, Sequence, ShardId, Slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
-import type { ShardMap } from "../../model/shard-map.js";
+import { isReplaced, lastRenumbering, type ShardMap } from "../../model/shard-map.js";
 import type { Clock } from "../../ports/clock.js";
 import {
   newsSince,
@@ -44,6 +44,7 @@ export class ChangeFeed {
   readonly #options: ChangeFeedOptions;
   readonly #cursors = new Map<ShardId, ShardCursor>();
   readonly #asking = new Set<NodeId>();
+  #renumbering = 0;
   #timer: NodeJS.Timeout | undefined;
   /** Those that wait until everything up to an instant is heard. */
   #waiting: { readonly since: Instant; readonly done: () => void }[] = [];
@@ -97,6 +98,7 @@ export class ChangeFeed {
     const { map, clock, self, subscriptions } = this.#options;
     const now = clock.now();
     const asked = new Map<NodeId, ReadPosition[]>();
+    this.#followMerges(map().shards);
     for (const { id: shard, primary } of map().shards) {
       const cursor = this.#cursors.get(shard);
       if (cursor !== undefined && now - cursor.heardAt > limits.nearStalenessMs) this.#lose(shard);
@@ -111,6 +113,15 @@ export class ChangeFeed {
       else this.#ask(node, positions, now);
     }
     this.#tellWaiting(now);
+  }
+
+  /** A gap may have been told by a shard's new id, when it stood for other slots here. */
+  #followMerges(shards: ShardMap["shards"]): void {
+    const before = this.#renumbering;
+    this.#renumbering = lastRenumbering(shards);
+    if (before === this.#renumbering) return;
+    for (const id of this.#cursors.keys()) if (id >= shards.length) this.#cursors.delete(id);
+    for (const shard of shards) if (isReplaced(before, shard)) this.#options.missed(shard.id);
   }
 
   #ask(to: NodeId, positions: readonly ReadPosition[], now: Instant): void {

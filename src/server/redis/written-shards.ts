@@ -5,9 +5,10 @@ import { setTimeout as delay } from "node:timers/promises";
 import { utf8 } from "../../base/bytes.js";
 import type { Executed } from "../../driver/shard-call.js";
 import { CacheError } from "../../model/cache-error.js";
+import type { ReplyFence } from "../../model/data-request.js";
 import type { Sequence } from "../../model/ids.js";
 import { ordinalOf } from "../../model/sequence.js";
-import type { Shard } from "../../model/shard-map.js";
+import { isReplaced, type Shard } from "../../model/shard-map.js";
 import { slotCount } from "../../model/slot.js";
 import type { Data } from "./data.js";
 import { encodeCall } from "./steps.js";
@@ -25,8 +26,11 @@ export class WrittenShards {
   /** The last writes of earlier epochs: a later write does not prove that they have survived. */
   #earlier: Map<number, Sequence[]> | undefined;
   #namespaces: string[] = [];
+  /** The version of the map at the first of these writes. */
+  #since = Number.POSITIVE_INFINITY;
 
-  note(namespace: string, { shard, sequence }: { shard: number; sequence: number }): void {
+  note(namespace: string, { shard, sequence, mapVersion }: ReplyFence): void {
+    if (mapVersion < this.#since) this.#since = mapVersion;
     const before = this.#last[shard];
     this.#last[shard] = sequence;
     if (!this.#namespaces.includes(namespace)) this.#namespaces.push(namespace);
@@ -65,6 +69,7 @@ export class WrittenShards {
       // No wait brings back a write that a failover has lost.
       if (copies >= wanted || written.includes(lost)) {
         [this.#last, this.#earlier, this.#namespaces] = [[], undefined, []];
+        this.#since = Number.POSITIVE_INFINITY;
         return copies;
       }
       await Promise.race([delay(pauseMs), ended]);
@@ -74,6 +79,8 @@ export class WrittenShards {
 
   /** The copies of a shard that have its writes; undefined = it has had none. */
   async #count(data: Data, shard: Shard): Promise<number | undefined> {
+    // Nobody knows any more which slots the writes before a merge had.
+    if (shard.merge !== undefined && isReplaced(this.#since, shard)) return lost;
     const last = this.#last[shard.id] as Sequence | undefined;
     if (last === undefined) return undefined;
     const target = this.#keyIn(data, shard);

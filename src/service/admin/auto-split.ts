@@ -1,5 +1,5 @@
-// Splits hot or large shards automatically. Every few seconds, the leading node asks all primaries
-// for their load, and splits at most one shard: the one that split-policy.ts chooses.
+// Splits hot or large shards automatically, and merges them again. Every few seconds, the leading
+// node asks all primaries for their load, and does at most one thing that a policy chooses.
 
 import { after, type Instant, longAgo } from "../../base/time.js";
 import type { ControlState } from "../../control/state/control-state.js";
@@ -10,14 +10,15 @@ import type { Epoch, ShardId } from "../../model/ids.js";
 import { expectationOf, type Member, type Shard } from "../../model/shard-map.js";
 import type { AdminService, ChangeTerms } from "./admin-service.js";
 import type { HotKeyReports, HotKeysOfAll } from "./hot-key-reports.js";
+import { MergePolicy, type MergePolicyOptions } from "./merge-policy.js";
 import type { Resharding } from "./resharding.js";
-import { type LoadedShard, SplitPolicy, type SplitPolicyOptions } from "./split-policy.js";
+import { type LoadedShard, type Look, SplitPolicy } from "./split-policy.js";
 import type { ShardReport } from "./transfer-report.js";
 
-export type AutoSplitOptions = SplitPolicyOptions & {
+export type AutoSplitOptions = MergePolicyOptions & {
   readonly node: NodeDriver;
   readonly admin: Pick<AdminService, "change">;
-  readonly resharding: Pick<Resharding, "reports" | "splitShard">;
+  readonly resharding: Pick<Resharding, "reports" | "splitShard" | "mergeShards">;
   readonly hotKeys: Pick<HotKeyReports, "ask">;
   readonly everyMs?: number;
 };
@@ -39,7 +40,7 @@ type Reports = {
 /** Runs on every node, but acts only on the leader. */
 export class AutoSplit {
   readonly #options: AutoSplitOptions;
-  #policy: SplitPolicy | undefined;
+  #policies: { readonly split: SplitPolicy; readonly merge: MergePolicy } | undefined;
   #nextAt: Instant = longAgo;
   readonly #samples = new Map<ShardId, Sample>();
   /** The new half of a hot shard, while the same node leads both. */
@@ -58,7 +59,7 @@ export class AutoSplit {
     const isWanted = above !== undefined || node.state.settings.autoSplit;
     if (node.leader !== node.self || !isWanted) {
       this.#samples.clear();
-      this.#policy = undefined;
+      this.#policies = undefined;
       this.#hotHalf = undefined;
       return;
     }
@@ -78,14 +79,29 @@ export class AutoSplit {
     const memories = [...state.nodes.values()]
       .filter((node) => node.state === "ACTIVE" && holdsItems(node))
       .map(({ memoryBytes }) => memoryBytes);
-    this.#policy ??= new SplitPolicy(this.#options);
-    const choice = this.#policy.next({ loads, memories, isAutomatic: state.settings.autoSplit });
-    if (choice === undefined) return;
+    const options = this.#options;
+    this.#policies ??= { split: new SplitPolicy(options), merge: new MergePolicy(options) };
+    const look = { loads, memories, isAutomatic: state.settings.autoSplit };
+    const choice = this.#policies.split.next(look);
+    if (choice === undefined) {
+      this.#merge(this.#policies.merge, look, reports.at);
+      return;
+    }
     const { shard, measure, reason } = choice;
-    const { node, resharding } = this.#options;
-    resharding.splitShard({ shard, at: undefined, reason }, this.#terms(), ({ ok }) => {
+    const { node, resharding } = options;
+    const request = { shard, at: undefined, reason, isAutomatic: true };
+    resharding.splitShard(request, this.#terms(), ({ ok }) => {
       node.options.ports.logger.info("split a shard automatically", { shard, reason, done: ok });
       if (ok && measure === "requestsPerSecond") this.#hotHalf = state.shards.length as ShardId;
+    });
+  }
+
+  #merge(policy: MergePolicy, look: Look, now: Instant): void {
+    const choice = policy.next(look, now);
+    if (choice === undefined) return;
+    const { node, resharding } = this.#options;
+    resharding.mergeShards(choice, this.#terms(), ({ ok }) => {
+      node.options.ports.logger.info("merge shards automatically", { ...choice, begun: ok });
     });
   }
 

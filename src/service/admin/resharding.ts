@@ -2,14 +2,16 @@
 // method returns an operation's id once it is in the log. The leader then carries it out.
 
 import { after, type Instant } from "../../base/time.js";
-import type { Command, MoveItem } from "../../control/commands/command.js";
+import { type Command, firstVersionOf, type MoveItem } from "../../control/commands/command.js";
+import { mergeObstacle } from "../../control/commands/merges.js";
 import { type PlannedMove, planRebalance } from "../../control/leader/rebalance.js";
 import type { ControlState, NodeRecord } from "../../control/state/control-state.js";
 import { cutOf, type OperationRecord } from "../../control/state/operation.js";
 import { memberOf } from "../../control/state/registry.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { CacheError } from "../../model/cache-error.js";
-import { isNodeId, type NodeId, type ShardId, slot } from "../../model/ids.js";
+import { needsVersion } from "../../model/cluster-version.js";
+import { isNodeId, type NodeId, type ShardId, type Slot, slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { copiesOf, type Member, type Shard } from "../../model/shard-map.js";
 import {
@@ -78,14 +80,34 @@ export class Resharding {
 
   /** Splits a shard; `at` = the first slot of the new one, undefined = in the middle. */
   splitShard(
-    request: { readonly shard: number; readonly at: number | undefined; readonly reason: string },
+    request: {
+      readonly shard: number;
+      readonly at: number | undefined;
+      readonly reason: string;
+      readonly isAutomatic?: boolean;
+    },
     options: ChangeTerms,
     respond: Respond,
   ): void {
     this.#make(options, respond, (state) => {
       const { id, slots } = shardOf(state, request.shard);
       const at = request.at ?? Math.ceil((slots.lo + slots.hi + 1) / 2);
-      return { kind: "begin-split", shard: id, at: slot(at), reason: request.reason };
+      const { reason, isAutomatic } = request;
+      return { kind: "begin-split", shard: id, at: slot(at), reason, isAutomatic };
+    });
+  }
+
+  /** Makes one shard of two neighbours. */
+  mergeShards(
+    request: { readonly shard: number; readonly other: number; readonly reason: string },
+    options: ChangeTerms,
+    respond: Respond,
+  ): void {
+    this.#make(options, respond, (state) => {
+      const [needed, present] = [firstVersionOf("begin-merge"), state.clusterVersion];
+      if (present < needed) throw needsVersion("a merge of shards", { needed, present });
+      const at = boundaryOf(shardOf(state, request.shard), shardOf(state, request.other), state);
+      return { kind: "begin-merge", at, reason: request.reason };
     });
   }
 
@@ -199,6 +221,9 @@ export function stepOf(operation: OperationRecord, state: ControlState): string 
     const isPausing = cutOf(state.underWay, state.shards[operation.shard]) !== undefined;
     return isPausing ? "releasing" : "waiting";
   }
+  if (operation.kind === "merge" && operation.phase === "queued") {
+    return mergeObstacle(state, operation) ?? "releasing";
+  }
   if (operation.kind !== "move" || operation.phase !== "moving") return operation.phase;
   const shard = state.shards[operation.shard];
   if (shard === undefined) return operation.phase;
@@ -212,6 +237,19 @@ function shardOf(state: ControlState, number: number): Shard {
   if (shard !== undefined) return shard;
   const range = `the cluster has shards 0 to ${state.shards.length - 1}`;
   throw new CacheError("NOT_FOUND", `no shard ${number}; ${range}`);
+}
+
+/** The first slot of the upper one of two neighbours. */
+function boundaryOf(shard: Shard, other: Shard, { shards }: ControlState): Slot {
+  const touches = ({ slots }: Shard) =>
+    slots.lo === shard.slots.hi + 1 || slots.hi + 1 === shard.slots.lo;
+  if (touches(other)) return slot(Math.max(shard.slots.lo, other.slots.lo));
+  const neighbours = shards.filter(touches).map(({ id }) => id);
+  const text = `the slots of shard ${shard.id} do not border on those of shard ${other.id}`;
+  throw new CacheError(
+    "INVALID_ARGUMENT",
+    `${text}; its neighbours: ${neighbours.join(", ") || "none"}`,
+  );
 }
 
 function planOf(state: ControlState, onto: string): readonly PlannedMove[] {

@@ -1,5 +1,5 @@
-// Which shard to split automatically (PROTOCOL §7). A split cannot be undone, so a shard must need
-// one for a while, a split must be able to help, and the number of shards has a bound. Pure.
+// Which shard to split automatically (PROTOCOL §7). A split lasts for a day at least, so a shard
+// must need one for a while, a split must be able to help, and their number has a bound. Pure.
 
 import type { ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
@@ -8,7 +8,7 @@ import type { Shard } from "../../model/shard-map.js";
 export type Load = { readonly bytes: number; readonly requestsPerSecond: number };
 
 export type LoadedShard = Load & {
-  readonly shard: Pick<Shard, "id" | "slots">;
+  readonly shard: Pick<Shard, "id" | "slots" | "isSplitOff" | "chosen" | "pinned">;
   /** Whether its primary's node is busy, and no single hot key in this shard explains that. */
   readonly isStrained: boolean;
 };
@@ -59,6 +59,7 @@ export class SplitPolicy {
   #looks: ReadonlyMap<ShardId, number> = new Map();
   /** Halves of shards split for their requests, with the request rate before the split. */
   readonly #rateBefore = new Map<ShardId, number>();
+  #shards = 0;
 
   constructor({ above, floor = usualFloor }: SplitPolicyOptions) {
     this.#above = above;
@@ -67,6 +68,7 @@ export class SplitPolicy {
 
   /** The shard to split now. The new shard is expected to get the next free id. */
   next(look: Look): SplitChoice | undefined {
+    this.#forgetMerged(look);
     const needs = [
       ...this.#aboveMean(look),
       ...this.#hot(look),
@@ -85,6 +87,15 @@ export class SplitPolicy {
       for (const half of [shard, look.loads.length as ShardId]) this.#rateBefore.set(half, rate);
     }
     return { shard, measure, reason };
+  }
+
+  /** After a merge, ids stand for other slots. */
+  #forgetMerged({ loads }: Look): void {
+    const isMerged = loads.length < this.#shards;
+    this.#shards = loads.length;
+    if (!isMerged) return;
+    this.#looks = new Map();
+    this.#rateBefore.clear();
   }
 
   #canHelp({ shard, measure }: Need, { loads }: Look): boolean {
@@ -133,6 +144,16 @@ export class SplitPolicy {
     const reason = "it fills more than an eighth of a node";
     return beyond(spread, { measure: "bytes", limit, reason });
   }
+}
+
+/** No shard with less than this is split automatically. */
+export function splitLimits(
+  { memories }: Look,
+  { above, floor = usualFloor }: SplitPolicyOptions,
+): Load {
+  const isByMemory = above === undefined && memories.length > 0;
+  const large = isByMemory ? Math.min(...memories) / shardsPerMemory : 0;
+  return { ...floor, bytes: Math.max(floor.bytes, large) };
 }
 
 function hasRoom({ isAutomatic, loads, memories }: Look): boolean {

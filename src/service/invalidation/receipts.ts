@@ -2,9 +2,15 @@
 // are followed until all have, so that operators can ask any node whether a purge is complete.
 
 import { counter, list, message, optional, struct, text, type ValueOf } from "../../base/shape.js";
-import { after, earlier, type Instant } from "../../base/time.js";
+import { after, earlier, type Instant, longAgo } from "../../base/time.js";
 import { isNodeId, type NodeId, type ShardId, sequence } from "../../model/ids.js";
-import type { ShardMap, SlotRange } from "../../model/shard-map.js";
+import {
+  isReplaced,
+  isWithin,
+  lastRenumbering,
+  type ShardMap,
+  type SlotRange,
+} from "../../model/shard-map.js";
 import type { DataNode } from "../data-node.js";
 import type { ReachObserver } from "./reach.js";
 import { encodeQuestion, type Reach, type Reached, reachAnswer, reached } from "./reach-message.js";
@@ -147,7 +153,7 @@ export class Receipts {
     // An answer may come after the end.
     if (!this.#open.has(receipt)) return;
     // ⚑ receipt-follows-splits
-    receipt.spread(this.#node.map());
+    receipt.spread(this.#node.map(), now);
     if (receipt.isComplete || now >= receipt.followed.deadline) {
       this.#open.delete(receipt);
       receipt.end(now);
@@ -207,6 +213,9 @@ class Receipt {
   readonly #origins = new Map<ShardId, ShardId>();
   /** By name, then by node. A near cache must have confirmed to every node that it follows. */
   readonly #nearCaches = new Map<string, Map<NodeId, number | undefined>>();
+  /** The last merge that it has followed, and when. Answers to earlier questions do not count. */
+  #renumbering = 0;
+  #followedAnewAt: Instant = longAgo;
   #done: ReceiptListener | undefined;
 
   constructor(id: string, followed: Followed, done: ReceiptListener) {
@@ -218,16 +227,33 @@ class Receipt {
   }
 
   /** Extends the receipt to shards that were split off since: they have their own copies ⚑. */
-  spread({ shards }: ShardMap): void {
+  spread(map: ShardMap, now: Instant): void {
+    const { shards, mapVersion } = map;
+    this.#followMerges(map, now);
     for (const part of this.followed.parts) {
       const { lo, hi } = part.slots;
       const own = shards[part.shard]?.slots;
-      if (own === undefined || (own.lo <= lo && hi <= own.hi)) continue;
+      if (part.epoch > mapVersion || (own !== undefined && isWithin(part.slots, own))) {
+        this.#follow(part.shard, part);
+        continue;
+      }
       for (const { id, slots } of shards) {
-        if (id === part.shard || slots.hi < lo || hi < slots.lo) continue;
+        if (slots.hi < lo || hi < slots.lo) continue;
         if (this.#follow(id, part)) this.#origins.set(id, part.shard);
       }
     }
+  }
+
+  /** After a merge, ids stand for other slots and copies. All parts are then followed anew. */
+  #followMerges({ shards, mapVersion }: ShardMap, now: Instant): void {
+    const isOutdated = ([id, { epoch }]: [ShardId, Part]) =>
+      epoch <= mapVersion && isReplaced(Math.max(epoch, this.#renumbering), shards[id]);
+    // ⚑ receipt-follows-merges
+    if (![...this.#parts].some(isOutdated)) return;
+    this.#renumbering = lastRenumbering(shards);
+    this.#followedAnewAt = now;
+    this.#parts.clear();
+    this.#origins.clear();
   }
 
   /** Waits for a shard's copies to have the part. False if a later part is already waited for. */
@@ -259,6 +285,7 @@ class Receipt {
 
   /** Adds a primary's answer. Its times count from the question. */
   take(from: NodeId, { shards, nearCaches }: Reach, askedAt: Instant): void {
+    if (askedAt < this.#followedAnewAt) return;
     const late = Math.max(0, Math.ceil(askedAt - this.followed.began));
     const since = ({ name, ms }: Reached): Reached => ({
       name,

@@ -6,6 +6,7 @@ import { type Listable, WorkList } from "../../base/work-list.js";
 import type { ShardDriver } from "../../driver/shard-driver.js";
 import type { Epoch, Sequence, ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
+import { isReplaced } from "../../model/shard-map.js";
 import type { DataNode } from "../data-node.js";
 import type { NamespaceFilter, ShardNews, ShardReader } from "./shard-news.js";
 
@@ -262,7 +263,11 @@ export class Subscription {
   #begin(follower: Follower, driver: ShardDriver): ShardNews {
     const { replica } = driver;
     const isNew = follower.epoch === 0;
-    const shared = isNew ? undefined : replica.sharedWith(follower.epoch, follower.sequence);
+    // The subscriber may know this id for other slots, and have values of these by another id.
+    // ⚑ merge-is-a-gap
+    const isOther = isReplaced(follower.epoch, driver.record);
+    const shared =
+      isNew || isOther ? undefined : replica.sharedWith(follower.epoch, follower.sequence);
     const next = shared === undefined ? undefined : replica.records.indexAfter(shared);
     follower.reader.begin(driver);
     follower.driver = driver;
@@ -270,7 +275,8 @@ export class Subscription {
     follower.next = next ?? replica.records.end;
     follower.sequence = next === undefined || shared === undefined ? replica.last() : shared;
     follower.sent = follower.sequence;
-    return newsOf(follower, { gap: next === undefined && !isNew, slots: driver.record?.slots });
+    const gap = isOther || (next === undefined && !isNew);
+    return newsOf(follower, { gap, slots: driver.record?.slots });
   }
 
   #end(follower: Follower): ShardNews {

@@ -110,6 +110,11 @@ async function upgrade({ cluster, loads, step }: Stage): Promise<void> {
     });
     await cluster.untilWhole();
   });
+  await step("two shards are merged, and a third gets another id", async () => {
+    await admin.mergeShards({ shard: 2, other: 3 });
+    await cluster.until("has merged them", async (status) => status.shards.total === shards);
+    await cluster.untilWhole();
+  });
   await step("the leader crashes", async () => {
     const { leader } = await admin.status();
     for (const load of loads) load.keepsNotes = false;

@@ -1,0 +1,118 @@
+// The items of merged shards, until each has moved to the shard that they became: on demand, or
+// gradually, hottest first. The stamps of two shards cannot be compared. So each item is judged by
+// the tables of its part when it moves, and the merged shard begins without any invalidation.
+
+import type { NamespaceId, Sequence, ShardTime } from "../model/ids.js";
+import type { StorePast } from "../model/shard-store.js";
+import { DedupeTable } from "./dedupe.js";
+import { DirtyItems } from "./dirty-items.js";
+import { neverFresh } from "./expirations.js";
+import { MergedPast } from "./merged-past.js";
+import type { Namespace } from "./namespace.js";
+import { type Handle, none } from "./order/item-access.js";
+import type { ShardState } from "./shard-state.js";
+import { WaitingItems } from "./waiting-items.js";
+
+/** A shard that nobody uses any more. */
+export type MergedState = StorePast & { readonly state: ShardState };
+
+/**
+ * Gives an empty shard the tables of the parts, and returns their items. The result depends only on
+ * what is equal on all copies of the parts.
+ * @param at no part has a later sequence or time
+ */
+export function mergeInto(
+  merged: ShardState,
+  parts: readonly MergedState[],
+  at: { readonly last: Sequence; readonly time: ShardTime },
+): WaitingItems {
+  const { last, time } = at;
+  merged.last = last;
+  mergeNamespaces(merged, parts, last);
+  merged.expirations.load(time, last);
+  // ⚑ merged-knows-requests
+  const outcomes = parts.map(({ state, behindMs }) => ({ table: state.dedupe, behindMs }));
+  merged.dedupe = DedupeTable.union(outcomes, merged.limits.dedupe);
+  merged.dirty = DirtyItems.union(parts.map(dirtyItemsOf));
+  merged.past = MergedPast.of(
+    parts.map((part) => ({ ...part, past: part.state.past })),
+    last,
+  );
+  const sources = parts.map((part) => {
+    const give = (item: Handle) => (moveItem(item, part, merged) ? merged : undefined);
+    return { state: part.state, give };
+  });
+  return new WaitingItems(sources, [{ state: merged, part: 1 }]);
+}
+
+/** A part that was released earlier may lack a config. It learns it now, with all that it kills. */
+function mergeNamespaces(merged: ShardState, parts: readonly MergedState[], last: Sequence): void {
+  const views = parts.flatMap(({ state }) => state.namespaces.views());
+  for (const view of views.sort((a, b) => a.version - b.version)) {
+    merged.namespaces.configure(view, { sequence: 0 as Sequence, counts: false });
+  }
+  const next = { sequence: (last + 1) as Sequence, counts: false };
+  for (const { state } of parts) {
+    for (const { id, loadMs, droppedAt } of [...state.namespaces.values()]) {
+      const namespace = droppedAt === 0 ? merged.namespace(id) : undefined;
+      if (namespace === undefined) continue;
+      namespace.loadMs = Math.max(namespace.loadMs, loadMs);
+      // ⚑ merged-parts-are-flushed
+      state.namespaces.configure(namespace.settings, next);
+    }
+  }
+}
+
+/** The dirty items of a part. Those that an invalidation concerns die as soon as they are clean. */
+function dirtyItemsOf({ state, behindMs }: MergedState): DirtyItems {
+  const { namespaces, fenced } = state.dirty.tables();
+  const isKilled = (id: NamespaceId, key: Uint8Array): boolean => {
+    const namespace = state.used(id);
+    const item = namespace === undefined ? none : state.find(namespace, key);
+    if (namespace === undefined || item === none) return false;
+    return namespace.killOf(item) !== 0 || namespace.softenedBy(item) !== undefined;
+  };
+  const shifted = namespaces.map(({ id, rows }) => ({
+    id,
+    rows: rows.map((row) => ({
+      ...row,
+      // ⚑ merged-dirty-stays-killed
+      isKilled: row.isKilled || isKilled(id, row.key),
+      expiresAt: later(row.expiresAt, behindMs),
+      since: (row.since + behindMs) as ShardTime,
+    })),
+  }));
+  return new DirtyItems({ namespaces: shifted, fenced });
+}
+
+/** Moves an item to the merged shard, or frees it. Returns whether it has moved. */
+function moveItem(item: Handle, { state, behindMs }: MergedState, merged: ShardState): boolean {
+  const namespace = state.ownerOf(item);
+  // A page follows its item, which may have moved already.
+  const isPage = state.isPage(namespace, item);
+  const expiresAt = isPage ? state.items.expiresAt(item) : expiryOf(state, namespace, item);
+  if (expiresAt === undefined || merged.waitingItems === undefined) {
+    state.take(item, false);
+    return false;
+  }
+  return state.give(item, merged, true, { behindMs, expiresAt: later(expiresAt, behindMs) });
+}
+
+/** When an item expires, or became stale; undefined = it is dead. */
+function expiryOf(state: ShardState, namespace: Namespace, item: Handle): ShardTime | undefined {
+  // ⚑ merged-without-the-dead
+  if (state.isDead(namespace, item)) return undefined;
+  const expiresAt = state.items.expiresAt(item);
+  // ⚑ merged-stale-stays-stale
+  const softened = state.isDirty(namespace, item) ? undefined : namespace.softenedBy(item);
+  if (softened === undefined) return expiresAt;
+  // The origin may have the value by now.
+  if (expiresAt === neverFresh) return undefined;
+  const staleAt = Math.max(softened.time, neverFresh + 1);
+  return (expiresAt === 0 ? staleAt : Math.min(expiresAt, staleAt)) as ShardTime;
+}
+
+/** An expiry by the merged shard's clock. That the origin has no value may end sooner. */
+function later(expiresAt: ShardTime, behindMs: number): ShardTime {
+  return expiresAt <= neverFresh ? expiresAt : ((expiresAt + behindMs) as ShardTime);
+}

@@ -1,0 +1,76 @@
+// What a merged shard keeps of its parts (PROTOCOL §7). Each part had sequences and a clock of its
+// own, and items and sessions still have these numbers. The slot says whose they are.
+
+import { counter, list, struct, type ValueOf } from "../base/shape.js";
+import type { Sequence, Slot } from "../model/ids.js";
+import type { StorePast } from "../model/shard-store.js";
+import { WriteTimes } from "./write-times.js";
+
+/** Slots that have always been in one shard: from `lo` up to the next strand. */
+const strand = struct({
+  lo: counter<Slot>(),
+  /** Steps see the shard's time less this, since their values have times of the earlier clock. */
+  behindMs: counter(),
+  /** Sequences between each two that a failover may have lost. */
+  lost: list(struct({ after: counter<Sequence>(), before: counter<Sequence>() })),
+});
+type Strand = ValueOf<typeof strand>;
+
+export const pastTables = struct({
+  /** Later sequences are those of the whole shard. */
+  through: counter<Sequence>(),
+  /** In the order of their slots. */
+  strands: list(strand),
+});
+type PastTables = ValueOf<typeof pastTables>;
+
+export const noPastTables: PastTables = { through: 0 as Sequence, strands: [] };
+const unmerged: Strand = { lo: 0 as Slot, behindMs: 0, lost: [] };
+
+export class MergedPast {
+  readonly tables: PastTables;
+  /** When the items up to `through` were written, by the first slot of their strand. */
+  readonly #writeTimes: Map<Slot, WriteTimes>;
+
+  /** @param before the past of the same items, whose write times stay */
+  constructor(tables: PastTables = noPastTables, before?: MergedPast) {
+    this.tables = tables;
+    this.#writeTimes = before === undefined ? new Map() : before.#writeTimes;
+  }
+
+  /** The past of a shard that is made of these parts, given in the order of their slots. */
+  static of(
+    parts: readonly (StorePast & { readonly past: MergedPast })[],
+    through: Sequence,
+  ): MergedPast {
+    const strands = parts.flatMap(({ past, slots: { lo, hi }, behindMs, lost }) => {
+      const later = past.tables.strands.filter((one) => lo < one.lo && one.lo <= hi);
+      return [{ ...past.#strandOf(lo), lo }, ...later].map((one) => {
+        return { lo: one.lo, behindMs: one.behindMs + behindMs, lost: [...one.lost, ...lost] };
+      });
+    });
+    return new MergedPast({ through, strands });
+  }
+
+  behindMs(slot: Slot): number {
+    return this.#strandOf(slot).behindMs;
+  }
+
+  /** Whether a failover before the merge has lost this record of the slot's shard. */
+  hasLost(slot: Slot, sequence: Sequence): boolean {
+    return this.#strandOf(slot).lost.some(({ after, before }) => {
+      return after < sequence && sequence < before;
+    });
+  }
+
+  writeTimesOf(slot: Slot): WriteTimes {
+    const { lo } = this.#strandOf(slot);
+    const times = this.#writeTimes.get(lo) ?? new WriteTimes();
+    this.#writeTimes.set(lo, times);
+    return times;
+  }
+
+  #strandOf(slot: Slot): Strand {
+    return this.tables.strands.findLast(({ lo }) => lo <= slot) ?? unmerged;
+  }
+}

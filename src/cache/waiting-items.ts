@@ -1,0 +1,144 @@
+// The items of shards that were split or merged, until each has moved to the shard that now owns
+// its slot: on demand, or gradually, hottest first. So there is no pause, however many they are.
+
+import type { NamespaceId } from "../model/ids.js";
+import type { SlotRange } from "../model/shard-map.js";
+import { slotOf } from "../model/slot.js";
+import { type Handle, none } from "./order/item-access.js";
+import type { ItemSupply, ShardState } from "./shard-state.js";
+
+/** A former state, which nobody else uses any more. */
+export type ItemSource = {
+  readonly state: ShardState;
+  /** Moves an item to its shard and returns that; undefined = it was freed. */
+  readonly give: (item: Handle) => ShardState | undefined;
+};
+
+/** A new shard without items, and the part of all items that it will probably get. */
+type Heir = { readonly state: ShardState; readonly part: number };
+
+/** The most items checked to make room for one write. */
+const coldestMax = 1024;
+
+/** The items that new shards have yet to receive. */
+export class WaitingItems implements ItemSupply {
+  readonly #sources: readonly ItemSource[];
+  readonly #heirs: readonly Heir[];
+  readonly #range: Handle[] = [];
+
+  constructor(sources: readonly ItemSource[], heirs: readonly Heir[]) {
+    this.#sources = sources;
+    this.#heirs = heirs;
+    for (const { state, part } of heirs) {
+      state.waitingItems = this;
+      for (const namespace of state.namespaces.values()) {
+        const among = sources.flatMap((source) => source.state.namespaces.get(namespace.id) ?? []);
+        if (among.length > 0) namespace.waiting = { among, part };
+      }
+    }
+  }
+
+  /** The items of a split shard, for new shards with equal tables. */
+  static ofSplit(
+    left: ShardState,
+    children: readonly { readonly state: ShardState; readonly slots: SlotRange }[],
+  ): WaitingItems {
+    const give = (item: Handle): ShardState | undefined => {
+      const slot = slotOf(left.items.key(item));
+      const child = children.find(({ slots }) => slots.lo <= slot && slot <= slots.hi)?.state;
+      // A child that was emptied in the meantime gets no more items.
+      if (child?.waitingItems !== undefined)
+        return left.give(item, child, true) ? child : undefined;
+      left.take(item, false);
+      return undefined;
+    };
+    const all = children.reduce((sum, { slots }) => sum + sizeOf(slots), 0);
+    const heirs = children.map(({ state, slots }) => ({ state, part: sizeOf(slots) / all }));
+    return new WaitingItems([{ state: left, give }], heirs);
+  }
+
+  /** Moves the item under a key to the shard that asks for it; `none` if there is none. */
+  claim(
+    heir: ShardState,
+    name: { readonly namespace: NamespaceId; readonly key: Uint8Array; readonly hash: number },
+  ): Handle {
+    for (const { state, give } of this.#sources) {
+      const namespace = state.namespaces.get(name.namespace);
+      const item = namespace === undefined ? none : state.find(namespace, name.key, name.hash);
+      if (item !== none) return give(item) === heir ? item : none;
+    }
+    return none;
+  }
+
+  /** Moves the items from a hash on, some 1,500 of each source at most. Returns the next hash. */
+  claimFrom(hash: number): number {
+    const ends = this.#sources.map(({ state, give }) => {
+      const end = state.index.range(hash, this.#range);
+      for (const item of this.#range) give(item);
+      this.#range.length = 0;
+      return end;
+    });
+    return Math.min(...ends);
+  }
+
+  /** Moves the items that would be evicted first, until the shard has received this much. */
+  bringColdest(
+    heir: ShardState,
+    id: NamespaceId,
+    need: { readonly bytes: number; readonly items: number },
+  ): void {
+    let { bytes, items } = need;
+    for (const { state, give } of this.#sources) {
+      const order = state.namespaces.get(id)?.order;
+      for (let looked = 0; looked < coldestMax && (bytes > 0 || items > 0); looked++) {
+        let coldest = none;
+        order?.visit((item) => {
+          coldest = item;
+          return false;
+        });
+        if (coldest === none) break;
+        const size = state.items.bytes(coldest);
+        if (give(coldest) !== heir) continue;
+        bytes -= size;
+        items--;
+      }
+    }
+  }
+
+  /** Moves up to `max` items, hottest first. True = none waits any more. */
+  moveSome(max: number): boolean {
+    for (const source of this.#sources) moveHottest(source, max / this.#sources.length);
+    if (this.#sources.some(({ state }) => state.index.size > 0)) return false;
+    this.#end();
+    return true;
+  }
+
+  #end(): void {
+    for (const { state } of this.#heirs) {
+      if (state.waitingItems !== this) continue;
+      state.waitingItems = undefined;
+      for (const namespace of state.namespaces.values()) namespace.waiting = undefined;
+      state.pages.settle(state.last);
+      state.chooseBudgets();
+    }
+    for (const { state } of this.#sources) {
+      for (const namespace of [...state.namespaces.values()]) state.forget(namespace);
+    }
+  }
+}
+
+function moveHottest({ state, give }: ItemSource, max: number): void {
+  let rest = max;
+  for (const namespace of state.namespaces.values()) {
+    for (; rest > 0 && namespace.items > 0; rest--) give(namespace.order.hottest());
+  }
+  for (const { namespace, key } of rest > 0 ? state.pages.keys() : []) {
+    const page = state.find(namespace, key);
+    if (page !== none) give(page);
+    if (--rest <= 0) break;
+  }
+}
+
+function sizeOf({ lo, hi }: SlotRange): number {
+  return hi - lo + 1;
+}

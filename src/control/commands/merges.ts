@@ -1,0 +1,168 @@
+// Merges (PROTOCOL §7, ADR 35): requested, then made by one entry once the shards stand on the same
+// nodes and are released. Ids have no gaps, so the same entry gives the freed id to the last shard.
+
+import type { Epoch, Sequence, ShardId, ShardTime } from "../../model/ids.js";
+import { limits } from "../../model/limits.js";
+import { copiesOf, hasMember, type Merge, type Shard, sameMember } from "../../model/shard-map.js";
+import type { ControlState } from "../state/control-state.js";
+import type { Draft } from "../state/draft.js";
+import {
+  type MergeOperation,
+  mergeOf,
+  movesByShard,
+  pausedBy,
+  pauseOf,
+  splitsByShard,
+} from "../state/operation.js";
+import { isActive } from "../state/registry.js";
+import type { BeginMerge, CommandResult, MergeShards } from "./command.js";
+import { abortHandOver } from "./hand-over.js";
+import { done, expected, type Refusal, refused } from "./outcome.js";
+import { hasEpochsLeft, installed } from "./shard-change.js";
+
+/** A shard as its primary released it. */
+type Released = { readonly shard: Shard; readonly last: Sequence; readonly time: ShardTime };
+
+/** What all shards that one entry makes begin with. */
+type Beginning = Omit<Merge, "parts" | "time" | "count"> & { readonly ordinal: number };
+
+/** Records the request; the result's value is the operation's id. */
+export function applyBeginMerge(draft: Draft, { at, reason }: BeginMerge): CommandResult {
+  const [shard, other] = draft.shards.filter(({ slots }) => slots.hi + 1 === at || slots.lo === at);
+  if (shard === undefined || other === undefined) {
+    return refused(draft, "CONFLICT", `no two shards meet at slot ${at}`);
+  }
+  const [earlier = mergeOf(draft.underWay)] = splitsByShard(draft.underWay).values();
+  if (earlier !== undefined) {
+    const text = `operation ${earlier.id} ${earlier.kind}s shard ${earlier.shard}`;
+    return refused(draft, "CONFLICT", `${text}; wait for its end`);
+  }
+  const head = { kind: "merge", shard: shard.id, basis: shard.epoch, phase: "queued" } as const;
+  const id = draft.beginOperation({ ...head, other: other.id, renumbered: undefined, reason });
+  return done(draft, id);
+}
+
+/** Why the shards of a merge cannot pause for it now; undefined = they can. */
+export function mergeObstacle(
+  { shards, nodes, underWay }: Pick<ControlState, "shards" | "nodes" | "underWay">,
+  merge: MergeOperation,
+): string | undefined {
+  const paused = pausedBy(merge, shards);
+  const moves = movesByShard(underWay);
+  for (const shard of paused) {
+    const { id, primary, inSync } = shard;
+    if (primary === undefined) return `shard ${id} has no primary`;
+    if (moves.has(id)) return `shard ${id} is being moved`;
+    if (!hasEpochsLeft(shard)) return `shard ${id} has used up its epochs`;
+    // A node that leaves would write down a copy that no shard has any use for.
+    const unfit = copiesOf(shard).find((one) => !hasMember(inSync, one) || !isActive(nodes, one));
+    if (unfit !== undefined) return `the copy of shard ${id} on ${unfit.node} is not ready`;
+  }
+  const [shard, other] = paused;
+  // ⚑ merged-on-the-same-nodes
+  const isTogether = shard !== undefined && other !== undefined && standTogether(shard, other);
+  return isTogether ? undefined : `shards ${merge.shard} and ${merge.other} are on different nodes`;
+}
+
+function standTogether(a: Shard, b: Shard): boolean {
+  const isSame = a.inSync.length === b.inSync.length && sameMember(a.primary, b.primary);
+  return isSame && a.inSync.every((member) => hasMember(b.inSync, member));
+}
+
+/** Makes one shard of two. Every in-sync copy of them has all records, and can join them. */
+export function applyMerge(draft: Draft, { items }: MergeShards): CommandResult {
+  const operation = mergeOf(draft.underWay);
+  if (operation === undefined) return refused(draft, "CONFLICT", "no merge is under way");
+  const obstacle = mergeObstacle(draft, operation);
+  if (obstacle !== undefined) return refused(draft, "CONFLICT", obstacle);
+  const released: Released[] = [];
+  for (const shard of pausedBy(operation, draft.shards)) {
+    const item = items.find(({ expect }) => expect.shard === shard.id);
+    const isReleased = item !== undefined && expected(draft, item.expect) === shard;
+    if (!isReleased || pauseOf(draft.underWay, shard) === undefined) {
+      return refused(draft, "CONFLICT", `shard ${shard.id} is not released to be merged`);
+    }
+    released.push({ shard, last: item.lastSequence, time: item.time });
+  }
+  join(draft, operation, released);
+  return done(draft, operation.id);
+}
+
+function join(draft: Draft, operation: MergeOperation, released: readonly Released[]): void {
+  const { shard: id, other, reason } = operation;
+  const beginning = beginningOf(draft, released);
+  for (const { shard } of released) draft.endHandOver(shard, "done");
+  const [pair, last] = [released.slice(0, 2), released.slice(2)];
+  putJoined(draft, { id, parts: pair }, beginning);
+  putJoined(draft, { id: other, parts: last }, beginning);
+  draft.dropLastShard();
+  const renumbered = last[0]?.shard.id;
+  draft.putOperation({ ...operation, phase: "done", renumbered, endedAt: draft.index });
+  const to = draft.shard(id)?.primary?.node ?? "";
+  draft.note({ kind: "merge", shards: [id, other], to, reason });
+  if (renumbered === undefined) return;
+  const why = `shard ${renumbered} is now shard ${other}`;
+  draft.note({ kind: "renumber", shards: [renumbered, other], reason: why });
+}
+
+function beginningOf({ underWay, losses }: Draft, released: readonly Released[]): Beginning {
+  const most = (of: (part: Released) => number): number => Math.max(...released.map(of));
+  const isCut = losses.length >= limits.lossRowsMax;
+  const lossEpochs = losses.filter(({ clean }) => !clean).map(({ toEpoch }) => toEpoch);
+  return {
+    // The entry that began the last pause is no shard's epoch.
+    epoch: most(({ shard }) => pauseOf(underWay, shard)?.beganAt ?? 0) as Epoch,
+    last: most(({ last }) => last) as Sequence,
+    // ⚑ merged-above-all-parts
+    ordinal: most(({ shard }) => shard.ordinal),
+    lossEpochs: [...new Set(lossEpochs)],
+    lossesKnownAfter: (isCut ? (losses[0]?.toEpoch ?? 0) : 0) as Epoch,
+  };
+}
+
+/** Puts a shard with the slots of all parts, on the nodes of the first. No parts, no shard. */
+function putJoined(
+  draft: Draft,
+  { id, parts }: { readonly id: ShardId; readonly parts: readonly Released[] },
+  { ordinal, ...beginning }: Beginning,
+): void {
+  const inOrder = parts.toSorted((a, b) => a.shard.slots.lo - b.shard.slots.lo);
+  const [first, lower, upper] = [parts[0]?.shard, inOrder[0]?.shard, inOrder.at(-1)?.shard];
+  if (first?.primary === undefined || lower === undefined || upper === undefined) return;
+  const time = Math.max(...parts.map((part) => part.time)) as ShardTime;
+  const merge: Merge = {
+    ...beginning,
+    time,
+    parts: inOrder.map(({ shard: { slots, epoch }, last, time: own }) => {
+      // ⚑ merged-clocks-differ
+      return { slots, epoch, last, behindMs: time - own };
+    }),
+    count: Math.max(...parts.map(({ shard }) => shard.merge?.count ?? 0)) + 1,
+  };
+  const how = { index: draft.index, primary: first.primary, takeover: "clean" } as const;
+  const next = installed({ ...first, ordinal }, { ...how, beginning: "kept" });
+  draft.putShard({
+    ...next,
+    id,
+    slots: { lo: lower.slots.lo, hi: upper.slots.hi },
+    coldEpoch: merge.epoch,
+    staleEpoch: undefined,
+    merge,
+    idSince: next.epoch,
+    isSplitOff: lower.isSplitOff,
+  });
+}
+
+/** Lets the shards that have paused for a merge go on as they are. */
+export function endPauses(
+  draft: Draft,
+  merge: MergeOperation,
+  reason: string,
+): Refusal | undefined {
+  for (const shard of pausedBy(merge, draft.shards)) {
+    const isPaused = pauseOf(draft.underWay, shard) !== undefined;
+    const refusal = isPaused ? abortHandOver(draft, shard, reason) : undefined;
+    if (refusal !== undefined) return refusal;
+  }
+  return undefined;
+}

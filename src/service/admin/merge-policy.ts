@@ -1,0 +1,71 @@
+// Which shards to merge automatically (PROTOCOL §7): only where an automatic split has parted them,
+// and once they have stayed far below every reason for a split for a whole day. Pure.
+
+import type { Duration, Instant } from "../../base/time.js";
+import type { ShardId } from "../../model/ids.js";
+import {
+  type LoadedShard,
+  type Look,
+  type SplitPolicyOptions,
+  splitLimits,
+} from "./split-policy.js";
+
+export type MergePolicyOptions = SplitPolicyOptions & {
+  /** For how long two shards must be small. Default: a day, so that each day's peak keeps them. */
+  readonly smallMs?: Duration | undefined;
+};
+
+export type MergeChoice = {
+  readonly shard: ShardId;
+  readonly other: ShardId;
+  readonly reason: string;
+};
+
+const dayMs: Duration = 24 * 3600 * 1000;
+/** Together they have at most this part of the load from which a shard may be split. */
+const smallPart = 1 / 4;
+
+/** What one leader has seen of the neighbours. */
+export class MergePolicy {
+  readonly #options: MergePolicyOptions;
+  /** Since when two neighbours have been small, by their slots. */
+  #smallSince: ReadonlyMap<string, Instant> = new Map();
+
+  constructor(options: MergePolicyOptions) {
+    this.#options = options;
+  }
+
+  /** The shards to merge now. */
+  next(look: Look, now: Instant): MergeChoice | undefined {
+    const { smallMs = dayMs } = this.#options;
+    const pairs = (look.isAutomatic ? this.#smallPairs(look) : []).map(([lower, upper]) => {
+      const slots = `${lower.shard.slots.lo} ${upper.shard.slots.hi}`;
+      return { slots, since: this.#smallSince.get(slots) ?? now, lower, upper };
+    });
+    const due = pairs.find(({ since }) => now - since >= smallMs);
+    // A merge that fails is not tried again at once.
+    const others = pairs.filter((pair) => pair !== due);
+    this.#smallSince = new Map(others.map(({ slots, since }) => [slots, since]));
+    if (due === undefined) return undefined;
+    const reason = "they no longer need the split that parted them";
+    return { shard: due.lower.shard.id, other: due.upper.shard.id, reason };
+  }
+
+  #smallPairs(look: Look): readonly (readonly [LoadedShard, LoadedShard])[] {
+    const limits = splitLimits(look, this.#options);
+    const inOrder = look.loads.toSorted((a, b) => a.shard.slots.lo - b.shard.slots.lo);
+    return inOrder.flatMap((upper, at) => {
+      const lower = inOrder[at - 1];
+      if (lower === undefined || upper.shard.isSplitOff !== true) return [];
+      const isSmall = (["bytes", "requestsPerSecond"] as const).every((measure) => {
+        return lower[measure] + upper[measure] <= smallPart * limits[measure];
+      });
+      return isSmall && !isPlaced(lower) && !isPlaced(upper) ? [[lower, upper] as const] : [];
+    });
+  }
+}
+
+/** A merge moves copies, and an operator wants these where they are. */
+function isPlaced({ shard }: LoadedShard): boolean {
+  return shard.chosen !== undefined || shard.pinned !== undefined;
+}

@@ -1,0 +1,251 @@
+// Stores that are merged: the new one answers as its parts would have, although their sequences
+// overlap and their clocks differ, whether or not the items have moved yet.
+import fc from "fast-check";
+import "../model/fixed-seed.js";
+import { expect, it } from "vitest";
+import { simSteps } from "../../jepsen-like/world/sim/sim-steps.js";
+import { fromUtf8, utf8 } from "../../src/base/bytes.js";
+import { createCacheEngine } from "../../src/cache/cache-engine.js";
+import { coordinationStep, decodeAnswer } from "../../src/model/coordination/coordinate.js";
+import type { DataRecord } from "../../src/model/data-record.js";
+import { namespaceId, sequence, shardId, shardTime, slot } from "../../src/model/ids.js";
+import type { Evaluation, MutationRequest, ShardStore } from "../../src/model/shard-store.js";
+import { slotOf, slotOfText } from "../../src/model/slot.js";
+import {
+  type ConfigOptions,
+  configRecord,
+  deleteRequest,
+  emptyResult,
+  firstEpoch,
+  identityOf,
+  incrementRequest,
+  invalidateRequest,
+  setRequest,
+} from "./requests.js";
+
+const id = namespaceId(7);
+const middle = 8192;
+const keys = Array.from({ length: 16 }, (_, at) => `key-${at}`);
+const keyIn = (part: number) => keys.find((key) => slotOfText(key) >> 13 === part) ?? "";
+const [lower, upper] = [keyIn(0), keyIn(1)];
+
+/** A store with its own sequences and clock. */
+type Line = { readonly store: ShardStore; last: number; now: number };
+
+/** Two neighbours, of which the upper one's clock is behind, and after `merge` the one shard. */
+class Neighbours {
+  readonly engine = createCacheEngine({ steps: simSteps });
+  lines: readonly Line[];
+
+  constructor(config: ConfigOptions = {}) {
+    this.lines = [90_000, 1000].map((now, at) => {
+      return { store: this.engine.open(shardId(at)), last: firstEpoch, now };
+    });
+    this.logAll(configRecord(config));
+  }
+
+  merge(): this {
+    const last = sequence(Math.max(...this.lines.map((line) => line.last)));
+    const time = shardTime(Math.max(...this.lines.map((line) => line.now)));
+    const parts = this.lines.map(({ store, now }, at) => {
+      const slots = { lo: slot(at * middle), hi: slot((at + 1) * middle - 1) };
+      return { shard: store.shard, slots, behindMs: time - now, lost: [] };
+    });
+    const store = this.engine.merge(shardId(0), parts, { last, time });
+    this.lines = [{ store, last: 2 * firstEpoch, now: time }];
+    return this;
+  }
+
+  of(key: string): Line {
+    return this.lines.at(slotOfText(key) < middle ? 0 : -1) as Line;
+  }
+
+  pass(ms: number): void {
+    for (const line of this.lines) line.now += ms;
+  }
+
+  log(line: Line, record: DataRecord): void {
+    line.store.apply(sequence(++line.last), record, shardTime(line.now));
+    line.store.checkInvariants();
+  }
+
+  logAll(record: DataRecord): void {
+    for (const line of this.lines) this.log(line, record);
+  }
+
+  /** Sends a request to the shard of its key, or to all. */
+  send(request: MutationRequest): Evaluation | undefined {
+    const lines = "key" in request ? [this.of(fromUtf8(request.key))] : this.lines;
+    return lines.map((line) => {
+      const context = { now: shardTime(line.now), last: sequence(line.last) };
+      const evaluation = line.store.evaluate(request, context);
+      if (evaluation.kind === "apply") for (const one of evaluation.records) this.log(line, one);
+      return evaluation;
+    })[0];
+  }
+
+  /** All that a reader learns of a key, apart from its version. */
+  read(key: string) {
+    const { store, now } = this.of(key);
+    const out = emptyResult();
+    const isHit = store.read(id, utf8(key), shardTime(now), out);
+    const status = isHit ? "hit" : store.readStale(id, utf8(key), shardTime(now), out, true);
+    if (status === "miss") return { status };
+    const ttlMs = isHit && out.expiresAt !== 0 ? out.expiresAt - now : undefined;
+    return { status, value: fromUtf8(out.value), ttlMs, ageMs: now - out.writtenAt };
+  }
+
+  step(key: string, words: string): string {
+    const rest = { isRead: false, writeConcern: undefined, identity: undefined };
+    const step = { kind: "step", namespace: "n", key: utf8(key), call: utf8(words) } as const;
+    return fromUtf8(resultOf(this.send({ ...step, ...rest })));
+  }
+}
+
+function resultOf(evaluation: Evaluation | undefined): Uint8Array {
+  if (evaluation?.kind === "apply") return evaluation.step?.result ?? utf8("");
+  return (evaluation?.kind === "answer" && evaluation.result) || utf8("");
+}
+
+it("keeps what was stale stale, until its grace is over", () => {
+  const shards = new Neighbours();
+  shards.send(setRequest(upper, "old", { tags: ["red"], graceMs: 500 }));
+  shards.send({ ...invalidateRequest(["red"]), soft: true });
+  shards.merge().pass(499);
+  expect(shards.read(upper)).toMatchObject({ status: "stale", value: "old" });
+  shards.pass(1);
+  expect(shards.read(upper)).toEqual({ status: "miss" });
+});
+
+it("tells the ages of two items that have the same version", () => {
+  const shards = new Neighbours();
+  shards.send(setRequest(lower, "first"));
+  shards.pass(700);
+  shards.send(setRequest(upper, "second"));
+  shards.merge();
+  expect([lower, upper, lower].map((key) => shards.read(key).ageMs)).toEqual([700, 0, 700]);
+});
+
+it("frees all memory of its parts", () => {
+  const shards = new Neighbours();
+  for (const key of keys) shards.send(setRequest(key, "v", { tags: ["red"] }));
+  shards.merge().read(lower);
+  shards.engine.drop(shardId(0));
+  while (shards.engine.tidy());
+  expect(shards.engine.bytesUsed()).toBe(0);
+});
+
+it("flushes a part that was released before the flush reached it", () => {
+  const shards = new Neighbours();
+  for (const key of [lower, upper]) shards.send(setRequest(key, "old"));
+  shards.log(shards.of(lower), configRecord({ version: 11, generation: 2 }));
+  shards.merge();
+  expect([shards.read(lower), shards.read(upper)]).toEqual([
+    { status: "miss" },
+    { status: "miss" },
+  ]);
+});
+
+it("keeps a dirty item that was invalidated until it is clean, and no longer", () => {
+  const shards = new Neighbours();
+  const change = { kind: "set", value: utf8("new"), condition: { kind: "none" } } as const;
+  const rest = { ttl: "none", writeConcern: undefined, identity: undefined } as const;
+  const write = (key: string) =>
+    shards.send({ kind: "behind", namespace: "n", key: utf8(key), change, ...rest });
+  write(upper);
+  shards.send(invalidateRequest([]));
+  write(lower);
+  const { store } = shards.merge().of(lower);
+  expect(shards.read(upper).value).toBe("new");
+  const items = [...store.dirty(id)].map(({ key, version }) => ({ key, version }));
+  shards.logAll({ kind: "clean", namespace: id, items, isDropped: false });
+  expect([shards.read(lower).status, shards.read(upper).status]).toEqual(["hit", "miss"]);
+});
+
+it("does not repeat a request that one part has forgotten", () => {
+  const shards = new Neighbours();
+  const count = (key: string, request: number, acked: number) =>
+    shards.send(incrementRequest(key, { identity: identityOf("client", request, acked) }));
+  count(upper, 1, 0);
+  count(lower, 3, 0);
+  count(upper, 2, 1);
+  shards.merge();
+  expect([count(upper, 1, 0)?.kind, count(lower, 3, 0)?.kind]).toEqual(["refuse", "answer"]);
+  expect([shards.read(lower).value, shards.read(upper).value]).toEqual(["1", "2"]);
+});
+
+it("holds a lock for its time, and gives the next holder a greater token", () => {
+  const shards = new Neighbours({
+    config: { eviction: "none", writeConcern: "insync", minInSync: 2 },
+  });
+  const lock = (owner: string): number => {
+    const wish = { kind: "lock", owner, want: "take", ttlMs: 5000, placeMs: 0 } as const;
+    const step = coordinationStep({ namespace: "n", key: utf8(upper) }, wish);
+    const answer = decodeAnswer(resultOf(shards.send(step)));
+    return answer.kind === "lock" ? answer.fenceToken : Number.NaN;
+  };
+  const first = lock("first");
+  shards.merge().pass(4999);
+  expect(lock("second")).toBe(0);
+  shards.pass(1);
+  expect(lock("second")).toBeGreaterThan(first);
+});
+
+it("keeps the pages of live items, and frees those of dead ones", () => {
+  const shards = new Neighbours();
+  const fill = (key: string) => [0, 1, 2].map((note) => shards.step(key, `note ${note} ${key}`));
+  fill(upper);
+  shards.send(invalidateRequest([]));
+  fill(lower);
+  const notes = shards.step(lower, `notes ${lower}`);
+  const { store, last } = shards.merge().of(lower);
+  while (shards.engine.tidy());
+  store.sweep(sequence(last), 1000);
+  expect([notes, shards.step(lower, `notes ${lower}`)]).toEqual(["0,1,2", "0,1,2"]);
+  const { items } = store.walkAll(0, Number.POSITIVE_INFINITY);
+  expect(items.filter(({ key }) => slotOf(key) >= middle)).toEqual([]);
+});
+
+const anyStep = fc.record({
+  op: fc.constantFrom("set", "set", "set", "delete", "count", "tag", "soften", "time", "tidy"),
+  key: fc.constantFrom(...keys),
+  number: fc.nat(99),
+});
+type Step = typeof anyStep extends fc.Arbitrary<infer Value> ? Value : never;
+
+function take(shards: Neighbours, { op, key, number }: Step): void {
+  const tags = [`tag-${number % 3}`];
+  const ttl = number % 2 === 0 ? "none" : 10 * number;
+  if (op === "set") shards.send(setRequest(key, `${number}`, { tags, ttl, graceMs: 1e6 }));
+  else if (op === "delete") shards.send(deleteRequest(key));
+  else if (op === "count") shards.send(incrementRequest(key));
+  else if (op === "time") shards.pass(number);
+  else if (op === "tidy") shards.engine.tidy();
+  else shards.send({ ...invalidateRequest(tags), soft: op === "soften" });
+}
+
+it("answers as its parts would have, whatever came before and comes after", () => {
+  const steps = fc.array(anyStep, { maxLength: 60, size: "max" });
+  const property = fc.property(steps, steps, (before, after) => {
+    const [apart, merged] = [new Neighbours(), new Neighbours()];
+    for (const step of before) for (const shards of [apart, merged]) take(shards, step);
+    merged.merge();
+    for (const step of after) for (const shards of [apart, merged]) take(shards, step);
+    expect(keys.map((key) => merged.read(key))).toEqual(keys.map((key) => apart.read(key)));
+  });
+  fc.assert(property, { numRuns: 60 });
+});
+
+it("makes equal copies of equal parts, whichever has freed or moved its items", () => {
+  const property = fc.property(fc.array(anyStep, { maxLength: 60, size: "max" }), (steps) => {
+    const [eager, lazy] = [new Neighbours(), new Neighbours()];
+    for (const step of steps) for (const shards of [eager, lazy]) take(shards, step);
+    for (const { store, last } of eager.lines) store.sweep(sequence(last), 1000);
+    for (eager.merge(); eager.engine.tidy(); );
+    const digests = [eager, lazy.merge()].map((shards) =>
+      shards.of(lower).store.digest(shardTime(0)),
+    );
+    expect(digests[0]).toBe(digests[1]);
+  });
+  fc.assert(property, { numRuns: 50 });
+});
