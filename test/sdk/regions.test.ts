@@ -305,6 +305,14 @@ it("takes the way round for rare calls and for reads, when its own region is cut
     await world.items.set("k", "v");
     expect(world.destinations()).toEqual(["us1:1", "ap1:1", "ap1:1"]);
   }
+  // The link is back, and only reads near by follow. Then the whole region is cut off.
+  [world.isBack, world.reachable, world.answer] = [true, [], () => hit("v")];
+  world.now += 30_000;
+  await world.items.get("k");
+  await vi.advanceTimersByTimeAsync(0);
+  world.answer = ({ at }) => (at === "us1:1" ? "cut off" : "silent");
+  await expect(world.items.get("k")).rejects.toMatchObject({ code: "NO_PRIMARY" });
+  expect(world.destinations()).toEqual(["us1:1", "us1:1"]);
 });
 
 it("asks its own region after a far node was silent, since that knows what is cut off", async () => {

@@ -17,6 +17,8 @@ export type AttemptOwner = {
   overdue(attempt: Attempt): void;
   /** Whether the shard has moved since the routing. A silent node then means nothing. */
   isOvertaken(attempt: Attempt): boolean;
+  /** Whether no answer is to be expected any more, although the attempt's time is not over. */
+  isInVain?(attempt: Attempt): boolean;
   /** The deadline passed while the attempt was at this node, or queued for it. */
   expired(address: string): void;
 };

@@ -23,6 +23,10 @@ export class Detours {
     this.#parts = parts;
   }
 
+  get isEmpty(): boolean {
+    return this.#ways.size === 0;
+  }
+
   /** The node that reaches this primary for the client; undefined = ask the primary itself. */
   to(primary: string | undefined): string | undefined {
     const way = primary === undefined ? undefined : this.#ways.get(primary);

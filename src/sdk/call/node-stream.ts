@@ -238,6 +238,9 @@ export class NodeStream {
       const isSilent = attempt.settled && this.#silentMs(now) >= this.#parts.tryTimeoutMs;
       if (isSilent) this.#parts.health.silent(this.#address, attempt.startedAt, now);
       owner.expired(this.#address);
+    } else if (attempt.overdueAt < never && owner.isInVain?.(attempt)) {
+      attempt.overdueAt = never;
+      owner.overdue(attempt);
     } else if (now >= attempt.overdueAt) {
       if (this.#isInLine(attempt, now)) {
         attempt.overdueAt = now + progressMs;

@@ -28,7 +28,7 @@ export type RunParts = {
   readonly outage: Pick<Outage, "isOn" | "failed">;
   readonly isolation?: Pick<Isolation, "entry" | "refused" | "end"> &
     Partial<Pick<Isolation, "undecided">>;
-  readonly detours?: Pick<Detours, "to" | "noteDetour" | "failed">;
+  readonly detours?: Pick<Detours, "isEmpty" | "to" | "noteDetour" | "failed">;
   readonly events: Pick<Events, "emit">;
   /** undefined = nobody traces the client's calls. */
   readonly telemetry?: Pick<Telemetry, "current"> | undefined;
@@ -139,13 +139,17 @@ export class OperationRun<Result> implements AttemptOwner {
   }
 
   answered({ address }: Attempt, result: unknown): void {
-    const { router, budget, isolation } = this.#parts;
+    const { router, budget, isolation, detours } = this.#parts;
     this.#span?.answeredBy(address);
     this.#open--;
     // Only a primary's answer shows that the region is not cut off.
     if (isolation?.entry !== undefined && !this.#operation.anyCopy) isolation.end();
     router.answered(this.#operation.slot);
     if (this.#attempts > 1 && !this.#operation.anyCopy) this.#noteWay(address);
+    // Reads near by take no detour, but must end one that is over: the next cut may take it, too.
+    if (this.#operation.anyCopy && detours?.isEmpty === false) {
+      detours.to(router.primaryAddress(router.shardOf(this.#operation.slot)));
+    }
     this.#end();
     budget.earn();
     this.#resolve(result as Result);
@@ -166,6 +170,13 @@ export class OperationRun<Result> implements AttemptOwner {
     return this.#parts.router.epochOf(this.#operation.slot) > routedBy;
   }
 
+  /** A read that left the region just before it was known to be cut off. A write may yet count. */
+  isInVain({ address }: Attempt): boolean {
+    const { isolation, router } = this.#parts;
+    if (isolation?.entry === undefined || this.#operation.anyCopy !== true) return false;
+    return router.elsewhere.includes(address);
+  }
+
   expired(address: string): void {
     this.#fail(silentError(`${address} did not answer in time`));
   }
@@ -178,8 +189,8 @@ export class OperationRun<Result> implements AttemptOwner {
     if (tellsOfCluster(failure)) this.#refusal = failure;
     const learned = details?.shard !== undefined && this.#learn(details.shard);
     this.#isCutOffThere = details?.isCutOff === true;
-    const isInVain = this.#isCutOffThere && !this.#detour() && this.#isIsolatedAt(attempt);
-    if (!failure.retryable || details === undefined || isInVain) {
+    const isFinal = this.#isCutOffThere && !this.#detour() && this.#isIsolatedAt(attempt);
+    if (!failure.retryable || details === undefined || isFinal) {
       this.#fail(failure);
       return;
     }
