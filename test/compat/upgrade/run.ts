@@ -2,6 +2,7 @@
 // clients of both use it, and another one is taken back before its cluster version is raised. Ends
 // with 0 only when no client saw an error that it did not overcome, and nothing was lost.
 import { parseArgs } from "node:util";
+import { spokenVersions } from "../../../src/model/cluster-version.js";
 import * as sdk from "../../../src/sdk/index.js";
 import { home } from "../../house/scratch.js";
 import { type Release, releases } from "../releases.js";
@@ -93,8 +94,8 @@ async function upgrade({ cluster, loads, step }: Stage): Promise<void> {
     await step(`${node} runs this checkout`, () => cluster.replace(node, home));
   }
   await step("the cluster version is raised", () =>
-    cluster.until("has a higher version", async () => {
-      return (await admin.history()).some(({ kind }) => kind === "upgrade");
+    cluster.until("has the newest version", async ({ version }) => {
+      return version === spokenVersions.newest;
     }),
   );
   await step("all nodes have the same state", () => cluster.untilAgreed());
