@@ -334,6 +334,21 @@ it("sends no read abroad once all nodes of its region have said that it is cut o
   expect(new Set(world.destinations())).toEqual(new Set(["us1:1", "us2:1"]));
 });
 
+it("expects no answer to a read abroad once its region is known to be cut off", () => {
+  const { router } = new World("bounded");
+  const isolation = { entry: undefined as string | undefined };
+  const inVain = (address: string, anyCopy: boolean) => {
+    const parts = { router, isolation, settings: { timeoutMs: 5000 }, now: () => 0 };
+    const silent = () => undefined;
+    const run = new OperationRun(parts as never, { anyCopy } as never, {}, silent, silent);
+    return run.isInVain({ address } as Attempt);
+  };
+  expect(inVain("eu1:1", true)).toBe(false);
+  isolation.entry = "us1:1";
+  const all = [inVain("eu1:1", true), inVain("us1:1", true), inVain("eu1:1", false)];
+  expect(all).toEqual([true, false, false]);
+});
+
 it("keeps what it loads without the cache for as long as readers accept, and no longer", async () => {
   const world = new World("bounded");
   world.answer = () => "cut off";
