@@ -71,6 +71,13 @@ const positionEnd = slotCount * walkEnd;
 const mergeMarks = 64;
 /** The greatest cursor, and one more. */
 export const cursorEnd = positionEnd * mergeMarks;
+/** The mark of a cursor that goes on from no earlier answer. */
+const anyMark = mergeMarks - 1;
+
+/** A cursor that begins at this part of all keys, from 0 to below 1. */
+export function cursorAt(part: number): number {
+  return anyMark * positionEnd + Math.floor(part * positionEnd);
+}
 
 export class KeyScan {
   readonly #options: KeyScanOptions;
@@ -266,10 +273,10 @@ class Page {
     const { namespace, prefix, pattern, headBytes, past, readMode } = this.#call.request;
     const { shards, slotTable } = this.#options.map();
     const shard = shards[slotTable[at] ?? -1];
-    const mark = shard?.merge === undefined ? 0 : 1 + (shard.merge.count % (mergeMarks - 1));
+    const mark = shard?.merge === undefined ? 0 : 1 + (shard.merge.count % (anyMark - 1));
     // Keys of the other part may stand before the hash.
     // ⚑ merged-is-listed-anew
-    const cursor = mark === this.#mark ? hash : 0;
+    const cursor = this.#mark === mark || this.#mark === anyMark ? hash : 0;
     const range = { slot: slot(at), cursor, looks: this.#looks };
     const what = { namespace, prefix, pattern, headBytes, readMode };
     const request = { kind: "scan", ...what, ...range } as const;

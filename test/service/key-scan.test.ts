@@ -12,7 +12,7 @@ import type { Shard, ShardMap } from "../../src/model/shard-map.js";
 import { walkEnd } from "../../src/model/shard-store.js";
 import { slotCount, slotOf } from "../../src/model/slot.js";
 import type { CacheService } from "../../src/service/cache-service.js";
-import { KeyScan, type ScannedKeys } from "../../src/service/key-scan.js";
+import { cursorAt, KeyScan, type ScannedKeys } from "../../src/service/key-scan.js";
 
 const nothing = new Uint8Array(0);
 const template = {
@@ -168,6 +168,25 @@ it("returns every key while shards are merged", () => {
     });
     expect(new Set(keys).size, `seed ${seed}`).toBe(shards.items.length);
   }
+});
+
+it("begins anywhere in a merged shard for a caller that wants some key", () => {
+  const shards = new Shards(1, { shards: 2, keys: 500 });
+  shards.merge();
+  shards.learn();
+  shards.answersAtOnce = true;
+  const what = { namespace: "default", count: 1, prefix: nothing, pattern: nothing, headBytes: 0 };
+  const firsts = new Set<string>();
+  for (let turn = 0; turn < 20; turn++) {
+    scanOf(shards).scan(
+      { ...what, cursor: cursorAt(shards.random.float()) },
+      instant(1e9),
+      (page) => {
+        if (!(page instanceof CacheError)) firsts.add(String(page.entries[0]?.key));
+      },
+    );
+  }
+  expect(firsts.size).toBeGreaterThan(10);
 });
 
 it("returns every key once while no shard is split", () => {

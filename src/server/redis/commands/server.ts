@@ -4,6 +4,7 @@ import { emptyBytes } from "../../../base/bytes.js";
 import { CacheError } from "../../../model/cache-error.js";
 import { literalPrefix, matchesGlob } from "../../../model/glob.js";
 import { errorReply, ok, type Reply } from "../../../resp/reply.js";
+import { cursorAt } from "../../../service/key-scan.js";
 import { type Client, type Command, clientCommands, isClientCommand } from "../client.js";
 import type { ValueKind } from "../collections.js";
 import { keyIndexesOf } from "../command.js";
@@ -209,8 +210,7 @@ export const serverCommands = clientCommands("server", {
     {
       serve: async (client) => {
         const { keyspace } = client.services;
-        const from = Math.floor(Math.random() * 2 ** 46);
-        for (const cursor of [from, 0]) {
+        for (const cursor of [cursorAt(Math.random()), 0]) {
           const page = await keyspace.scan(client, cursor, 1, everyKeyOf);
           if (page instanceof CacheError) return errorOf(page);
           if (page.keys[0] !== undefined) return page.keys[0];
