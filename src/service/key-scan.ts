@@ -287,7 +287,10 @@ class Page {
       else if (executed.reply.kind === "scan") {
         const { reply } = executed;
         const isMergedSince = cursor > 0 && reply.slots.hi > (shard?.slots.hi ?? slotCount);
-        this.#replies.set(at, { ...reply, mark, cursor: isMergedSince ? 0 : reply.cursor });
+        // A copy near by may not have merged yet: where it stopped says nothing of the other part.
+        const isOfPart = shard?.merge !== undefined && reply.fence.epoch <= shard.merge.epoch;
+        const next = { mark: isOfPart ? 0 : mark, cursor: isMergedSince ? 0 : reply.cursor };
+        this.#replies.set(at, { ...reply, ...next });
       } else {
         const text = "a scan was answered with something else";
         this.#replies.set(at, new CacheError("INTERNAL", text));

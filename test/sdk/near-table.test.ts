@@ -152,3 +152,23 @@ it("keeps values of a cluster that was made anew at the same addresses", () => {
   keep("a", anew - 5);
   expect(valueAt("a")).toBe(anew - 5);
 });
+
+it("serves the slots of a shard that is split off, merged, and split off again", () => {
+  const middle = slotOf(utf8("k"));
+  const [lower, upper] = [
+    { lo: slot(0), hi: slot(middle - 1) },
+    { lo: middle, hi: slot(16_383) },
+  ];
+  const half = table.shard(shardId(1), upper);
+  const split = (at: number): void => {
+    tell(at, [], { slots: lower });
+    const news = { epoch: epoch(at), sequence: sequence(at), gap: true, events: [] };
+    table.apply(half, { ...news, slots: upper });
+  };
+  split(20);
+  tell(30, [], { slots: allSlots, gap: true });
+  split(40);
+  half.freshUntil = 1000;
+  keep("k", 40);
+  expect(valueAt("k")).toBe(40);
+});

@@ -114,7 +114,7 @@ class Shards {
       .sort((a, b) => a.hash - b.hash);
     const entries = left.slice(0, request.looks).map(({ key }) => ({ key, head: nothing }));
     const cursor = left[request.looks]?.hash ?? walkEnd;
-    return { kind: "scan", entries, cursor, slots, fence: undefined };
+    return { kind: "scan", entries, cursor, slots, fence: { epoch: 1 } };
   }
 }
 

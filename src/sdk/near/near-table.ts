@@ -201,7 +201,9 @@ export class NearTable {
   /** Gives a shard its new slots. Slots that it lost keep its old position. */
   #assign(shard: NearShard, slots: SlotRange): void {
     const before = shard.slots;
-    if (before?.lo === slots.lo && before.hi === slots.hi) return;
+    // A merge may have taken its slots in between.
+    const isOwn = this.#bySlot[slots.lo] === shard && this.#bySlot[slots.hi] === shard;
+    if (isOwn && before?.lo === slots.lo && before.hi === slots.hi) return;
     if (before !== undefined) {
       const orphan = shard.fork(shard.id);
       for (let slot = before.lo; slot <= before.hi; slot++) {

@@ -8,7 +8,7 @@ import { CacheError } from "../../model/cache-error.js";
 import type { ReplyFence } from "../../model/data-request.js";
 import type { Sequence } from "../../model/ids.js";
 import { ordinalOf } from "../../model/sequence.js";
-import { isReplaced, type Shard } from "../../model/shard-map.js";
+import { isReplaced, lastRenumbering, type Shard } from "../../model/shard-map.js";
 import { slotCount } from "../../model/slot.js";
 import type { Data } from "./data.js";
 import { encodeCall } from "./steps.js";
@@ -64,7 +64,11 @@ export class WrittenShards {
       if (round === undefined) return copies;
       // Shards that it has not written to count only if there are no others.
       const written = round.filter((count) => count !== undefined);
-      const inSync = data.options.map().shards.map(({ inSync }) => inSync.length - 1);
+      const { shards } = data.options.map();
+      // A merge has given the last shard another id.
+      const isGone = this.#last.length > shards.length && lastRenumbering(shards) > this.#since;
+      if (isGone) written.push(lost);
+      const inSync = shards.map(({ inSync }) => inSync.length - 1);
       copies = Math.max(0, Math.min(...(written.length > 0 ? written : inSync)));
       // No wait brings back a write that a failover has lost.
       if (copies >= wanted || written.includes(lost)) {
@@ -79,10 +83,10 @@ export class WrittenShards {
 
   /** The copies of a shard that have its writes; undefined = it has had none. */
   async #count(data: Data, shard: Shard): Promise<number | undefined> {
-    // Nobody knows any more which slots the writes before a merge had.
-    if (shard.merge !== undefined && isReplaced(this.#since, shard)) return lost;
     const last = this.#last[shard.id] as Sequence | undefined;
     if (last === undefined) return undefined;
+    // Nobody knows any more which slots the writes before a merge had.
+    if (isReplaced(this.#since, shard)) return lost;
     const target = this.#keyIn(data, shard);
     const seen = [...(this.#earlier?.get(shard.id) ?? []), last];
     if (target === undefined || seen.length > epochsMax + 1) return lost;
