@@ -46,7 +46,7 @@ it("is obeyed by the client library, so that every operation succeeds in time", 
   await Promise.all(sets);
   expect(refused).toBeGreaterThan(0);
   const get = { namespace: "default", key: Buffer.from("1") };
-  const calls = Array.from({ length: 60 }, () => node.call("CacheService.Get", get));
+  const calls = Array.from({ length: 400 }, () => node.call("CacheService.Get", get));
   const outcomes = await Promise.allSettled(calls);
   expect(outcomes.some(({ status }) => status === "rejected")).toBe(true);
 });
