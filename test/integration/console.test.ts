@@ -1,6 +1,7 @@
 // The console of a real cluster in a real browser, while the node that serves the page is killed.
 import { expect, it } from "vitest";
 import { noBrowser, openBrowser } from "../console/browser.js";
+import { eventually } from "../eventually.js";
 import { RealCluster } from "./real-cluster.js";
 
 it.skipIf(noBrowser !== undefined)(
@@ -9,14 +10,17 @@ it.skipIf(noBrowser !== undefined)(
     await using cluster = await RealCluster.start({ flags: ["--shards", "16"] });
     const items = cluster.client.namespace("default");
     await items.set("greeting", new Uint8Array(1000));
-    for (let i = 0; i < 50; i++) await items.get("greeting");
     const browser = await openBrowser();
     try {
       const page = await browser.newPage();
       await page.goto(`http://${cluster.httpOf("n1")}/#traffic`);
       await page.getByRole("heading", { name: "All is well" }).waitFor();
       await page.getByRole("heading", { name: "default 1 item" }).waitFor();
-      await page.getByRole("img", { name: /^Hit ratio .* now 100 %/ }).waitFor();
+      // Only recent reads count as "now", however long the browser took to start.
+      await eventually(async () => {
+        await items.get("greeting");
+        expect(await page.getByRole("img", { name: /^Hit ratio .* now 100 %/ }).count()).toBe(1);
+      });
       cluster.signal("n1", "SIGKILL");
       await page.getByRole("alert").getByText("no longer answers").waitFor();
       await page
