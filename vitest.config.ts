@@ -25,7 +25,8 @@ const longFiles = {
     "test/integration/**/*.test.ts",
     "test/import/**/*.test.ts",
     "test/queues/**/*.test.ts",
-    "test/server/{local-cluster,processes}.test.ts",
+    "test/server/{local-cluster,processes,reload}.test.ts",
+    "test/redis/{like-redis,large-steps}.test.ts",
     "test/sdk/reconnect.test.ts",
     "test/simulation/live-smoke.test.ts",
     "test/compat/stores.test.ts",
@@ -41,10 +42,10 @@ const longFiles = {
     "jepsen-like/goldens/goldens.test.ts",
     "test/raft/random-network.test.ts",
     "test/replication/random-world.test.ts",
-    "test/control/{replanning,random-commands}.test.ts",
+    "test/control/{replanning,random-commands,placement}.test.ts",
     // Millions of items or requests.
     "test/cache/{eviction,fuzz,hit-ratio,order-hit-ratio,order-large}.test.ts",
-    "test/cache/{copies.property,memory-bound,curve}.test.ts",
+    "test/cache/{copies.property,order.property,memory-bound,curve}.test.ts",
     "test/driver/reclaimer.test.ts",
     // Compilers and bundlers.
     "test/house/{bundlers,prepare,proto,rules}.test.ts",
