@@ -189,8 +189,8 @@ export class VoterChanges {
     if (clusterVersion < spreadVersion) return false;
     const status = raft.status();
     const voters = status.membership.voters.map(({ id }) => id);
-    // ⚑ home-has-votes
     const wanted = { nodes, settings: { ...settings, home: this.home.regionAt(now) } };
+    // ⚑ home-has-votes
     const swap = nextSwap(wanted, voters, candidates);
     if (swap === undefined) return false;
     const wish = { add: [swap.add], remove: [swap.remove], force: false };

@@ -539,6 +539,7 @@ const heardByOthers: Directed = {
     stage.drop({ raft: ({ kind }) => kind === "timeoutNow" });
     stage.runFor(25_000);
     stage.mend(stage.region("eu"), stage.region("us"));
+    stage.eventually("a primary", () => stage.others().some((node) => stage.serves(node, 0)));
     const answer = stage.get(key);
     stage.demand(answer === value, "I31", `${key} is ${answer}, although Asia heard its copies`);
   },
