@@ -34,8 +34,7 @@ export const restartMutants: readonly Mutant[] = [
     rule: "§6.4 a successor that comes back does not shorten the wait for those before it",
     at: "sealed-alone",
     change: replaced(" && copy.alone", ""),
-    scenarios: ["restart-while-waiting"],
-    seedsMax: 5,
+    test: "test/control/apply-nodes.test.ts",
   },
   {
     name: "tail-is-not-awaited",

@@ -210,6 +210,8 @@ const lateRegistration: Directed = {
     const late = stage.hold({ from: node, kind: "call" });
     node.boot();
     stage.until("a registration", () => late.held.length > 0);
+    // Its first call may be another one, or go to a node that does not lead.
+    stage.runFor(300);
     stage.kill(node);
     late.stop();
     node.disk.partMsMax = 3000;
