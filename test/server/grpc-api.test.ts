@@ -1,6 +1,7 @@
 // The gRPC API as a stub made from the .proto files alone sees it: replies, refusals with their
 // trailer, bad input, health and reflection.
 import { connect } from "node:net";
+import { setTimeout as delay } from "node:timers/promises";
 import { Client, credentials, type ServiceError } from "@grpc/grpc-js";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { cache } from "../../src/gen/messages.js";
@@ -435,6 +436,21 @@ describe("standard services", () => {
     expect((await fetch(`http://${node.httpAddress}/nothing`)).status).toBe(404);
     const metrics = await (await fetch(`http://${node.httpAddress}/metrics`)).text();
     expect(metrics).toContain('holdfast_namespace_items{namespace="default"}');
+  });
+
+  it("tells a watcher of its health nothing while that stays the same", async () => {
+    const client = new Client(node.address, credentials.createInsecure());
+    const same = (value: Buffer): Buffer => value;
+    const path = "/grpc.health.v1.Health/Watch";
+    const statuses: (number | undefined)[] = [];
+    const stream = client.makeServerStreamRequest(path, same, same, Buffer.alloc(0));
+    stream.on("data", (reply: Buffer) => statuses.push(reply[1])).on("error", () => undefined);
+    await eventually(() => expect(statuses).toContain(1));
+    // Several ticks. On a slow machine the status may change meanwhile, but never to itself.
+    await delay(500);
+    stream.cancel();
+    client.close();
+    expect(statuses.filter((status, at) => status === statuses[at - 1])).toEqual([]);
   });
 
   it("lists its services by reflection", async () => {

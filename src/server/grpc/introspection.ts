@@ -31,16 +31,21 @@ export function addReflection(server: Services): void {
   new ReflectionService(Object.fromEntries(first ? [first] : [])).addToServer(server as Server);
 }
 
+type ServingStatus = "SERVING" | "NOT_SERVING";
+
 export class HealthService {
   readonly #health = new HealthImplementation();
+  #status: ServingStatus | undefined;
 
   constructor(server: Services) {
     this.#health.addToServer(server as Server);
     this.set("NOT_SERVING");
   }
 
-  /** Sets the status for all services and notifies watchers. */
-  set(status: "SERVING" | "NOT_SERVING"): void {
+  /** Sets the status for all services. Watchers hear only of changes. */
+  set(status: ServingStatus): void {
+    if (status === this.#status) return;
+    this.#status = status;
     for (const service of services) this.#health.setStatus(service, status);
   }
 }
