@@ -102,10 +102,15 @@ export class LeaderDriver {
     return raft.readIndexFor({ id: from, storeId: node.storeId }, message.raftTerm);
   }
 
-  /** Handles deadlines, and starts work that only a leader may start. */
+  /** Handles deadlines. */
   tick(now: Instant): void {
-    this.#coordinator.tick(now, this.#leading ? this.#voters() : undefined);
+    if (!this.#leading) return;
+    this.#coordinator.tick(now, this.#voters());
     this.settle(now);
+  }
+
+  /** Starts work on the group and the cluster's version, which only a leader may start. */
+  tend(now: Instant): void {
     if (!this.#leading) return;
     this.#bootstrapOnce(now);
     this.#noteChanges(now);
@@ -116,6 +121,7 @@ export class LeaderDriver {
 
   /** Carries out the coordinator's effects. Returns whether there were any. */
   settle(now: Instant): boolean {
+    if (!this.#leading) return false;
     const ready = this.#coordinator.ready();
     if (ready === undefined) return false;
     for (const token of ready.readIndex) {

@@ -3,9 +3,17 @@
 
 import { DecodeError } from "../base/binary.js";
 import { Random } from "../base/random.js";
-import { after, type Duration, earlier, type Instant, later, longAgo } from "../base/time.js";
+import {
+  after,
+  type Duration,
+  earlier,
+  type Instant,
+  isSameBeat,
+  later,
+  longAgo,
+} from "../base/time.js";
 import type { Command } from "../control/commands/command.js";
-import type { LeaseMessage } from "../control/lease/message.js";
+import type { Confirmation, LeaseMessage } from "../control/lease/message.js";
 import { decodeLeaseMessage, encodeLeaseMessage } from "../control/lease/message.js";
 import type { Origin } from "../control/origin/origin.js";
 import type { ControlState } from "../control/state/control-state.js";
@@ -55,6 +63,8 @@ const restMs = 100;
 const followMs = 2 * restMs;
 /** Milliseconds after a tick from which on a node at rest does the next one in any turn. */
 const joinMs = 60;
+/** Milliseconds between the ticks of a node at rest that also look for work to begin. */
+const tendMs = 500;
 /** The part of an admin command's time that may pass without a leader, so it is refused in time. */
 const leaderWaitShare = 0.5;
 /** Milliseconds for which a node tries to report what a deposed primary lost. */
@@ -96,6 +106,8 @@ export class NodeDriver {
   #tickAt: Instant = longAgo;
   /** When the last tick was. */
   #tickedAt: Instant = longAgo;
+  /** When a tick last looked for work to begin; `longAgo` = the next one must. */
+  #tendedAt: Instant = longAgo;
   /** Whether the next tick was planned for a node at rest. */
   #isResting = false;
   /** The settings that Raft's present timing is based on. */
@@ -338,6 +350,11 @@ export class NodeDriver {
     return this.#process?.shards.all() ?? [];
   }
 
+  /** Whether no copy here has changed lately, or holds anything that is still to be done. */
+  get areCopiesAtRest(): boolean {
+    return this.#process?.shards.isAtRest ?? true;
+  }
+
   /** The origin of a namespace, as this node's shards use it; undefined if it has no budget. */
   origin(namespace: string): Origin | undefined {
     const id = this.state.namespaces.get(namespace)?.id;
@@ -423,6 +440,7 @@ export class NodeDriver {
     if (this.#stopped) return;
     const now = this.options.ports.clock.now();
     const lateMs: Duration = Math.max(0, now - this.#tickAt);
+    const isTending = !this.#isResting || !isSameBeat(this.#tendedAt, now, tendMs);
     this.#isResting = false;
     // The effects of a tick are carried out at its end, unless a turn is scheduled anyway.
     const isScheduled = this.#scheduled;
@@ -432,13 +450,10 @@ export class NodeDriver {
     // reported only after the held replies have left (I13).
     this.#process?.leases.tick(now, lateMs);
     this.#leaderDriver.tick(now);
+    if (isTending) this.#leaderDriver.tend(now);
     this.#raftDriver.tick(now);
-    this.calls.tick(now);
     this.hotKeys.tick(now);
-    this.#founding.tick(now);
-    this.#restart.tick(now);
-    this.#lostVotes.tell(this.machine.state);
-    if (!this.#founding.isOpen) this.#registration.tick(now);
+    if (isTending) this.#tend(now);
     this.#process?.shards.tick(now, lateMs);
     this.#process?.ages.tick(now);
     this.#process?.regions.tick(now, lateMs);
@@ -446,6 +461,16 @@ export class NodeDriver {
     this.#scheduled = isScheduled;
     if (!isScheduled) this.#settle();
     this.#planTick(now);
+  }
+
+  /** The duties that have seconds of time, unless something is under way. */
+  #tend(now: Instant): void {
+    this.#tendedAt = now;
+    this.calls.tick(now);
+    this.#founding.tick(now);
+    this.#restart.tick(now);
+    this.#lostVotes.tell(this.machine.state);
+    if (!this.#founding.isOpen) this.#registration.tick(now);
   }
 
   /** Sets the timer of the next tick: while the node is at rest, for when something is due. */
@@ -563,8 +588,8 @@ export class NodeDriver {
         this.#leaderDriver.receive(from, message, now);
         break;
       case "confirmation":
-        if (this.#process?.leases.confirm(message, now)) this.#process.shards.leaseRenewed();
-        break;
+        this.#confirm(message, now);
+        return;
       case "position-query":
         this.#answerPositions(from, message);
         break;
@@ -576,6 +601,19 @@ export class NodeDriver {
         this.#process?.requests.take(message, now);
         break;
     }
+    this.#wake();
+  }
+
+  #confirm(confirmation: Confirmation, now: Instant): void {
+    const process = this.#process;
+    if (process === undefined) return;
+    const { serveAfter, origins = [] } = confirmation;
+    // Nothing waits for a confirmation that only prolongs the lease of a node at rest.
+    const isRoutine =
+      this.#isResting && serveAfter.length + origins.length === 0 && process.leases.isHeld();
+    const isRenewed = process.leases.confirm(confirmation, now);
+    if (isRoutine) return;
+    if (isRenewed) process.shards.leaseRenewed();
     this.#wake();
   }
 
@@ -624,6 +662,7 @@ export class NodeDriver {
 
   #stateMoved(state: ControlState, before: ControlState): void {
     const now = this.options.ports.clock.now();
+    this.#tendedAt = longAgo;
     this.#directory.update(state);
     this.#retime(state);
     this.#becomeRegistered(state, before, now);

@@ -63,24 +63,30 @@ export class Reclaimer {
     return this.#isResting || this.#isUntidy;
   }
 
-  /** Checks regularly for items to free. Call it every 25 ms, or 100 while nothing happens. */
-  tick(): void {
+  /**
+   * Checks regularly for items to free. Call it every 25 ms.
+   * @param ticks how many ticks this call stands for: more than one while nothing happens
+   */
+  tick(ticks = 1): void {
     const { clock, tidy } = this.#options;
-    if (!this.#isResting && ++this.#ticks % ticksPerStep === 0) this.#step();
+    if (!this.#isResting) this.#ticks += ticks;
+    const steps = Math.floor(this.#ticks / ticksPerStep);
+    this.#ticks %= ticksPerStep;
+    if (steps > 0) this.#step(steps * lookedAtOnce);
     const until = after(clock.now(), tidyMs);
     this.#isUntidy = tidy();
-    for (let steps = 1; steps < tidyStepsMax && this.#isUntidy && clock.now() < until; steps++) {
+    for (let done = 1; done < tidyStepsMax && this.#isUntidy && clock.now() < until; done++) {
       this.#isUntidy = tidy();
     }
   }
 
   /** Checks some copies until one has much to free, and continues soon if one had recently. */
-  #step(): void {
+  #step(looksMax = lookedAtOnce): void {
     const until = after(this.#options.clock.now(), stepMs);
     this.#looked = 0;
     this.#freed = 0;
     const shards = [...this.#options.shards()];
-    for (let looks = 0; looks < lookedAtOnce && !this.#look(shards, until); looks++);
+    for (let looks = 0; looks < looksMax && !this.#look(shards, until); looks++);
     if (this.#left <= 0) return;
     this.#isResting = true;
     const lookedPerFreed = this.#looked / Math.max(1, this.#freed);

@@ -129,6 +129,9 @@ export class ShardTable {
   /** Whether nothing has happened to any copy since the last tick. */
   isAtRest = false;
   #copiesTickedAt: Instant = longAgo;
+  /** The ticks since then that left the copies alone, and when the last of them was. */
+  #quietTicks = 0;
+  #quietAt: Instant = longAgo;
   /** Whether all copies are sealed, since the node ends. */
   isSealed = false;
   /** Whether its copies have been given up. */
@@ -297,37 +300,43 @@ export class ShardTable {
   /** @param lateMs how late this tick is */
   tick(now: Instant, lateMs: Duration): void {
     if (this.isSealed) return;
+    if (this.#isQuiet(now)) {
+      this.#quietTicks++;
+      this.#quietAt = now;
+    } else this.#tickCopies(now, lateMs);
+    this.#options.origins.tick(now);
+    if (this.#options.origins.hasNews()) this.#options.onNews();
+    if (this.#ticks++ % ticksPerAllowance === 0) this.#allow();
+    this.#options.wake();
+  }
+
+  /** Whether no copy needs this tick. The answer costs the same for any number of them. */
+  #isQuiet(now: Instant): boolean {
+    if (!this.isAtRest || !isSameBeat(this.#copiesTickedAt, now, restMs)) return false;
+    if (this.roomWaits.length > 0 || this.#dropAt.size > 0) return false;
+    return !this.#contacts.isAnswerOwed(now, this.#state.settings.heartbeatMs);
+  }
+
+  /** Lets deadlines of the copies pass, and finds out whether all of them rest. */
+  #tickCopies(now: Instant, lateMs: Duration): void {
     this.#pacer.refill(this.#isStrained(lateMs));
     this.#trims.left = trimsPerTick;
     this.roomWaits.expire(now);
     this.#isRoomMade = this.roomWaits.length > 0;
-    const isAtRest = this.#tickCopies(now);
-    this.#reclaimer.tick();
-    this.isAtRest = isAtRest && !this.#reclaimer.isBusy && this.#trims.left === trimsPerTick;
-    if (this.roomWaits.length > 0) this.isAtRest = false;
-    this.#events.tick(now);
-    this.#options.origins.tick(now);
-    if (this.#options.origins.hasNews()) this.#options.onNews();
-    if (this.#ticks++ % ticksPerAllowance === 0) this.#allow();
-    for (const [shard, at] of this.#dropAt) if (at <= now) this.#drop(shard);
-    this.#options.wake();
-  }
-
-  /** Lets deadlines of the copies pass. Returns whether all of them rest. */
-  #tickCopies(now: Instant): boolean {
-    const { heartbeatMs } = this.#state.settings;
-    const isQuiet = this.isAtRest && !this.#contacts.isAnswerOwed(now, heartbeatMs);
-    if (isQuiet && isSameBeat(this.#copiesTickedAt, now, restMs)) {
-      for (const { replica } of this.#drivers.values()) replica.rest(now);
-      return true;
-    }
     this.#copiesTickedAt = now;
     let isAtRest = this.#awaited.size === 0;
     for (const driver of this.#drivers.values()) {
+      // Otherwise a primary would take the quiet ticks for a pause of this process.
+      if (this.#quietTicks > 0) driver.replica.rest(this.#quietAt);
       driver.tick(now);
       isAtRest &&= driver.isAtRest;
     }
-    return isAtRest;
+    this.#reclaimer.tick(1 + this.#quietTicks);
+    this.#quietTicks = 0;
+    this.isAtRest = isAtRest && !this.#reclaimer.isBusy && this.#trims.left === trimsPerTick;
+    if (this.roomWaits.length > 0) this.isAtRest = false;
+    this.#events.tick(now);
+    for (const [shard, at] of this.#dropAt) if (at <= now) this.#drop(shard);
   }
 
   /** Carries out the effects of all copies. */

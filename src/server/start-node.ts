@@ -401,6 +401,7 @@ function originBackend(node: NodeDriver, cache: OneSlotCache) {
     workers,
     clock: systemClock,
     copies: () => node.copies(),
+    areCopiesAtRest: () => node.areCopiesAtRest,
     namespaces: () => node.state.namespaces,
     onTick: (hear) => node.onTick(hear),
     onTrouble: (namespace, trouble) => {

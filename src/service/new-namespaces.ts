@@ -40,6 +40,7 @@ export class NewNamespaces {
   /** Ends requests that have waited too long, and asks again for new ones. */
   tick(now: Instant): void {
     this.#hasAsked = false;
+    if (this.#asked.length + this.#next.length === 0) return;
     for (const parking of [this.#asked, this.#next]) {
       for (const ongoing of parking.expired(now)) this.#resume(ongoing, false);
     }

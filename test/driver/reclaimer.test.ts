@@ -49,9 +49,10 @@ function node(dead: Map<ShardId, number>, costMs = (_freed: number) => 0, share 
       soon: (work) => work(),
     },
   });
-  const run = (ms: number) => {
+  /** @param ticks how many ticks each call of the reclaimer stands for */
+  const run = (ms: number, ticks = 1) => {
     for (const end = now + ms; now < end; now++) {
-      if (now % 25 === 0) reclaimer.tick();
+      if (now % (25 * ticks) === 0) reclaimer.tick(ticks);
       const ready = due.filter(({ at }) => at <= now);
       for (const one of ready) due.splice(due.indexOf(one), 1);
       for (const { work } of ready) work();
@@ -60,6 +61,13 @@ function node(dead: Map<ShardId, number>, costMs = (_freed: number) => 0, share 
   const left = () => [...dead.values()].reduce((a, b) => a + b, 0);
   return { run, left, most: () => mostAtOnce, longestMs: () => longestMs };
 }
+
+it("gets round as soon when one call stands for several ticks", () => {
+  const dead = new Map(Array.from({ length: 64 }, (_, id) => [shardId(id), 1]));
+  const { run, left } = node(dead);
+  run(750, 5);
+  expect(left()).toBe(0);
+});
 
 it("frees a million items of one moment within five seconds, a little at a time", () => {
   const dead = new Map(Array.from({ length: 64 }, (_, id) => [shardId(id), 15_625]));

@@ -52,6 +52,23 @@ describe("a cluster at rest", () => {
     expect(missingForLiveness(cluster)).toBeUndefined();
   });
 
+  it("looks at its copies twice a second, not with every tick", () => {
+    const copies = nodes.flatMap(({ driver }) => [...driver.copies()]);
+    let visits = 0;
+    for (const { replica } of copies) {
+      for (const name of ["tick", "rest"] as const) {
+        const visit = replica[name].bind(replica);
+        replica[name] = (now) => {
+          visits++;
+          visit(now);
+        };
+      }
+    }
+    cluster.runFor(seconds * 1000);
+    // Each look is a call of both.
+    expect(visits / seconds / copies.length).toBeCloseTo(4, 0);
+  });
+
   it("ticks soon after something has happened", () => {
     const ticks: number[] = [];
     for (let round = 0; round < 10; round++) {
@@ -88,6 +105,28 @@ it("keeps its leader when that stands still for as long as two heartbeats", () =
     cluster.runFor(500 + 13 * round);
   }
   expect(leader.driver.raftStatus()).toMatchObject({ role: "leader", term });
+});
+
+it("waits no longer for a silent copy because it has rested before", () => {
+  for (let round = 0; round < 5; round++) {
+    cluster.runFor(6000);
+    const [shard] = cluster.control.newest.shards;
+    const primary = nodes.find(({ driver }) => driver.self === shard?.primary?.node);
+    if (shard === undefined || primary === undefined) throw new Error("nobody serves shard 0");
+    const { driver, process, clock } = primary;
+    const inSyncCount = () => driver.state.shards[0]?.inSync.length ?? 0;
+    const before = inSyncCount();
+    // Ever longer after the last look at the copies.
+    cluster.runFor(Math.ceil(500 - (clock.peek() % 500)) + 90 * (round + 1));
+    cluster.network.intercept = ({ message }) => message.kind === "replication";
+    process.run("client", () => {
+      const call = { deadline: after(clock.now(), 1000), now: clock.now() };
+      driver.shard(shard.id)?.execute(incrementIn(shard), { ...call, respond: () => undefined });
+    });
+    cluster.runFor(driver.state.settings.inSyncTimeoutMs + 150);
+    cluster.network.intercept = undefined;
+    expect(inSyncCount()).toBeLessThan(before);
+  }
 });
 
 /** A change of a key of the shard. */

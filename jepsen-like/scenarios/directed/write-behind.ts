@@ -131,7 +131,8 @@ class Shop {
     const workers = new OriginWorkers(clock, onTick);
     const door = new OriginCache({ cache, clock, workers }, namespaces);
     driver.onTick(() => door.tick());
-    new Flushes({ workers, clock, namespaces, onTick, copies: () => driver.copies() });
+    const [copies, areCopiesAtRest] = [() => driver.copies(), () => driver.areCopiesAtRest];
+    new Flushes({ workers, clock, namespaces, onTick, copies, areCopiesAtRest });
     this.#doors.set(process, door);
     this.#join(workers, process);
   }

@@ -13,7 +13,7 @@ import {
   type ValueOf,
   word,
 } from "../../base/shape.js";
-import { after, type Instant, longAgo } from "../../base/time.js";
+import { after, type Instant, isSameBeat, longAgo } from "../../base/time.js";
 import type { PeerCalls } from "../../driver/peer-calls.js";
 import type { Incarnation, NodeId } from "../../model/ids.js";
 import type { ShardMap } from "../../model/shard-map.js";
@@ -80,6 +80,8 @@ const addressWaitMs = 200;
  * it: if it still leads shards, only this node cannot reach it.
  */
 const missedMs = 3000;
+/** Milliseconds between two looks for lost nodes while no client asks for one. */
+const lookMs = 500;
 const versionNeeded = 2;
 const rowsVersion = 3;
 
@@ -95,6 +97,7 @@ export class Peers {
    */
   readonly #silent = new Set<NodeId>();
   #askedAt: Instant = longAgo;
+  #lookedAt: Instant = longAgo;
   /** A map of whose nodes all have told their address. */
   #lastMap: ShardMap | undefined;
 
@@ -133,7 +136,10 @@ export class Peers {
 
   /** Asks nodes that have not told their address. Call it every tick. */
   tick(now: Instant): void {
-    for (const node of this.#addresses.keys()) this.#isMissed(node);
+    if (!isSameBeat(this.#lookedAt, now, lookMs)) {
+      this.#lookedAt = now;
+      for (const node of this.#addresses.keys()) this.#isMissed(node);
+    }
     const map = this.#options.map();
     const isSettled = map === this.#lastMap && this.#silent.size === 0;
     if (isSettled || now < this.#askedAt + roundMs) return;

@@ -26,6 +26,7 @@ export type FlushesParts = {
   readonly clock: Clock;
   readonly copies: () => Iterable<Copy>;
   /** The present ones; the same object as long as nothing changes. */
+  readonly areCopiesAtRest: () => boolean;
   readonly namespaces: () => Namespaces;
   /** Calls the listener regularly. */
   readonly onTick: (listener: (now: Instant) => void) => void;
@@ -80,8 +81,11 @@ export class Flushes {
 
   #tick(now: Instant): void {
     const behind = this.#namespacesBehind();
-    for (const copy of this.#parts.copies()) {
-      for (const flush of copy.takeFlushes(behind, now)) this.#laneOf(flush).waiting.push(flush);
+    // A copy with dirty items does not rest.
+    if (behind.size > 0 || !this.#parts.areCopiesAtRest()) {
+      for (const copy of this.#parts.copies()) {
+        for (const flush of copy.takeFlushes(behind, now)) this.#laneOf(flush).waiting.push(flush);
+      }
     }
     for (const [namespace, lane] of this.#lanes) {
       const isDue = !lane.isBusy && lane.waiting.length > 0 && now >= lane.nextAt;

@@ -213,6 +213,7 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
   }
 
   #tick(now: Instant): void {
+    if (this.#waiting.length + this.#hopeful.length + this.#workers.size === 0) return;
     const late = this.#waiting.filter(({ workerBy }) => workerBy <= now);
     if (late.length > 0) {
       this.#waiting = this.#waiting.filter(({ workerBy }) => workerBy > now);
