@@ -1,0 +1,53 @@
+// One of the bare processes of bench:idle. They exchange as many messages as nodes at rest, and do
+// nothing else: what they cost, no program on this machine and runtime can save.
+// Usage: idle-bare.ts <own port> <all ports, the leader's first>
+
+import { connect, createServer, type Socket } from "node:net";
+
+/** Milliseconds between the leader's heartbeats. Every second one is answered. */
+const heartbeatMs = 100;
+/** Heartbeats between two questions of every process to every other. */
+const heartbeatsPerContact = 10;
+const messageBytes = 64;
+/** Each message begins with one of these. */
+const kind = { sign: 0, heartbeat: 1, question: 2, answer: 3 } as const;
+
+const [own = 0, ...ports] = process.argv.slice(2).map(Number);
+const peers: Socket[] = [];
+let heartbeats = 0;
+
+function send(socket: Socket, messageKind: number): void {
+  socket.write(Buffer.alloc(messageBytes, messageKind));
+}
+
+function tick(): void {
+  if (++heartbeats % heartbeatsPerContact > 0) return;
+  for (const peer of peers) send(peer, kind.question);
+}
+
+function serve(socket: Socket): Socket {
+  // A peer that has ended is the end of the benchmark.
+  socket.setNoDelay().on("error", () => undefined);
+  return socket.on("data", (bytes: Buffer) => {
+    for (let at = 0; at < bytes.length; at += messageBytes) {
+      const messageKind = bytes[at];
+      // A follower answers with the question for its lease.
+      if (messageKind === kind.heartbeat) send(socket, kind.question);
+      if (messageKind === kind.question) send(socket, kind.answer);
+      if (messageKind === kind.heartbeat || messageKind === kind.sign) tick();
+    }
+  });
+}
+
+function start(): void {
+  for (const port of ports) if (port !== own) peers.push(serve(connect(port, "127.0.0.1")));
+  if (own !== ports[0]) return;
+  setInterval(() => {
+    for (const peer of peers) send(peer, heartbeats % 2 === 0 ? kind.heartbeat : kind.sign);
+    tick();
+  }, heartbeatMs);
+}
+
+process.once("disconnect", () => process.exit(0));
+process.once("message", start);
+createServer(serve).listen(own, "127.0.0.1", () => process.send?.("listening"));
