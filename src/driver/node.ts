@@ -3,15 +3,7 @@
 
 import { DecodeError } from "../base/binary.js";
 import { Random } from "../base/random.js";
-import {
-  after,
-  type Duration,
-  earlier,
-  type Instant,
-  isSameBeat,
-  later,
-  longAgo,
-} from "../base/time.js";
+import { after, type Duration, type Instant } from "../base/time.js";
 import type { Command } from "../control/commands/command.js";
 import type { Confirmation, LeaseMessage } from "../control/lease/message.js";
 import { decodeLeaseMessage, encodeLeaseMessage } from "../control/lease/message.js";
@@ -24,7 +16,6 @@ import { noSequence } from "../model/sequence.js";
 import type { Settings } from "../model/settings.js";
 import type { Member, ShardMap } from "../model/shard-map.js";
 import type { PeerMessage } from "../ports/peer-transport.js";
-import type { Timer } from "../ports/timers.js";
 import { timingForLease } from "../raft/config.js";
 import type { LogEntry } from "../raft/log-entry.js";
 import { isRightfulVoter } from "../raft/membership.js";
@@ -51,20 +42,9 @@ import { bootstrapOf, Registration } from "./registration.js";
 import { Restart } from "./restart.js";
 import type { ShardDriver } from "./shard-driver.js";
 import { type Submitted, Submitter } from "./submitter.js";
+import { Ticker } from "./ticker.js";
 import { VoterChanges } from "./voter-changes.js";
 
-/** Milliseconds between two ticks, and the most while the node is at rest. */
-const tickMs = 25;
-const restMs = 100;
-/**
- * The most milliseconds while a node at rest follows a leader. The leader's heartbeats wake it
- * before, and it ticks with them.
- */
-const followMs = 2 * restMs;
-/** Milliseconds after a tick from which on a node at rest does the next one in any turn. */
-const joinMs = 60;
-/** Milliseconds between the ticks of a node at rest that also look for work to begin. */
-const tendMs = 500;
 /** The part of an admin command's time that may pass without a leader, so it is refused in time. */
 const leaderWaitShare = 0.5;
 /** Milliseconds for which a node tries to report what a deposed primary lost. */
@@ -93,6 +73,7 @@ export class NodeDriver {
   readonly #founding: FoundingDriver;
   readonly #lostVotes: LostVotes;
   readonly #namesakes: Namesakes;
+  readonly #ticker: Ticker;
   readonly #progressListeners: (() => void)[] = [];
   readonly #stopListeners: (() => void)[] = [];
   readonly #tickListeners: TickListener[] = [];
@@ -101,15 +82,6 @@ export class NodeDriver {
   #scheduled = false;
   #stopped = false;
   #leaving = false;
-  /** The timer of the next tick, and when that is due. */
-  #ticker: Timer | undefined;
-  #tickAt: Instant = longAgo;
-  /** When the last tick was. */
-  #tickedAt: Instant = longAgo;
-  /** When a tick last looked for work to begin; `longAgo` = the next one must. */
-  #tendedAt: Instant = longAgo;
-  /** Whether the next tick was planned for a node at rest. */
-  #isResting = false;
   /** The settings that Raft's present timing is based on. */
   #timedFor: Pick<Settings, "leaseMs" | "home">;
 
@@ -120,6 +92,7 @@ export class NodeDriver {
     this.#directory = new PeerDirectory(options);
     this.self = options.self.id;
     this.#timedFor = options.settings;
+    this.#ticker = this.#newTicker();
     const { clock, timers, transport, logger, metrics } = options.ports;
     this.#restart = new Restart(options.ports, () => this.#registration.beginAnew());
     const { stored, founding: recovered } = recoverLog(options);
@@ -191,6 +164,20 @@ export class NodeDriver {
     this.#leaderDriver.applied(state, state, now);
   }
 
+  #newTicker(): Ticker {
+    const { clock, timers } = this.options.ports;
+    return new Ticker({
+      clock,
+      timers,
+      tick: (now, lateMs, isTending) => this.#tick(now, lateMs, isTending),
+      isAtRest: () => this.#isAtRest(),
+      // Between regions, silence is measured more closely.
+      isWoken: () => this.leader !== this.self && this.state.settings.home === "",
+      leaseDueAt: () => this.#process?.leases.dueAt,
+      raftDueAt: () => this.#raft.dueAt,
+    });
+  }
+
   #newLeaderDriver(): LeaderDriver {
     const { self, voters, upgrade, machine, options } = this;
     const { clock, logger } = options.ports;
@@ -239,14 +226,14 @@ export class NodeDriver {
   /** Starts the node: it connects to its peers, ticks and registers. */
   start(): void {
     this.#directory.start(this.machine.state);
-    this.#tickAt = this.options.ports.clock.now();
-    this.#tick();
+    this.#ticker.start();
   }
 
   /** Stops at once, like a crash, but ends everything that waits. */
   stop(): void {
     if (this.#stopped) return;
     this.#stopped = true;
+    this.#ticker.stop();
     this.#raftDriver.stop();
     this.#process?.shards.stop();
     this.calls.stop();
@@ -436,12 +423,7 @@ export class NodeDriver {
     this.#raftDriver.readIndex(done);
   }
 
-  #tick(): void {
-    if (this.#stopped) return;
-    const now = this.options.ports.clock.now();
-    const lateMs: Duration = Math.max(0, now - this.#tickAt);
-    const isTending = !this.#isResting || !isSameBeat(this.#tendedAt, now, tendMs);
-    this.#isResting = false;
+  #tick(now: Instant, lateMs: Duration, isTending: boolean): void {
     // The effects of a tick are carried out at its end, unless a turn is scheduled anyway.
     const isScheduled = this.#scheduled;
     this.#scheduled = true;
@@ -460,36 +442,15 @@ export class NodeDriver {
     for (const { hear } of this.#tickListeners) hear(now, lateMs);
     this.#scheduled = isScheduled;
     if (!isScheduled) this.#settle();
-    this.#planTick(now);
   }
 
   /** The duties that have seconds of time, unless something is under way. */
   #tend(now: Instant): void {
-    this.#tendedAt = now;
     this.calls.tick(now);
     this.#founding.tick(now);
     this.#restart.tick(now);
     this.#lostVotes.tell(this.machine.state);
     if (!this.#founding.isOpen) this.#registration.tick(now);
-  }
-
-  /** Sets the timer of the next tick: while the node is at rest, for when something is due. */
-  #planTick(now: Instant): void {
-    const soon = after(now, tickMs);
-    this.#tickedAt = now;
-    this.#isResting = this.#isAtRest();
-    this.#tickAt = this.#isResting ? later(soon, this.#dueAt(now)) : soon;
-    this.#ticker = this.options.ports.timers.after(this.#tickAt - now, () => this.#tick());
-  }
-
-  #dueAt(now: Instant): Instant {
-    const leasesAt = this.#process?.leases.dueAt ?? now;
-    // Between regions, silence is measured more closely.
-    const isWoken = this.leader !== this.self && this.state.settings.home === "";
-    const latest = isWoken
-      ? earlier(after(now, followMs), after(leasesAt, restMs / 2))
-      : earlier(after(now, restMs), leasesAt);
-    return earlier(latest, this.#raft.dueAt);
   }
 
   /** Whether nothing happens here beside the regular messages between nodes. */
@@ -501,31 +462,13 @@ export class NodeDriver {
     return !this.#tickListeners.some(({ isWaiting }) => isWaiting?.() === true);
   }
 
-  /** Something may have begun while the node was at rest: then the next tick comes soon. */
-  #endRest(now: Instant): void {
-    if (!this.#isResting || this.#isAtRest()) return;
-    this.#isResting = false;
-    if (this.#tickAt <= after(now, tickMs)) return;
-    this.#ticker?.cancel();
-    this.#planTick(now);
-  }
-
   #wake(): void {
     if (this.#scheduled || this.#stopped) return;
     this.#scheduled = true;
     this.options.ports.timers.soon(() => {
       this.#scheduled = false;
-      if (!this.#joinTick()) this.#settle();
+      if (!this.#ticker.join()) this.#settle();
     });
-  }
-
-  /** While the node is at rest: does a tick that is due soon in this turn, which happens anyway. */
-  #joinTick(): boolean {
-    if (!this.#isResting || this.#stopped) return false;
-    if (this.options.ports.clock.now() < after(this.#tickedAt, joinMs)) return false;
-    this.#ticker?.cancel();
-    this.#tick();
-    return true;
   }
 
   /** Carries out the effects of all cores, once a turn. */
@@ -539,7 +482,7 @@ export class NodeDriver {
     for (const listener of this.#progressListeners) listener();
     this.#process?.shards.settle();
     this.#process?.ages.answer();
-    this.#endRest(now);
+    this.#ticker.endRest(now);
   }
 
   #receive(from: NodeId, message: PeerMessage): void {
@@ -609,8 +552,8 @@ export class NodeDriver {
     if (process === undefined) return;
     const { serveAfter, origins = [] } = confirmation;
     // Nothing waits for a confirmation that only prolongs the lease of a node at rest.
-    const isRoutine =
-      this.#isResting && serveAfter.length + origins.length === 0 && process.leases.isHeld();
+    const isPlain = serveAfter.length + origins.length === 0;
+    const isRoutine = this.#ticker.isResting && isPlain && process.leases.isHeld();
     const isRenewed = process.leases.confirm(confirmation, now);
     if (isRoutine) return;
     if (isRenewed) process.shards.leaseRenewed();
@@ -662,7 +605,7 @@ export class NodeDriver {
 
   #stateMoved(state: ControlState, before: ControlState): void {
     const now = this.options.ports.clock.now();
-    this.#tendedAt = longAgo;
+    this.#ticker.tendSoon();
     this.#directory.update(state);
     this.#retime(state);
     this.#becomeRegistered(state, before, now);
