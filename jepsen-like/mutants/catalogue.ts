@@ -12,6 +12,7 @@ import { mergeMutants } from "./catalogue-merges.js";
 import { moveMutants } from "./catalogue-moves.js";
 import { nearMutants } from "./catalogue-near.js";
 import { originMutants } from "./catalogue-origins.js";
+import { plainMutants } from "./catalogue-plain.js";
 import { raftMutants } from "./catalogue-raft.js";
 import { regionMutants } from "./catalogue-regions.js";
 import { replicationMutants } from "./catalogue-replication.js";
@@ -26,6 +27,7 @@ import type { Mutant } from "./mutant.js";
 /** Every mutant of the gate. */
 export const catalogue: readonly Mutant[] = [
   ...raftMutants,
+  ...plainMutants,
   ...leaseMutants,
   ...leaseChangeMutants,
   ...replicationMutants,

@@ -2,6 +2,7 @@
 // that may exceed 32 bits are varints, checked to be safe (PROTOCOL R8).
 
 import { assert } from "./assert.js";
+import { copyRange, emptyView, viewOf } from "./byte-ranges.js";
 import { emptyBytes, fromUtf8, type InternedTexts, utf8 } from "./bytes.js";
 
 /** Malformed bytes: torn, hostile or of another version. */
@@ -34,6 +35,9 @@ export class Writer {
   #isScratch: boolean;
   /** The version of the readers. Later fields are left out. */
   #version = 1;
+  /** A view of `#viewed`, made when a range is written into it. */
+  #view: DataView = emptyView;
+  #viewed: Uint8Array | undefined = undefined;
 
   /**
    * @param room the least capacity in bytes, or memory to write into from `start` on, as long as it
@@ -109,7 +113,7 @@ export class Writer {
 
   /** A non-negative safe integer, 7 bits per byte, least significant first. */
   varint(value: number): this {
-    assert(Number.isSafeInteger(value) && value >= 0, () => `varint of ${value}`);
+    if (!Number.isSafeInteger(value) || value < 0) refuseVarint(value);
     this.#room(8);
     const bytes = this.#bytes;
     let at = this.#length;
@@ -155,6 +159,18 @@ export class Writer {
       this.#bytes.set(value, this.#length);
       this.#length += length;
     } else for (let i = 0; i < length; i++) this.#bytes[this.#length++] = value[i]!;
+    return this;
+  }
+
+  /** The bytes of a view from `start` up to `end`, without their length. */
+  range(from: DataView, start: number, end: number): this {
+    this.#room(end - start);
+    if (this.#viewed !== this.#bytes) {
+      this.#viewed = this.#bytes;
+      this.#view = viewOf(this.#bytes);
+    }
+    copyRange(this.#view, this.#length, from, start, end - start);
+    this.#length += end - start;
     return this;
   }
 
@@ -217,6 +233,10 @@ export class Writer {
   }
 }
 
+function refuseVarint(value: number): void {
+  assert(false, () => `varint of ${value}`);
+}
+
 function release(bytes: Uint8Array): void {
   if (scratches.length < scratchMax) scratches.push(bytes);
 }
@@ -244,6 +264,11 @@ export class Reader {
 
   get offset(): number {
     return this.#at;
+  }
+
+  /** Goes on at a position up to which somebody else has read. */
+  skipTo(offset: number): void {
+    this.#take(offset - this.#at);
   }
 
   /** A view of the bytes read since a position. */
@@ -283,6 +308,11 @@ export class Reader {
   }
 
   varint(): number {
+    const first = this.#bytes[this.#at] ?? 0x80;
+    if (first < 0x80) {
+      this.#at++;
+      return first;
+    }
     let value = 0;
     let scale = 1;
     for (let count = 0; count < 8; count++) {

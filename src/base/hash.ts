@@ -28,6 +28,20 @@ export function hashRange(bytes: Uint8Array, start: number, end: number, seed: n
   return mix32(h);
 }
 
+/** {@link hashRange} of a view, as a signed integer, which needs no memory of its own. */
+export function hashIn(view: DataView, start: number, end: number, seed: number): number {
+  const blocksEnd = start + ((end - start) & ~3);
+  let h = seed | 0;
+  for (let at = start; at < blocksEnd; at += 4) {
+    h ^= scramble(view.getInt32(at, true));
+    h = (h << 13) | (h >>> 19);
+    h = (Math.imul(h, 5) + 0xe6546b64) | 0;
+  }
+  let tail = 0;
+  for (let at = end - 1; at >= blocksEnd; at--) tail = (tail << 8) | view.getUint8(at);
+  return mix32(h ^ scramble(tail) ^ (end - start)) | 0;
+}
+
 /** Spreads the bits of an integer over 32 bits (the finaliser of MurmurHash3). */
 export function mix32(value: number): number {
   let h = value | 0;

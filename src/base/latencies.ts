@@ -10,9 +10,11 @@ export class Latencies {
   readonly counts = new Float64Array(latencyBuckets);
   totalMs = 0;
 
-  add(milliseconds: number, bucket = latencyBucketOf(milliseconds)): void {
-    this.totalMs += milliseconds;
-    this.counts[bucket] = (this.counts[bucket] ?? 0) + 1;
+  /** @param count of the things that each took so long */
+  add(milliseconds: number, count = 1): void {
+    const bucket = latencyBucketOf(milliseconds);
+    this.totalMs += count * milliseconds;
+    this.counts[bucket] = (this.counts[bucket] ?? 0) + count;
   }
 
   /** Adds what another has counted. */

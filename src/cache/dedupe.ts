@@ -75,6 +75,15 @@ export class DedupeTable {
     return requestSeq <= Math.max(floor, ackedUpTo) ? expired : fresh;
   }
 
+  /** Whether {@link lookup} finds a request new. */
+  isNew(identity: RequestIdentity): boolean {
+    const session = this.#newest;
+    const { clientId, requestSeq, ackedUpTo } = identity;
+    const isNext = session?.client === clientId && requestSeq > session.highest;
+    if (isNext && requestSeq > session.floor && requestSeq > ackedUpTo) return true;
+    return this.lookup(identity) === fresh;
+  }
+
   /** @param result what a step returned, if that is remembered */
   record(dedupe: Dedupe, version: Sequence, insync: boolean, result?: Uint8Array): void {
     const { clientId, requestSeq, ackedUpTo, outcome } = dedupe;

@@ -14,8 +14,11 @@
 // for a large item, whose contents are elsewhere. The time of writing follows from the version
 // (write-times.ts).
 
+import { copyRange, rangesEqual, viewOf } from "../base/byte-ranges.js";
 import { hashRange } from "../base/hash.js";
 import type { Sequence, ShardTime } from "../model/ids.js";
+import type { PlainItem } from "../model/plain-item.js";
+import type { ReadResult } from "../model/shard-store.js";
 import { BriefCopies } from "./brief-copies.js";
 import { EpochCodes, uncoded } from "./epoch-codes.js";
 import { plainFootprint } from "./footprint.js";
@@ -86,6 +89,7 @@ export class ItemLayout implements ItemAccess {
   readonly #arena: Arena;
   readonly #words: readonly Uint32Array[];
   readonly #bytes: readonly Uint8Array[];
+  readonly #views: readonly DataView[];
   readonly room: ItemRoom;
   readonly #epochs = new EpochCodes();
   readonly #pieces: Pieces;
@@ -93,7 +97,9 @@ export class ItemLayout implements ItemAccess {
   readonly #large: LargeItems;
   /** By owner: the start value for the hashes of its keys. */
   #seeds = new Uint32Array(64);
-  /** The last key that was looked up, so that its hash need not be computed again. */
+  /**
+   * The last key that was looked up, and its hash as a signed integer, not to be computed again.
+   */
   #lastItem: Handle = none;
   #lastHash = 0;
   /** The location of the last value; see {@link locate}. */
@@ -105,6 +111,7 @@ export class ItemLayout implements ItemAccess {
     this.#arena = arena;
     this.#words = arena.words;
     this.#bytes = arena.bytes;
+    this.#views = arena.views;
     this.#pieces = new Pieces(arena);
     this.#large = new LargeItems(this.#pieces);
     this.room = new ItemRoom(arena, this.#pieces);
@@ -243,13 +250,67 @@ export class ItemLayout implements ItemAccess {
       if (!rangeEquals(this.source, this.start, this.length, key)) return false;
     }
     this.#lastItem = item;
-    this.#lastHash = hash;
+    this.#lastHash = hash | 0;
     return true;
+  }
+
+  /** The same for a key in a frame. */
+  holds(item: Handle, owner: number, plain: PlainItem): boolean {
+    const at = (item & slotMask) << 1;
+    const word = this.#words[item >>> regionShift]![at + 4]!;
+    if (word >>> ownerShift !== owner) return false;
+    const length = (word >>> keyShift) & keyMask;
+    if (length === 0) return this.matches(item, owner, plain.key, plain.hash);
+    const { view, keyAt, keyEnd } = plain;
+    if (length !== keyEnd - keyAt) return false;
+    const stored = this.#views[item >>> regionShift]!;
+    if (!rangesEqual(stored, (at << 2) + headerBytes, view, keyAt, length)) return false;
+    this.#lastItem = item;
+    this.#lastHash = plain.hash;
+    return true;
+  }
+
+  /** Whether a record changes only the value and the words of its key's item, and no length. */
+  isSameSize(item: Handle, plain: PlainItem): boolean {
+    const at = (item & slotMask) << 1;
+    const words = this.#words[item >>> regionShift]!;
+    const word = words[at + 5]!;
+    if (((words[at + 4]! >>> keyShift) & keyMask) === 0 || (word & extrasBit) !== 0) return false;
+    if (word >>> valueShift !== plain.valueEnd - plain.valueAt) return false;
+    const { sequence } = plain;
+    return sequence - plain.stamp < backMax && this.#codeOf(sequence) !== uncoded;
+  }
+
+  /** {@link overwrite} by a record that {@link isSameSize}. */
+  overwriteSame(item: Handle, plain: PlainItem): void {
+    const at = (item & slotMask) << 1;
+    const words = this.#words[item >>> regionShift]!;
+    const { view, valueAt, sequence } = plain;
+    const start = (at << 2) + headerBytes + plain.keyEnd - plain.keyAt;
+    copyRange(this.#views[item >>> regionShift]!, start, view, valueAt, plain.valueEnd - valueAt);
+    const epoch = this.#codeOf(sequence);
+    this.#epochs.remove((words[at + 5]! >>> epochShift) & epochMask);
+    this.#epochs.add(epoch);
+    this.#writeFields(words, at, plain, sequence, epoch, false);
+  }
+
+  /** Tells a reader of an item, except when it was written. */
+  show(item: Handle, out: ReadResult): void {
+    this.locate(item);
+    const { source } = this;
+    const isInSlot = source === this.#bytes[item >>> regionShift];
+    out.bytes = source;
+    out.view = isInSlot ? this.#views[item >>> regionShift]! : viewOf(source);
+    out.start = this.start;
+    out.length = this.length;
+    out.version = this.version(item);
+    out.expiresAt = this.expiresAt(item);
+    out.reveals = this.insync(item) ? out.version : (0 as Sequence);
   }
 
   /** The item that {@link matches} found last, if it has this hash; otherwise {@link none}. */
   foundLast(hash: number): Handle {
-    return hash === this.#lastHash ? this.#lastItem : none;
+    return (hash | 0) === this.#lastHash ? this.#lastItem : none;
   }
 
   owner(item: Handle): number {
@@ -392,7 +453,7 @@ export class ItemLayout implements ItemAccess {
 
   /** 32 bits of a hash of owner and key. Cheap for the item that was looked up last. */
   keyHash(item: Handle): number {
-    return item === this.#lastItem ? this.#lastHash : this.computeHash(item);
+    return item === this.#lastItem ? this.#lastHash >>> 0 : this.computeHash(item);
   }
 
   computeHash(item: Handle): number {
@@ -416,7 +477,7 @@ export class ItemLayout implements ItemAccess {
       this.start = (at << 2) + headerBytes + length;
       this.length = words[at + 5]! >>> valueShift;
     } else if (this.#isLarge(item)) {
-      this.#show(this.#large.value(item));
+      this.#expose(this.#large.value(item));
     } else {
       this.#locateKey(item);
       const head = this.start - headBytes;
@@ -492,7 +553,7 @@ export class ItemLayout implements ItemAccess {
   /** Finds the key, like {@link locate} for the value. */
   #locateKey(item: Handle): void {
     if (this.#isLarge(item)) {
-      this.#show(this.#large.key(item));
+      this.#expose(this.#large.key(item));
       return;
     }
     const at = (item & slotMask) << 1;
@@ -506,7 +567,7 @@ export class ItemLayout implements ItemAccess {
   }
 
   /** Sets the result of a search to all of these bytes. */
-  #show(bytes: Uint8Array): void {
+  #expose(bytes: Uint8Array): void {
     this.source = bytes;
     this.start = 0;
     this.length = bytes.length;
@@ -516,7 +577,7 @@ export class ItemLayout implements ItemAccess {
   #locateExtras(item: Handle): number {
     if (!this.hasExtras(item)) return -1;
     if (this.#isLarge(item)) {
-      this.#show(this.#large.extras(item));
+      this.#expose(this.#large.extras(item));
       return 0;
     }
     this.locate(item);

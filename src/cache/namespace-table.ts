@@ -41,6 +41,8 @@ export class NamespaceTable {
   #allowance = 1;
   /** Whether they use the node's common budgets. */
   #isCommon = false;
+  /** The last of `#used` that was asked for. Most requests are for the same one. */
+  #recent: Namespace | undefined = undefined;
 
   constructor(surroundings: Surroundings) {
     this.#surroundings = surroundings;
@@ -58,7 +60,8 @@ export class NamespaceTable {
 
   /** Returns a namespace for use; undefined when the shard has none with this id. */
   use(id: NamespaceId): Namespace | undefined {
-    const used = this.#used.get(id);
+    if (this.#recent?.id !== id) this.#recent = this.#used.get(id);
+    const used = this.#recent;
     if (used !== undefined) return used.droppedAt === 0 ? used : undefined;
     const idle = this.#idle.get(id);
     if (idle === undefined) return undefined;
@@ -145,9 +148,10 @@ export class NamespaceTable {
   add(namespace: Namespace): void {
     namespace.allow(this.#allowance);
     namespace.counts.invalidations = this.#idle.get(namespace.id)?.invalidations ?? 0;
-    if (this.#isCommon) namespace.moveTo(this.#budgets.of(namespace.id));
+    if (this.#isCommon) namespace.moveTo(this.#budgets().of(namespace.id));
     this.#forgetIdle(namespace.id);
     this.#used.set(namespace.id, namespace);
+    this.#recent = undefined;
   }
 
   /** Lets them use the common budgets of the node's shards, or budgets of their own. */
@@ -158,7 +162,7 @@ export class NamespaceTable {
     if (isCommon) for (const id of this.#idle.keys()) this.#countIdle(id, 1);
     for (const used of this.#used.values()) {
       if (!isCommon) this.#leaveBudget(used);
-      else if (used.droppedAt === 0) used.moveTo(this.#budgets.of(used.id));
+      else if (used.droppedAt === 0) used.moveTo(this.#budgets().of(used.id));
     }
   }
 
@@ -175,6 +179,7 @@ export class NamespaceTable {
     if (used !== undefined) this.#leaveBudget(used);
     this.#forgetIdle(id);
     this.#used.delete(id);
+    this.#recent = undefined;
     if (view !== undefined) this.unname(view);
   }
 
@@ -184,6 +189,7 @@ export class NamespaceTable {
     this.#isCommon = isCommon;
     this.#idle.clear();
     this.#used.clear();
+    this.#recent = undefined;
     this.#byName.clear();
   }
 
@@ -203,6 +209,7 @@ export class NamespaceTable {
    * configs.
    */
   replaced(): void {
+    this.#recent = undefined;
     this.#idle.clear();
     for (const namespace of this.#used.values()) {
       if (!namespace.isUnused) continue;
@@ -237,7 +244,7 @@ export class NamespaceTable {
     if (this.#hasNamesakes) this.nameAll();
   }
 
-  get #budgets() {
+  #budgets() {
     return this.#surroundings.memory.budgets;
   }
 
@@ -245,9 +252,9 @@ export class NamespaceTable {
   #countIdle(id: NamespaceId, sign: 1 | -1): void {
     const idle = this.#isCommon ? this.#idle.get(id) : undefined;
     if (idle === undefined) return;
-    const budget = this.#budgets.of(id);
+    const budget = this.#budgets().of(id);
     budget.count(shareOf(idle.view, this.#allowance), sign);
-    if (sign < 0) this.#budgets.release(budget, idle.view.config.maxItems > 0);
+    if (sign < 0) this.#budgets().release(budget, idle.view.config.maxItems > 0);
   }
 
   #forgetIdle(id: NamespaceId): void {
@@ -259,7 +266,7 @@ export class NamespaceTable {
     const { budget } = used;
     if (!budget.isCommon) return;
     used.moveTo(new Budget(used.id, false));
-    this.#budgets.release(budget, used.config.maxItems > 0);
+    this.#budgets().release(budget, used.config.maxItems > 0);
   }
 
   #name(view: ResolvedNamespace): void {

@@ -2,16 +2,18 @@
 // budget.
 
 import { assert } from "../base/assert.js";
+import { hashIn } from "../base/hash.js";
 import type { ValueOf } from "../base/shape.js";
 import type { namespaceSettings } from "../model/data-record.js";
 import type { NamespaceId, Sequence, ShardTime } from "../model/ids.js";
-import type { StoredConfig } from "../model/namespace-config.js";
+import type { EvictionPolicy, StoredConfig } from "../model/namespace-config.js";
 import {
   countNames,
   type NamespaceCounts,
   type NamespaceStats,
   noCounts,
 } from "../model/namespace-stats.js";
+import type { PlainItem } from "../model/plain-item.js";
 import type { ResolvedNamespace } from "../model/shard-store.js";
 import type { CurveSampler } from "./curve/curve-sampler.js";
 import type { ItemLayout } from "./item-layout.js";
@@ -24,6 +26,14 @@ import { type Amount, Budget, shardBytesMax, shareOf } from "./shared-budget.js"
 import { type SoftMark, SoftStamps } from "./soft-stamps.js";
 import { InvalidationStamps } from "./stamps.js";
 import type { TagStamps } from "./tags/tag-stamps.js";
+
+/**
+ * An order with so many items hears only one use in 32 while less than this part of its budget is
+ * filled. Telling it costs more than the rest of a get, and it has nothing to decide for long.
+ */
+const sampledItemsMin = 128;
+const roomyPart = 1 / 4;
+const sampledPolicies: ReadonlySet<EvictionPolicy> = new Set(["adaptive", "none"]);
 
 /** The part of a CONFIG record that a namespace keeps. */
 export type NamespaceSettings = ValueOf<typeof namespaceSettings>;
@@ -47,6 +57,9 @@ export class Namespace {
   readonly #memory: NodeMemory;
   readonly #items: ItemLayout;
   #settings: ResolvedNamespace;
+  /** A policy that was chosen by name is followed exactly. */
+  #maySample: boolean;
+  #chance = 0;
   /**
    * The record that dropped it, or 0. A dropped namespace is invisible. Its items are freed like
    * invalidated ones, since a copy may have to undo the record and keep them.
@@ -80,6 +93,7 @@ export class Namespace {
     this.#settings = memory.views.shared({ id, ...settings });
     this.#items = memory.layout;
     this.#memory = memory;
+    this.#maySample = sampledPolicies.has(settings.config.eviction);
     this.order = new LiveOrder(this.#items, settings.config.eviction, () => memory.trialsOf(id));
     this.budget = new Budget(id, false);
     this.share = shareOf(this.#settings, 1);
@@ -106,6 +120,7 @@ export class Namespace {
       this.order.switchTo(settings.config.eviction);
     }
     this.#settings = this.#memory.views.shared({ id: this.id, ...settings });
+    this.#maySample = sampledPolicies.has(settings.config.eviction);
     this.allow(this.allowance);
   }
 
@@ -180,9 +195,27 @@ export class Namespace {
     return this.#memory.samplers.attach(budget, this.#settings);
   }
 
+  /** Computes the hash of a key in a frame. */
+  hash(item: PlainItem): void {
+    item.hash = hashIn(item.view, item.keyAt, item.keyEnd, this.seed);
+  }
+
+  /** Tells the policy that an item was read or replaced. */
+  noteUse(item: Handle): void {
+    const { held, share } = this.budget;
+    const isMany = this.#maySample && this.items >= sampledItemsMin;
+    const isRoomy = isMany && held.bytes < roomyPart * share.bytes;
+    if (isRoomy && (share.items === 0 || held.items < roomyPart * share.items)) {
+      // By chance, so that no client's rhythm hides a key.
+      this.#chance = (Math.imul(this.#chance, 0x2c9277b5) + 0x2c564b05) | 0;
+      if (this.#chance >>> 27 !== 0) return;
+    }
+    this.order.hit(item);
+  }
+
   /** Counts a read that has found a live item, and tells the policy. */
   countHit(item: Handle, hash: number, now: ShardTime): void {
-    this.order.hit(item);
+    this.noteUse(item);
     this.counts.hits++;
     this.#items.noteRead(item);
     this.sampler?.read(this, hash, item, now);
@@ -206,6 +239,21 @@ export class Namespace {
     if (isCommon) return { bytes, limit: "max_bytes" };
     const short = this.allowance < 1 ? " while memory is short" : "";
     return { bytes, limit: `the shard's share of max_bytes${short}` };
+  }
+
+  /** Whether an item without pages may have this footprint. */
+  admits(bytes: number): boolean {
+    const { maxBytes, maxItemBytes } = this.config;
+    const { share, isCommon } = this.budget;
+    if (maxItemBytes > 0 && bytes > maxItemBytes) return false;
+    return bytes <= (isCommon ? maxBytes : share.bytes);
+  }
+
+  /** Whether an item of so many bytes surely fits, whatever it replaces and whoever else writes. */
+  hasSpare(bytes: number): boolean {
+    const { held, share } = this.budget;
+    if (this.waiting !== undefined || this.ownWanted > 0 || this.config.maxItems > 0) return false;
+    return held.bytes + bytes <= share.bytes && this.bytes + bytes <= this.bytesMax;
   }
 
   /** Σ footprint, including the estimated part of the items that wait. */

@@ -31,6 +31,7 @@ export class OutcomeRows {
   readonly #numbers = new NumberQueue();
   /** The results of steps, by request number. */
   readonly #results = new Map<number, Uint8Array>();
+  #hasResults = false;
   /** An upper bound of the request numbers, and whether some are out of order. */
   #highest = 0;
   #isMixed = false;
@@ -45,8 +46,13 @@ export class OutcomeRows {
     if (requestSeq <= this.#highest && this.find(requestSeq) !== undefined) return;
     this.#note(requestSeq);
     if (result !== undefined) this.#results.set(requestSeq, result);
+    this.#hasResults ||= result !== undefined;
     this.#push(requestSeq, version, insync ? 1 : 0);
-    this.#push(statuses.indexOf(outcome.status), outcome.value, outcome.expiresAt);
+    this.#push(
+      outcome.status === "STORED" ? 0 : statuses.indexOf(outcome.status),
+      outcome.value,
+      outcome.expiresAt,
+    );
   }
 
   /** The row of a request. */
@@ -60,7 +66,7 @@ export class OutcomeRows {
   /** Drops the rows of all requests up to this one. */
   dropUpTo(requestSeq: number): void {
     const numbers = this.#numbers;
-    if (this.#results.size > 0) this.#dropResultsUpTo(requestSeq);
+    if (this.#hasResults) this.#dropResultsUpTo(requestSeq);
     while (numbers.length > 0 && numbers.at(0) <= requestSeq) numbers.drop(rowLength);
     if (!this.#isMixed) return;
     // Lower numbers may stand behind higher ones: move every row that stays to the end.
@@ -80,6 +86,7 @@ export class OutcomeRows {
     for (const seq of this.#results.keys()) {
       if (seq <= requestSeq) this.#results.delete(seq);
     }
+    this.#hasResults = this.#results.size > 0;
   }
 
   /** Drops the row that was applied first, and returns its request number. */

@@ -8,6 +8,7 @@ import { TagFloors } from "../compat/tag-floors.js";
 import type { PagesOf } from "../model/data-record.js";
 import type { NamespaceId, Sequence, ShardTime } from "../model/ids.js";
 import { isPageKey } from "../model/page-key.js";
+import type { PlainItem } from "../model/plain-item.js";
 import { type RemovalCause, walkEnd } from "../model/shard-store.js";
 import { slotOf } from "../model/slot.js";
 import { DedupeTable } from "./dedupe.js";
@@ -231,9 +232,23 @@ export class ShardState {
       this.announce(present, undefined, writtenAt);
       const item = this.#replace(namespace, present, key, hash, fields, version);
       if (this.isPage(namespace, item)) return;
-      namespace.order.hit(item);
+      namespace.noteUse(item);
       namespace.sampler?.written(namespace, hash, item, writtenAt);
     }
+    this.asked = false;
+  }
+
+  /** {@link put} by a record that changes no length of the present item. */
+  overwrite(namespace: Namespace, present: Handle, plain: PlainItem): void {
+    const { items } = this;
+    const { sequence, time, expiresAt } = plain;
+    this.#timesOf(sequence, present).note(sequence, time);
+    const hasExpiry = items.expiresAt(present) !== 0;
+    if (hasExpiry) this.announce(present, undefined, time);
+    items.overwriteSame(present, plain);
+    if (hasExpiry || expiresAt !== 0) this.index.expiresAt(plain.hash, present, expiresAt);
+    namespace.noteUse(present);
+    namespace.sampler?.written(namespace, plain.hash >>> 0, present, time);
     this.asked = false;
   }
 
@@ -273,6 +288,12 @@ export class ShardState {
   writtenAt(item: Handle): ShardTime {
     const version = this.items.version(item);
     return this.#timesOf(version, item).at(version);
+  }
+
+  /** The same for an item that has this version. */
+  writtenAtOf(item: PlainItem, version: Sequence): ShardTime {
+    const isMerged = version <= this.past.tables.through;
+    return (isMerged ? this.#timesOf(version, item.key) : this.#writeTimes).at(version);
   }
 
   /** Before a merge, two records may have had the same sequence. */

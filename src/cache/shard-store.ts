@@ -13,7 +13,7 @@ import type { NamespaceId, Sequence, ShardId, ShardTime, Slot } from "../model/i
 import type { SampledItem, Steps } from "../model/item-sample.js";
 import type { NamespaceStats } from "../model/namespace-stats.js";
 import { isPageKey } from "../model/page-key.js";
-import { type PlainSet, PlainSetRecord } from "../model/plain-set.js";
+import { PlainItem } from "../model/plain-item.js";
 import type { Merge, SlotRange } from "../model/shard-map.js";
 import {
   type DirtyItem,
@@ -47,6 +47,7 @@ import type { Namespace } from "./namespace.js";
 import type { NodeMemory } from "./node-memory.js";
 import { type Handle, none } from "./order/item-access.js";
 import type { PastCounts } from "./past-counts.js";
+import { applyInPlace, decidePlain, findPlain, namespaceOfPlain } from "./plain-items.js";
 import { sampleItems } from "./sample-items.js";
 import { ShardState } from "./shard-state.js";
 import { isRefreshDue, refreshLoadsMax, staleness } from "./stale.js";
@@ -55,7 +56,6 @@ import { encodeTables, loadTables } from "./tables-codec.js";
 import { WaitingItems } from "./waiting-items.js";
 import { copiesAt, copyOf, hottestOf, keysFrom, namesFrom, walkFrom } from "./walk.js";
 import { evaluate } from "./write/evaluate.js";
-import { decidePlain } from "./write/plain-set.js";
 
 export type ShardStoreOptions = {
   readonly shard: ShardId;
@@ -78,7 +78,6 @@ export class CacheShardStore implements ShardStore {
   readonly shard: ShardId;
   readonly #past: PastCounts;
   readonly #steps: StepProgram | undefined;
-  readonly #plain = new PlainSetRecord();
   #state: ShardState;
   #sweeper: Sweeper;
   /** The items before a full catch-up, as long as some of them may be taken back. */
@@ -112,14 +111,40 @@ export class CacheShardStore implements ShardStore {
     }
     const hash = hash32(key, namespace.seed);
     const item = this.#state.find(namespace, key, hash);
-    if (item === none || !this.#state.isLive(namespace, item, now)) {
+    const isHit = this.#answer(namespace, item, hash, now, out);
+    if (isHit) out.writtenAt = this.#state.writtenAt(item);
+    return isHit;
+  }
+
+  readPlain(plain: PlainItem, out: ReadResult): boolean {
+    const namespace = namespaceOfPlain(this.#state, plain);
+    if (namespace === undefined) return false;
+    const item = findPlain(this.#state, namespace, plain);
+    out.isHit = this.#answer(namespace, item, plain.hash, plain.time, out);
+    return true;
+  }
+
+  writtenAt(item: PlainItem, version: Sequence): ShardTime {
+    return this.#state.writtenAtOf(item, version);
+  }
+
+  /** Answers a read that has found this item, or none. */
+  #answer(
+    namespace: Namespace,
+    item: Handle,
+    hash: number,
+    now: ShardTime,
+    out: ReadResult,
+  ): boolean {
+    const state = this.#state;
+    if (item === none || !state.isLive(namespace, item, now)) {
       // ⚑ miss-waits-for-copies
-      out.reveals = this.#state.revealedByMiss(namespace, hash, item);
-      namespace.countMiss(hash, now);
+      out.reveals = state.revealedByMiss(namespace, hash >>> 0, item);
+      namespace.countMiss(hash >>> 0, now);
       return false;
     }
-    namespace.countHit(item, hash, now);
-    this.#fill(out, item);
+    namespace.countHit(item, hash >>> 0, now);
+    state.items.show(item, out);
     return true;
   }
 
@@ -156,7 +181,8 @@ export class CacheShardStore implements ShardStore {
       namespace.sampler?.uncount(false);
       namespace.sampler?.read(namespace, this.#state.items.keyHash(item), item, now);
     }
-    this.#fill(out, item);
+    this.#state.items.show(item, out);
+    out.writtenAt = this.#state.writtenAt(item);
     return freshness;
   }
 
@@ -194,13 +220,18 @@ export class CacheShardStore implements ShardStore {
     return evaluate(this.#state, request, context, this.#steps);
   }
 
-  decidePlain(request: PlainSet, context: EvaluationContext): SetRecord | undefined {
+  decidePlain(item: PlainItem): boolean {
     this.#state.asked = true;
-    return decidePlain(this.#state, request, context, this.#plain) ? this.#plain : undefined;
+    return decidePlain(this.#state, item);
   }
 
   apply(sequence: Sequence, record: DataRecord, now: ShardTime): void {
     this.#state.last = sequence;
+    if (record instanceof PlainItem && applyInPlace(this.#state, record)) return;
+    this.#applyAny(sequence, record, now);
+  }
+
+  #applyAny(sequence: Sequence, record: DataRecord, now: ShardTime): void {
     applyRecord(this.#state, record, { sequence, now });
     switch (record.kind) {
       case "config": {
@@ -482,18 +513,6 @@ export class CacheShardStore implements ShardStore {
 
   checkInvariants(): void {
     this.#state.checkInvariants();
-  }
-
-  #fill(out: ReadResult, item: Handle): void {
-    const { items } = this.#state;
-    items.locate(item);
-    out.bytes = items.source;
-    out.start = items.start;
-    out.length = items.length;
-    out.version = items.version(item);
-    out.expiresAt = items.expiresAt(item);
-    out.writtenAt = this.#state.writtenAt(item);
-    out.reveals = items.insync(item) ? out.version : noSequence;
   }
 
   /**

@@ -65,6 +65,13 @@ export class LeaseDriver {
     return this.#waits.isOver({ shard, epoch }, this.#options.clock.now());
   }
 
+  /** Whether this process holds a lease from `now` on, for so many milliseconds at least. */
+  isHeldFor(now: Instant, ms: Duration): boolean {
+    const { clock, state } = this.#options;
+    const { mapVersion } = state();
+    return this.#holder.holds({ now: after(now, ms), wall: clock.wall() + ms, mapVersion });
+  }
+
   /** Whether this process holds any lease now. */
   isHeld(): boolean {
     return this.#holdsAt(this.#options.clock.now());

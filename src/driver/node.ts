@@ -37,10 +37,11 @@ import { PeerCalls } from "./peer-calls.js";
 import { PeerDirectory } from "./peer-directory.js";
 import { RaftDriver } from "./raft-driver.js";
 import { recoverLog } from "./recover-log.js";
-import { openProcess, type RegisteredProcess } from "./registered-process.js";
+import { openProcess, positionAnswer, type RegisteredProcess } from "./registered-process.js";
 import { bootstrapOf, Registration } from "./registration.js";
 import { Restart } from "./restart.js";
 import type { ShardDriver } from "./shard-driver.js";
+import type { ShardTable } from "./shard-table.js";
 import { type Submitted, Submitter } from "./submitter.js";
 import { Ticker } from "./ticker.js";
 import { VoterChanges } from "./voter-changes.js";
@@ -362,6 +363,12 @@ export class NodeDriver {
     return this.#process?.leases.isHeld() ?? false;
   }
 
+  /** The copies here, if this process has a lease for so many milliseconds from `now` on. */
+  leased(now: Instant, forMs: Duration): ShardTable | undefined {
+    const process = this.#process;
+    return process?.leases.isHeldFor(now, forMs) ? process.shards : undefined;
+  }
+
   /** Whether no majority is within reach: no other region answers, or no lease came for long. */
   isCutOff(): boolean {
     if (this.#process === undefined) return false;
@@ -534,7 +541,7 @@ export class NodeDriver {
         this.#confirm(message, now);
         return;
       case "position-query":
-        this.#answerPositions(from, message);
+        if (this.#process) this.#sendLease(from, positionAnswer(this.#process, message));
         break;
       case "hearing-query":
         this.#process?.hearing.answer(from, message, now);
@@ -558,18 +565,6 @@ export class NodeDriver {
     if (isRoutine) return;
     if (isRenewed) process.shards.leaseRenewed();
     this.#wake();
-  }
-
-  #answerPositions(from: NodeId, query: Extract<LeaseMessage, { kind: "position-query" }>): void {
-    const process = this.#process;
-    if (process === undefined) return;
-    this.#sendLease(from, {
-      kind: "position-answer",
-      term: query.term,
-      round: query.round,
-      incarnation: process.member.incarnation,
-      answers: process.shards.positions(query.shards),
-    });
   }
 
   #sendLease(to: NodeId, message: LeaseMessage): void {

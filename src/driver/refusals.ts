@@ -30,6 +30,10 @@ export function lapsed(): CacheError {
   return indeterminate("the lease ended before the write could be answered");
 }
 
+export function lapsedRead(): CacheError {
+  return new CacheError("NO_PRIMARY", "the lease ended before the read could be answered");
+}
+
 export function staleRead(why: HeldFailure): CacheError {
   return why === "deadline"
     ? new CacheError("DEADLINE_EXCEEDED", "the copies did not confirm the read's records in time")

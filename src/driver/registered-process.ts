@@ -87,3 +87,12 @@ export function openProcess(member: Member, node: ProcessSurroundings): Register
   const hearing = new HearingDriver({ self: member, calls, send });
   return { member, shards, leases, requests, ages, regions, origins, hearing };
 }
+
+/** Tells the leader where the copies stand that it asks for. */
+export function positionAnswer(
+  { member, shards }: RegisteredProcess,
+  { term, round, shards: asked }: Extract<LeaseMessage, { kind: "position-query" }>,
+): LeaseMessage {
+  const { incarnation } = member;
+  return { kind: "position-answer", term, round, incarnation, answers: shards.positions(asked) };
+}

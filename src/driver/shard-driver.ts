@@ -6,7 +6,7 @@ import type { Origins } from "../control/origin/origins.js";
 import type { ControlState, NamespaceRecord } from "../control/state/control-state.js";
 import { cutOf } from "../control/state/operation.js";
 import { CacheError } from "../model/cache-error.js";
-import type { DataRecord, SetRecord } from "../model/data-record.js";
+import type { DataRecord } from "../model/data-record.js";
 import {
   type CopyRead,
   type CopyReply,
@@ -14,7 +14,6 @@ import {
   type DataRequest,
   type GetReply,
   type GetRequest,
-  type HotHint,
   isRead,
   type LoadRequest,
   type PrimaryPosition,
@@ -22,7 +21,6 @@ import {
   type RequestIdentity,
   type ScanReply,
   type ScanRequest,
-  type SetRequest,
   type StepReply,
   type StepRequest,
   valueBytesOf,
@@ -37,7 +35,6 @@ import type {
   Slot,
 } from "../model/ids.js";
 import { limits } from "../model/limits.js";
-import { PlainSet } from "../model/plain-set.js";
 import { noSequence } from "../model/sequence.js";
 import type { Settings } from "../model/settings.js";
 import type { Member, Shard } from "../model/shard-map.js";
@@ -65,11 +62,11 @@ import { indeterminate, lapsed, overloaded, unknownNamespace } from "./refusals.
 import { type ReplyContext, replyTo, replyToRead } from "./replies.js";
 import type { RoomWaits } from "./room-waits.js";
 import { ShardAnswers } from "./shard-answers.js";
-import { type Executed, refuse, type ShardCall } from "./shard-call.js";
+import { refuse, type ShardCall } from "./shard-call.js";
 import { type FlushStats, type ReadyFlush, ShardFlushes } from "./shard-flushes.js";
 import { type LoadWaiters, ShardLoads } from "./shard-loads.js";
+import { ShardRow, type ShardRowParts } from "./shard-row.js";
 import { ShardWaits } from "./shard-waits.js";
-import { StoredReply } from "./stored-reply.js";
 
 export type ShardDriverOptions = {
   readonly shard: ShardId;
@@ -114,6 +111,8 @@ export class ShardDriver {
   readonly store: ShardStore;
   /** Whether it is on the list of copies with effects to carry out. */
   isListed = false;
+  /** The same copy for plain gets and sets. */
+  readonly row: ShardRow;
   /** When all earlier primaries have surely stopped answering. */
   predecessorGoneAt: Instant = longAgo;
   readonly #options: ShardDriverOptions;
@@ -122,9 +121,6 @@ export class ShardDriver {
   readonly #waits: ShardWaits;
   readonly #flushes: ShardFlushes;
   readonly #read = new ReadResult();
-  /** The record of the last plain set, and its answer. */
-  readonly #plain: SetRecord[] = [];
-  readonly #stored: StoredReply;
   #record: Shard | undefined;
   readonly #demands: CopyDemands;
   /** How often the keys of this copy are used. */
@@ -141,7 +137,6 @@ export class ShardDriver {
 
   constructor(options: ShardDriverOptions) {
     this.#options = options;
-    this.#stored = new StoredReply(options.shard);
     this.shard = options.shard;
     this.store = options.store;
     const regionOf = ({ node }: Member) => this.#nodes.get(node)?.region;
@@ -159,41 +154,41 @@ export class ShardDriver {
       restored: options.restored,
     });
     const { store, replica } = this;
-    this.uses = new KeyUses(options.hotKeys, store);
-    this.#demands = new CopyDemands({ store, replica, settings: options.settings, regionOf });
+    const { shard, settings, origins, loadWaiters: waiters, hotKeys, mapVersion } = options;
+    const mayServe = (): boolean => this.mayServe();
+    const append: ShardRowParts["append"] = (records, now) => this.#append(records, now);
+    const shared = { store, replica, mayServe, append };
+    this.uses = new KeyUses(hotKeys, store);
+    this.#demands = new CopyDemands({ store, replica, settings, regionOf });
     this.#answers = new ShardAnswers({
-      replica,
+      ...shared,
       demands: this.#demands,
-      mayServe: () => this.mayServe(),
       hasLease: () => this.hasLease(),
       dirty: () => options.dirty(this),
     });
     this.#configs = new ConfigLog(store);
     this.#loads = new ShardLoads({
-      shard: options.shard,
-      settings: options.settings,
-      origins: options.origins,
-      store: this.store,
-      replica: this.replica,
-      waiters: options.loadWaiters,
+      ...shared,
+      shard,
+      settings,
+      origins,
+      waiters,
       read: this.#read,
-      mayServe: () => this.mayServe(),
-      append: (records, now) => this.#append(records, now),
       reply: (request, hit, now) => this.#replyTo(request, hit, now),
       answer: (call, reply, need) => this.#answers.read(call, reply, need),
     });
-    this.#waits = new ShardWaits({
-      store: this.store,
-      waiters: options.loadWaiters,
-      mayServe: () => this.mayServe(),
-      run: (request, call) => this.execute(request, call),
-    });
-    this.#flushes = new ShardFlushes({
-      store: this.store,
-      replica: this.replica,
-      slots: () => this.#slots(),
-      mayServe: () => this.mayServe(),
-      append: (records, now) => this.#append(records, now),
+    const run = (request: DataRequest, call: ShardCall): boolean => this.execute(request, call);
+    this.#waits = new ShardWaits({ store, waiters, mayServe, run });
+    this.#flushes = new ShardFlushes({ ...shared, slots: () => this.#slots() });
+    this.row = new ShardRow({
+      ...shared,
+      mapVersion,
+      uses: this.uses,
+      sampler: hotKeys.sampler,
+      answers: this.#answers,
+      demands: this.#demands,
+      driver: this,
+      appended: (records, now) => this.#appended(records, now),
     });
   }
 
@@ -224,6 +219,8 @@ export class ShardDriver {
 
   /** Applies a changed record of the control state. */
   configure(shard: Shard, state: ControlState, now: Instant): void {
+    // ⚑ new-record-is-judged-anew
+    this.row.withdraw();
     const newEpoch = this.#record?.epoch !== shard.epoch;
     if (newEpoch) this.predecessorGoneAt = leaseEndOf(shard, state.settings, now);
     const wasPrimary = this.#isPrimary();
@@ -282,6 +279,7 @@ export class ShardDriver {
     if (request.kind === "get") return this.#get(request, call);
     if (request.kind === "scan") return this.#scan(request, call);
     if (request.kind === "refused") return this.#settleRefused(request, call);
+    if (request.kind === "load" || request.kind === "step") this.row.mayBeAwaited = true;
     if (request.kind === "load") {
       const isTaken = this.#loads.ask(request, call);
       // A copy at rest is looked at too seldom for those who wait.
@@ -303,68 +301,6 @@ export class ShardDriver {
   admitLoad(hash: number): void {
     this.#loads.admit(hash);
     this.#options.dirty(this);
-  }
-
-  /**
-   * Reads as primary, straight into the caller's frame: no promise, no reply object, and one copy
-   * of the value. Returns false, without calling the sink, when that is not possible now; then use
-   * {@link execute}.
-   * @param mayLoad whether somebody could load the value: only hits that need no load are possible
-   */
-  readInto(
-    sink: ReadSink,
-    namespace: string,
-    key: Uint8Array,
-    now: Instant,
-    mayLoad = false,
-  ): boolean {
-    const { store, replica } = this;
-    const view = store.resolve(namespace);
-    if (view === undefined) return false;
-    const read = this.#read;
-    const shardTime = replica.shardTime(now);
-    const hit = store.read(view.id, key, shardTime, read);
-    const isLoad = mayLoad && (!hit || store.mayBeRefreshed(view.id, shardTime, read.expiresAt));
-    // The lease must be checked after the read, before the answer leaves.
-    if (isLoad || read.reveals > replica.acked() || !this.mayServe()) {
-      store.uncount(view.id, hit);
-      return false;
-    }
-    const hint = this.uses.read(view, key, hit ? read.length : 0);
-    if (hit) {
-      const { expiresAt } = read;
-      const ttlMs = expiresAt === 0 ? -1 : Math.max(1, Math.ceil(expiresAt - shardTime));
-      sink.hit(read, ttlMs, Math.max(0, shardTime - read.writtenAt), hint);
-    } else sink.miss(replica.last());
-    return true;
-  }
-
-  /**
-   * Runs a set as primary whose answer waits for no other copy. Returns undefined, and changes
-   * nothing, when that is not possible now; then use {@link execute}. Sets are the most frequent
-   * writes: this saves them what only waiting needs. The result is valid until the next call.
-   */
-  setNow(request: SetRequest, now: Instant): Executed | undefined {
-    const { store, replica } = this;
-    const concern = request.writeConcern ?? store.resolve(request.namespace)?.config.writeConcern;
-    if (concern !== "async" || this.#answers.full || !this.mayServe()) return undefined;
-    const context = { now: replica.shardTime(now), last: replica.last() };
-    const record = request instanceof PlainSet ? store.decidePlain(request, context) : undefined;
-    if (record !== undefined) {
-      this.uses.write(request);
-      this.#plain[0] = record;
-      const sequence = this.#append(this.#plain, now);
-      // The lease must be checked after the write, before the answer leaves.
-      if (!this.mayServe()) return { ok: false, error: lapsed() };
-      return this.#stored.at(sequence, replica.epoch(), this.#options.mapVersion());
-    }
-    const evaluation = store.evaluate(request, context);
-    if (evaluation.kind !== "apply" || evaluation.insync) return undefined;
-    this.uses.write(request);
-    const sequence = this.#append(evaluation.records, now);
-    // The lease must be checked after the write, before the answer leaves.
-    if (!this.mayServe()) return { ok: false, error: lapsed() };
-    return { ok: true, reply: replyTo(request, evaluation, this.#replyContext(now, sequence)) };
   }
 
   /**
@@ -448,6 +384,7 @@ export class ShardDriver {
     if (this.replica.isBusy || this.#answers.held > 0 || this.#loads.isAwaited) {
       this.#options.dirty(this);
     }
+    this.row.mayBeAwaited = this.#loads.isAwaited || this.#waits.isAwaited;
     this.#tickedTo = this.replica.last();
   }
 
@@ -491,6 +428,8 @@ export class ShardDriver {
   /** Starts to hand the shard over. Writes wait until a log entry ends the hand-over. */
   beginRelease(operation: number, now: Instant): void {
     if (!this.replica.isPrimary()) return;
+    // ⚑ release-ends-plain-requests
+    this.row.withdraw();
     if (this.#cutAt !== undefined) this.#append([{ kind: "split", at: this.#cutAt }], now);
     this.replica.beginRelease(operation, now);
     this.#options.dirty(this);
@@ -505,6 +444,7 @@ export class ShardDriver {
 
   /** Ends all that waits here and every change of the copy; see {@link Replica.seal}. */
   seal(now: Instant): Generator<Uint8Array> | undefined {
+    this.row.withdraw();
     this.stop();
     return this.replica.seal(now);
   }
@@ -549,10 +489,16 @@ export class ShardDriver {
 
   #append(records: readonly DataRecord[], now: Instant): Sequence {
     const last = this.replica.append(records, now);
-    this.#loads.noted(records, now);
-    this.#waits.noted(records, now);
-    this.#options.dirty(this);
+    this.#appended(records, now);
     return last;
+  }
+
+  #appended(records: readonly DataRecord[], now: Instant): void {
+    if (this.row.mayBeAwaited) {
+      this.#loads.noted(records, now);
+      this.#waits.noted(records, now);
+    }
+    this.#options.dirty(this);
   }
 
   #get(request: GetRequest, call: ShardCall): boolean {
@@ -698,13 +644,3 @@ export class ShardDriver {
     });
   }
 }
-
-/**
- * Must use the result of a read at once, since the next read reuses it and may move the value.
- * Times are whole milliseconds. `ttlMs` is −1 for items that do not expire.
- */
-export type ReadSink = {
-  hit(item: ReadResult, ttlMs: number, ageMs: number, hint: HotHint | undefined): void;
-  /** @param loadStamp to be sent with the value that will be loaded */
-  miss(loadStamp: number): void;
-};

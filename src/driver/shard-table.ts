@@ -33,7 +33,7 @@ import type { Metrics } from "../ports/metrics.js";
 import type { PeerTransport } from "../ports/peer-transport.js";
 import type { Timers } from "../ports/timers.js";
 import { CatchUpPacer } from "../replication/catch-up-pacer.js";
-import { decodeFrame, encodeFrames } from "../replication/codec.js";
+import { decodeFrame } from "../replication/codec.js";
 import { Contacts, contactMs } from "../replication/contacts.js";
 import { LogMemory } from "../replication/log-memory.js";
 import type { ReplicationMessage } from "../replication/message.js";
@@ -43,11 +43,13 @@ import { Allowances } from "./allowances.js";
 import { type NamespaceNews, namespaceNews } from "./config-records.js";
 import type { HotKeys } from "./hot-keys/hot-keys.js";
 import { join, joiningsOf } from "./merged-copies.js";
+import { PairFrames } from "./pair-frames.js";
 import { Reclaimer } from "./reclaimer.js";
 import { RoomWaits } from "./room-waits.js";
 import { ShardDriver, type ShardDriverOptions } from "./shard-driver.js";
 import { ShardEvents } from "./shard-events.js";
 import { LoadWaiters } from "./shard-loads.js";
+import type { ShardRow } from "./shard-row.js";
 
 export type ShardTableOptions = {
   readonly self: Member;
@@ -93,12 +95,11 @@ export type SealedShard = {
   readonly parts: Generator<Uint8Array>;
 };
 
-/** The messages to one process at the end of the turn. */
-type QueuedMessages = { readonly to: Member; readonly messages: ReplicationMessage[] };
-
 export class ShardTable {
   readonly #options: ShardTableOptions;
   readonly #drivers = new Map<ShardId, ShardDriver>();
+  /** Their rows, by shard. */
+  readonly #rows: (ShardRow | undefined)[] = [];
   readonly #dirty = new WorkList<ShardDriver>();
   readonly #pacer = new CatchUpPacer();
   readonly #contacts = new Contacts();
@@ -107,8 +108,7 @@ export class ShardTable {
   readonly roomWaits = new RoomWaits();
   /** When to drop copies that the map no longer assigns to this process. */
   readonly #dropAt = new Map<ShardId, Instant>();
-  /** An array: a Map that is filled and emptied every turn leaves much garbage. */
-  readonly #outgoing: QueuedMessages[] = [];
+  readonly #frames: PairFrames;
   readonly #allowances = new Allowances();
   /** Whether some shards may only fill a part of their shares. */
   #areLimited = false;
@@ -139,6 +139,7 @@ export class ShardTable {
 
   constructor(options: ShardTableOptions) {
     this.#options = options;
+    this.#frames = new PairFrames(options.self, options.transport);
     this.#events = new ShardEvents(options.logger);
     this.#logMemory = new LogMemory(options.memoryBytes);
     this.#reclaimer = new Reclaimer({
@@ -157,6 +158,11 @@ export class ShardTable {
   /** This process's copy of a shard, if any. */
   get(shard: ShardId): ShardDriver | undefined {
     return this.#drivers.get(shard);
+  }
+
+  /** The same for plain gets and sets. */
+  row(shard: number): ShardRow | undefined {
+    return this.#rows[shard];
   }
 
   all(): Iterable<ShardDriver> {
@@ -294,7 +300,7 @@ export class ShardTable {
       if (kind === "ack") driver?.settleReplies();
       else if (driver?.replica.isAckAwaited) this.#drain(driver);
     }
-    this.#flush();
+    this.#frames.send(this.#allowances.own);
   }
 
   /** @param lateMs how late this tick is */
@@ -348,7 +354,8 @@ export class ShardTable {
     this.#makeRoom(now);
     // A copy that is marked again in the meantime gets another turn after the others.
     this.#dirty.run(this.#drain);
-    this.#flush();
+    this.#frames.send(this.#allowances.own);
+    this.#logMemory.allSent();
   }
 
   /**
@@ -415,6 +422,7 @@ export class ShardTable {
       this.#options.engine.drop(driver.shard);
     }
     this.#drivers.clear();
+    this.#rows.length = 0;
     if (this.#reading !== undefined) this.#options.engine.drop(this.#reading);
     this.#reading = undefined;
   }
@@ -573,6 +581,8 @@ export class ShardTable {
       },
     });
     this.#drivers.set(shard, driver);
+    while (this.#rows.length < shard) this.#rows.push(undefined);
+    this.#rows[shard] = driver.row;
     return driver;
   }
 
@@ -589,6 +599,7 @@ export class ShardTable {
     driver.stop();
     driver.replica.close();
     this.#drivers.delete(driver.shard);
+    this.#rows[driver.shard] = undefined;
     this.#dirty.delete(driver);
   }
 
@@ -602,7 +613,7 @@ export class ShardTable {
 
   #carryOut(driver: ShardDriver, ready: ReplicaReady): void {
     const { self, submit, clock, metrics } = this.#options;
-    for (const { to, message } of ready.messages) this.#queue(to, message);
+    for (const { to, message } of ready.messages) this.#frames.add(to, message);
     // ⚑ drop-after-entry
     if (ready.released !== undefined) this.#options.onNews();
     for (const { expect, inSync } of ready.proposals) {
@@ -660,28 +671,6 @@ export class ShardTable {
       }
       default:
         this.#events.note(shard, { level: "debug", message: event.kind }, now);
-    }
-  }
-
-  #queue(to: Member, message: ReplicationMessage): void {
-    for (const queued of this.#outgoing) {
-      if (!sameMember(queued.to, to)) continue;
-      queued.messages.push(message);
-      return;
-    }
-    this.#outgoing.push({ to, messages: [message] });
-  }
-
-  #flush(): void {
-    for (const queued of this.#outgoing) this.#sendFrames(queued);
-    this.#outgoing.length = 0;
-  }
-
-  #sendFrames({ to, messages }: QueuedMessages): void {
-    const from = this.#options.self.incarnation;
-    const allowance = this.#allowances.own;
-    for (const payload of encodeFrames({ from, to: to.incarnation, allowance, messages })) {
-      this.#options.transport.send(to.node, "bulk", { kind: "replication", payload });
     }
   }
 }

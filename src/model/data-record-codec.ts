@@ -15,44 +15,19 @@ import {
   recordTime,
 } from "./data-record.js";
 import { namespaceId, sequence } from "./ids.js";
-import { PlainSetRecord } from "./plain-set.js";
 
 /** The position of "set" among the kinds of record. */
 const setCode = 3;
-/** The flag of the first rare field. */
-const expiryBit = 1;
 
 export function encodeDataRecord(writer: Writer, record: DataRecord): void {
   if (record.kind !== "set") {
     dataRecord.write(writer, record);
     return;
   }
-  if (record instanceof PlainSetRecord) {
-    encodePlain(writer, record);
-    return;
-  }
   writer.u8(setCode).varint(record.namespace).bytes(record.key).bytes(record.value);
   writer.varint(record.stamp);
   rareFields.write(writer, record);
   writer.optional(record.dedupe, encodeDedupe);
-}
-
-/** The same bytes with fewer steps. */
-function encodePlain(writer: Writer, record: PlainSetRecord): void {
-  const { expiresAt, dedupe } = record;
-  writer.u8(setCode).varint(record.namespace).bytes(record.key).bytes(record.value);
-  writer.varint(record.stamp);
-  if (expiresAt === 0) writer.u8(0);
-  else writer.u8(expiryBit).f64(expiresAt);
-  if (dedupe === undefined) {
-    writer.u8(0);
-    return;
-  }
-  encodeIdentity(writer.u8(1), dedupe);
-  // Stored, with the value 0.
-  writer.u8(0).u8(0).u8(0);
-  if (expiresAt === 0) writer.u32(0).u32(0);
-  else writer.f64(expiresAt);
 }
 
 /**
@@ -86,13 +61,9 @@ export function decodeDataRecord(reader: Reader): DataRecord {
 }
 
 function encodeDedupe(writer: Writer, dedupe: Dedupe): void {
-  encodeIdentity(writer, dedupe);
-  encodeMutationOutcome(writer, dedupe.outcome);
-}
-
-function encodeIdentity(writer: Writer, dedupe: Omit<Dedupe, "outcome">): void {
   // ⚑ outcome-in-record
   writer.string(dedupe.clientId).varint(dedupe.requestSeq).varint(dedupe.ackedUpTo);
+  encodeMutationOutcome(writer, dedupe.outcome);
 }
 
 function decodeDedupe(reader: Reader): Dedupe {

@@ -50,8 +50,13 @@ export function pageKey(id: Uint8Array, page: number): Uint8Array {
   return key;
 }
 
+/** False = no key of this length that begins with this byte is a page's. */
+export function mayBePageKey(first: number | undefined, length: number): boolean {
+  return length === keyBytes && first === mark[0];
+}
+
 export function isPageKey(key: Uint8Array): boolean {
-  if (key.length !== keyBytes || key[0] !== mark[0]) return false;
+  if (!mayBePageKey(key[0], key.length)) return false;
   return key[1] === mark[1] && key[2] === openBrace && key[5] === closeBrace;
 }
 

@@ -32,7 +32,7 @@ export function firstSequence(ordinal: number): Sequence {
 /** The next sequence in the same epoch. */
 export function nextSequence(current: Sequence): Sequence {
   const next = current + 1;
-  assert(next % countersPerEpoch !== 0, () => `epoch of sequence ${current} is full`);
+  assert(counterOf(next as Sequence) !== 0, () => `epoch of sequence ${current} is full`);
   return next as Sequence;
 }
 
@@ -42,5 +42,5 @@ export function ordinalOf(value: Sequence): number {
 }
 
 export function counterOf(value: Sequence): number {
-  return value % countersPerEpoch;
+  return value >>> 0;
 }

@@ -2,18 +2,12 @@
 // synchronous and pure. Only `apply` changes replicated state, and it does so equally on every
 // copy.
 
+import { emptyView } from "../base/byte-ranges.js";
 import { emptyBytes } from "../base/bytes.js";
 import type { ValueOf } from "../base/shape.js";
 import type { ErrorCode } from "./cache-error.js";
 import type { ClusterVersion } from "./cluster-version.js";
-import type {
-  DataRecord,
-  itemCopy,
-  keyName,
-  LeaseRecord,
-  MutationOutcome,
-  SetRecord,
-} from "./data-record.js";
+import type { DataRecord, itemCopy, keyName, LeaseRecord, MutationOutcome } from "./data-record.js";
 import type {
   BehindRequest,
   DeleteRequest,
@@ -29,7 +23,7 @@ import type { SampledItem, SampleQuota, Steps } from "./item-sample.js";
 import type { CurveCounts } from "./miss-curve.js";
 import type { NamespaceConfig } from "./namespace-config.js";
 import type { NamespaceStats } from "./namespace-stats.js";
-import type { PlainSet } from "./plain-set.js";
+import type { PlainItem } from "./plain-item.js";
 import type { Merge, MergedPart, SlotRange } from "./shard-map.js";
 import type { StepWait } from "./step.js";
 
@@ -39,6 +33,9 @@ export class ReadResult {
   bytes: Uint8Array = emptyBytes;
   start = 0;
   length = 0;
+  /** After {@link ShardStore.readPlain}: whether there is a value, and a view of `bytes`. */
+  isHit = false;
+  view: DataView = emptyView;
   /** The sequence of the record that wrote the item. */
   version = 0 as Sequence;
   /** Shard time; 0 = never. */
@@ -228,6 +225,14 @@ export type ShardStore = {
    */
   read(namespace: NamespaceId, key: Uint8Array, now: ShardTime, out: ReadResult): boolean;
 
+  /**
+   * The same for a key in a frame, at the item's `time`, except that it leaves out `writtenAt`.
+   * False = it needs {@link read}, and nothing has happened.
+   */
+  readPlain(item: PlainItem, out: ReadResult): boolean;
+  /** When the item that was read has been written. */
+  writtenAt(item: PlainItem, version: Sequence): ShardTime;
+
   /** Call it after a {@link read} that is to be repeated: it does not count then. */
   uncount(namespace: NamespaceId, isHit: boolean): void;
 
@@ -263,10 +268,10 @@ export type ShardStore = {
   evaluate(request: MutationRequest, context: EvaluationContext): Evaluation;
 
   /**
-   * The same for a plain set that evicts nothing, without creating an object. The record is valid
-   * until the next call. undefined = it needs {@link evaluate}.
+   * The same for a plain set that evicts nothing, at the item's `time` and `stamp`: the item
+   * becomes its record. False = it needs {@link evaluate}.
    */
-  decidePlain(request: PlainSet, context: EvaluationContext): SetRecord | undefined;
+  decidePlain(item: PlainItem): boolean;
 
   /**
    * Applies a record, with the same result on every copy. This includes a copy that is being filled

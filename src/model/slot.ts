@@ -1,6 +1,7 @@
 // The slot of a key: CRC16 (XMODEM) of the key or of its hash tag, modulo 16,384, exactly as in
-// Redis Cluster.
+// Redis Cluster. Hot path: bench:resp.
 
+import { bytesIn } from "../base/byte-ranges.js";
 import { utf8 } from "../base/bytes.js";
 import type { Slot } from "./ids.js";
 
@@ -10,13 +11,19 @@ export const slotCount = 16_384;
 const openBrace = 0x7b;
 const closeBrace = 0x7d;
 const table = makeTable();
+const crcAt = (index: number): number => table[index] ?? 0;
 
+/** The CRC of each byte, then of the same byte before one, two and three zeros. */
 function makeTable(): Uint16Array {
-  const entries = new Uint16Array(256);
+  const entries = new Uint16Array(4 * 256);
   for (let n = 0; n < 256; n++) {
     let value = n << 8;
     for (let bit = 0; bit < 8; bit++) value = value & 0x8000 ? (value << 1) ^ 0x1021 : value << 1;
     entries[n] = value;
+  }
+  for (let n = 256; n < entries.length; n++) {
+    const before = entries[n - 256] ?? 0;
+    entries[n] = (before << 8) ^ (entries[before >>> 8] ?? 0);
   }
   return entries;
 }
@@ -41,6 +48,28 @@ export function slotOf(key: Uint8Array): Slot {
   return (value & (slotCount - 1)) as Slot;
 }
 
+/** {@link slotOf} the key from `start` up to `end` in a view, four bytes at a time. */
+export function slotIn(view: DataView, start: number, end: number): Slot {
+  let value = 0;
+  let braces = 0;
+  let at = start;
+  for (; at + 4 <= end; at += 4) {
+    const word = view.getInt32(at);
+    // A byte of this is zero where the key has an opening brace.
+    const other = word ^ 0x7b7b7b7b;
+    braces |= (other - 0x01010101) & ~other & 0x80808080;
+    const mixed = word ^ (value << 16);
+    const first = crcAt(768 + (mixed >>> 24)) ^ crcAt(512 + ((mixed >>> 16) & 0xff));
+    value = first ^ crcAt(256 + ((mixed >>> 8) & 0xff)) ^ crcAt(mixed & 0xff);
+  }
+  for (; at < end; at++) {
+    const byte = view.getUint8(at);
+    if (byte === openBrace) braces = 1;
+    value = ((value << 8) & 0xffff) ^ crcAt((value >>> 8) ^ byte);
+  }
+  return braces === 0 ? ((value & (slotCount - 1)) as Slot) : slotOf(bytesIn(view, start, end));
+}
+
 function slotOfTagged(key: Uint8Array, open: number): Slot {
   const close = key.indexOf(closeBrace, open + 1);
   const isTag = close > open + 1;
@@ -49,11 +78,15 @@ function slotOfTagged(key: Uint8Array, open: number): Slot {
 
 /** The slot of a key given as text, by its UTF-8. */
 export function slotOfText(key: string): Slot {
+  return slotOfAscii(key) ?? slotOf(utf8(key));
+}
+
+/** The same; undefined when it has a hash tag, or a character that takes more than one byte. */
+export function slotOfAscii(key: string): Slot | undefined {
   let value = 0;
   for (let i = 0; i < key.length; i++) {
     const code = key.charCodeAt(i);
-    // A hash tag, or a character that takes more than one byte.
-    if (code === openBrace || code >= 0x80) return slotOf(utf8(key));
+    if (code === openBrace || code >= 0x80) return undefined;
     value = ((value << 8) & 0xffff) ^ (table[((value >>> 8) ^ code) & 0xff] ?? 0);
   }
   return (value & (slotCount - 1)) as Slot;

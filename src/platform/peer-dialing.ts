@@ -49,5 +49,12 @@ export function dialPeer(
     };
     return { ...call, end };
   };
-  return new DialedStream({ address, tls, path, frameBytesMax: answerBytesMax, fallBack });
+  return new DialedStream({
+    address,
+    tls,
+    path,
+    frameBytesMax: answerBytesMax,
+    fallBack,
+    isDirect: true,
+  });
 }

@@ -1,7 +1,8 @@
 // The bytes of PeerService's frames, and their kinds and lanes in the words of the port.
 
 import { cache } from "../gen/messages.js";
-import type { PeerLane, PeerMessageKind } from "../ports/peer-transport.js";
+import type { PeerLane, PeerMessage, PeerMessageKind } from "../ports/peer-transport.js";
+import type { FrameWriter } from "../wire/frame-writer.js";
 
 const { Kind } = cache.v1.PeerMessage;
 const { Lane } = cache.v1.PeerHello;
@@ -9,6 +10,14 @@ const { Lane } = cache.v1.PeerHello;
 export function encodePeerFrame(frame: cache.v1.PeerFrame.$Properties): Buffer {
   const { buffer, byteOffset, length } = cache.v1.PeerFrame.encode(frame).finish();
   return Buffer.from(buffer, byteOffset, length);
+}
+
+/** Adds a message to a PeerFrame, as the generated code would. */
+export function writePeerMessage(to: FrameWriter, { kind, payload }: PeerMessage): void {
+  const start = to.begin(0x12, payload.length + 4);
+  to.uint(0x08, kindNumbers[kind]);
+  if (payload.length > 0) to.bytes(0x12, payload);
+  to.end(start, payload.length + 4);
 }
 
 /** undefined = the bytes are malformed. */

@@ -3,7 +3,6 @@
 
 import { status } from "@grpc/grpc-js";
 import { RingBuffer } from "../base/ring-buffer.js";
-import type { cache } from "../gen/messages.js";
 import type { NodeId } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import type { Logger } from "../ports/logger.js";
@@ -11,9 +10,10 @@ import type { Metrics } from "../ports/metrics.js";
 import type { PeerLane, PeerMessage, Reception } from "../ports/peer-transport.js";
 import type { DialSecurity } from "../stream/dialed-stream.js";
 import type { Ending, FrameStream } from "../stream/frame-stream.js";
+import { FrameWriter } from "../wire/frame-writer.js";
 import { FrameCompression } from "./frame-compression.js";
 import { dialPeer } from "./peer-dialing.js";
-import { decodePeerFrame, encodePeerFrame, kindNumbers } from "./peer-frames.js";
+import { decodePeerFrame, encodePeerFrame, writePeerMessage } from "./peer-frames.js";
 import { factsOf, type Greeter, type HelloFacts } from "./peer-hello.js";
 
 /** The most bytes of messages in one frame. A larger message gets its own frame. */
@@ -85,6 +85,8 @@ export class PeerLink {
   #lostAt = 0;
   #isOneWayReported = false;
   #framesInFlight = 0;
+  /** Those of earlier frames. New memory for each would cause collections of the whole heap. */
+  readonly #writers: FrameWriter[] = [];
   #flushScheduled = false;
   #isFlushNext = false;
   #facts: HelloFacts | undefined;
@@ -138,19 +140,19 @@ export class PeerLink {
    * replaced only for a new likeliest address.
    */
   look(addresses: readonly string[]): void {
-    const [present, before] = [this.#address, this.#addresses];
+    const [present, before] = [this.#address(), this.#addresses];
     this.#addresses = addresses;
     const isMoved = addresses[0] !== before[0];
     const fresh = addresses.findIndex((address) => !before.includes(address));
     const stays = !isMoved && (fresh < 0 || this.#state === "open") && addresses.includes(present);
     this.#turn = stays ? addresses.indexOf(present) : isMoved ? 0 : Math.max(0, fresh);
-    if (this.#state === "closed" || present === this.#address) return;
+    if (this.#state === "closed" || present === this.#address()) return;
     this.#disconnect();
     this.#failures = 0;
     this.#connect();
   }
 
-  get #address(): string {
+  #address(): string {
     return this.#addresses[this.#turn % this.#addresses.length] ?? "";
   }
 
@@ -213,7 +215,7 @@ export class PeerLink {
     const { hello, peer, lane, security } = this.#options;
     this.#state = "connecting";
     this.#carrier = "socket";
-    const stream = dialPeer(this.#address, security(this.#failures), () => {
+    const stream = dialPeer(this.#address(), security(this.#failures), () => {
       this.#carrier = "grpc";
       this.#timer?.refresh();
     });
@@ -240,7 +242,7 @@ export class PeerLink {
       return;
     }
     this.#obstacle = undefined;
-    this.#facts = { ...facts, address: this.#address };
+    this.#facts = { ...facts, address: this.#address() };
     clearTimeout(this.#timer);
     this.#state = "open";
     this.#failures = 0;
@@ -293,7 +295,7 @@ export class PeerLink {
     if (lane !== "control" || isShort || this.#isOneWayReported || !isHeard()) return;
     this.#isOneWayReported = true;
     const hint = "a firewall may be open in one direction only; nodes must reach each other";
-    const fields = { ...this.#labels, address: this.#address, why, hint };
+    const fields = { ...this.#labels, address: this.#address(), why, hint };
     logger.warn("a peer reaches this node, which cannot reach it", fields);
   }
 
@@ -344,14 +346,16 @@ export class PeerLink {
     while (this.#queue.length > 0 && this.#framesInFlight < framesInFlightMax) {
       if (this.#isCompressing) return;
       this.#framesInFlight++;
-      const frame = this.#nextFrame();
-      if (!this.isFar || !this.#compression.isWorth(frame.length)) this.#write(stream, frame);
+      const writer = this.#nextFrame();
+      const frame = writer.written;
+      if (!this.isFar || !this.#compression.isWorth(frame.length))
+        this.#write(stream, frame, writer);
       else {
         this.#isCompressing = true;
         this.#compression.compress(frame, (smaller) => {
           if (this.#stream !== stream) return;
           this.#isCompressing = false;
-          this.#write(stream, smaller);
+          this.#write(stream, smaller, writer);
           this.#flush();
         });
       }
@@ -373,30 +377,29 @@ export class PeerLink {
     return now - this.#unheardSince > silentMsMax;
   }
 
-  #write(stream: FrameStream, frame: Buffer): void {
+  /** @param writer has written the frame, and is used again once the stream has taken that */
+  #write(stream: FrameStream, frame: Buffer, writer: FrameWriter): void {
     this.sentBytes += frame.length;
     this.#uncountedFrames++;
     stream.write(frame, () => {
       if (this.#stream !== stream) return;
+      writer.reset();
+      this.#writers.push(writer);
       this.#framesInFlight--;
       if (this.#queue.length > 0) this.#flush();
     });
   }
 
-  #nextFrame(): Buffer {
-    const messages: cache.v1.PeerMessage.$Properties[] = [];
-    let bytes = 0;
-    for (;;) {
-      const next = this.#queue.at(0);
-      if (next === undefined) break;
+  #nextFrame(): FrameWriter {
+    const writer = this.#writers.pop() ?? new FrameWriter();
+    for (let next = this.#queue.at(0); next !== undefined; next = this.#queue.at(0)) {
       const size = next.payload.length + messageOverheadBytes;
-      if (messages.length > 0 && bytes + size > frameBytesMax) break;
+      if (writer.length > 0 && writer.length + size > frameBytesMax) break;
       this.#queue.shift();
       this.#queuedBytes -= size;
-      bytes += size;
-      messages.push({ kind: kindNumbers[next.kind], payload: next.payload });
+      writePeerMessage(writer, next);
     }
-    return encodePeerFrame({ messages });
+    return writer;
   }
 
   #drop(reason: string, count = 1): void {

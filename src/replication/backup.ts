@@ -24,6 +24,7 @@ import type { FullReason, ReplicaStatus } from "./ready.js";
 import { Rewind, type RewindStep } from "./rewind.js";
 import type { ResolvedSettings } from "./settings.js";
 import type { ShardCopy } from "./shard-copy.js";
+import { roomFor } from "./stream-record.js";
 
 /**
  * How long a copy that had no room waits before it asks for the data again: at first, and at most,
@@ -212,7 +213,7 @@ export class Backup {
     let isAwaited = message.records.length === 0;
     for (const entry of message.records) {
       isAwaited ||= mayBeAwaited(entry);
-      this.#unackedBytes += entry.encoded?.length ?? 0;
+      this.#unackedBytes += roomFor(entry);
       if (entry.sequence > this.#copy.last) {
         if (previous !== this.#copy.last) {
           this.#gap(now);

@@ -2,10 +2,13 @@
 // and names both processes: messages of another incarnation do not count.
 
 import { DecodeError, Reader, Writer } from "../base/binary.js";
+import { viewOf } from "../base/byte-ranges.js";
 import { epoch, type Incarnation, incarnation, shardId, shardTime } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import { streamSequence } from "../model/sequence.js";
-import { type ReplicationMessage, rareMessage, walkCursor } from "./message.js";
+import { type ReplicationMessage, rareMessage, type StreamRecord, walkCursor } from "./message.js";
+import { PlainReader } from "./plain-record.js";
+import { RecordRun } from "./replication-log.js";
 import { decodeStreamRecord, encodeStreamRecord, roomFor } from "./stream-record.js";
 
 /** The messages of one payload between two processes. */
@@ -25,6 +28,8 @@ const formatVersion = 3;
 const allowanceParts = 1000;
 /** Bytes before a frame's first message, at most. */
 const frameHeadBytes = 32;
+/** The same for an append without its records, and for an ack. */
+const appendHeadBytes = 56;
 
 /**
  * Encodes messages in order into frames of about `frameBytes`; a larger message gets its own.
@@ -58,6 +63,7 @@ export function encodeFrames(frame: ReplicationFrame, frameBytes = 1_048_576): U
  */
 export function decodeFrame(bytes: Uint8Array): ReplicationFrame {
   const reader = new Reader(bytes);
+  const plain = new PlainReader(bytes, viewOf(bytes));
   const version = reader.u8();
   if (version !== formatVersion) throw new DecodeError(`frame format ${version}`);
   const from = incarnation(reader.varint());
@@ -65,7 +71,7 @@ export function decodeFrame(bytes: Uint8Array): ReplicationFrame {
   const parts = reader.varint();
   if (parts === 0 || parts > allowanceParts)
     throw new DecodeError(`allowance of ${parts} thousandths`);
-  const messages = reader.list(decodeMessage);
+  const messages = reader.list(() => decodeMessage(reader, plain));
   reader.end();
   return { from, to, allowance: parts / allowanceParts, messages };
 }
@@ -75,7 +81,10 @@ function encodeMessage(writer: Writer, message: ReplicationMessage): void {
     writer.u8(appendCode).varint(message.shard).varint(message.epoch).varint(message.round);
     writer.varint(message.previous).varint(message.walked);
     writer.varint(message.acked).varint(message.time);
-    writer.list(message.records, encodeStreamRecord);
+    const { records } = message;
+    writer.varint(records.length);
+    if (records instanceof RecordRun) writer.range(records.view, records.start, records.end);
+    else for (const entry of records) encodeStreamRecord(writer, entry);
   } else if (message.kind === "ack") {
     writer.u8(ackCode).varint(message.shard).varint(message.epoch).varint(message.round);
     writer.varint(message.sequence).varint(message.staged).varint(message.cursor);
@@ -84,9 +93,12 @@ function encodeMessage(writer: Writer, message: ReplicationMessage): void {
 
 /** Estimates a message's size, so that its writer need not grow and copy. */
 function sizeHint(message: ReplicationMessage): number {
+  if (message.kind === "ack") return appendHeadBytes;
   let bytes = 128;
   if (message.kind === "append") {
-    for (const entry of message.records) bytes += roomFor(entry);
+    const { records } = message;
+    if (records instanceof RecordRun) return appendHeadBytes + records.end - records.start;
+    for (const entry of records) bytes += roomFor(entry);
   } else if (message.kind === "chunk") {
     for (const { key, value } of message.items) bytes += key.length + value.length + 128;
   } else if (message.kind === "tables") bytes += message.bytes.length;
@@ -94,7 +106,7 @@ function sizeHint(message: ReplicationMessage): number {
 }
 
 /** @throws {DecodeError} when the bytes are no message */
-function decodeMessage(reader: Reader): ReplicationMessage {
+function decodeMessage(reader: Reader, plain: PlainReader): ReplicationMessage {
   const code = reader.next;
   if (code !== appendCode && code !== ackCode) return rareMessage.read(reader);
   reader.u8();
@@ -121,6 +133,16 @@ function decodeMessage(reader: Reader): ReplicationMessage {
     walked: walkCursor.read(reader),
     acked: streamSequence.read(reader),
     time: shardTime(reader.varint()),
-    records: reader.list(decodeStreamRecord),
+    records: decodeRecords(reader, plain),
   };
+}
+
+function decodeRecords(reader: Reader, plain: PlainReader): StreamRecord[] {
+  const records: StreamRecord[] = [];
+  for (let left = reader.varint(); left > 0; left--) {
+    const item = plain.read(reader.offset);
+    if (item !== undefined) reader.skipTo(item.recordEnd);
+    records.push(item ?? decodeStreamRecord(reader));
+  }
+  return records;
 }

@@ -18,16 +18,16 @@ import type { CatchUpPacer } from "./catch-up-pacer.js";
 import type { Contacts } from "./contacts.js";
 import { KeptItems } from "./kept-items.js";
 import { lastCommon } from "./lineage.js";
-import type { MessageHead, Resume, StreamRecord } from "./message.js";
+import type { MessageHead, Resume, StreamRecords } from "./message.js";
 import type { Outbox } from "./outbox.js";
 import { CopyProgress } from "./progress.js";
+import type { RecordRun } from "./replication-log.js";
 import type { ResolvedSettings } from "./settings.js";
 import type { ShardCopy } from "./shard-copy.js";
 
 /** Records per append message: limits the time a copy spends on one. */
 const recordsPerAppendMax = 1024;
-/** Bytes of records per append message, unless a single one is larger. */
-const bytesPerAppendMax = 256 * 1024;
+const noRecords: StreamRecords = [];
 
 /** Milliseconds without progress after which a copy that passes records on counts as lost. */
 const relayMsMax = 1000;
@@ -195,7 +195,7 @@ export class Feeder {
       if (!progress.fed) continue;
       this.#sendRecords(progress, now);
       const asks = isAckAwaited && progress.acked < this.#copy.last;
-      if (asks) this.#sendAppend(progress, { records: [] }, now);
+      if (asks) this.#sendAppend(progress, now);
       if (progress.state === "walking" && progress.next === this.#copy.log.end) {
         sendChunks(progress, this.contextOf(progress, now));
       }
@@ -215,7 +215,7 @@ export class Feeder {
         const silentSince = this.#contacts.silentSince(member);
         if (silentSince !== undefined) progress.noteAsked(silentSince);
       }
-      this.#sendAppend(progress, { records: [] }, now);
+      this.#sendAppend(progress, now);
     }
   }
 
@@ -246,8 +246,9 @@ export class Feeder {
     while (progress.next < log.end) {
       const previous = progress.sent;
       const records = this.#takeRecords(progress);
-      if (records.length > 0 && relay !== undefined) this.#sendBy(relay, progress, previous, now);
-      else if (records.length > 0) this.#sendAppend(progress, { records, previous }, now);
+      if (records !== undefined && relay !== undefined)
+        this.#sendBy(relay, progress, previous, now);
+      else if (records !== undefined) this.#sendAppend(progress, now, records, previous);
       else {
         // Nothing is in flight, so there is room; then the log no longer has the next record. The
         // copy must report its position again.
@@ -297,29 +298,24 @@ export class Feeder {
     progress.directUntil = after(now, directMs);
     // ⚑ lost-relay-is-replaced
     progress.relayed = noSequence;
-    this.#sendAppend(progress, { records: [] }, now);
+    this.#sendAppend(progress, now);
   }
 
   /** The next records for one message, as many as the copy's window allows. */
-  #takeRecords(progress: CopyProgress): StreamRecord[] {
-    const { inFlightBytesMax } = this.#settings();
-    const records: StreamRecord[] = [];
-    let bytes = 0;
-    while (records.length < recordsPerAppendMax && bytes < bytesPerAppendMax) {
-      const entry = this.#copy.log.at(progress.next);
-      const room = progress.inFlightBytes === 0 || progress.inFlightBytes < inFlightBytesMax;
-      if (entry === undefined || !room) break;
-      records.push(entry);
-      bytes += entry.bytes;
-      progress.noteSent(entry.sequence, entry.bytes);
-    }
-    return records;
+  #takeRecords(progress: CopyProgress): RecordRun | undefined {
+    const room = this.#settings().inFlightBytesMax - progress.inFlightBytes;
+    if (room <= 0 && progress.inFlightBytes > 0) return undefined;
+    const run = this.#copy.log.runFrom(progress.next, recordsPerAppendMax, room);
+    if (run !== undefined) progress.noteSent(run);
+    return run;
   }
 
+  /** Without records, it is a heartbeat. */
   #sendAppend(
     progress: CopyProgress,
-    part: { readonly records: readonly StreamRecord[]; readonly previous?: Sequence },
     now: Instant,
+    records: StreamRecords = noRecords,
+    previous?: Sequence,
   ): void {
     progress.noteAsked(now);
     this.#contacts.asked(progress.member, now);
@@ -331,8 +327,8 @@ export class Feeder {
       shard: this.#shard.id,
       epoch: this.#shard.epoch,
       round: progress.fed ? progress.round : 0,
-      previous: part.previous ?? (progress.fed ? sent : this.#copy.last),
-      records: part.records,
+      previous: previous ?? (progress.fed ? sent : this.#copy.last),
+      records,
       walked: progress.walkSent,
       acked: this.#acked(),
       time: this.#copy.clock.now(now),

@@ -94,7 +94,7 @@ export class InSyncSet {
 
   /** Whether an acknowledgement needs no other member. */
   get isAlone(): boolean {
-    const others = this.#candidates.length + this.#proposed.length;
+    const others = this.#candidates.length + this.#proposed().length;
     return others === 0 && this.committed.length <= 1;
   }
 
@@ -105,7 +105,7 @@ export class InSyncSet {
 
   /** Whether a set with this member is or may yet be committed: it must keep its copy. */
   mayBePromoted(member: Member): boolean {
-    return hasMember(this.committed, member) || hasMember(this.#proposed, member);
+    return hasMember(this.committed, member) || hasMember(this.#proposed(), member);
   }
 
   /** Whether the copy counts ahead of a proposal. */
@@ -144,7 +144,7 @@ export class InSyncSet {
       if (acked < least) least = acked;
     };
     for (const member of this.committed) count(member);
-    for (const member of this.#proposed) count(member);
+    for (const member of this.#proposed()) count(member);
     for (const { member } of this.#candidates) count(member);
     return least;
   }
@@ -194,7 +194,7 @@ export class InSyncSet {
     return this.#excluded.some((one) => sameMember(one.member, member));
   }
 
-  get #proposed(): readonly Member[] {
+  #proposed(): readonly Member[] {
     // ⚑ in-sync-union
     return this.#unresolved?.members ?? [];
   }

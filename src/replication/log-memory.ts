@@ -8,12 +8,20 @@ const neededPart = 1 / 4;
 /** The part of it for records that every copy has. */
 const sparePart = 1 / 16;
 
+/** Bytes of the pieces in which logs keep their records, except small logs and large records. */
+export const pieceMax = 32 * 1024;
+/** Pieces that are kept for reuse. New ones cause collections of the whole heap. */
+const sparePiecesMax = 16;
+
 /** Counts the bytes of the logs that share it. */
 export class LogMemory {
   readonly #neededMax: number;
   readonly #spareMax: number;
   #logs = 0;
   #bytes = 0;
+  /** Pieces that messages may still refer to, and those that are free. */
+  readonly #cooling: DataView[] = [];
+  readonly #free: DataView[] = [];
 
   /** @param memoryBytes the node's memory for items; default: the largest node's */
   constructor(memoryBytes = Number.POSITIVE_INFINITY) {
@@ -39,6 +47,23 @@ export class LogMemory {
   /** @param change 1 for a new log, -1 for one that ended */
   countLogs(change: 1 | -1): void {
     this.#logs += change;
+  }
+
+  /** Memory for records, with any contents. */
+  piece(bytes: number): DataView {
+    const free = bytes === pieceMax ? this.#free.pop() : undefined;
+    return free ?? new DataView(new ArrayBuffer(bytes));
+  }
+
+  /** Takes back a piece that only messages of this turn may refer to. */
+  giveBack(piece: DataView): void {
+    const hasRoom = this.#cooling.length + this.#free.length < sparePiecesMax;
+    if (hasRoom && piece.byteLength === pieceMax) this.#cooling.push(piece);
+  }
+
+  /** Every message that was made so far has been encoded. */
+  allSent(): void {
+    if (this.#cooling.length > 0) this.#free.push(...this.#cooling.splice(0));
   }
 
   hold(change: number): void {

@@ -31,6 +31,9 @@ export type StreamRecord = {
   readonly encoded?: Uint8Array | undefined;
 };
 
+/** Records in the order of the stream. The primary's stay bytes; see replication-log.ts. */
+export type StreamRecords = Iterable<StreamRecord> & { readonly length: number };
+
 export const messageHead = struct({
   shard: within<ShardId>(0, limits.shardsMax - 1),
   epoch: counter<Epoch>(),
@@ -47,7 +50,7 @@ export type MessageHead = ValueOf<typeof messageHead>;
 export type Append = MessageHead & {
   readonly kind: "append";
   readonly previous: Sequence;
-  readonly records: readonly StreamRecord[];
+  readonly records: StreamRecords;
   /** How far the walk was sent before this message; `walkEnd` for a complete copy. */
   readonly walked: number;
   /** Every member that an acknowledgement needs has everything up to here. */

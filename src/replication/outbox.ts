@@ -46,7 +46,7 @@ export class Outbox {
   }
 
   propose(proposal: InSyncProposal): void {
-    this.#report.proposals.push(proposal);
+    this.#report().proposals.push(proposal);
   }
 
   release(release: Release): void {
@@ -54,16 +54,16 @@ export class Outbox {
   }
 
   reportLoss(report: LossReport): void {
-    this.#report.lossReports.push(report);
+    this.#report().lossReports.push(report);
   }
 
   note(event: ReplicaEvent): void {
-    const { events } = this.#report;
+    const { events } = this.#report();
     if (events.length < reportsMax) events.push(event);
   }
 
   drop(from: Member, message: ReplicationMessage, reason: string): void {
-    const { dropped } = this.#report;
+    const { dropped } = this.#report();
     if (dropped.length < reportsMax) dropped.push({ from, kind: message.kind, reason });
   }
 
@@ -87,7 +87,7 @@ export class Outbox {
     return { messages, proposals, acked, released, lossReports, events, dropped };
   }
 
-  get #report(): Reports {
+  #report(): Reports {
     this.#reports ??= new Reports();
     return this.#reports;
   }

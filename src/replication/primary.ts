@@ -5,6 +5,7 @@ import { assert } from "../base/assert.js";
 import { after, type Instant, longAgo } from "../base/time.js";
 import type { DataRecord } from "../model/data-record.js";
 import type { Sequence } from "../model/ids.js";
+import type { PlainItem } from "../model/plain-item.js";
 import {
   counterCeiling,
   counterOf,
@@ -153,6 +154,15 @@ export class Primary {
   append(records: readonly DataRecord[], now: Instant): Sequence {
     assert(this.#releasing === undefined, "I13: append after the release began");
     return this.#logAll(records, now);
+  }
+
+  /** The same for a plain set, which was decided to be the next record. */
+  appendPlain(item: PlainItem, now: Instant): void {
+    assert(this.#releasing === undefined, "I13: append after the release began");
+    const before = this.#copy.last;
+    assert(item.sequence === nextSequence(before), "I9: a plain set follows the last record");
+    this.#copy.apply(item);
+    this.#logged(before, now);
   }
 
   /** Lets deadlines pass. */
@@ -312,6 +322,8 @@ export class Primary {
 
   /** Puts everything that the copies may be sent now into the outbox. */
   pump(now: Instant): void {
+    // Plain sets leave this for the end of their turn.
+    if (this.#acked < this.#copy.last && this.#inSync.isAlone) this.#count();
     this.#feeder.pump(now);
   }
 
@@ -335,13 +347,17 @@ export class Primary {
     assertNotReleased(this.#released, "a record");
     const before = this.#copy.last;
     for (const record of records) this.#log(record, nextSequence(this.#copy.last), now);
+    this.#logged(before, now);
+    // Otherwise an ack has to come first.
+    if (this.#inSync.isAlone) this.#count();
+    return this.#copy.last;
+  }
+
+  #logged(before: Sequence, now: Instant): void {
     for (const progress of this.#feeder.all()) {
       if (progress.acked >= before) progress.noteBehind(now);
     }
     this.#warnWhenFull();
-    // Otherwise an ack has to come first.
-    if (this.#inSync.isAlone) this.#count();
-    return this.#copy.last;
   }
 
   #log(record: DataRecord, sequence: Sequence, now: Instant): void {

@@ -10,6 +10,7 @@ import { walkEnd } from "../model/shard-store.js";
 import type { KeptItems } from "./kept-items.js";
 import type { Ack } from "./message.js";
 import type { CopyStatus } from "./ready.js";
+import type { RecordRun } from "./replication-log.js";
 
 /** The progress of one copy. */
 export class CopyProgress {
@@ -60,7 +61,7 @@ export class CopyProgress {
   inFlightBytes = 0;
   /** Ends of the chunks that were sent but not acked. */
   #chunks: number[] = [];
-  /** The sequence and the bytes of every record in flight, in turn. */
+  /** The last sequence and the bytes of every message in flight, in turn. */
   readonly #inFlight = new NumberQueue();
   #sentAt: Instant;
   /** Since when it has owed an answer; undefined = it owes none. */
@@ -125,12 +126,12 @@ export class CopyProgress {
     this.inFlightBytes = 0;
   }
 
-  noteSent(sequence: Sequence, bytes: number): void {
-    this.#inFlight.push(sequence);
+  noteSent({ last, bytes, length }: RecordRun): void {
+    this.#inFlight.push(last);
     this.#inFlight.push(bytes);
     this.inFlightBytes += bytes;
-    this.sent = sequence;
-    this.next++;
+    this.sent = last;
+    this.next += length;
   }
 
   noteAck(ack: Ack, now: Instant): void {

@@ -5,6 +5,7 @@ import { assert } from "../base/assert.js";
 import type { Instant } from "../base/time.js";
 import type { DataRecord } from "../model/data-record.js";
 import type { Epoch, Sequence, ShardId, ShardTime } from "../model/ids.js";
+import type { PlainItem } from "../model/plain-item.js";
 import {
   followersOf,
   hasMember,
@@ -144,6 +145,13 @@ export class Replica {
     return this.#primary.append(records, now);
   }
 
+  /** The same for a plain set that has its sequence and time. */
+  appendPlain(item: PlainItem, now: Instant): void {
+    assert(this.#primary !== undefined, "a plain set is appended by the primary");
+    this.#now = now;
+    this.#primary.appendPlain(item, now);
+  }
+
   /** Takes a peer's message. Never throws: an invalid one is dropped and reported. */
   receive(from: Member, message: ReplicationMessage, now: Instant): void {
     this.#now = now;
@@ -264,7 +272,9 @@ export class Replica {
 
   /** In-sync members, this one included, by every set that may be committed by now. */
   inSyncCount(): number {
-    return Math.min(...this.inSyncSets().map(({ length }) => length));
+    let least = Number.POSITIVE_INFINITY;
+    for (const { length } of this.inSyncSets()) if (length < least) least = length;
+    return least;
   }
 
   /** At a primary: every in-sync set that may be committed by now. */

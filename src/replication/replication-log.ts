@@ -5,12 +5,15 @@
 
 import { assert } from "../base/assert.js";
 import { Reader, Writer } from "../base/binary.js";
+import { bytesIn, emptyView } from "../base/byte-ranges.js";
 import { emptyBytes } from "../base/bytes.js";
 import { RingBuffer } from "../base/ring-buffer.js";
 import type { DataRecord } from "../model/data-record.js";
 import type { Sequence, ShardTime } from "../model/ids.js";
-import type { LogMemory } from "./log-memory.js";
-import type { StreamRecord } from "./message.js";
+import { PlainItem } from "../model/plain-item.js";
+import { type LogMemory, pieceMax } from "./log-memory.js";
+import type { StreamRecord, StreamRecords } from "./message.js";
+import { roomForPlain, writePlain } from "./plain-record.js";
 import { decodeStreamRecord, encodeStreamRecord, roomFor } from "./stream-record.js";
 
 export type LogOptions = {
@@ -61,17 +64,52 @@ export class StreamEntry implements StreamRecord {
   }
 }
 
+/**
+ * Records that lie side by side in the log. Messages carry them in this form, within their turn.
+ */
+export class RecordRun implements StreamRecords {
+  readonly view: DataView;
+  readonly start: number;
+  end: number;
+  length = 0;
+  last = 0 as Sequence;
+
+  constructor(view: DataView, start: number) {
+    this.view = view;
+    this.start = start;
+    this.end = start;
+  }
+
+  /** The bytes that they count for in flight. */
+  get bytes(): number {
+    return this.end - this.start + this.length * entryOverheadBytes;
+  }
+
+  *[Symbol.iterator](): Iterator<StreamRecord> {
+    const reader = new Reader(bytesIn(this.view, this.start, this.end));
+    while (reader.remaining > 0) yield decodeStreamRecord(reader);
+  }
+}
+
+/** The numbers that a log keeps of each record, and where each stands. */
+const placeLength = 3;
+const [sequenceIn, offsetIn, lengthIn] = [0, 1, 2];
 /** Bytes that an entry costs beside its content. */
-const entryOverheadBytes = 20;
+const entryOverheadBytes = placeLength * Float64Array.BYTES_PER_ELEMENT;
 const capacityMin = 16;
-/** Sizes of the pieces of memory for records; a larger record gets its own. */
+/** The least size of a piece of memory for records. One beyond `pieceMax` gets its own. */
 const pieceMin = 1024;
-const pieceMax = 32 * 1024;
 /** A log's share of the memory has at least this many pieces, which it drops one by one. */
 const piecesPerShare = 4;
 
-/** A piece of memory, and the absolute index of the first record in it. */
-type Piece = { readonly bytes: Uint8Array; readonly first: number };
+type Piece = {
+  readonly view: DataView;
+  readonly bytes: Uint8Array;
+  /** The absolute index of the first record in it. */
+  readonly first: number;
+  /** Whether views of its records may exist, so that it is never reused. */
+  isLent: boolean;
+};
 
 function chargeOf(length: number): number {
   return length + entryOverheadBytes;
@@ -85,15 +123,21 @@ export class ReplicationLog {
   readonly #pieces = new RingBuffer<Piece>();
   /** The number of the first piece still held, counting all pieces there ever were. */
   #firstPiece = 0;
-  /** Bytes used of the last piece. */
+  /**
+   * The last piece: its memory, what is used of it, how much may be, and the offset of its start.
+   */
+  #view: DataView = emptyView;
   #used = 0;
+  #usable = 0;
+  #origin = 0;
   readonly #writer = new Writer(emptyBytes);
-  /** A ring, by absolute index modulo its length, which is a power of two. */
-  #sequences = new Float64Array(capacityMin);
-  /** The piece's number times `pieceMax`, plus the offset in it. */
-  #offsets = new Float64Array(capacityMin);
-  /** Twice the length, plus 1 for a record that removed items without naming them. */
-  #lengths = new Uint32Array(capacityMin);
+  /**
+   * A ring of places, by absolute index modulo their number, which is a power of two. An offset is
+   * the piece's number times `pieceMax`, plus the offset in it. A length is doubled, plus 1 for a
+   * record that removed items without naming them.
+   */
+  #places = new Float64Array(capacityMin * placeLength);
+  #capacity = capacityMin;
   readonly #recordsMax: number;
   readonly #memory: LogMemory;
   /** Absolute index of the oldest record, and of the next one; they only grow. */
@@ -159,32 +203,51 @@ export class ReplicationLog {
   /** Adds the record that follows the last. */
   push(entry: StreamRecord, { previous, unnamed }: RecordLink): void {
     const { sequence } = entry;
-    assert(
-      previous === this.last && sequence > previous,
-      () => `I9: record ${sequence} after ${previous} put behind ${this.last}`,
-    );
-    if (this.length === this.#sequences.length) this.#resize(2 * this.length);
-    const slot = this.#slot(this.#end);
-    const length = this.#write(entry);
-    this.#offsets[slot] = (this.#firstPiece + this.#pieces.length - 1) * pieceMax + this.#used;
-    this.#sequences[slot] = sequence;
-    this.#lengths[slot] = length * 2 + (unnamed ? 1 : 0);
+    if (previous !== this.last || sequence <= previous) this.#refuse(sequence, previous);
+    const held = this.#held;
+    if (this.length === this.#capacity) this.#resize(2 * this.length);
+    const length = entry instanceof PlainItem ? this.#writePlain(entry) : this.#write(entry);
+    const places = this.#places;
+    const place = this.#placeOf(this.#end++);
+    places[place + sequenceIn] = sequence;
+    places[place + offsetIn] = this.#origin + this.#used;
+    places[place + lengthIn] = length * 2 + (unnamed ? 1 : 0);
     this.#used += length;
-    this.#end++;
     if (this.length > this.#recordsMax) this.#dropBefore(this.#end - this.#recordsMax);
-    this.#makeRoom();
+    if (this.#held > held) this.#makeRoom();
   }
 
   /** The record at an absolute index; undefined if it was dropped or does not exist yet. */
   at(index: number): StreamEntry | undefined {
     if (index < this.#start || index >= this.#end) return undefined;
-    const slot = this.#slot(index);
-    const start = this.#offsets[slot] ?? 0;
-    const piece = this.#pieces.at(Math.floor(start / pieceMax) - this.#firstPiece);
-    assert(piece !== undefined, () => `record ${this.#sequenceAt(index)} has lost its bytes`);
-    const offset = start % pieceMax;
+    const piece = this.#pieceOf(index);
+    const offset = this.#numberAt(index, offsetIn) & (pieceMax - 1);
+    piece.isLent = true;
     const encoded = piece.bytes.subarray(offset, offset + this.#lengthAt(index));
-    return new StreamEntry(this.#sequenceAt(index), encoded, (this.#lengths[slot] ?? 0) % 2 === 1);
+    const unnamed = (this.#numberAt(index, lengthIn) & 1) === 1;
+    return new StreamEntry(this.#sequenceAt(index), encoded, unnamed);
+  }
+
+  /**
+   * The records from an absolute index on, as far as they lie side by side; undefined as for
+   * {@link at}. It ends with the one that reaches either limit.
+   */
+  runFrom(index: number, recordsMax: number, bytesMax: number): RecordRun | undefined {
+    if (index < this.#start || index >= this.#end) return undefined;
+    let offset = this.#numberAt(index, offsetIn);
+    const view = offset >= this.#origin ? this.#view : this.#pieceOf(index).view;
+    const run = new RecordRun(view, offset & (pieceMax - 1));
+    const pieceEnd = offset - run.start + pieceMax;
+    let next = index;
+    do {
+      const length = this.#lengthAt(next++);
+      run.end += length;
+      run.length++;
+      offset += length;
+      if (next === this.#end || run.length === recordsMax || run.bytes >= bytesMax) break;
+    } while (offset < pieceEnd && this.#numberAt(next, offsetIn) === offset);
+    run.last = this.#sequenceAt(next - 1);
+    return run;
   }
 
   /** The absolute index of what follows `sequence`; undefined if the window lacks it. */
@@ -212,9 +275,11 @@ export class ReplicationLog {
   truncateAfter(sequence: Sequence): void {
     assert(this.indexAfter(sequence) !== undefined, () => `log truncated after ${sequence}`);
     while (this.last > sequence) this.#end--;
-    while ((this.#lastPiece?.first ?? -1) >= this.#end) this.#release(this.#pieces.pop());
+    while ((this.#lastPiece()?.first ?? -1) >= this.#end) this.#release(this.#pieces.pop());
     // Views of the dropped records may still exist, so their bytes are never reused.
-    this.#used = this.#lastPiece?.bytes.length ?? 0;
+    this.#view = this.#lastPiece()?.view ?? emptyView;
+    this.#origin = (this.#firstPiece + this.#pieces.length - 1) * pieceMax;
+    this.#usable = 0;
   }
 
   /** Empties the window; the next record follows `floor`. */
@@ -235,16 +300,31 @@ export class ReplicationLog {
     }
   }
 
-  #slot(index: number): number {
-    return index % this.#sequences.length;
+  #placeOf(index: number): number {
+    return (index & (this.#capacity - 1)) * placeLength;
+  }
+
+  #numberAt(index: number, which: number): number {
+    return this.#places[this.#placeOf(index) + which] ?? 0;
   }
 
   #sequenceAt(index: number): Sequence {
-    return (this.#sequences[this.#slot(index)] ?? 0) as Sequence;
+    return this.#numberAt(index, sequenceIn) as Sequence;
   }
 
   #lengthAt(index: number): number {
-    return (this.#lengths[this.#slot(index)] ?? 0) >>> 1;
+    return this.#numberAt(index, lengthIn) >>> 1;
+  }
+
+  #pieceOf(index: number): Piece {
+    const number = Math.floor(this.#numberAt(index, offsetIn) / pieceMax);
+    const piece = this.#pieces.at(number - this.#firstPiece);
+    assert(piece !== undefined, () => `record ${this.#sequenceAt(index)} has lost its bytes`);
+    return piece;
+  }
+
+  #refuse(sequence: Sequence, previous: Sequence): void {
+    assert(false, () => `I9: record ${sequence} after ${previous} put behind ${this.last}`);
   }
 
   /** The index of the first record at or above `sequence`. */
@@ -261,30 +341,40 @@ export class ReplicationLog {
 
   /** Writes the record at the end of the last piece; returns its length in bytes. */
   #write(entry: StreamRecord): number {
-    const last = this.#lastPiece?.bytes;
     const room = roomFor(entry);
-    const hasRoom = last !== undefined && this.#used + room <= Math.min(last.length, pieceMax);
-    const piece = hasRoom ? last : this.#begin(room);
+    const last = this.#used + room <= this.#usable ? this.#lastPiece() : undefined;
+    const piece = (last ?? this.#begin(room)).bytes;
     const writer = this.#writer.open(piece, this.#used);
     encodeStreamRecord(writer, entry);
     const { length } = writer;
     // The record was larger than estimated.
-    if (!writer.isIn(piece)) this.#begin(length).set(writer.finish());
+    if (!writer.isIn(piece)) this.#begin(length).bytes.set(writer.finish());
     return length;
   }
 
-  get #lastPiece(): Piece | undefined {
+  #writePlain(item: PlainItem): number {
+    const room = roomForPlain(item);
+    if (this.#used + room > this.#usable) this.#begin(room);
+    return writePlain(this.#view, this.#used, item) - this.#used;
+  }
+
+  #lastPiece(): Piece | undefined {
     return this.#pieces.at(this.#pieces.length - 1);
   }
 
-  /** Begins a new piece of memory, of at least `bytes`. */
-  #begin(room: number): Uint8Array {
+  /** Begins a new piece of memory, of at least `room` bytes. */
+  #begin(room: number): Piece {
     const usual = Math.min(pieceMax, this.#held, this.#memory.spareShare / piecesPerShare);
-    const bytes = new Uint8Array(Math.max(room, pieceMin, Math.floor(usual)));
-    this.#pieces.push({ bytes, first: this.#end });
+    const size = Math.max(room, pieceMin, Math.floor(usual));
+    const view = this.#memory.piece(size);
+    const piece = { view, bytes: bytesIn(view, 0, size), first: this.#end, isLent: false };
+    this.#origin = (this.#firstPiece + this.#pieces.length) * pieceMax;
+    this.#pieces.push(piece);
+    this.#view = view;
     this.#used = 0;
-    this.#hold(bytes.length);
-    return bytes;
+    this.#usable = Math.min(size, pieceMax);
+    this.#hold(size);
+    return piece;
   }
 
   /** Drops the oldest records, a piece at a time, while the logs exceed their limit. */
@@ -309,12 +399,18 @@ export class ReplicationLog {
       this.#release(this.#pieces.shift());
       this.#firstPiece++;
     }
-    const capacity = this.#sequences.length;
+    if (this.#pieces.length === 0) {
+      this.#view = emptyView;
+      this.#usable = 0;
+    }
+    const capacity = this.#capacity;
     if (capacity > capacityMin && this.length < capacity / 4) this.#resize(capacity / 2);
   }
 
   #release(piece: Piece | undefined): void {
-    this.#hold(-(piece?.bytes.length ?? 0));
+    if (piece === undefined) return;
+    this.#hold(-piece.bytes.length);
+    if (!piece.isLent) this.#memory.giveBack(piece.view);
   }
 
   #hold(change: number): void {
@@ -324,18 +420,13 @@ export class ReplicationLog {
 
   /** Changes the number of places, a power of two. */
   #resize(to: number): void {
-    const from = this.#sequences.length;
-    const sequences = new Float64Array(to);
-    const offsets = new Float64Array(to);
-    const lengths = new Uint32Array(to);
+    const places = new Float64Array(to * placeLength);
     for (let index = this.#start; index < this.#end; index++) {
-      sequences[index % to] = this.#sequences[index % from] ?? 0;
-      offsets[index % to] = this.#offsets[index % from] ?? 0;
-      lengths[index % to] = this.#lengths[index % from] ?? 0;
+      const place = (index & (to - 1)) * placeLength;
+      for (let i = 0; i < placeLength; i++) places[place + i] = this.#numberAt(index, i);
     }
-    this.#sequences = sequences;
-    this.#offsets = offsets;
-    this.#lengths = lengths;
-    this.#hold((to - from) * entryOverheadBytes);
+    this.#hold((to - this.#capacity) * entryOverheadBytes);
+    this.#places = places;
+    this.#capacity = to;
   }
 }

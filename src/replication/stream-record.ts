@@ -5,8 +5,10 @@ import { type Reader, Writer } from "../base/binary.js";
 import type { DataRecord } from "../model/data-record.js";
 import { decodeDataRecord, encodeDataRecord } from "../model/data-record-codec.js";
 import { shardTime } from "../model/ids.js";
+import { PlainItem } from "../model/plain-item.js";
 import { streamSequence } from "../model/sequence.js";
 import type { StreamRecord } from "./message.js";
+import { roomForPlain } from "./plain-record.js";
 
 /** Approximate bytes of a record beside key and value, of a page's change, and of an edit. */
 const otherBytes = 96;
@@ -15,6 +17,7 @@ const editBytes = 8;
 
 /** Estimates a record's size, so that its writer need not grow and copy. */
 export function roomFor(entry: StreamRecord): number {
+  if (entry instanceof PlainItem) return roomForPlain(entry);
   if (entry.encoded !== undefined) return entry.encoded.length;
   const { record } = entry;
   if (record.kind === "set" || record.kind === "dirty") {

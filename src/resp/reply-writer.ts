@@ -1,5 +1,6 @@
 // Encodes replies of the Redis protocol, in its second and third version. Hot path: bench:resp.
 
+import { copyRange, emptyView, viewOf } from "../base/byte-ranges.js";
 import { utf8 } from "../base/bytes.js";
 import { CacheError } from "../model/cache-error.js";
 import { limits } from "../model/limits.js";
@@ -15,12 +16,16 @@ const roomMin = 1024;
 
 const cr = 0x0d;
 const lf = 0x0a;
+const lineEnd = cr | (lf << 8);
+/** The most bytes around a string. */
+const bulkEnvelopeBytes = 16;
 const noBytes = new Uint8Array(0);
 /** "$0\r\n" to "$1023\r\n", and the same for numbers: most replies begin with one of them. */
 const preparedCount = 1024;
 const bulkHeads = Array.from({ length: preparedCount }, (_, length) => utf8(`$${length}\r\n`));
 const integers = Array.from({ length: preparedCount }, (_, value) => utf8(`:${value}\r\n`));
-const okLine = utf8("+OK\r\n");
+/** "+OK\r" as a word. */
+const okWord = 0x0d4b4f2b;
 const nulls = { 2: utf8("$-1\r\n"), 3: utf8("_\r\n") } as const;
 const noLists = { 2: utf8("*-1\r\n"), 3: utf8("_\r\n") } as const;
 
@@ -29,6 +34,7 @@ export class ReplyWriter {
   version: RespVersion = 2;
   readonly #bytesMax: number;
   #bytes: Uint8Array = noBytes;
+  #view: DataView = emptyView;
   #start = 0;
   #end = 0;
 
@@ -49,8 +55,24 @@ export class ReplyWriter {
     return taken;
   }
 
+  /** Gives away as much as somebody takes who keeps nothing. Its memory is then used again. */
+  offer(to: { writeNow(bytes: Uint8Array, start: number, length: number): number }): void {
+    const taken = to.writeNow(this.#bytes, this.#start, this.length);
+    if (taken === this.length && this.#bytes.length === pieceBytes) this.#end = this.#start;
+    else this.#start += taken;
+  }
+
+  /** Forgets what was written since it had this length. */
+  cut(length: number): void {
+    this.#end = this.#start + length;
+  }
+
   ok(): void {
-    this.#raw(okLine);
+    this.#reserve(5);
+    const at = this.#end;
+    this.#view.setInt32(at, okWord, true);
+    this.#view.setUint8(at + 4, lf);
+    this.#end = at + 5;
   }
 
   null(): void {
@@ -81,6 +103,23 @@ export class ReplyWriter {
     bytes[at++] = cr;
     bytes[at++] = lf;
     this.#end = at;
+  }
+
+  /** The same for a string in a view. */
+  bulkFrom(source: DataView, start: number, length: number): void {
+    this.#reserve(length + bulkEnvelopeBytes);
+    const view = this.#view;
+    let digits = 1;
+    for (let power = 10; power <= length; power *= 10) digits++;
+    const at = this.#end + 1 + digits;
+    view.setUint8(this.#end, 0x24);
+    for (let rest = length, place = at - 1; place > this.#end; place--, rest = (rest / 10) | 0) {
+      view.setUint8(place, 0x30 + (rest % 10));
+    }
+    view.setUint16(at, lineEnd, true);
+    copyRange(view, at + 2, source, start, length);
+    view.setUint16(at + 2 + length, lineEnd, true);
+    this.#end = at + 4 + length;
   }
 
   reply(value: Reply): void {
@@ -175,15 +214,19 @@ export class ReplyWriter {
   }
 
   #reserve(count: number): void {
+    const room = this.#bytes.length - this.#end;
+    if (room < count || (room < roomMin && this.#end === this.#start)) this.#renew(count);
+  }
+
+  #renew(count: number): void {
     const { length } = this;
-    const isFresh = length === 0 && this.#bytes.length - this.#end < roomMin;
-    if (!isFresh && this.#end + count <= this.#bytes.length) return;
     const needed = length + count;
     if (needed > this.#bytesMax) throw tooLong(this.#bytesMax);
     const wanted = Math.min(this.#bytesMax, length === 0 ? count : 2 * needed);
     const next = new Uint8Array(Math.max(pieceBytes, wanted));
     next.set(this.#bytes.subarray(this.#start, this.#end));
     this.#bytes = next;
+    this.#view = viewOf(next);
     this.#start = 0;
     this.#end = length;
   }

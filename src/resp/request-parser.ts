@@ -1,6 +1,7 @@
 // Finds requests in the bytes that a client sends, however they are cut. Memory is bounded: a
 // client may announce any length, but room is made only for what has arrived. Hot path: bench:resp.
 
+import { emptyView, viewOf } from "../base/byte-ranges.js";
 import { limits } from "../model/limits.js";
 
 /** The client does not speak the protocol. Nothing behind this can be read. */
@@ -26,6 +27,12 @@ const {
 /** Below this length, for which Redis has room, a string that is too long is read and dropped. */
 const announcedMax = 512 * 1024 * 1024;
 
+/** The buffer that was lent last: all sockets lend the same one. */
+let lent: { readonly bytes: Uint8Array; readonly view: DataView } = {
+  bytes: noBytes,
+  view: emptyView,
+};
+
 export class RequestParser {
   /** The words of the request that {@link next} found: `bytes[starts[i], ends[i])`. */
   bytes: Uint8Array = noBytes;
@@ -38,11 +45,14 @@ export class RequestParser {
   isTrusted = true;
   /** Where the unread bytes are, and where the present request begins. */
   #buffer: Uint8Array = noBytes;
+  #view: DataView | undefined;
   #from = 0;
   #at = 0;
   #end = 0;
   /** Whether the parser made the buffer, so that it may write behind `#end`. */
   #isOwn = false;
+  /** Whether it belongs to a socket. Then no request has begun in it. */
+  #isBorrowed = false;
   /** Words that the present request still lacks; −1 = its first line is still to come. */
   #missing = -1;
   /** The length of the word that comes next; −1 = its line is still to come. */
@@ -60,10 +70,47 @@ export class RequestParser {
     return this.#end === this.#from ? 0 : this.#buffer.length;
   }
 
+  /** Whether everything was read. */
+  get isEmpty(): boolean {
+    return this.#from === this.#end && this.#missing < 0;
+  }
+
+  /** Whether the unread bytes begin with a request, of which nothing has been looked at. */
+  get isBetween(): boolean {
+    return this.#missing < 0 && this.#at < this.#end;
+  }
+
+  /**
+   * The unread bytes are `view[unreadAt, unreadEnd)`, for those who know some requests by sight.
+   */
+  get view(): DataView {
+    this.#view ??= this.#buffer === noBytes ? emptyView : viewOf(this.#buffer);
+    return this.#view;
+  }
+
+  get unreadAt(): number {
+    return this.#at;
+  }
+
+  get unreadEnd(): number {
+    return this.#end;
+  }
+
+  /** The requests up to this position were read by somebody else. */
+  skipTo(at: number): void {
+    this.#from = at;
+    this.#at = at;
+  }
+
   /** Lets go of the requests that were read: most clients are idle most of the time. */
   rest(): void {
-    if (this.#end !== this.#from) return;
+    if (this.#end !== this.#from) {
+      this.own();
+      return;
+    }
+    this.#isBorrowed = false;
     this.#buffer = noBytes;
+    this.#view = undefined;
     this.#from = 0;
     this.#at = 0;
     this.#end = 0;
@@ -74,6 +121,27 @@ export class RequestParser {
     this.ends.length = 0;
   }
 
+  /** Takes the first bytes of a buffer that others reuse; see {@link own}. It must be empty. */
+  borrow(bytes: Uint8Array, length: number): void {
+    if (lent.bytes !== bytes) lent = { bytes, view: viewOf(bytes) };
+    this.#buffer = bytes;
+    this.#view = lent.view;
+    this.#isBorrowed = true;
+    this.#from = 0;
+    this.#at = 0;
+    this.#end = length;
+  }
+
+  /** Copies the unread bytes if they are borrowed. Call it, or {@link rest}, before they change. */
+  own(): void {
+    if (!this.#isBorrowed) return;
+    this.#isBorrowed = false;
+    const unread = new Uint8Array(this.#buffer.subarray(this.#at, this.#end));
+    this.#end = 0;
+    this.#from = 0;
+    this.push(unread);
+  }
+
   /** Takes what has arrived. Read all requests before the next call. */
   push(bytes: Uint8Array): void {
     // A slice of a Buffer would be a view, and keep everything that came with it.
@@ -81,6 +149,7 @@ export class RequestParser {
     const left = this.#end - this.#from;
     if (left === 0) {
       this.#buffer = chunk;
+      this.#view = undefined;
       this.#isOwn = false;
       this.#from = 0;
       this.#at = 0;
@@ -103,6 +172,8 @@ export class RequestParser {
    * @throws {ProtocolError} when there can be no further request
    */
   next(): boolean {
+    // Those who run a request may keep its words.
+    this.own();
     while (this.#at < this.#end || this.#missing === 0) {
       if (this.#missing < 0 && !this.#begin()) return false;
       while (this.#missing > 0) if (!this.#word()) return false;
@@ -253,6 +324,7 @@ export class RequestParser {
     this.#from = 0;
     this.#end = length;
     this.#buffer = to;
+    this.#view = undefined;
     this.bytes = to;
     this.#isOwn = true;
   }

@@ -3,6 +3,7 @@
 // before they cost anything, with the time after which to come back.
 
 import { RateBucket } from "../base/rate-bucket.js";
+import type { Instant } from "../base/time.js";
 import { CacheError } from "../model/cache-error.js";
 import { limits } from "../model/limits.js";
 import type { Clock } from "../ports/clock.js";
@@ -29,15 +30,25 @@ export class ClientBound {
   /** @throws {CacheError} OVERLOADED when so many requests are more than the client may send now */
   take(requests = 1): void {
     const now = this.#clock.now();
-    let waitMs = 0;
-    for (const bucket of this.#buckets) waitMs = Math.max(waitMs, bucket.waitMs(now));
+    const waitMs = this.waitMs(now);
     if (waitMs > 0) {
       const details: RetryAfter = { retryAfterMs: Math.ceil(waitMs) };
       const what = "this client or its user sends more requests than the node allows";
       const text = `${what}; come back in ${details.retryAfterMs} ms`;
       throw new CacheError("OVERLOADED", text, { details });
     }
-    // A batch may be larger than what is left: the next requests wait for that.
+    this.charge(now, requests);
+  }
+
+  /** For how long the client may send nothing; 0 = it may now. */
+  waitMs(now: Instant): number {
+    let waitMs = 0;
+    for (const bucket of this.#buckets) waitMs = Math.max(waitMs, bucket.waitMs(now));
+    return waitMs;
+  }
+
+  /** Counts requests. They may be more than what is left: the next ones wait for that. */
+  charge(now: Instant, requests: number): void {
     for (const bucket of this.#buckets) bucket.take(now, requests);
   }
 }

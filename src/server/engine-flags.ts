@@ -8,9 +8,14 @@ const flags = [
   // for failovers and moves would then be compiled in the middle of one.
   "--no-lazy",
   "--no-flush-bytecode",
+  // A plain request passes many small functions, and calls between them are much of its cost.
+  "--max-inlined-bytecode-size-cumulative=2400",
   // Young garbage: collect seldom, and without waiting for other threads to get a processor.
   "--semi-space-growth-factor=16",
   "--no-parallel-scavenge",
+  // Plain requests leave little of it, but buffers that only a collection frees. With 64 MB of
+  // those the engine would collect the whole heap.
+  "--minor-gc-task-trigger=25",
   // Old garbage: collect it when there is as much of it as of live data, and mark it in small steps
   // between requests. Concurrent marking would occupy every processor of a small machine for 50 ms.
   "--heap-growing-percent=100",

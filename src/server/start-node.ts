@@ -46,6 +46,7 @@ import { OneSlots } from "../service/one-slots.js";
 import { Flushes } from "../service/origin/flushes.js";
 import { OriginCache } from "../service/origin/origin-cache.js";
 import { OriginWorkers } from "../service/origin/origin-workers.js";
+import { PlainRequests } from "../service/plain-requests.js";
 import { TracedRequests } from "../service/traced-requests.js";
 import { MeteredCache } from "../service/traffic/metered-cache.js";
 import { RequestMeter } from "../service/traffic/request-meter.js";
@@ -169,6 +170,7 @@ async function compose(
     transport,
     cache: { ...data, connect, region: config.region, map: () => node.map() },
     meter,
+    plain: new PlainRequests(dataNode(node), meter.door("session")),
     topology: topologyOf(node),
     admin: { ...backend, reload: () => reload.run() },
     origins,
@@ -351,6 +353,7 @@ function redisDoors(config: NodeConfig, { tls, backend, meter, ...parts }: Redis
   return new RedisDoors({
     ...parts,
     cache: new MeteredCache(parts.cache, meter.door("redis"), systemClock),
+    plain: new PlainRequests(dataNode(parts.node), meter.door("redis")),
     statistics: backend.statistics,
     admin: backend.admin,
     secured: tls && ((hear) => tls.doors.secured(hear)),
@@ -502,6 +505,7 @@ function dataNode(node: NodeDriver): DataNode {
     },
     map: () => node.map(),
     shard: (id) => node.shard(id),
+    leased: (now, forMs) => node.leased(now, forMs),
     get ages() {
       return node.ages;
     },

@@ -8,7 +8,6 @@ import { after, earlier, type Instant } from "../base/time.js";
 import { nearTerms } from "../driver/near-terms.js";
 import type { CallOutcome } from "../driver/peer-calls.js";
 import type { Executed, Respond } from "../driver/shard-call.js";
-import type { ReadSink, ShardDriver } from "../driver/shard-driver.js";
 import { CacheError, type ErrorCode } from "../model/cache-error.js";
 import {
   type DataRequest,
@@ -16,7 +15,6 @@ import {
   isRead,
   type NearTerms,
   type RequestIdentity,
-  type SetRequest,
   waitMsOf,
 } from "../model/data-request.js";
 import type { ClientId, NodeId, ShardId } from "../model/ids.js";
@@ -176,33 +174,7 @@ export class CacheService {
     };
   }
 
-  /**
-   * Reads a key synchronously if this node serves it as primary at the caller's epoch; 0 = at any.
-   * Returns false otherwise, without calling the sink; then use {@link execute}.
-   * @param mayLoad whether somebody could load the value: only hits that need no load are possible
-   */
-  readInto(
-    sink: ReadSink,
-    namespace: string,
-    key: Uint8Array,
-    epoch: number,
-    mayLoad = false,
-  ): boolean {
-    const driver = this.#primaryOf(key, epoch);
-    return driver?.readInto(sink, namespace, key, this.#node.clock.now(), mayLoad) ?? false;
-  }
-
-  /**
-   * Runs a set at once if this node serves its key as primary at the caller's epoch, and the reply
-   * waits for no other copy. Returns undefined otherwise; then use {@link execute}, as a repetition
-   * if an error was returned.
-   */
-  setNow(request: SetRequest, epoch: number): Executed | undefined {
-    const driver = this.#primaryOf(request.key, epoch);
-    return driver?.setNow(request, this.#node.clock.now());
-  }
-
-  /** The terms on which a near cache may keep what {@link readInto} finds under the key now. */
+  /** The terms on which a near cache may keep what a plain read finds under the key now. */
   nearTerms(namespace: string, key: Uint8Array): NearTerms | undefined {
     const map = this.#node.map();
     const shard = map.shards[map.slotTable[slotOf(key)] ?? -1];
@@ -236,15 +208,6 @@ export class CacheService {
   /** Returns the load lease of a caller that has left, so that the next caller gets it at once. */
   giveBack(lease: HeldLease): void {
     giveBack(this, this.#node.clock, lease);
-  }
-
-  /** The copy here of a key's shard, if the map names it as primary at the epoch; 0 = at any. */
-  #primaryOf(key: Uint8Array, epoch: number): ShardDriver | undefined {
-    const map = this.#node.map();
-    const shard = map.shards[map.slotTable[slotOf(key)] ?? -1];
-    if (this.#stopped || shard === undefined) return undefined;
-    if (epoch !== 0 && shard.epoch !== epoch) return undefined;
-    return shard.primary?.node === this.#node.self ? this.#node.shard(shard.id) : undefined;
   }
 
   /** Requests on this node that wait for an owner. */

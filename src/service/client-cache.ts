@@ -3,5 +3,5 @@
 
 import type { CacheService } from "./cache-service.js";
 
-/** The requests of clients: any by `execute`, and the most frequent ones by a shorter way. */
-export type ClientCache = Pick<CacheService, "execute" | "readInto" | "setNow">;
+/** Takes any request. The most frequent ones have a short cut: plain-requests.ts. */
+export type ClientCache = Pick<CacheService, "execute">;

@@ -6,6 +6,7 @@ import type { ControlState } from "../control/state/control-state.js";
 import type { AgeDriver } from "../driver/age-driver.js";
 import type { PeerCalls } from "../driver/peer-calls.js";
 import type { ShardDriver } from "../driver/shard-driver.js";
+import type { ShardTable } from "../driver/shard-table.js";
 import type { NodeId, ShardId } from "../model/ids.js";
 import type { ShardMap } from "../model/shard-map.js";
 import type { Clock } from "../ports/clock.js";
@@ -24,6 +25,8 @@ export type DataNode = {
   readonly state: Pick<ControlState, "clusterVersion" | "namespaces" | "nodes" | "settings">;
   map(): ShardMap;
   shard(id: ShardId): ShardDriver | undefined;
+  /** The copies here, if this process has a lease for so many milliseconds from `now` on. */
+  leased(now: Instant, forMs: number): ShardTable | undefined;
   /** Proofs of how old the copies here are at most; undefined while there are no copies. */
   readonly ages: AgeDriver | undefined;
   /** Reads that a copy here has answered instead of the primary. */

@@ -2,8 +2,7 @@
 // comes this way is stored behind the namespace's hash tag, and all else passes unchanged.
 
 import type { Respond } from "../driver/shard-call.js";
-import type { ReadSink } from "../driver/shard-driver.js";
-import type { DataRequest, SetRequest } from "../model/data-request.js";
+import type { DataRequest } from "../model/data-request.js";
 import { behind } from "../model/one-slot.js";
 import type { ClientCache } from "./client-cache.js";
 import type { OneSlots } from "./one-slots.js";
@@ -31,24 +30,6 @@ export class OneSlotCache implements ClientCache {
       // They would keep a hot value under the slot that they know.
       respond(isGet ? { ok: true, reply: { ...executed.reply, hot: undefined } } : executed);
     });
-  }
-
-  readInto(
-    sink: ReadSink,
-    namespace: string,
-    key: Uint8Array,
-    epoch: number,
-    mayLoad = false,
-  ): boolean {
-    const home = this.#slots.homeOf(namespace);
-    if (home === undefined) return this.#cache.readInto(sink, namespace, key, epoch, mayLoad);
-    // The short answer of a session would not tell which shard has given it.
-    return epoch === 0 && this.#cache.readInto(sink, namespace, behind(home.tag, key), 0, mayLoad);
-  }
-
-  setNow(request: SetRequest, epoch: number): ReturnType<ClientCache["setNow"]> {
-    const isElsewhere = this.#slots.homeOf(request.namespace) !== undefined;
-    return isElsewhere ? undefined : this.#cache.setNow(request, epoch);
   }
 }
 

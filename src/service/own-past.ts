@@ -43,8 +43,12 @@ export class OwnPast {
     if (!("key" in request) || request.key === undefined || !("fence" in reply)) return;
     const isSeen = !isRead(request) || (isCopyRead(request) && request.readMode === "session");
     if (!isSeen) return;
-    const slot = slotOf(request.key);
-    this.#note({ lo: slot, hi: slot }, reply.fence.sequence);
+    this.wrote(slotOf(request.key), reply.fence.sequence);
+  }
+
+  /** Notes a record of a key in this slot. */
+  wrote(slot: Slot, sequence: number): void {
+    this.#note({ lo: slot, hi: slot }, sequence);
   }
 
   /** Notes an invalidation. */

@@ -31,6 +31,8 @@ export type DialOptions = Opening & {
    * @param wasConnected false = no connection could be made at all
    */
   readonly fallBack: (wasConnected: boolean) => FrameStream | undefined;
+  /** See {@link SocketStream}. */
+  readonly isDirect?: boolean;
   /** Called when a node has accepted the stream on the socket. */
   readonly onAccepted?: () => void;
   /** Called when an accepted socket is lost without an ending. */
@@ -58,7 +60,7 @@ export class DialedStream implements FrameStream {
   constructor(options: DialOptions) {
     this.#options = options;
     const socket = dial(options, () => this.#connected());
-    this.#socket = new SocketStream(socket, patience, options.frameBytesMax);
+    this.#socket = new SocketStream(socket, patience, options.frameBytesMax, options.isDirect);
     this.#socket.listen({
       frame: (bytes) => (this.#carrier ? this.#listener?.frame(bytes) : this.#accepted()),
       closed: (ending) => this.#socketClosed(ending),

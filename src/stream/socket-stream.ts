@@ -4,6 +4,7 @@
 import type { Socket } from "node:net";
 import { status } from "@grpc/grpc-js";
 import { RingBuffer } from "../base/ring-buffer.js";
+import { idleDescriptor, writeAllAtOnce } from "./descriptor.js";
 import type { Ending, FrameListener, FrameStream } from "./frame-stream.js";
 import {
   decodeEnding,
@@ -38,6 +39,8 @@ const heldBytesMax = 64 * 1024;
 const copiedBytesMax = 16 * 1024;
 
 const nothing = Buffer.alloc(0);
+/** Of the packet that is being sent. */
+const header = Buffer.alloc(headerBytes);
 
 /** The ending of a socket that nobody ended in words: it broke, or it fell silent. */
 export type Loss = Ending & { readonly loss: "broken" | "silent" };
@@ -45,6 +48,7 @@ export type Loss = Ending & { readonly loss: "broken" | "silent" };
 export class SocketStream implements FrameStream {
   readonly #socket: Socket;
   readonly #patience: Patience;
+  readonly #isDirect: boolean;
   readonly #reader: PacketReader;
   #listener: FrameListener | undefined;
   /** Set once the stream is over. The socket may take a moment longer. */
@@ -62,9 +66,16 @@ export class SocketStream implements FrameStream {
   #mutedTicks = 0;
   /** Bytes that the system had taken at the last tick. */
   #takenBytes = 0;
+  /** Bytes that went past the socket. */
+  #directBytes = 0;
 
-  /** @param socket connected, or still connecting */
-  constructor(socket: Socket, patience: Patience, frameBytesMax: number) {
+  /**
+   * @param socket connected, or still connecting
+   * @param isDirect whether frames are written by descriptor. Only nodes may: in an application, a
+   * test runner may have replaced the file system and `process.nextTick`.
+   */
+  constructor(socket: Socket, patience: Patience, frameBytesMax: number, isDirect = false) {
+    this.#isDirect = isDirect;
     this.#socket = socket;
     this.#patience = patience;
     this.#reader = new PacketReader(frameBytesMax, (type, payload) => this.#take(type, payload));
@@ -123,18 +134,23 @@ export class SocketStream implements FrameStream {
 
   #send(type: number, payload: Buffer, taken?: () => void): void {
     const socket = this.#socket;
-    const isCopied = payload.length <= copiedBytesMax;
-    const packet = Buffer.allocUnsafe(headerBytes + (isCopied ? payload.length : 0));
-    writeHeader(packet, type, payload.length);
+    writeHeader(header, type, payload.length);
     this.#mutedTicks = 0;
-    if (isCopied) {
-      packet.set(payload, headerBytes);
-      socket.write(packet, taken);
+    const sent = this.#isDirect ? writeAllAtOnce(idleDescriptor(socket), [header, payload]) : 0;
+    this.#directBytes += sent;
+    if (sent === headerBytes + payload.length) {
+      if (taken !== undefined) process.nextTick(taken);
+      return;
+    }
+    const rest = payload.subarray(Math.max(0, sent - headerBytes));
+    const head = header.subarray(sent);
+    if (rest.length <= copiedBytesMax) {
+      socket.write(Buffer.concat([head, rest]), taken);
       return;
     }
     socket.cork();
-    socket.write(packet);
-    socket.write(payload, taken);
+    socket.write(Buffer.from(head));
+    socket.write(rest, taken);
     socket.uncork();
   }
 
@@ -213,7 +229,7 @@ export class SocketStream implements FrameStream {
     // A side that does not read cannot hear anything. It looks whether its own bytes are taken.
     const isBlocked = socket.isPaused();
     if (isBlocked) {
-      const takenBytes = socket.bytesWritten - socket.writableLength;
+      const takenBytes = this.#directBytes + socket.bytesWritten - socket.writableLength;
       if (takenBytes !== this.#takenBytes) this.#silentTicks = 0;
       this.#takenBytes = takenBytes;
     }

@@ -1,6 +1,8 @@
 // Reads the fields of protobuf messages in a buffer without creating an object for each.
 // Hot path: bench:sdk.
 
+import { viewOf } from "../base/byte-ranges.js";
+
 const two28 = 2 ** 28;
 
 /** Malformed bytes: torn, or of another format. */
@@ -14,12 +16,20 @@ export class FrameReader {
   at = 0;
   /** The same bytes, created on first use. Unlike a Buffer's, its `slice` makes a fast copy. */
   #bytes: Uint8Array | undefined;
+  #view: DataView | undefined;
 
   /** Starts to read another buffer. */
   open(buffer: Buffer): void {
     this.buffer = buffer;
     this.at = 0;
     this.#bytes = undefined;
+    this.#view = undefined;
+  }
+
+  /** The same bytes, for words at any offset. */
+  get view(): DataView {
+    this.#view ??= viewOf(this.buffer);
+    return this.#view;
   }
 
   /** A copy of a field's bytes, which does not keep the whole frame in memory. */

@@ -1,11 +1,15 @@
 // Appends protobuf fields to a buffer without creating an object for each. Hot path: bench:sdk.
 
+import { copyRange, viewOf } from "../base/byte-ranges.js";
+
 const two28 = 2 ** 28;
 const two32 = 2 ** 32;
 /** The longest varint in bytes, for 53 bits. */
 const varintBytesMax = 8;
-/** Up to this length, a loop is faster than the platform, and the length is one byte. */
+/** Up to this length of a text, a loop is faster than the platform, and the length is one byte. */
 const shortMax = 127;
+/** The same for bytes. */
+const loopedMax = 24;
 
 const firstBytes = 4096;
 /** Memory that a writer keeps for its next frame. */
@@ -23,6 +27,7 @@ function varintLength(value: number): number {
 /** Writes the fields of a message in order. `begin` and `end` enclose nested messages. */
 export class FrameWriter {
   #bytes: Buffer;
+  #view: DataView | undefined;
   #length = 0;
 
   /** @param capacity the initial size in bytes; it doubles as needed */
@@ -42,7 +47,9 @@ export class FrameWriter {
   /** Clears the writer. Keeps its memory unless that grew large. */
   reset(): void {
     this.#length = 0;
-    if (this.#bytes.length > keptBytesMax) this.#bytes = Buffer.allocUnsafeSlow(firstBytes);
+    if (this.#bytes.length <= keptBytesMax) return;
+    this.#bytes = Buffer.allocUnsafeSlow(firstBytes);
+    this.#view = undefined;
   }
 
   /** Removes everything beyond this length. */
@@ -53,7 +60,14 @@ export class FrameWriter {
   /** A field's key (number · 8 + wire type, below 128), and a non-negative safe integer. */
   uint(key: number, value: number): void {
     this.#room(1 + varintBytesMax);
-    this.#bytes[this.#length++] = key;
+    const at = this.#length;
+    this.#bytes[at] = key;
+    if (value < 0x80) {
+      this.#bytes[at + 1] = value;
+      this.#length = at + 2;
+      return;
+    }
+    this.#length = at + 1;
     this.#varint(value);
   }
 
@@ -66,18 +80,24 @@ export class FrameWriter {
 
   /** A field's key, a length and these bytes. */
   bytes(key: number, value: Uint8Array): void {
-    this.range(key, value, 0, value.length);
-  }
-
-  /** Like {@link bytes}, for `length` bytes of `from` from `start` on. */
-  range(key: number, from: Uint8Array, start: number, length: number): void {
+    const { length } = value;
     this.#room(1 + varintBytesMax + length);
     const to = this.#bytes;
     to[this.#length++] = key;
     this.#varint(length);
-    let at = this.#length;
-    if (length > shortMax) to.set(from.subarray(start, start + length), at);
-    else for (let i = start, end = start + length; i < end; i++) to[at++] = from[i]!;
+    const at = this.#length;
+    if (length > loopedMax) to.set(value, at);
+    else for (let i = 0; i < length; i++) to[at + i] = value[i]!;
+    this.#length += length;
+  }
+
+  /** Like {@link bytes}, for `length` bytes of `from` from `start` on. */
+  range(key: number, from: DataView, start: number, length: number): void {
+    this.#room(1 + varintBytesMax + length);
+    this.#bytes[this.#length++] = key;
+    this.#varint(length);
+    this.#view ??= viewOf(this.#bytes);
+    copyRange(this.#view, this.#length, from, start, length);
     this.#length += length;
   }
 
@@ -128,6 +148,11 @@ export class FrameWriter {
 
   /** Ends a nested message. `expected` must be the same as for `begin`. */
   end(start: number, expected: number): void {
+    const short = this.#length - start - 1;
+    if (expected < 0x80 && short < 0x80) {
+      this.#bytes[start] = short;
+      return;
+    }
     const guessed = varintLength(expected);
     const length = this.#length - start - guessed;
     const needed = varintLength(length);
@@ -163,8 +188,12 @@ export class FrameWriter {
 
   #room(count: number): void {
     const needed = this.#length + count;
-    if (needed <= this.#bytes.length) return;
+    if (needed > this.#bytes.length) this.#grow(needed);
+  }
+
+  #grow(needed: number): void {
     const before = this.#bytes;
+    this.#view = undefined;
     this.#bytes = Buffer.allocUnsafeSlow(Math.max(needed, before.length * 2));
     this.#bytes.set(before.subarray(0, this.#length));
   }

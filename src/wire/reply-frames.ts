@@ -2,6 +2,7 @@
 // Hot path: bench:sdk. Results with rare fields need the generated code, which uses the same
 // encoding.
 
+import { viewOf } from "../base/byte-ranges.js";
 import type { FrameReader } from "./frame-reader.js";
 import type { FrameWriter } from "./frame-writer.js";
 
@@ -25,9 +26,10 @@ export const resultStatus = { hit: 1, miss: 3, stored: 1, conditionNotMet: 2 } a
 /** The approximate bytes of a hit besides its value: tag, status, version, ttl and age. */
 const hitBytes = 20;
 
-/** A hit. Its value is `length` bytes of `bytes` from `start` on. */
+/** A hit. Its value is `length` bytes of `bytes` from `start` on; `view` shows the same. */
 export type HitFields = {
   readonly bytes: Uint8Array;
+  readonly view?: DataView;
   readonly start: number;
   readonly length: number;
   readonly version: number;
@@ -60,7 +62,7 @@ export function writeHit(
   if (tag !== 0) to.uint(0x08, tag);
   const inner = to.begin(0x12, expected);
   to.uint(0x08, resultStatus.hit);
-  if (length > 0) to.range(0x12, hit.bytes, hit.start, length);
+  if (length > 0) to.range(0x12, hit.view ?? viewOf(hit.bytes), hit.start, length);
   if (version !== 0) to.uint(0x18, version);
   if (ttlMs >= 0) to.uint(0x20, ttlMs);
   if (ageMs !== 0) to.uint(0x28, ageMs);

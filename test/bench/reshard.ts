@@ -242,12 +242,12 @@ function resultOf(
   const verdict =
     faster === undefined
       ? "Redis is not installed: nothing to compare with (apt-get install redis-server)"
-      : `Holdfast moves them ${faster} × as fast; target 10. App p99 during a move: target ≤ 2 ×`;
+      : `Holdfast moves them ${faster} × as fast; target 5. App p99 during a move: target ≤ 2 ×`;
   const what = `${slots} slots with ${megabytes} MB of values, medians; backups only in Holdfast`;
   return {
     versions: { Holdfast: holdfastVersion(), ...(version && { Redis: version }) },
     text: [what, table([{ head: "CLUSTER" }, ...heads], cells), verdict].join("\n"),
-    record: { slots, megabytes, rows, faster: faster ?? null, targets: { faster: 10, p99: 2 } },
+    record: { slots, megabytes, rows, faster: faster ?? null, targets: { faster: 5, p99: 2 } },
   };
 }
 

@@ -1,7 +1,7 @@
 // `npm run bench:resp`: one node's Redis door beside Redis itself. redis-benchmark asks both in
 // turns, on the same cores. `cpuRatios` compare the server's processor time for a request, which
 // other work on the machine spoils least, `ratios` requests a second; 1 = as Redis. With `--idle
-// N`, it measures what N idle connections cost.
+// N`, it measures what N idle connections cost, and with `--only full` caches that evict.
 
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
@@ -25,6 +25,10 @@ const verbs = ["get", "set"] as const;
 /** Different keys, and bytes of a value. */
 const keys = 100_000;
 const valueBytes = 100;
+/** Bytes for about half of the items. */
+const fullBytes = 8 * 1024 * 1024;
+/** What Redis counts beside its items: itself, and its clients. */
+const redisOwnBytes = 3 * 1024 * 1024;
 const full = { rounds: 7, requests: 200_000, idleRounds: 3 };
 const quick = { rounds: 3, requests: 15_000, idleRounds: 1 };
 /** Times as many requests when several go at once. */
@@ -53,6 +57,7 @@ async function bench(wish: BenchWish, budget: TimeBudget): Promise<BenchResult> 
   const options = { nodes: 1, basePort: wish.basePort, leaseMs };
   await using cluster = await BenchCluster.start(options);
   await using peer = await RedisPeer.start(wish.basePort + redisOffset, 0);
+  if (wish.only?.has("full")) await limitBoth(cluster, peer.port);
   const subjects = {
     holdfast: { port: wish.basePort + proxyOffset, pid: cluster.program("n1").pid ?? 0 },
     redis: { port: peer.port, pid: peer.pids[0] ?? 0 },
@@ -98,6 +103,13 @@ async function bench(wish: BenchWish, budget: TimeBudget): Promise<BenchResult> 
       ratios: byCase("ratio"),
     },
   };
+}
+
+async function limitBoth({ client: { admin } }: BenchCluster, redisPort: number): Promise<void> {
+  const { index } = await admin.setNamespace("default", { max_bytes: `${fullBytes}` });
+  await admin.waitEffective("default", index);
+  const settings = ["maxmemory", `${fullBytes + redisOwnBytes}`, "maxmemory-policy", "allkeys-lru"];
+  await run("redis-cli", ["-p", `${redisPort}`, "config", "set", ...settings]);
 }
 
 async function benchIdle({ idle, basePort, quick: isQuick }: BenchWish): Promise<BenchResult> {
@@ -148,4 +160,4 @@ async function perSecond(port: number, { verb, pipeline }: Case, count: number):
   return Number(figure);
 }
 
-runBench("bench:resp", bench);
+runBench("bench:resp", bench, ["full"]);

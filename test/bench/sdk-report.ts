@@ -17,13 +17,13 @@ export type Row = {
 };
 
 export const targets = {
-  gets512: 2,
-  gets64: 1.5,
+  gets512: 2.6,
+  gets64: 2,
   p50At1: 2.5,
-  p50At1VsEcho: 1.25,
-  sets64: 1,
-  sets512: 1.2,
-  insync64: 3,
+  p50At1VsEcho: 1,
+  sets64: 1.5,
+  sets512: 2.5,
+  insync64: 5,
   mixed64: 1.5,
   loads64: 0.9,
   nearVsLruCache: 0.5,

@@ -1,7 +1,6 @@
 // A primary's store, a backup's store and the naive model, driven by the same steps: every answer,
 // every record, every item and every budget is compared after each step.
 import { expect } from "vitest";
-import { plainSetOf } from "../../jepsen-like/world/sim/plain-set-of.js";
 import { Reader, Writer } from "../../src/base/binary.js";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import { createCacheEngine } from "../../src/cache/cache-engine.js";
@@ -14,6 +13,7 @@ import type { Evaluation, MutationRequest, ShardStore } from "../../src/model/sh
 import { expectedOf } from "./naive-evaluate.js";
 import { NaiveOrder } from "./naive-order.js";
 import { type Expected, type NaiveItem, NaiveShard, naiveFootprint } from "./naive-shard.js";
+import { asReceived, decidedPlainly, readPlainly } from "./plain-forms.js";
 import { configRecord, emptyResult, firstEpoch } from "./requests.js";
 import { requestOf } from "./step-requests.js";
 import { keyNames, namespaceNames, type Step } from "./steps.js";
@@ -64,8 +64,9 @@ export class ShardWorld {
     const writer = new Writer();
     encodeDataRecord(writer, record);
     const received = decodeDataRecord(new Reader(writer.finish()));
-    this.primary.apply(sequence(this.last), record, shardTime(this.now));
-    this.backup.apply(sequence(this.last), received, shardTime(this.now));
+    const [at, time] = [sequence(this.last), shardTime(this.now)];
+    this.primary.apply(at, asReceived(at, time, record), time);
+    this.backup.apply(at, received, time);
     this.onRecord(this.last, record, this.now);
     return this.last;
   }
@@ -157,7 +158,11 @@ export class ShardWorld {
     const item = this.model.live(namespace.id, key, this.now);
     const out = emptyResult();
     const id = namespaceId(namespace.id);
-    const hit = this.primary.read(id, utf8(key), shardTime(this.now), out);
+    const hit = readPlainly(
+      this.primary,
+      { namespace: id, key: utf8(key), time: shardTime(this.now) },
+      out,
+    );
     expect(hit).toBe(item !== undefined);
     if (item === undefined) {
       const killed = this.model.find(namespace.id, key);
@@ -195,10 +200,8 @@ export class ShardWorld {
 
   /** A plain set that is decided quickly becomes the same record as by the general way. */
   #comparePlain(request: MutationRequest, actual: Evaluation): void {
-    const plain = plainSetOf(request);
-    if (plain === undefined || (actual.kind === "apply" && actual.insync)) return;
     const context = { now: shardTime(this.now), last: sequence(this.last) };
-    const record = this.primary.decidePlain(plain, context);
+    const record = decidedPlainly(this.primary, request, context);
     if (record === undefined) return;
     const records = actual.kind === "apply" ? actual.records : [];
     expect([record].map(bytesOfRecord)).toEqual(records.map(bytesOfRecord));

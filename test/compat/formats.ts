@@ -34,6 +34,7 @@ import {
 } from "../../src/raft/record-codec.js";
 import { decodeFrame, encodeFrames, type ReplicationFrame } from "../../src/replication/codec.js";
 import type { StreamRecord } from "../../src/replication/message.js";
+import { bytesOfRecord, decodeStreamRecord } from "../../src/replication/stream-record.js";
 import { readIndexAnswer } from "../../src/service/admin/control-reader.js";
 import { statsAnswer, statsQuestion } from "../../src/service/admin/namespace-statistics.js";
 import { nodeReport } from "../../src/service/admin/node-report.js";
@@ -92,9 +93,12 @@ function plain(value: unknown): unknown {
 
 /** Records bring the bytes along that they were read from; without them they are written anew. */
 function withoutBytes(frame: ReplicationFrame): ReplicationFrame {
-  const bare = ({ encoded: _, ...record }: StreamRecord): StreamRecord => record;
+  const bare = (entry: StreamRecord): StreamRecord => {
+    const { encoded: _, ...record } = decodeStreamRecord(new Reader(bytesOfRecord(entry)));
+    return record;
+  };
   const messages = frame.messages.map((message) =>
-    message.kind === "append" ? { ...message, records: message.records.map(bare) } : message,
+    message.kind === "append" ? { ...message, records: [...message.records].map(bare) } : message,
   );
   return { ...frame, messages };
 }

@@ -1,8 +1,8 @@
 // One shard's copy as its node drives it: what may be answered, when, and what a retry is told.
-import { describe, expect, it } from "vitest";
+import { expect, it } from "vitest";
 import { utf8 } from "../../src/base/bytes.js";
 import { instant } from "../../src/base/time.js";
-import type { DataRequest, SetRequest } from "../../src/model/data-request.js";
+import type { DataRequest } from "../../src/model/data-request.js";
 import { clientId, epoch } from "../../src/model/ids.js";
 import { backup, primary, self, shard, state } from "./lone-primary.js";
 
@@ -39,55 +39,6 @@ it("reveals nothing that the copies have not acknowledged (I11)", () => {
   send(increment(1));
   expect(send(get)).toBe(true);
   expect(answers).toEqual([]);
-});
-
-describe("a set that waits for no copy", () => {
-  const set: SetRequest = {
-    kind: "set",
-    namespace: "loose",
-    key: utf8("k"),
-    value: utf8("v"),
-    ttl: "none",
-    ttlJitterPct: undefined,
-    tags: [],
-    graceMs: undefined,
-    condition: { kind: "none" },
-    writeConcern: undefined,
-    loadStamp: undefined,
-    identity: { clientId: clientId("c"), requestSeq: 1, ackedUpTo: 0 },
-  };
-
-  it("is answered at once", () => {
-    const { driver } = primary();
-    const version = driver.replica.last() + 1;
-    expect(driver.setNow(set, instant(10))).toMatchObject({ ok: true, reply: { version } });
-  });
-
-  it("is left to the general way when it must wait, or nothing may be served", () => {
-    const { driver, lease } = primary();
-    const before = driver.replica.last();
-    expect(driver.setNow({ ...set, writeConcern: "insync" }, instant(10))).toBeUndefined();
-    expect(driver.setNow({ ...set, namespace: "strict" }, instant(10))).toBeUndefined();
-    expect(driver.setNow({ ...set, condition: { kind: "if-present" } }, instant(10))).toMatchObject(
-      {
-        reply: { status: "CONDITION_NOT_MET" },
-      },
-    );
-    lease.held = false;
-    expect(driver.setNow(set, instant(10))).toBeUndefined();
-    expect(driver.replica.last()).toBe(before + 1);
-  });
-
-  it("is in doubt when the lease ends before the answer", () => {
-    const { driver, lease } = primary();
-    const { store } = driver;
-    const { apply } = store;
-    store.apply = (...record) => {
-      apply.apply(store, record);
-      lease.held = false;
-    };
-    expect(driver.setNow(set, instant(10))).toMatchObject({ error: { code: "INDETERMINATE" } });
-  });
 });
 
 it("serves nothing without a lease, and lets go of held replies only under one", () => {

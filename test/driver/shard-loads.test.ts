@@ -1,12 +1,14 @@
 // Loads at a shard's primary: who may load, who waits, and what ends the waiting.
 import { expect, it } from "vitest";
+import { viewOf } from "../../src/base/byte-ranges.js";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import { instant } from "../../src/base/time.js";
 import type { Executed } from "../../src/driver/shard-call.js";
-import type { ReadSink } from "../../src/driver/shard-driver.js";
 import type { DataRequest, FillRequest, LoadRequest } from "../../src/model/data-request.js";
-import { epoch } from "../../src/model/ids.js";
+import { epoch, namespaceId } from "../../src/model/ids.js";
 import { limits } from "../../src/model/limits.js";
+import { PlainItem } from "../../src/model/plain-item.js";
+import { ReadResult } from "../../src/model/shard-store.js";
 import { backup, primary, self, shard, state } from "./lone-primary.js";
 
 function load(more: Partial<LoadRequest> = {}): LoadRequest {
@@ -84,13 +86,14 @@ it("lets one of many load, and answers the others by his fill, with one copy of 
 it("answers a hit at once that nobody has to load anew, and counts each read once", () => {
   const { driver, send, answers, all } = alone();
   const seen: string[] = [];
-  const sink: ReadSink = {
-    hit: ({ bytes, start, length }) => {
-      seen.push(fromUtf8(bytes.subarray(start, start + length)));
-    },
-    miss: () => seen.push("miss"),
+  const [item, out] = [new PlainItem(), new ReadResult()];
+  item.namespace = namespaceId(2);
+  item.point(viewOf(utf8("k")), 0, 1);
+  const at = (now: number) => {
+    const isAnswered = driver.row.read(item, out, instant(now), true);
+    if (isAnswered) seen.push(out.isHit ? fromUtf8(out.value) : "miss");
+    return isAnswered;
   };
-  const at = (now: number) => driver.readInto(sink, "loose", utf8("k"), instant(now), true);
   expect(at(10)).toBe(false);
   send(load(), 10);
   // Loads take 100 ms from now on, so the end of a second is near.

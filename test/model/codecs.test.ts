@@ -12,10 +12,9 @@ import {
   type SetRecord,
 } from "../../src/model/data-record.js";
 import { decodeDataRecord, encodeDataRecord } from "../../src/model/data-record-codec.js";
-import { clientId, namespaceId, sequence, shardTime } from "../../src/model/ids.js";
+import { namespaceId, sequence, shardTime } from "../../src/model/ids.js";
 import { limits } from "../../src/model/limits.js";
 import { namespaceConfig } from "../../src/model/namespace-config.js";
-import { PlainSetRecord } from "../../src/model/plain-set.js";
 import { anyConfig, anyItemCopy, anyRecord } from "./samples.js";
 
 function bytesOf<T>(encode: (writer: Writer, value: T) => void, value: T): Uint8Array {
@@ -73,20 +72,6 @@ describe("codecs", () => {
       }),
       { numRuns: 500 },
     );
-  });
-
-  it("encode a plain set as any other", () => {
-    const record = new PlainSetRecord();
-    const identity = { clientId: clientId("c"), requestSeq: 300, ackedUpTo: 7 };
-    for (const expiry of [0, 12_345.5]) {
-      for (const one of [identity, undefined]) {
-        record.conclude(one, shardTime(expiry));
-        const { expiresAt, dedupe } = record;
-        Object.assign(record, { ...plainSet, expiresAt, dedupe });
-        expect(dedupe?.requestSeq).toBe(one?.requestSeq);
-        expect(bytesOf(encodeDataRecord, record)).toEqual(bytesOf(dataRecord.write, record));
-      }
-    }
   });
 
   it("bring every item back", () => {

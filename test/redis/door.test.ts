@@ -1,5 +1,6 @@
 // The Redis door as ioredis meets it: every family of commands, with the replies of Redis.
 import { connect } from "node:net";
+import { text } from "node:stream/consumers";
 import type { Redis } from "ioredis";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { limits } from "../../src/model/limits.js";
@@ -227,6 +228,29 @@ describe("tags", () => {
 });
 
 describe("the connection", () => {
+  it.each(["INCR n", "SET n 1"])(
+    "runs all of %s that came before the client's end",
+    async (line) => {
+      const words = line.split(" ").map((word) => `$${word.length}\r\n${word}\r\n`);
+      const socket = connect(door.proxy, "127.0.0.1");
+      socket.end(`*${words.length}\r\n${words.join("")}`.repeat(5000));
+      expect((await text(socket)).split("\r\n")).toHaveLength(5001);
+    },
+  );
+
+  it("lets nothing wait for a client that has ended", async () => {
+    const socket = connect(door.proxy, "127.0.0.1");
+    socket.end(`${"INCR n\r\n".repeat(500)}BLPOP list 0\r\n`);
+    expect(await text(socket)).toMatch(/:500\r\n$/);
+    await redis.rpush("list", "kept");
+    expect(await redis.llen("list")).toBe(1);
+  });
+
+  it("writes each reply in the protocol that was spoken at its request", async () => {
+    const said = await raw("HELLO 3\r\nSUBSCRIBE c\r\nGET none\r\nRESET\r\n", "+RESET");
+    expect(said).toMatch(/>3\r\n\$9\r\nsubscribe.*\r\n_\r\n\+RESET/s);
+  });
+
   it("speaks the third version, and tells clients what to forget", async () => {
     const said = await raw(
       "HELLO 3 SETNAME near\r\nCLIENT TRACKING ON\r\nGET k\r\nSET k 1\r\n",

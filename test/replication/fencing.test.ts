@@ -202,7 +202,7 @@ it("asserts that one sequence names one record (I9)", () => {
   world.run(100);
   const append = appends.find(({ records }) => records.length > 0);
   if (append === undefined) throw new Error("nothing was sent");
-  const records = append.records.map(({ sequence, time }) => ({
+  const records = [...append.records].map(({ sequence, time }) => ({
     sequence,
     time,
     record: { kind: "epoch", epoch: epoch(99) } as const,

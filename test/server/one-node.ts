@@ -57,8 +57,18 @@ export type OneNode = AsyncDisposable & {
   stream(method: string, request: Message): ClientReadableStream<Message>;
 };
 
+/** The system may offer a port again that a test is about to use. */
+const givenPorts = new Set<number>();
+
 /** A port that nobody uses now. */
-export function freePort(): Promise<number> {
+export async function freePort(): Promise<number> {
+  const port = await offeredPort();
+  if (givenPorts.has(port)) return freePort();
+  givenPorts.add(port);
+  return port;
+}
+
+function offeredPort(): Promise<number> {
   return new Promise((resolve, reject) => {
     const server = createServer();
     server.once("error", reject);

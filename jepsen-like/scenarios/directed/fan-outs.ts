@@ -251,7 +251,7 @@ const twoKeysOfOneShard: Directed = {
       to: behind,
       replication: (message) =>
         message.kind === "append" &&
-        message.records.some(({ record }) => "key" in record && bytesEqual(record.key, bytes)),
+        [...message.records].some(({ record }) => "key" in record && bytesEqual(record.key, bytes)),
     });
     const what = { keys: [utf8(first), bytes], wholeNamespace: false, wait: "ALL" } as const;
     const results = beginInvalidation(stage, leader, 2000, what);

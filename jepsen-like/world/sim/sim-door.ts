@@ -3,13 +3,14 @@
 
 import type { Random } from "../../../src/base/random.js";
 import { after, type Instant } from "../../../src/base/time.js";
+import type { Respond } from "../../../src/driver/shard-call.js";
 import type { CacheError } from "../../../src/model/cache-error.js";
 import type { DataReply, DataRequest } from "../../../src/model/data-request.js";
 import type { NodeId } from "../../../src/model/ids.js";
 import type { ShardMap } from "../../../src/model/shard-map.js";
 import type { ReceiptPart } from "../../../src/service/invalidation/invalidation.js";
 import type { SeenNamespace } from "../../admin-history.js";
-import { plainSetOf } from "./plain-set-of.js";
+import { runPlain } from "./plain-door.js";
 import type { Scheduler } from "./scheduler.js";
 import type { RunningNode, SimNode } from "./sim-node.js";
 
@@ -154,20 +155,13 @@ export class SimDoor {
       case "data": {
         running.served.requests++;
         const { request, epoch } = question;
-        // As doors do: most writes that can be repeated are answered at once.
-        const mayRepeat = request.kind === "set" && request.identity !== undefined;
-        const plain = mayRepeat ? plainSetOf(request) : undefined;
-        const done = plain && running.cache.setNow(plain, epoch);
-        if (done?.ok) {
-          respond({ kind: "reply", reply: structuredClone(done.reply) });
-          return;
-        }
-        const isRepeated = done !== undefined;
-        const options = { deadline, mayForward: true, epoch, isRepeated };
-        running.cache.execute(request, options, (executed) => {
+        const answer: Respond = (executed) => {
           if (executed.ok) respond({ kind: "reply", reply: executed.reply });
           else respond({ kind: "error", error: executed.error });
-        });
+        };
+        const call = { self: running.driver.self, epoch, deadline, respond: answer };
+        if (runPlain(running.plain, request, call)) return;
+        running.cache.execute(request, { deadline, mayForward: true, epoch }, answer);
         return;
       }
       case "map":

@@ -31,8 +31,9 @@ const pageBytesMax = 256 * 1024;
 export class Arena {
   /** Views of the regions by number. A view is valid as long as its region has a used slot. */
   readonly words: readonly Uint32Array[];
-  /** The same memory in bytes. */
+  /** The same memory in bytes, and for words at any offset. */
   readonly bytes: readonly Uint8Array[];
+  readonly views: readonly DataView[];
   /** The largest slot in bytes: 18 KiB with pages of the default size. */
   readonly slotBytesMax: number;
   readonly #memory: HeldMemory;
@@ -52,6 +53,7 @@ export class Arena {
     this.#compactor = new Compactor(this.#regions, this.#pages);
     this.words = this.#regions.words;
     this.bytes = this.#regions.bytes;
+    this.views = this.#regions.views;
     this.slotBytesMax = slotBytesMaxOf(pageBytes);
   }
 

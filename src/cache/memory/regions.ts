@@ -33,6 +33,7 @@ export class Regions {
   /** By region: its memory, and a bit for each free slot. Empty where there is no region. */
   readonly words: Uint32Array[] = [new Uint32Array(gone)];
   readonly bytes: Uint8Array[] = [new Uint8Array(gone)];
+  readonly views: DataView[] = [new DataView(gone)];
   readonly freeBits: Int32Array[] = [new Int32Array(gone)];
   readonly #regions: (Region | undefined)[] = [undefined];
   readonly #memory: HeldMemory;
@@ -202,6 +203,7 @@ export class Regions {
     if (buffer === undefined) return 0;
     this.words[number] = new Uint32Array(buffer);
     this.bytes[number] = new Uint8Array(buffer);
+    this.views[number] = new DataView(buffer);
     this.freeBits[number] = new Int32Array(pages * this.#bitWords);
     this.#regions[number] = { pages, used: 0, touched: 0, taken: new Uint8Array(pages) };
     return number;
@@ -215,6 +217,7 @@ export class Regions {
     giveBack(this.words[number]!.buffer);
     this.words[number] = new Uint32Array(gone);
     this.bytes[number] = new Uint8Array(gone);
+    this.views[number] = new DataView(gone);
     this.freeBits[number] = new Int32Array(gone);
     if (number === this.#leaving) this.#leaving = 0;
   }

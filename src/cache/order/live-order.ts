@@ -89,7 +89,7 @@ export class LiveOrder implements EvictionOrder {
     this.#reached = policy;
   }
 
-  get #order(): PolicyOrder {
+  #order(): PolicyOrder {
     this.#made ??= createOrder(this.#reached, this.#side, this.#trials);
     return this.#made;
   }
@@ -125,7 +125,7 @@ export class LiveOrder implements EvictionOrder {
       const hottest = old.hottest();
       const frequency = old.frequency(hottest);
       old.remove(hottest, false);
-      this.#order.seed(hottest, frequency);
+      this.#order().seed(hottest, frequency);
     }
     if (old.size > 0) return;
     this.#old = undefined;
@@ -134,18 +134,18 @@ export class LiveOrder implements EvictionOrder {
 
   insert(item: Handle): void {
     this.#settle();
-    this.#order.insert(item);
+    this.#order().insert(item);
     if (this.#old !== undefined) this.convert(itemsAtOnce);
   }
 
   seed(item: Handle, frequency: number): void {
     this.#settle();
-    this.#order.seed(item, frequency);
+    this.#order().seed(item, frequency);
   }
 
   adopt(item: Handle, frequency: number): void {
     this.#settle();
-    this.#order.adopt(item, frequency);
+    this.#order().adopt(item, frequency);
   }
 
   hit(item: Handle): void {
@@ -156,9 +156,9 @@ export class LiveOrder implements EvictionOrder {
     if (this.#isOld(item)) {
       const frequency = this.#old.frequency(item);
       this.#old.remove(item, false);
-      this.#order.adopt(item, frequency);
+      this.#order().adopt(item, frequency);
     }
-    this.#order.hit(item);
+    this.#order().hit(item);
     this.convert(itemsAtOnce);
   }
 
@@ -180,7 +180,7 @@ export class LiveOrder implements EvictionOrder {
   visit(visit: Visit): void {
     this.#settle();
     if (this.#old === undefined) {
-      this.#order.visit(visit);
+      this.#order().visit(visit);
       return;
     }
     let enough = false;
@@ -189,12 +189,12 @@ export class LiveOrder implements EvictionOrder {
       return !enough;
     };
     this.#old.visit(until);
-    if (!enough) this.#order.visit(until);
+    if (!enough) this.#order().visit(until);
   }
 
   hottest(): Handle {
     this.#settle();
-    return this.#order.hottest() || (this.#old?.hottest() ?? none);
+    return this.#order().hottest() || (this.#old?.hottest() ?? none);
   }
 
   visitHottest(visit: Visit): void {
@@ -204,7 +204,7 @@ export class LiveOrder implements EvictionOrder {
       enough = !visit(item);
       return !enough;
     };
-    this.#order.visitHottest(until);
+    this.#order().visitHottest(until);
     if (!enough) this.#old?.visitHottest(until);
   }
 
@@ -228,8 +228,8 @@ export class LiveOrder implements EvictionOrder {
 
   #use(item: Handle): void {
     if (this.#late === undefined) {
-      this.#order.hit(item);
-      if (this.#order.size >= manyItems) this.#late = new LateUses();
+      this.#order().hit(item);
+      if (this.#order().size >= manyItems) this.#late = new LateUses();
       return;
     }
     this.#late.note(item, this.#items.keyHash(item));
@@ -241,7 +241,7 @@ export class LiveOrder implements EvictionOrder {
     const late = this.#late;
     if (late === undefined || late.count === 0) return;
     late.fetch(this.#items);
-    this.#order.hitAll(late);
+    this.#order().hitAll(late);
     late.count = 0;
   }
 
@@ -258,6 +258,6 @@ export class LiveOrder implements EvictionOrder {
   }
 
   #orderOf(item: Handle): EvictionOrder {
-    return this.#old !== undefined && this.#isOld(item) ? this.#old : this.#order;
+    return this.#old !== undefined && this.#isOld(item) ? this.#old : this.#order();
   }
 }

@@ -158,8 +158,8 @@ export class RuleTrials {
 
   /** An order in use has this many items now. With more keys, the sample becomes smaller. */
   sized(items: number): void {
-    this.#items = this.#asking === 1 ? items : meanOf(this.#items, items);
-    const all = this.#items * this.#asking;
+    this.#items = this.#asking() === 1 ? items : meanOf(this.#items, items);
+    const all = this.#items * this.#asking();
     if (all * this.#rate > sampledKeys * 2) {
       this.#rate /= 2;
       for (const shadow of this.#shadows) shadow.retain((hash) => this.isSampled(hash));
@@ -173,8 +173,8 @@ export class RuleTrials {
   requested(hash: number, bytes: number, capacity: number): void {
     this.#sketch.add(hash);
     this.#passRound();
-    this.#capacity = this.#asking === 1 ? capacity : meanOf(this.#capacity, capacity);
-    const sampled = this.#capacity * this.#asking * this.#rate;
+    this.#capacity = this.#asking() === 1 ? capacity : meanOf(this.#capacity, capacity);
+    const sampled = this.#capacity * this.#asking() * this.#rate;
     let hits = 0;
     for (let i = 0; i < this.#shadows.length; i++) {
       if (!this.#shadows[i]!.request(hash, bytes, sampled)) continue;
@@ -250,7 +250,7 @@ export class RuleTrials {
     for (const shadow of this.#shadows) shadow.checkInvariants();
   }
 
-  get #asking(): number {
+  #asking(): number {
     return Math.max(1, this.#asked, this.#askedBefore);
   }
 

@@ -30,7 +30,7 @@ export class S3FifoRule implements Rule {
   }
 
   /** Above this size, the small queue is evicted from first. */
-  get #smallBytes(): number {
+  #smallBytes(): number {
     return this.#segments.bytes * Math.max(smallShare, this.#model?.youngShare ?? 0);
   }
 
@@ -62,7 +62,7 @@ export class S3FifoRule implements Rule {
     const segments = this.#segments;
     const { items } = segments;
     const passed: Handle[] = [];
-    const small = this.#smallBytes;
+    const small = this.#smallBytes();
     let smallBytes = segments.young.bytes;
     let fresh = segments.young.coldest;
     let old = segments.firstOld(kept);
@@ -102,7 +102,7 @@ export class S3FifoRule implements Rule {
 
   evicting(victim: Handle): void {
     const segments = this.#segments;
-    const small = this.#smallBytes;
+    const small = this.#smallBytes();
     for (let moves = 0; moves < passesAtOnce; moves++) {
       const fresh = segments.young.coldest;
       const old = segments.firstOld(kept);

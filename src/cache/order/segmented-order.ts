@@ -50,7 +50,7 @@ export class SegmentedOrder implements PolicyOrder {
    * grow, the counts of different keys blur.
    */
   expect(items: number): void {
-    if (this.#hasSketch) this.ground.sketch.ensure(items);
+    if (this.#hasSketch()) this.ground.sketch.ensure(items);
   }
 
   /** Replaces the rule. */
@@ -58,8 +58,8 @@ export class SegmentedOrder implements PolicyOrder {
     rule.takeOver?.(this.rule);
     this.rule = rule;
     if (!this.#isLarge) return;
-    if (!this.#hasGhosts) this.ground.ghosts.clear();
-    if (!this.#hasSketch) this.ground.sketch.restart(1);
+    if (!this.#hasGhosts()) this.ground.ghosts.clear();
+    if (!this.#hasSketch()) this.ground.sketch.restart(1);
   }
 
   get size(): number {
@@ -93,13 +93,13 @@ export class SegmentedOrder implements PolicyOrder {
 
   hit(item: Handle): void {
     this.rule.requested?.(true);
-    if (this.#hasSketch) this.ground.sketch.add(this.#segments.items.keyHash(item));
+    if (this.#hasSketch()) this.ground.sketch.add(this.#segments.items.keyHash(item));
     this.#recent?.note(this.#segments.items.keyHash(item));
     this.rule.hit(item);
   }
 
   hitAll({ items, hashes, count }: LateUses): void {
-    if (this.#hasSketch) this.ground.sketch.addAll(hashes, count);
+    if (this.#hasSketch()) this.ground.sketch.addAll(hashes, count);
     for (let i = 0; i < count; i++) {
       this.rule.requested?.(true);
       this.#recent?.note(hashes[i]!);
@@ -111,7 +111,7 @@ export class SegmentedOrder implements PolicyOrder {
     const segments = this.#segments;
     if (evicted) {
       this.rule.evicting(item);
-      if (this.#hasGhosts) {
+      if (this.#hasGhosts()) {
         const stream = segments.segmentOf(item) === young ? 0 : 1;
         this.ground.ghosts.ensure(segments.size);
         this.ground.ghosts.add(segments.items.keyHash(item), stream);
@@ -150,16 +150,16 @@ export class SegmentedOrder implements PolicyOrder {
   }
 
   frequency(item: Handle): number {
-    if (!this.#hasSketch) return this.#segments.uses(item);
+    if (!this.#hasSketch()) return this.#segments.uses(item);
     return this.ground.sketch.estimate(this.#segments.items.keyHash(item));
   }
 
   /** A large order keeps only the table that its rule needs. */
-  get #hasGhosts(): boolean {
+  #hasGhosts(): boolean {
     return this.#needs.ghosts && (!this.#isLarge || this.rule.usesGhosts === true);
   }
 
-  get #hasSketch(): boolean {
+  #hasSketch(): boolean {
     return this.#needs.sketch && (!this.#isLarge || this.rule.usesGhosts !== true);
   }
 
@@ -170,9 +170,9 @@ export class SegmentedOrder implements PolicyOrder {
     if (segments.size >= notedItems) this.#recent ??= new RecentUses();
     if (isLarge !== this.#isLarge) {
       this.#isLarge = isLarge;
-      if (!this.#hasGhosts) ghosts.clear();
+      if (!this.#hasGhosts()) ghosts.clear();
     }
-    if (!this.#hasSketch) return;
+    if (!this.#hasSketch()) return;
     sketch.ensure(segments.size + 1);
     const hash = segments.items.keyHash(item);
     for (let i = 0; i < requests; i++) sketch.add(hash);

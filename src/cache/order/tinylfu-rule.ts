@@ -85,7 +85,7 @@ export class TinyLfuRule implements Rule {
     const segments = this.#segments;
     // While nothing has to be evicted, there is room outside the window.
     for (let moves = 0; moves < movesAtOnce; moves++) {
-      if (segments.young.bytes <= this.#windowBytes + 2 * segments.items.bytes(item)) break;
+      if (segments.young.bytes <= this.#windowBytes() + 2 * segments.items.bytes(item)) break;
       segments.move(segments.young.coldest, main, 0);
     }
     segments.place(item, young, 0);
@@ -106,7 +106,7 @@ export class TinyLfuRule implements Rule {
     const segments = this.#segments;
     const { items } = segments;
     const passed: Handle[] = [];
-    const window = this.#windowBytes;
+    const window = this.#windowBytes();
     let windowBytes = segments.young.bytes;
     let fresh = segments.young.coldest;
     let old = segments.firstOld(main);
@@ -148,7 +148,8 @@ export class TinyLfuRule implements Rule {
     let room = items.bytes(victim);
     for (let moves = 0; moves < movesAtOnce && room > 0; moves++) {
       const fresh = segments.young.coldest;
-      if (fresh === none || segments.young.bytes + items.bytes(fresh) <= this.#windowBytes) return;
+      if (fresh === none || segments.young.bytes + items.bytes(fresh) <= this.#windowBytes())
+        return;
       if (!this.#beats(fresh, victim)) return;
       room -= items.bytes(fresh);
       segments.move(fresh, main, 0);
@@ -181,7 +182,7 @@ export class TinyLfuRule implements Rule {
     }
   }
 
-  get #windowBytes(): number {
+  #windowBytes(): number {
     return this.#segments.bytes * this.#window.share;
   }
 

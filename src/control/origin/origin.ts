@@ -65,7 +65,7 @@ export class Origin {
     const isLimited = this.#config.originConcurrency > 0;
     const held = isLimited ? Math.max(this.#granted, this.#loads.size) : this.#granted;
     const waiting = this.#breaker.isOpen ? Math.min(1, this.#queue.size) : this.#queue.size;
-    const wanted = Math.min(this.#loads.size + waiting, this.#adaptive.limit, this.#total);
+    const wanted = Math.min(this.#loads.size + waiting, this.#adaptive.limit, this.#total());
     return { held, wanted };
   }
 
@@ -89,7 +89,7 @@ export class Origin {
   /** Loads a second that the origin takes from this node; undefined while that is not known. */
   get perSecond(): number | undefined {
     const { originRate, originConcurrency } = this.#config;
-    const part = this.#granted / this.#total;
+    const part = this.#granted / this.#total();
     const byRate = originRate > 0 ? originRate * part : undefined;
     if (originConcurrency === 0 || this.#measured === 0) return byRate;
     const byPermits = (this.#granted * 1000) / Math.max(1, this.#loadMs);
@@ -131,7 +131,7 @@ export class Origin {
       const tookMs = now - begunAt;
       this.#failedKeys.worked(address);
       this.#breaker.worked(now);
-      const bounds = { granted: this.#granted, ceiling: this.#total };
+      const bounds = { granted: this.#granted, ceiling: this.#total() };
       if (originAdaptive) this.#adaptive.worked(tookMs, running, bounds);
       this.#measured = Math.min(this.#measured + 1, averagedLoads);
       this.#loadMs += (tookMs - this.#loadMs) / this.#measured;
@@ -183,7 +183,7 @@ export class Origin {
     }
   }
 
-  get #total(): number {
+  #total(): number {
     return Math.max(1, permitsOf(this.#config));
   }
 
@@ -198,7 +198,7 @@ export class Origin {
   }
 
   #changeRate(now: Instant): void {
-    const perSecond = (this.#config.originRate * this.#granted) / this.#total;
+    const perSecond = (this.#config.originRate * this.#granted) / this.#total();
     this.#rate.change(perSecond, perSecond * burstPart, now);
   }
 }

@@ -1,14 +1,15 @@
 // Counts how often the keys of one shard's copy are read and written.
 
 import type { HotHint } from "../../model/data-request.js";
+import type { PlainItem } from "../../model/plain-item.js";
 import type { MutationRequest, ResolvedNamespace, ShardStore } from "../../model/shard-store.js";
 import type { HotKeys } from "./hot-keys.js";
 
 export class KeyUses {
   readonly #hotKeys: HotKeys;
-  readonly #store: Pick<ShardStore, "resolve">;
+  readonly #store: Pick<ShardStore, "resolve" | "configOf">;
 
-  constructor(hotKeys: HotKeys, store: Pick<ShardStore, "resolve">) {
+  constructor(hotKeys: HotKeys, store: Pick<ShardStore, "resolve" | "configOf">) {
     this.#hotKeys = hotKeys;
     this.#store = store;
   }
@@ -18,6 +19,19 @@ export class KeyUses {
     const { sampler } = this.#hotKeys;
     if (sampler.isNext()) sampler.read(namespace, key, bytes);
     return this.#hotKeys.hint(namespace, key);
+  }
+
+  /** Counts a plain request with a value of so many bytes, which the sampler wants to see. */
+  plain(item: PlainItem, use: "read" | "write", bytes: number): void {
+    const namespace = this.#store.configOf(item.namespace);
+    if (namespace !== undefined) this.#hotKeys.sampler[use](namespace, item.key, bytes);
+  }
+
+  /** The advice for the caller of a plain read. */
+  hint(item: PlainItem): HotHint | undefined {
+    if (this.#hotKeys.list.length === 0) return undefined;
+    const namespace = this.#store.configOf(item.namespace);
+    return namespace && this.#hotKeys.hint(namespace, item.key);
   }
 
   write(request: MutationRequest): void {

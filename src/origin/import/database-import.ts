@@ -72,7 +72,7 @@ export class DatabaseImport {
     });
   }
 
-  get #isSwitched(): boolean {
+  #isSwitched(): boolean {
     return this.#namespace.config.import !== "following";
   }
 
@@ -128,7 +128,7 @@ export class DatabaseImport {
     const facts = this.#facts;
     facts.oldClients = await oldClientsOf(this.#parts.old);
     // The cluster's own count would read small namespaces whole.
-    facts.keys = this.#isSwitched ? await this.#itemCount() : await sides.from.count();
+    facts.keys = this.#isSwitched() ? await this.#itemCount() : await sides.from.count();
     const copier = this.#copier;
     for (let turn = 0; turn < comparedAtOnce; turn++) {
       if (!copier.isComplete || copier.deafness !== undefined) return;
@@ -147,7 +147,7 @@ export class DatabaseImport {
 
   /** @throws {Refusal} when everything has stayed as it was */
   async turn({ turn, isForced }: Wish, isWanted: () => boolean): Promise<void> {
-    if (this.#isSwitched === (turn === "switch")) return;
+    if (this.#isSwitched() === (turn === "switch")) return;
     const wanted = (): void => {
       this.#parts.signal.throwIfAborted();
       if (!isWanted()) throw new Refusal("its operator has left");
@@ -271,7 +271,7 @@ export class DatabaseImport {
 
   #openRelay(): void {
     const { configVersion } = this.#namespace;
-    this.relay.open(this.#isSwitched ? { kind: "switched", configVersion } : "old");
+    this.relay.open(this.#isSwitched() ? { kind: "switched", configVersion } : "old");
   }
 
   #opening() {

@@ -40,7 +40,7 @@ export class FrameDoor {
   }
 
   accept(socket: Socket): void {
-    const stream = new SocketStream(socket, patience, openingBytesMax);
+    const stream = new SocketStream(socket, patience, openingBytesMax, true);
     const late = setTimeout(() => stream.destroy(), openingMsMax);
     this.#streams.set(stream, false);
     socket.once("close", () => {

@@ -1,6 +1,6 @@
 // Checks single request fields. Each error names the field, the value given and what is allowed.
 
-import { cache } from "../../gen/messages.js";
+import type { cache } from "../../gen/messages.js";
 import {
   demand,
   identityProblem,
@@ -15,8 +15,6 @@ import type { RequestIdentity, TtlChoice } from "../../model/data-request.js";
 import { clientId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { WriteConcern } from "../../model/namespace-config.js";
-
-const concerns = cache.v1.WriteConcern;
 
 export function refusal(text: string, code: ErrorCode = "INVALID_ARGUMENT"): CacheError {
   return new CacheError(code, text);
@@ -104,18 +102,11 @@ export function identityOf(message: {
   return identity;
 }
 
+/** By their numbers in the protocol. */
+export const writeConcerns = [undefined, "async", "coherent", "insync"] as const;
+
 /** @throws {CacheError} INVALID_ARGUMENT on an unknown number */
 export function writeConcernOf(concern: cache.v1.WriteConcern): WriteConcern | undefined {
-  switch (concern) {
-    case concerns.WRITE_CONCERN_UNSPECIFIED:
-      return undefined;
-    case concerns.ASYNC:
-      return "async";
-    case concerns.COHERENT:
-      return "coherent";
-    case concerns.INSYNC:
-      return "insync";
-    default:
-      throw refusal(`write_concern ${concern} is unknown`);
-  }
+  if (!(concern in writeConcerns)) throw refusal(`write_concern ${concern} is unknown`);
+  return writeConcerns[concern];
 }

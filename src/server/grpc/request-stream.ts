@@ -1,38 +1,34 @@
 // One client's request stream: reads batches of operations and answers each as soon as possible.
-// Local reads are answered while their frame is being read. All other operations take the same path
+// Plain gets and sets are answered while their frame is being read. All others take the same path
 // as unary calls. Hot path: bench:sdk.
 
 import type { Executed } from "../../driver/shard-call.js";
-import type { ReadSink } from "../../driver/shard-driver.js";
+import type { ShardRow } from "../../driver/shard-row.js";
 import { cache } from "../../gen/messages.js";
 import { CacheError } from "../../model/cache-error.js";
-import type {
-  DataReply,
-  DataRequest,
-  GetReply,
-  HotHint,
-  NearTerms,
-} from "../../model/data-request.js";
+import type { DataReply, DataRequest, GetReply } from "../../model/data-request.js";
+import type { ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
-import { PlainSet } from "../../model/plain-set.js";
 import type { ShardMap } from "../../model/shard-map.js";
-import type { ReadResult } from "../../model/shard-store.js";
 import { type TraceContext, traceContextBytes } from "../../model/trace-context.js";
 import type { ClientCache } from "../../service/client-cache.js";
 import type { ClientConnection } from "../../service/client-connection.js";
+import type { PlainRequests, PlainRoute } from "../../service/plain-requests.js";
+import { shardRecordView } from "../../service/shard-record.js";
 import type { FrameStream } from "../../stream/frame-stream.js";
 import { FrameError, FrameReader } from "../../wire/frame-reader.js";
 import { readModes } from "../../wire/read-modes.js";
-import { resultStatus, writeHit, writeMiss, writeStored } from "../../wire/reply-frames.js";
+import { resultStatus, writeHit, writeStored } from "../../wire/reply-frames.js";
 import { ItemFrame, OperationFrame, operationField } from "../../wire/request-frames.js";
 import type { ClientBound } from "../client-bounds.js";
-import { accessFor, dataRefusal } from "../security/data-access.js";
+import { dataRefusal } from "../security/data-access.js";
 import type { Caller } from "../security/guard.js";
 import type { TurnShare } from "../turn-share.js";
 import { errorEnding, errorMessage } from "./error-status.js";
-import { fillPlainSet, isLoadInRange, plainLoad, RepeatedText, shortKeys } from "./frame-fields.js";
+import { isLoadInRange, plainLoad, RepeatedText } from "./frame-fields.js";
 import { HeldLeases } from "./held-leases.js";
 import { OutgoingFrames } from "./outgoing-frames.js";
+import { PlainOperations } from "./plain-operations.js";
 import { batchResult } from "./reply-translation.js";
 import { keyField, namespaceName } from "./request-fields.js";
 import { batchItem } from "./request-translation.js";
@@ -40,6 +36,7 @@ import { answerBy, type CallContext, reported } from "./unary.js";
 
 export type RequestStreamBackend = {
   readonly cache: ClientCache;
+  readonly plain: PlainRequests;
   /** Called once for each stream. */
   readonly connect: () => ClientConnection;
   readonly self: string;
@@ -63,12 +60,12 @@ type Open = {
 };
 
 /** The clock is read once for this many operations of a frame. */
-const operationsPerLook = 8;
+const operationsPerLook = 16;
 
 const path = "/cache.v1.CacheService/Session";
 
 /** Serves one stream until the client ends it, or {@link finish} is called. */
-export class RequestStream implements ReadSink {
+export class RequestStream {
   readonly #stream: FrameStream;
   readonly #context: CallContext;
   readonly #caller: Caller;
@@ -79,19 +76,12 @@ export class RequestStream implements ReadSink {
   readonly #reader = new FrameReader();
   readonly #operation = new OperationFrame();
   readonly #item = new ItemFrame();
-  readonly #plain = new PlainSet();
+  readonly #plain: PlainOperations;
   readonly #namespaces = new RepeatedText(namespaceName);
-  readonly #clientIds = new RepeatedText();
   /** In no order. A Map leaves much garbage where operations come and go. */
   readonly #open: Open[] = [];
   readonly #leases: HeldLeases;
   readonly #bound: ClientBound | undefined;
-  /** The tag of the read in progress. */
-  #tag = 0;
-  /** The terms on which the client's near cache may keep the answer. */
-  #near: NearTerms | undefined;
-  /** Whether the client understands hints about hot keys. */
-  #takesHints = false;
   /** Whether a frame is being read. Its answers are sent together at its end. */
   #reading = false;
   #resting = false;
@@ -110,6 +100,15 @@ export class RequestStream implements ReadSink {
     this.#leases = new HeldLeases(this.#connection);
     const envelope = { node: backend.self, mapVersion: () => backend.map().mapVersion };
     this.#out = new OutgoingFrames(stream, envelope, () => this.#goOn());
+    this.#plain = new PlainOperations({
+      plain: backend.plain,
+      reader: this.#reader,
+      fields: this.#item,
+      out: this.#out,
+      connection: this.#connection,
+      refuse: (tag, error) => this.#refuse(tag, error),
+      awaitCopies: (tag, row, route) => this.#awaitCopies(tag, row, route),
+    });
     stream.listen({
       frame: (frame) => this.#take(frame),
       finished: () => this.finish(),
@@ -125,15 +124,6 @@ export class RequestStream implements ReadSink {
     this.#ending = true;
     this.#stream.pause();
     this.#endIfDone();
-  }
-
-  hit(item: ReadResult, ttlMs: number, ageMs: number, hint: HotHint | undefined): void {
-    const hot = this.#takesHints ? hint : undefined;
-    writeHit(this.#out.results, this.#tag, item, ttlMs, ageMs, this.#near, hot);
-  }
-
-  miss(loadStamp: number): void {
-    writeMiss(this.#out.results, this.#tag, loadStamp);
   }
 
   #take(frame: Buffer): void {
@@ -161,7 +151,7 @@ export class RequestStream implements ReadSink {
           const end = reader.end(limit);
           this.#one(end);
           reader.at = end;
-        } else if (key === 0x10) this.#takesHints = reader.varint() !== 0;
+        } else if (key === 0x10) this.#plain.takesHints = reader.varint() !== 0;
         else if (key === 0x1a) {
           const end = reader.end(limit);
           this.#hear(reader.buffer.subarray(reader.at, end));
@@ -170,7 +160,9 @@ export class RequestStream implements ReadSink {
         isSpent = taken % operationsPerLook === 0 && this.#share.isSpent;
         if (isSpent) break;
       }
+      this.#plain.end();
     } catch (error) {
+      this.#plain.end();
       this.#break(error);
     }
     this.#reading = false;
@@ -219,9 +211,11 @@ export class RequestStream implements ReadSink {
       if (field !== operationField.cancel) this.#bound?.take();
       if (field === operationField.get && this.#get(tag)) return;
       if (field === operationField.set && this.#set(tag)) return;
+      this.#plain.end();
       if (field === operationField.cancel) this.#cancel(operation.cancelled);
       else this.#other(tag, this.#reader.buffer.subarray(start, end));
     } catch (error) {
+      this.#plain.end();
       const refusal = reported(this.#context, path, error);
       this.#refuse(tag, refusal);
       // The client opens another stream, with the credentials that it has by now.
@@ -251,42 +245,45 @@ export class RequestStream implements ReadSink {
     const length = item.keyEnd - item.keyAt;
     if (length === 0 || length > limits.keyBytesMax) return false;
     if (item.lease === 0 && (item.waitMs !== 0 || item.acceptStale !== 0)) return false;
-    const namespace = this.#namespaces.read(reader.buffer, item.namespaceAt, item.namespaceEnd);
+    const namespace = this.#namespaces.read(reader, item.namespaceAt, item.namespaceEnd);
     const isLoad = item.lease !== 0;
     if (isLoad && item.readMode > readModes.linearizable) return false;
-    // The log tells of a traced read, which takes the general path.
-    if (this.#operation.traceEnd === 0 && this.#readInto(tag, namespace, isLoad)) return true;
+    if (!isLoad || isLoadInRange(item)) {
+      const refusal = this.#context.guard.mayDo(this.#caller, isLoad ? "write" : "read", namespace);
+      if (refusal !== undefined) throw refusal;
+      // The log tells of a traced read, which takes the general path.
+      if (this.#operation.traceEnd === 0 && this.#plain.get(tag, namespace, isLoad)) return true;
+    }
     if (!isLoad) return false;
     this.#execute(tag, plainLoad(reader, item, namespace), item.epoch);
     return true;
   }
 
-  /** Answers with what is here. @throws {CacheError} when the caller may not have it */
-  #readInto(tag: number, namespace: string, isLoad: boolean): boolean {
-    const item = this.#item;
-    if (isLoad && !isLoadInRange(item)) return false;
-    const access = accessFor(isLoad ? "load" : "get");
-    const refusal = this.#context.guard.mayDo(this.#caller, access, namespace);
-    if (refusal !== undefined) throw refusal;
-    this.#tag = tag;
-    const key = shortKeys.read(this.#reader.buffer, item.keyAt, item.keyEnd);
-    this.#near = item.near === 0 ? undefined : this.#connection.nearTerms(namespace, key);
-    // The primary's answer suits every mode.
-    return this.#backend.cache.readInto(this, namespace, key, item.epoch, isLoad);
-  }
-
-  /** Executes a write without rare fields. Returns false if it has any. */
+  /** Executes a write without rare fields. Returns false if it needs the general path. */
   #set(tag: number): boolean {
     const reader = this.#reader;
     const item = this.#item;
     reader.at = this.#operation.at;
-    if (!this.#readsPlainly(false)) return false;
-    const { buffer } = reader;
-    const namespace = this.#namespaces.read(buffer, item.namespaceAt, item.namespaceEnd);
-    const client = this.#clientIds.read(buffer, item.clientIdAt, item.clientIdEnd);
-    fillPlainSet(this.#plain, reader, item, namespace, client);
-    this.#execute(tag, this.#plain, item.epoch);
-    return true;
+    if (this.#operation.traceEnd !== 0 || !this.#readsPlainly(false)) return false;
+    const namespace = this.#namespaces.read(reader, item.namespaceAt, item.namespaceEnd);
+    if (this.#context.guard.mayDo(this.#caller, "write", namespace) !== undefined) return false;
+    return this.#plain.set(tag, namespace, this.#open.length < limits.sessionOperationsMax);
+  }
+
+  #awaitCopies(tag: number, row: ShardRow, { sets }: PlainRoute): void {
+    const { item, now } = this.#backend.plain;
+    const { epoch } = this.#item;
+    const open: Open = { tag, answered: false, at: this.#open.length };
+    this.#open.push(open);
+    const respond = (executed: Executed): void => {
+      sets?.add(this.#context.clock.now() - now, executed.ok ? undefined : executed.error.code);
+      if (open.answered) return;
+      this.#close(open);
+      if (executed.ok) this.#answer(tag, executed, epoch);
+      else this.#refuse(tag, withShard(executed.error, this.#backend.map(), row.shard));
+    };
+    const deadline = answerBy(this.#operation.deadlineMs || limits.defaultDeadlineMs, now);
+    row.awaitCopies(item, { deadline, now, respond });
   }
 
   /**
@@ -298,29 +295,20 @@ export class RequestStream implements ReadSink {
   }
 
   /** @throws {CacheError} when the caller may not do that, or too much is unanswered */
-  #execute(tag: number, asked: DataRequest, epoch: number): void {
-    const refusal = dataRefusal(this.#context.guard, this.#caller, asked);
+  #execute(tag: number, request: DataRequest, epoch: number): void {
+    this.#plain.end();
+    const refusal = dataRefusal(this.#context.guard, this.#caller, request);
     if (refusal !== undefined) throw refusal;
-    // Without an identity, a set whose outcome is in doubt could not be repeated.
     const trace = this.#traceOf(this.#operation);
-    const isTraced = trace !== undefined;
-    const isQuick = asked.kind === "set" && asked.identity !== undefined && !isTraced;
-    const done = isQuick ? this.#backend.cache.setNow(asked, epoch) : undefined;
-    if (done?.ok === true) {
-      this.#answer(tag, done, epoch);
-      return;
-    }
     if (this.#open.length >= limits.sessionOperationsMax) {
       const text = `${limits.sessionOperationsMax} operations of this stream are unanswered`;
       throw new CacheError("OVERLOADED", text);
     }
-    const request = asked instanceof PlainSet ? asked.kept() : asked;
     const { deadlineMs } = this.#operation;
-    const deadline = answerBy(deadlineMs || limits.defaultDeadlineMs, this.#context.clock);
+    const deadline = answerBy(deadlineMs || limits.defaultDeadlineMs, this.#context.clock.now());
     const open: Open = { tag, answered: false, at: -1 };
     const isWanted = () => !open.answered;
-    const isRepeated = done !== undefined;
-    const options = { deadline, mayForward: true, epoch, isWanted, isRepeated, trace };
+    const options = { deadline, mayForward: true, epoch, isWanted, trace };
     this.#backend.cache.execute(request, options, (executed) => {
       if (open.answered) {
         this.#leases.unheard(request, executed);
@@ -362,9 +350,9 @@ export class RequestStream implements ReadSink {
     } else if (isPlainHit(executed.reply, epoch, this.#backend.self)) {
       const { value: bytes, version, ttlMs = -1, ageMs, near, hot } = executed.reply;
       const hit = { bytes, start: 0, length: bytes.length, version };
-      writeHit(results, tag, hit, ttlMs, ageMs, near, this.#takesHints ? hot : undefined);
+      writeHit(results, tag, hit, ttlMs, ageMs, near, this.#plain.takesHints ? hot : undefined);
     } else {
-      const result = batchResult(executed.reply, this.#backend.region, this.#takesHints);
+      const result = batchResult(executed.reply, this.#backend.region, this.#plain.takesHints);
       if (loads !== undefined && result.get) {
         result.get.loadRate = this.#connection.loadRate(loads) ?? 0;
       }
@@ -419,6 +407,14 @@ export class RequestStream implements ReadSink {
     this.#leases.giveBack();
     this.#connection.close();
   }
+}
+
+/** The error with the shard's present record, so that the client asks a new primary at once. */
+function withShard(error: CacheError, map: ShardMap, id: ShardId): CacheError {
+  const shard = map.shards[id];
+  return new CacheError(error.code, error.message, {
+    details: shard && shardRecordView(map, shard),
+  });
 }
 
 /** Whether the short form of a hit tells the client everything it needs. */

@@ -36,6 +36,8 @@ import { type CallContext, tolerant } from "./unary.js";
 export type GrpcServerOptions = {
   readonly context: CallContext;
   readonly cache: CacheBackend & Pick<RequestStreamBackend, "connect">;
+  /** The short cut of request streams. */
+  readonly plain: RequestStreamBackend["plain"];
   readonly topology: TopologyBackend;
   readonly admin: NodeBackend;
   readonly origins: OriginBackend;
@@ -98,7 +100,7 @@ export class GrpcServer {
     const through = (door: string) => {
       return new MeteredCache(options.cache.cache, meter.door(door), context.clock);
     };
-    const backend = { ...options.cache, cache: through("session") };
+    const backend = { ...options.cache, cache: through("session"), plain: options.plain };
     this.#requestStreams = new RequestStreams(context, { ...backend, self: options.topology.self });
     this.#subscribers = new SubscribeStreams(context, options.cache.invalidations.subscriptions);
     this.#origins = new OriginStreams(context, options.origins);

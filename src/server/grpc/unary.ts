@@ -140,13 +140,13 @@ function malformed(request: MalformedRequest): CacheError {
 function deadlineOf(call: { getDeadline(): Date | number }, clock: Clock): Instant {
   const deadline = call.getDeadline();
   const at = typeof deadline === "number" ? deadline : deadline.getTime();
-  return answerBy(Number.isFinite(at) ? at - clock.wall() : limits.defaultDeadlineMs, clock);
+  return answerBy(Number.isFinite(at) ? at - clock.wall() : limits.defaultDeadlineMs, clock.now());
 }
 
 /** When to answer a caller that will wait this many more milliseconds. */
-export function answerBy(remaining: number, clock: Clock): Instant {
+export function answerBy(remaining: number, now: Instant): Instant {
   const budget = Math.min(remaining, deadlineMsMax);
-  return after(clock.now(), budget - Math.min(returnMsMax, Math.max(0, budget) / 10));
+  return after(now, budget - Math.min(returnMsMax, Math.max(0, budget) / 10));
 }
 
 function statusOf(context: CallContext, path: string, error: unknown) {

@@ -5,16 +5,10 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { concatBytes, emptyBytes } from "../../base/bytes.js";
 import type { Instant } from "../../base/time.js";
-import type { Executed, Respond } from "../../driver/shard-call.js";
+import type { Respond } from "../../driver/shard-call.js";
 import { CacheError } from "../../model/cache-error.js";
 import { isCoordination } from "../../model/coordination/coordinate.js";
-import {
-  type DataReply,
-  type DataRequest,
-  isRead,
-  type SetRequest,
-  waitMsOf,
-} from "../../model/data-request.js";
+import { type DataReply, type DataRequest, isRead, waitMsOf } from "../../model/data-request.js";
 import { matchesGlob } from "../../model/glob.js";
 import type { ShardMap } from "../../model/shard-map.js";
 import { slotOf } from "../../model/slot.js";
@@ -60,15 +54,6 @@ export class ImportedCache implements ClientCache {
       const text = `namespace ${namespace} takes locks and limits after its import has switched`;
       respond({ ok: false, error: new CacheError("INVALID_ARGUMENT", text) });
     } else this.#runHere(request, options, respond);
-  }
-
-  readInto(...read: Parameters<ClientCache["readInto"]>): boolean {
-    return !this.#parts.gate.relays(read[1]) && this.#cache.readInto(...read);
-  }
-
-  setNow(request: SetRequest, epoch: number): Executed | undefined {
-    if (this.#parts.gate.relays(request.namespace)) return undefined;
-    return this.#cache.setNow(request, epoch);
   }
 
   #runHere(request: DataRequest, options: ExecuteOptions, respond: Respond): void {

@@ -1,12 +1,15 @@
-// Whether a request may run at all, in the words of Redis, by which clients tell errors apart.
+// Whether a request may run at all, and why it failed, in the words of Redis, by which clients tell
+// errors apart.
 
 import { CacheError } from "../../model/cache-error.js";
+import type { Logger } from "../../ports/logger.js";
+import { errorReply, type Reply } from "../../resp/reply.js";
 import type { ClientBound } from "../client-bounds.js";
 import { isOpenCommand, unknownCommand } from "./all-commands.js";
 import { type Client, type Command, isClientCommand } from "./client.js";
 import { keysOf, malformed } from "./command.js";
 import { errorOf } from "./data.js";
-import { textOf, upper, type Words } from "./words.js";
+import { CommandError, textOf, upper, type Words } from "./words.js";
 
 export const notSignedIn = "NOAUTH Authentication required.";
 const onlySubscribers =
@@ -57,4 +60,13 @@ export function refusalByBound(
     if (!(error instanceof CacheError)) throw error;
     return errorOf(error).text;
   }
+}
+
+/** The reply of a command that has thrown. */
+export function failureReply(error: unknown, command: string, logger: Logger): Reply {
+  if (error instanceof CommandError) return errorReply(error.message);
+  if (error instanceof CacheError) return errorOf(error);
+  const reason = error instanceof Error ? (error.stack ?? error.message) : String(error);
+  logger.error("a command of the Redis door has failed", { command, reason });
+  return errorReply("ERR internal error; the log of the node has the details");
 }

@@ -56,8 +56,14 @@ export class CommandStats {
     return this.slowUs >= 0 && this.slowUs < 100;
   }
 
-  /** Counts a call without a look at the clock. */
-  count(name: string): CommandCounts {
+  /** Counts calls of GET and SET without a look at the clock. */
+  countPlain(gets: number, sets: number): void {
+    if (gets > 0) this.#countsOf("get").calls += gets;
+    if (sets > 0) this.#countsOf("set").calls += sets;
+    this.commands += gets + sets;
+  }
+
+  #count(name: string): CommandCounts {
     const counts = this.#countsOf(name);
     counts.calls++;
     this.commands++;
@@ -66,7 +72,7 @@ export class CommandStats {
 
   /** @param reply undefined = the command has none */
   ended({ command, words, client, begunAt }: Call, reply: Reply | undefined): void {
-    const counts = this.count(callName(command, words));
+    const counts = this.#count(callName(command, words));
     if (reply !== undefined && this.#noteError(reply)) counts.failed++;
     // Waiting for others is not being slow.
     const us =

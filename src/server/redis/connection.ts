@@ -10,12 +10,11 @@ import type { Logger } from "../../ports/logger.js";
 import { type ErrorReply, errorReply, ok, type Reply } from "../../resp/reply.js";
 import type { ReplyWriter, RespVersion } from "../../resp/reply-writer.js";
 import { ProtocolError, RequestParser } from "../../resp/request-parser.js";
-import type { CacheService } from "../../service/cache-service.js";
 import { OwnPast } from "../../service/own-past.js";
 import type { ClientBound, ClientBounds } from "../client-bounds.js";
 import type { Caller, DoorGuard } from "../security/guard.js";
 import type { TurnShare } from "../turn-share.js";
-import { notSignedIn, refusalByBound, refusalOf } from "./admission.js";
+import { failureReply, notSignedIn, refusalByBound, refusalOf } from "./admission.js";
 import { BusySlots } from "./busy-slots.js";
 import {
   actionOf,
@@ -38,8 +37,8 @@ import type { QuickAnswers } from "./quick-answers.js";
 import { type Due, RepliesDue } from "./replies-due.js";
 import { knowsOwnChanges, type Tracker } from "./tracking.js";
 import { Waits } from "./waiting.js";
-import { callerOn, takeLeave, type Visitor, type Wire } from "./wire.js";
-import { CommandError, type Words } from "./words.js";
+import { callerOn, hasRoomForMore, takeLeave, type Visitor, type Wire } from "./wire.js";
+import type { Words } from "./words.js";
 import { WrittenShards } from "./written-shards.js";
 
 /** The parts of one client. */
@@ -54,7 +53,6 @@ export type ConnectionOptions = {
 
 /** The parts that all clients of a node share. */
 export type SharedParts = {
-  readonly cache: Pick<CacheService, "setNow">;
   readonly quick: QuickAnswers;
   readonly guard: DoorGuard;
   readonly bounds: ClientBounds;
@@ -71,8 +69,6 @@ export type SharedParts = {
 const pieceBytes = 256 * 1024;
 /** Bytes of running requests and their replies, above which no further request begins. */
 const owedBytesMax = 8 * 1024 * 1024;
-/** What is read ahead from a client that waits. */
-const lateMax = { chunks: 4096, bytes: 1024 * 1024 };
 /** Replies that may be due before a command that others may overtake holds them up, too. */
 const overtakenMax = 256;
 /** Requests between two looks at the clock. */
@@ -132,6 +128,7 @@ export class Connection implements Client, Holder {
   #isAwake = false;
   #isEnding = false;
   #hasEnded = false;
+  #hasSentAll = false;
   /** Whether the client has said that it wants no reply to the present request. */
   #isSkipped = false;
   /** The request whose reply follows what the client is told meanwhile. */
@@ -161,7 +158,12 @@ export class Connection implements Client, Holder {
     this.caller = visitor?.caller ?? callerOn(socket, guard);
     this.#parser.isTrusted = this.caller !== undefined;
     this.#bound = visitor === undefined ? bounds.open(this.caller?.name) : visitor.bound;
-    socket.on("data", (chunk) => this.#take(chunk));
+    if (socket.borrow === undefined) socket.on("data", (chunk) => this.#take(chunk));
+    else socket.borrow((bytes, length) => this.#borrow(bytes, length));
+    socket.on("end", () => {
+      this.#hasSentAll = true;
+      this.#endIfDone();
+    });
     socket.on("drain", () => {
       this.#isFull = false;
       this.#wake();
@@ -199,7 +201,7 @@ export class Connection implements Client, Holder {
 
   push(message: Reply): void {
     if (this.#isEnding) return;
-    if (this.#answering === undefined) this.#due.push(message);
+    if (this.#answering === undefined) this.#due.push(message, this.version);
     else this.#due.insert(message, this.#answering);
     const unread = this.#socket.writableLength + this.#due.bytes;
     if (unread > limits.respUnreadBytesMax) {
@@ -253,6 +255,18 @@ export class Connection implements Client, Holder {
     if (this.tracker !== undefined) this.services.tracking.end(this.tracker);
   }
 
+  /** Takes bytes that others will overwrite. Plain commands are answered without copying them. */
+  #borrow(bytes: Buffer, length: number): void {
+    if (this.#isEnding || this.#isStopped || !this.#parser.isEmpty) {
+      this.#take(new Uint8Array(bytes.subarray(0, length)));
+      return;
+    }
+    this.arrivals++;
+    this.#options.traffic.bytesIn += length;
+    this.#parser.borrow(bytes, length);
+    this.#read();
+  }
+
   #take(chunk: Uint8Array): void {
     if (this.#isEnding) return;
     this.arrivals++;
@@ -262,18 +276,13 @@ export class Connection implements Client, Holder {
     if (this.#isStopped) {
       this.#late.push(chunk);
       // Only a socket that is read tells that its client has left.
-      if (this.waits.isWaiting && this.#hasRoomForLate()) return;
+      if (this.waits.isWaiting && hasRoomForMore(this.#late)) return;
       this.#isPaused = true;
       this.#socket.pause();
       return;
     }
     this.#parser.push(chunk);
     this.#read();
-  }
-
-  #hasRoomForLate(): boolean {
-    const bytes = this.#late.reduce((sum, { length }) => sum + length, 0);
-    return this.#late.length < lateMax.chunks && bytes < lateMax.bytes;
   }
 
   /** Runs requests until one is incomplete, or something has to be awaited. */
@@ -290,17 +299,30 @@ export class Connection implements Client, Holder {
       this.#answer(errorReply(`ERR Protocol error: ${error.message}`));
       this.#isEnding = true;
     }
-    if (!this.#isStopped) this.#parser.rest();
+    if (this.#isStopped) this.#parser.own();
+    else this.#parser.rest();
+    if (this.#hasSentAll) this.#endIfDone();
     this.#send();
     if (!this.#isPaused || this.#isStopped) return;
     this.#isPaused = false;
     this.#socket.resume();
   }
 
+  /** What a client sent before it closed its side still runs, but nothing waits for it. */
+  #endIfDone(): void {
+    if (!this.#isStopped || this.waits.isWaiting) this.end();
+  }
+
   /** Returns false when there may be more that has to wait. */
   #runAll(): boolean {
     const { writer, share } = this.#options;
     for (let begun = 1; this.#mayGoOn(); begun++) {
+      if (!this.#isHeld && this.#answerQuickly()) {
+        if (this.#parser.isEmpty && this.#late.length === 0) return true;
+        if (writer.length > pieceBytes) this.#send();
+        if (share.isSpent) this.#rest();
+        continue;
+      }
       if (!this.#isHeld && !this.#next()) return true;
       this.#isHeld = !this.#begin();
       if (this.#isHeld) return false;
@@ -338,30 +360,17 @@ export class Connection implements Client, Holder {
     return this.#due.length < limits.sessionOperationsMax;
   }
 
-  /** Answers a plain GET or SET at once. False = it needs the general path. */
-  #answerQuickly({ name }: Command): boolean {
+  /** Answers the plain GETs and SETs that come next. False = there is none, or it cannot. */
+  #answerQuickly(): boolean {
+    const { quick } = this.#options;
     const { caller } = this;
+    const parser = this.#parser;
+    if (!parser.isBetween || !quick.finds(parser)) return false;
     if (caller === undefined || this.#due.length > 0 || this.isImporter) return false;
     if (this.transaction !== undefined || this.tracker !== undefined) return false;
-    if (this.#isUnwanted() || (this.version === 2 && this.isSubscriber)) return false;
-    const { quick } = this.#options;
-    const { stats, databases } = this.services;
-    if (stats.timesAll) return false;
-    const { namespace } = this;
-    const parser = this.#parser;
-    const mode = this.services.keyspace.readModeOf(namespace);
-    const past = mode === "linearizable" ? undefined : this.past;
-    // A session must not go back behind its own reads, so they are noted.
-    const isDone =
-      name === "get"
-        ? mode !== "session" && quick.get(parser, caller, namespace)
-        : name === "set" &&
-          !databases.announcesCommands(namespace) &&
-          quick.set(parser, caller, namespace, past, this.written);
-    if (!isDone) return false;
-    stats.count(name);
-    this.lastCommand = name;
-    return true;
+    if (this.#isSkipped || this.wantsReplies !== "yes") return false;
+    if ((this.version === 2 && this.isSubscriber) || this.services.stats.timesAll) return false;
+    return quick.answer(parser, this, caller, this.#bound);
   }
 
   /** Begins the parser's present request. False = an earlier one has to end first. */
@@ -381,7 +390,6 @@ export class Connection implements Client, Holder {
         return true;
       }
     }
-    if (command !== undefined && this.#answerQuickly(command)) return true;
     const words = parser.words();
     const refusal = refusalOf(this, command, words);
     if (command === undefined || refusal !== undefined) {
@@ -451,7 +459,7 @@ export class Connection implements Client, Holder {
     try {
       reply = command.serve(this, words);
     } catch (error) {
-      reply = this.#failure(error);
+      reply = failureReply(error, this.lastCommand, this.#options.logger);
     }
     // CLIENT REPLY ON is answered even right after SKIP.
     if (this.lastCommand === "client|reply" && reply === ok) this.#isSkipped = false;
@@ -522,7 +530,7 @@ export class Connection implements Client, Holder {
     try {
       ms = command.waitMs?.(words);
     } catch (error) {
-      this.#answer(this.#failure(error));
+      this.#answer(failureReply(error, this.lastCommand, this.#options.logger));
       return true;
     }
     if (ms === undefined) return this.#run(command, words);
@@ -548,7 +556,7 @@ export class Connection implements Client, Holder {
       request = plainRequest(command.name, words, this.namespace, Date.now);
     } catch (error) {
       free();
-      this.#answer(this.#failure(error));
+      this.#answer(failureReply(error, this.lastCommand, this.#options.logger));
       return true;
     }
     if (request === undefined) return false;
@@ -559,16 +567,7 @@ export class Connection implements Client, Holder {
       this.#answer(moved);
       return true;
     }
-    const done = request.kind === "set" ? this.#options.cache.setNow(request, 0) : undefined;
     const changed = command.writes === true ? keysOf(command, words) : undefined;
-    if (done !== undefined) {
-      if (done.ok) this.past.answered(request, done.reply);
-      this.written.noteResult(request.namespace, done);
-      free();
-      this.#tellOwn(changed);
-      this.#answer(plainReply(done) ?? null);
-      return true;
-    }
     const { namespace } = request;
     let due: Due | undefined;
     let early: Reply | undefined;
@@ -604,7 +603,7 @@ export class Connection implements Client, Holder {
   /** Answers a request when its promise is settled. */
   #await(reply: Promise<Reply>, done: () => void, due: Due = this.#open()): void {
     reply
-      .catch((error: unknown) => this.#failure(error))
+      .catch((error: unknown) => failureReply(error, this.lastCommand, this.#options.logger))
       .then((value) => {
         done();
         this.#tellOwn(undefined, due);
@@ -625,7 +624,7 @@ export class Connection implements Client, Holder {
   }
 
   #open(): Due {
-    const due = this.#due.open(this.#parser.requestBytes, this.#isUnwanted());
+    const due = this.#due.open(this.#parser.requestBytes, this.#isUnwanted(), this.version);
     due.call = this.#call;
     this.#call = undefined;
     return due;
@@ -651,7 +650,7 @@ export class Connection implements Client, Holder {
   #answer(reply: Reply): void {
     this.#endCall(reply);
     if (this.#isUnwanted()) return;
-    if (this.#due.length > 0) this.#due.push(reply);
+    if (this.#due.length > 0) this.#due.push(reply, this.version);
     else this.#options.writer.reply(reply);
   }
 
@@ -669,12 +668,16 @@ export class Connection implements Client, Holder {
   /** Sends all replies up to the first one that is not there yet. */
   #send(): void {
     const { writer, memory } = this.#options;
-    writer.version = this.version;
     this.#due.write(writer);
-    const bytes = writer.length > 0 ? writer.take() : undefined;
-    if (this.#socket.destroyed) return;
-    this.#options.traffic.bytesOut += bytes?.length ?? 0;
-    if (bytes !== undefined) this.#isFull = !this.#socket.write(bytes);
+    writer.version = this.version;
+    const socket = this.#socket;
+    if (socket.destroyed) {
+      writer.cut(0);
+      return;
+    }
+    this.#options.traffic.bytesOut += writer.length;
+    if (writer.length > 0 && socket.writeNow !== undefined) writer.offer(socket as Required<Wire>);
+    if (writer.length > 0) this.#isFull = !socket.write(writer.take());
     if (this.#isEnding && this.#due.length === 0 && !this.#hasEnded) {
       this.#hasEnded = true;
       takeLeave(this.#socket);
@@ -682,15 +685,5 @@ export class Connection implements Client, Holder {
     let held = this.#parser.heldBytes + this.#due.bytes + this.#socket.writableLength + this.#kept;
     for (const chunk of this.#late) held += chunk.length;
     memory.note(this, held);
-  }
-
-  #failure(error: unknown): Reply {
-    if (error instanceof CommandError) return errorReply(error.message);
-    if (error instanceof CacheError) return errorOf(error);
-    this.#options.logger.error("a command of the Redis door has failed", {
-      command: this.lastCommand,
-      reason: error instanceof Error ? (error.stack ?? error.message) : String(error),
-    });
-    return errorReply("ERR internal error; the log of the node has the details");
   }
 }

@@ -10,6 +10,7 @@ import { needsVersion } from "../../model/cluster-version.js";
 import {
   type DataReply,
   type DataRequest,
+  type ReplyFence,
   type RequestIdentity,
   waitMsOf,
 } from "../../model/data-request.js";
@@ -50,7 +51,7 @@ export type DataClient = {
   /** What it has written and read; undefined = it reads at primaries only. */
   readonly past?: OwnPast;
   /** Hears of its writes, for WAIT. */
-  readonly written?: { note(namespace: string, at: { shard: number; sequence: number }): void };
+  readonly written?: { noteFence(namespace: string, fence: ReplyFence): void };
   /** The mode of its reads outside transactions and scripts; absent = as the namespace says. */
   readonly readMode?: ReadMode | undefined;
   /** Whether it said that it wants to read copies: READONLY. */
@@ -295,7 +296,7 @@ export class Data {
       const changed = seen.filter((one) => one.version === 0).map((one) => one.key);
       tracker.changed.push({ namespace, keys: isKept ? changed : writtenBy(work) });
     }
-    if (isChanged) client.written?.note(namespace, answer.fence);
+    if (isChanged) client.written?.noteFence(namespace, answer.fence);
     for (const event of events) this.options.notifications.announce(namespace, event);
     for (const { channel, message } of messages) publish(channel, message);
     return { isAborted, replies: replies.map((bytes) => ({ kind: "encoded", bytes })) };

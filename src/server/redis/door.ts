@@ -16,10 +16,11 @@ import {
   countedByRole,
   type NamespaceStatistics,
 } from "../../service/admin/namespace-statistics.js";
-import type { CacheService } from "../../service/cache-service.js";
+import type { ClientCache } from "../../service/client-cache.js";
 import type { InvalidationService } from "../../service/invalidation/invalidation.js";
 import type { KeyScan } from "../../service/key-scan.js";
 import type { OneSlots } from "../../service/one-slots.js";
+import type { PlainRequests } from "../../service/plain-requests.js";
 import type { ClientBounds } from "../client-bounds.js";
 import type { ImportGate } from "../import/import-gate.js";
 import type { DoorGuard } from "../security/guard.js";
@@ -35,6 +36,7 @@ import { lineOf } from "./commands/client.js";
 import { Connection, type SharedParts } from "./connection.js";
 import { Data } from "./data.js";
 import { Databases } from "./databases.js";
+import { direct } from "./direct-socket.js";
 import { Keyspace } from "./keyspace.js";
 import { awaitedKeys, NodeInfo } from "./node-info.js";
 import { Notifications } from "./notifications.js";
@@ -49,7 +51,8 @@ import { bytesOf } from "./words.js";
 
 export type RedisDoorsOptions = {
   readonly node: NodeDriver;
-  readonly cache: Pick<CacheService, "execute" | "readInto" | "setNow">;
+  readonly cache: ClientCache;
+  readonly plain: PlainRequests;
   readonly invalidations: Pick<InvalidationService, "invalidate" | "subscriptions">;
   readonly keys: Pick<KeyScan, "scan">;
   readonly imports: ImportGate;
@@ -89,16 +92,15 @@ export class RedisDoors {
   #lastId = randomInt(1, 4096) * 2 ** 28;
 
   constructor(options: RedisDoorsOptions) {
-    const { bounds, cache, guard, logger } = options;
+    const { bounds, plain, guard, logger } = options;
     const writer = new ReplyWriter();
     this.#options = options;
     this.#shared = {
       bounds,
-      cache,
       guard,
       logger,
       writer,
-      quick: new QuickAnswers({ cache, guard, writer }),
+      quick: new QuickAnswers({ plain, guard, writer }),
       index: new CommandIndex(allCommands),
       traffic: { bytesIn: 0, bytesOut: 0 },
       share: new TurnShare(),
@@ -115,9 +117,15 @@ export class RedisDoors {
     const colon = address.lastIndexOf(":");
     const host = address.slice(0, colon).replace(/^\[|\]$/g, "");
     const accept = (socket: Socket): void => this.#accept(socket, kind, address);
+    const secure = this.#options.secured?.(accept);
     const alive = { keepAlive: true, keepAliveInitialDelay: keepAliveMs };
-    const options = { noDelay: true, ...alive };
-    const server = createServer(options, this.#options.secured?.(accept) ?? accept);
+    const options = {
+      noDelay: true,
+      allowHalfOpen: true,
+      pauseOnConnect: secure === undefined,
+      ...alive,
+    };
+    const server = createServer(options, secure ?? accept);
     return new Promise((resolve, reject) => {
       server.once("error", reject);
       server.listen({ host, port: Number(address.slice(colon + 1)), backlog: 1024 }, () => {
@@ -151,6 +159,9 @@ export class RedisDoors {
       for (const client of this.#clients.values()) client.destroy();
     }, drainMs);
     await Promise.all(closed);
+    // The servers do not know the connections that were taken over.
+    const cutAt = performance.now() + 2 * drainMs;
+    while (this.#clients.size > 0 && performance.now() < cutAt) await delay(quietMs);
     clearTimeout(cut);
   }
 
@@ -191,7 +202,8 @@ export class RedisDoors {
     }
     const id = ++this.#lastId;
     const options = { id, kind, door, services: this.#services };
-    this.#keep(socket, new Connection(socket, options, this.#shared));
+    const wire = this.#options.secured === undefined ? direct(socket) : socket;
+    this.#keep(wire, new Connection(wire, options, this.#shared));
   }
 
   #keep(wire: Wire, connection: Connection): Connection {

@@ -1,122 +1,158 @@
-// GET and plain SET of keys that this node leads: they are answered while their request is being
-// read, straight from its bytes, and without anything that only waiting needs. Hot path:
-// bench:resp.
+// GET and plain SET of keys that this node leads. As many as follow each other are answered
+// together, straight from their bytes. Hot path: bench:resp.
 
-import type { ReadSink } from "../../driver/shard-driver.js";
-import { limits } from "../../model/limits.js";
-import { PlainSet } from "../../model/plain-set.js";
-import type { ReadResult } from "../../model/shard-store.js";
+import { lapsed, lapsedRead } from "../../driver/refusals.js";
+import { PlainCommands } from "../../resp/plain-commands.js";
 import { errorReply } from "../../resp/reply.js";
 import type { ReplyWriter } from "../../resp/reply-writer.js";
 import type { RequestParser } from "../../resp/request-parser.js";
-import type { CacheService } from "../../service/cache-service.js";
-import type { OwnPast } from "../../service/own-past.js";
+import type { PlainRequests, PlainRoute } from "../../service/plain-requests.js";
+import type { ClientBound } from "../client-bounds.js";
 import type { Caller, DoorGuard } from "../security/guard.js";
+import type { Client } from "./client.js";
 import { kindOf } from "./collections.js";
 import { errorOf } from "./data.js";
-import { boundedTtl } from "./items.js";
+import { announcesCommands } from "./key-events.js";
 import { wrongType } from "./words.js";
-import type { WrittenShards } from "./written-shards.js";
 
 export type QuickOptions = {
-  readonly cache: Pick<CacheService, "readInto" | "setNow">;
+  readonly plain: PlainRequests;
   readonly guard: Pick<DoorGuard, "mayDo">;
   readonly writer: ReplyWriter;
 };
 
-/** Reusable arrays for short keys, by length. */
-const shortKeys = Array.from({ length: 257 }, (_, length) => new Uint8Array(length));
-/** Digits of a time to live. More are left to the general path, which knows all limits. */
-const digitsMax = 10;
+/** The most commands of a batch, and the bytes of replies with which it ends. */
+const batchMax = 256;
+const replyBytesMax = 256 * 1024;
 
-export class QuickAnswers implements ReadSink {
-  readonly #cache: QuickOptions["cache"];
+export class QuickAnswers {
+  readonly #plain: PlainRequests;
   readonly #guard: QuickOptions["guard"];
   readonly #writer: ReplyWriter;
-  readonly #set = new PlainSet();
+  readonly #commands = new PlainCommands();
+  /** The last route, and whether its writes need a step, which tells keyspace events. */
+  #route: PlainRoute | undefined;
+  #announces = false;
+  /** What the batch has answered, and what of it came last. */
+  #gets = 0;
+  #sets = 0;
+  #isSetLast = false;
 
-  constructor({ cache, guard, writer }: QuickOptions) {
-    this.#cache = cache;
+  constructor({ plain, guard, writer }: QuickOptions) {
+    this.#plain = plain;
     this.#guard = guard;
     this.#writer = writer;
   }
 
-  /** Answers the parser's GET. False = it needs the general path, and nothing was written. */
-  get({ count, bytes, starts, ends }: RequestParser, caller: Caller, namespace: string): boolean {
-    const start = starts[1] ?? 0;
-    const length = (ends[1] ?? 0) - start;
-    if (count !== 2 || length === 0 || length > limits.keyBytesMax) return false;
-    if (this.#guard.mayDo(caller, "read", namespace) !== undefined) return false;
-    const key = shortKeys[length] ?? new Uint8Array(length);
-    for (let at = 0; at < length; at++) key[at] = bytes[start + at] ?? 0;
-    return this.#cache.readInto(this, namespace, key, 0);
+  /** Whether a plain command is next. The parser must be between two requests. */
+  finds({ view, unreadAt, unreadEnd }: RequestParser): boolean {
+    return this.#commands.find(view, unreadAt, unreadEnd, this.#plain.item);
   }
 
   /**
-   * Carries out the parser's SET, which may have a time to live. False = it needs the general path,
-   * and nothing was written.
-   * @param past of the client's connection, where copies may answer its reads
+   * Answers the command that it {@link finds} and those that follow, as far as it can. False = the
+   * first one needs the general path, and nothing was written.
    */
-  set(
-    request: RequestParser,
-    caller: Caller,
-    namespace: string,
-    past: OwnPast | undefined,
-    written: WrittenShards,
-  ): boolean {
-    const { count, bytes, starts, ends } = request;
-    const ttl = count === 3 ? "default" : count === 5 ? ttlIn(request) : undefined;
-    const start = starts[1] ?? 0;
-    const end = ends[1] ?? 0;
-    if (ttl === undefined || start === end) return false;
-    if (this.#guard.mayDo(caller, "write", namespace) !== undefined) return false;
-    // Views are enough: the shard copies what it keeps while it carries out the request.
-    const set = this.#set;
-    set.namespace = namespace;
-    set.key = bytes.subarray(start, end);
-    set.value = bytes.subarray(starts[2], ends[2]);
-    set.ttl = ttl;
-    // A caller that names a time means it.
-    set.ttlJitterPct = ttl === "default" ? undefined : 0;
-    const done = this.#cache.setNow(set, 0);
-    if (done === undefined) return false;
-    if (done.ok) {
-      past?.answered(set, done.reply);
-      if ("fence" in done.reply) written.note(namespace, done.reply.fence);
-      this.#writer.ok();
+  answer(parser: RequestParser, client: Client, caller: Caller, bound?: ClientBound): boolean {
+    const plain = this.#plain;
+    if (!plain.begin()) return false;
+    const route = plain.routeOf(client.namespace);
+    const before = this.#writer.length;
+    this.#gets = 0;
+    this.#sets = 0;
+    let end = route === undefined ? 0 : this.#runAll(parser, route, client, caller, bound);
+    if (!plain.end()) {
+      this.#writer.cut(before);
+      end = this.#refuseBatch(parser);
     }
-    // It may have taken effect, so it must not run again.
-    else this.#writer.reply(errorOf(done.error));
+    if (this.#gets + this.#sets === 0) return false;
+    parser.skipTo(end);
+    client.services.stats.countPlain(this.#gets, this.#sets);
+    client.lastCommand = this.#isSetLast ? "set" : "get";
     return true;
   }
 
-  hit({ bytes, start, length }: ReadResult): void {
-    const isText = kindOf(bytes, start, start + length) === "string";
-    if (isText) this.#writer.bulk(bytes, start, length);
-    else this.#writer.reply(errorReply(wrongType));
+  /**
+   * The lease has ended. A set may have taken effect, so neither it nor a read before it can run
+   * again; later reads wait for the next lease. Returns where those begin.
+   */
+  #refuseBatch({ view, unreadAt, unreadEnd }: RequestParser): number {
+    const commands = this.#commands;
+    let end = unreadAt;
+    this.#gets = 0;
+    for (let sets = 0; sets < this.#sets; end = commands.end) {
+      commands.find(view, end, unreadEnd, this.#plain.item);
+      this.#writer.reply(errorOf(commands.isSet ? lapsed() : lapsedRead()));
+      if (commands.isSet) sets++;
+      else this.#gets++;
+    }
+    return end;
   }
 
-  miss(): void {
-    this.#writer.null();
+  /** Returns where the last command that was answered ends. */
+  #runAll(
+    { view, unreadEnd }: RequestParser,
+    route: PlainRoute,
+    client: Client,
+    caller: Caller,
+    bound: ClientBound | undefined,
+  ): number {
+    const commands = this.#commands;
+    const plain = this.#plain;
+    const { name } = route;
+    let end = 0;
+    do {
+      const { isSet } = commands;
+      // The first command of each kind asks for all.
+      if (isSet ? this.#sets === 0 : this.#gets === 0) {
+        if (!(isSet ? this.#takesSets(route) : takesGets(route))) break;
+        if (this.#guard.mayDo(caller, isSet ? "write" : "read", name) !== undefined) break;
+      }
+      if (bound !== undefined && bound.waitMs(plain.now) > 0) break;
+      if (!(isSet ? this.#set(route, client) : this.#get(route))) break;
+      bound?.charge(plain.now, 1);
+      this.#isSetLast = isSet;
+      end = commands.end;
+      if (this.#gets + this.#sets === batchMax || this.#writer.length > replyBytesMax) break;
+    } while (commands.find(view, end, unreadEnd, plain.item));
+    return end;
+  }
+
+  #takesSets(route: PlainRoute): boolean {
+    if (route !== this.#route) {
+      this.#route = route;
+      this.#announces = announcesCommands(route.record.config.keyspaceEvents);
+    }
+    return !this.#announces;
+  }
+
+  #get(route: PlainRoute): boolean {
+    const plain = this.#plain;
+    if (plain.read(route, 0, false) === undefined) return false;
+    const { isHit, bytes, view, start, length } = plain.result;
+    if (!isHit) this.#writer.null();
+    else if (kindOf(bytes, start, start + length) !== "string") {
+      this.#writer.reply(errorReply(wrongType));
+    } else this.#writer.bulkFrom(view, start, length);
+    this.#gets++;
+    return true;
+  }
+
+  #set(route: PlainRoute, client: Client): boolean {
+    const plain = this.#plain;
+    const row = plain.write(route, 0, false);
+    if (row === undefined) return false;
+    const { sequence } = plain.item;
+    // Only copies could show a connection its own past.
+    if (route.readMode !== "linearizable") client.past.wrote(plain.slot, sequence);
+    client.written.note(route.name, row.shard, sequence, plain.mapVersion);
+    this.#writer.ok();
+    this.#sets++;
+    return true;
   }
 }
 
-/**
- * The time to live of `SET key value EX seconds`, or PX; undefined = the words say something else.
- */
-function ttlIn({ bytes, starts, ends }: RequestParser): number | undefined {
-  const unit = starts[3] ?? 0;
-  const start = starts[4] ?? 0;
-  const end = ends[4] ?? 0;
-  if ((ends[3] ?? 0) - unit !== 2 || end - start > digitsMax) return undefined;
-  const letter = (bytes[unit] ?? 0) | 0x20;
-  if (((bytes[unit + 1] ?? 0) | 0x20) !== 0x78) return undefined;
-  if (letter !== 0x65 && letter !== 0x70) return undefined;
-  let time = 0;
-  for (let at = start; at < end; at++) {
-    const digit = (bytes[at] ?? 0) - 0x30;
-    if (digit < 0 || digit > 9 || (at === start && digit === 0)) return undefined;
-    time = 10 * time + digit;
-  }
-  return time === 0 ? undefined : boundedTtl(letter === 0x65 ? 1000 * time : time);
+/** A session must not go back behind its own reads, so the general path notes them. */
+function takesGets({ readMode }: PlainRoute): boolean {
+  return readMode !== "session";
 }

@@ -2,7 +2,7 @@
 // also counts what they keep in memory.
 
 import type { Reply } from "../../resp/reply.js";
-import type { ReplyWriter } from "../../resp/reply-writer.js";
+import type { ReplyWriter, RespVersion } from "../../resp/reply-writer.js";
 import type { Call } from "./command-stats.js";
 
 /** A reply that is due. Without one, its request is still running. */
@@ -12,6 +12,8 @@ export type Due = {
   bytes: number;
   /** The client wants no reply: CLIENT REPLY. */
   readonly isUnwanted: boolean;
+  /** What the client spoke when it asked. */
+  readonly version: RespVersion;
   /** The command that is to be counted with its reply. */
   call: Call | undefined;
 };
@@ -30,8 +32,8 @@ export class RepliesDue {
   }
 
   /** Keeps a place for the reply to a request of so many bytes. */
-  open(bytes: number, isUnwanted: boolean): Due {
-    const due: Due = { reply: undefined, bytes, isUnwanted, call: undefined };
+  open(bytes: number, isUnwanted: boolean, version: RespVersion): Due {
+    const due: Due = { reply: undefined, bytes, isUnwanted, version, call: undefined };
     this.#all.push(due);
     this.#bytes += bytes;
     return due;
@@ -44,22 +46,24 @@ export class RepliesDue {
     due.reply = reply;
   }
 
-  push(reply: Reply): void {
-    this.complete(this.open(0, false), reply);
+  push(reply: Reply, version: RespVersion): void {
+    this.complete(this.open(0, false, version), reply);
   }
 
   /** Puts a message before another reply. */
   insert(reply: Reply, before: Due): void {
-    const due: Due = { reply: undefined, bytes: 0, isUnwanted: false, call: undefined };
+    const due: Due = { ...before, reply: undefined, bytes: 0, isUnwanted: false, call: undefined };
     this.#all.splice(this.#all.indexOf(before), 0, due);
     this.complete(due, reply);
   }
 
   /** Writes all replies up to the first one that is not there yet. */
   write(writer: ReplyWriter): void {
+    if (this.#all.length === 0) return;
     let written = 0;
-    for (const { reply, bytes, isUnwanted } of this.#all) {
+    for (const { reply, bytes, isUnwanted, version } of this.#all) {
       if (reply === undefined) break;
+      writer.version = version;
       if (!isUnwanted) writer.reply(reply);
       this.#bytes -= bytes;
       written++;

@@ -11,7 +11,12 @@ export type Wire = {
   /** Bytes that were written and have not left. */
   readonly writableLength: number;
   on(event: "data", listener: (chunk: Buffer) => void): unknown;
-  on(event: "drain", listener: () => void): unknown;
+  /** "end" = the client sends nothing more, but may still read. */
+  on(event: "drain" | "end", listener: () => void): unknown;
+  /** Instead of "data": lends the first `length` bytes of a buffer for the time of each call. */
+  borrow?(listener: (bytes: Buffer, length: number) => void): void;
+  /** Sends what it can at once, and keeps nothing. Returns how many bytes that were. */
+  writeNow?(bytes: Uint8Array, start: number, length: number): number;
   once(event: "close", listener: () => void): unknown;
   /** Takes whole replies. Returns false when more should wait for `drain`. */
   write(bytes: Uint8Array): boolean;
@@ -35,6 +40,14 @@ export type Visitor = {
   /** Whether its requests and transactions may overtake each other. Replies keep their order. */
   readonly isUnordered?: boolean;
 };
+
+/** What is read ahead from a client that waits. */
+const lateMax = { chunks: 4096, bytes: 1024 * 1024 };
+
+export function hasRoomForMore(late: readonly Uint8Array[]): boolean {
+  const bytes = late.reduce((sum, { length }) => sum + length, 0);
+  return late.length < lateMax.chunks && bytes < lateMax.bytes;
+}
 
 /** Milliseconds that a client has to take its last replies, and then to hang up. */
 const lastReplyMs = 10_000;

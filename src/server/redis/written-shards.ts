@@ -7,7 +7,7 @@ import type { Executed } from "../../driver/shard-call.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { ReplyFence } from "../../model/data-request.js";
 import type { Sequence } from "../../model/ids.js";
-import { ordinalOf } from "../../model/sequence.js";
+import { noSequence, ordinalOf } from "../../model/sequence.js";
 import { isReplaced, lastRenumbering, type Shard } from "../../model/shard-map.js";
 import { slotCount } from "../../model/slot.js";
 import type { Data } from "./data.js";
@@ -21,20 +21,22 @@ const pauseMs = 100;
 const epochsMax = 16;
 
 export class WrittenShards {
-  /** The sequence of the last write, by shard. */
-  #last: (number | undefined)[] = [];
+  /** The sequence of the last write, by shard; `noSequence` = none. */
+  #last: number[] = [];
   /** The last writes of earlier epochs: a later write does not prove that they have survived. */
   #earlier: Map<number, Sequence[]> | undefined;
   #namespaces: string[] = [];
   /** The version of the map at the first of these writes. */
   #since = Number.POSITIVE_INFINITY;
 
-  note(namespace: string, { shard, sequence, mapVersion }: ReplyFence): void {
+  note(namespace: string, shard: number, sequence: number, mapVersion: number): void {
     if (mapVersion < this.#since) this.#since = mapVersion;
-    const before = this.#last[shard];
+    while (this.#last.length <= shard) this.#last.push(noSequence);
+    const before = this.#last[shard] ?? noSequence;
     this.#last[shard] = sequence;
-    if (!this.#namespaces.includes(namespace)) this.#namespaces.push(namespace);
-    if (before === undefined || ordinalOf(before as Sequence) === ordinalOf(sequence as Sequence))
+    const namespaces = this.#namespaces;
+    if (namespaces[0] !== namespace && !namespaces.includes(namespace)) namespaces.push(namespace);
+    if (before === noSequence || ordinalOf(before as Sequence) === ordinalOf(sequence as Sequence))
       return;
     this.#earlier ??= new Map();
     const earlier = this.#earlier.get(shard) ?? [];
@@ -42,7 +44,11 @@ export class WrittenShards {
   }
 
   noteResult(namespace: string, executed: Executed): void {
-    if (executed.ok && "fence" in executed.reply) this.note(namespace, executed.reply.fence);
+    if (executed.ok && "fence" in executed.reply) this.noteFence(namespace, executed.reply.fence);
+  }
+
+  noteFence(namespace: string, { shard, sequence, mapVersion }: ReplyFence): void {
+    this.note(namespace, shard, sequence, mapVersion);
   }
 
   /**
@@ -83,8 +89,8 @@ export class WrittenShards {
 
   /** The copies of a shard that have its writes; undefined = it has had none. */
   async #count(data: Data, shard: Shard): Promise<number | undefined> {
-    const last = this.#last[shard.id] as Sequence | undefined;
-    if (last === undefined) return undefined;
+    const last = (this.#last[shard.id] ?? noSequence) as Sequence;
+    if (last === noSequence) return undefined;
     // Nobody knows any more which slots the writes before a merge had.
     if (isReplaced(this.#since, shard)) return lost;
     const target = this.#keyIn(data, shard);

@@ -2,9 +2,8 @@
 // others go straight to the shards.
 
 import type { Respond } from "../../driver/shard-call.js";
-import type { ReadSink } from "../../driver/shard-driver.js";
 import { CacheError } from "../../model/cache-error.js";
-import type { DataRequest, SetRequest } from "../../model/data-request.js";
+import type { DataRequest } from "../../model/data-request.js";
 import type { NamespaceConfig } from "../../model/namespace-config.js";
 import type { ClientCache } from "../client-cache.js";
 import type { ExecuteOptions } from "../ongoing.js";
@@ -63,22 +62,6 @@ export class OriginCache implements ClientCache {
       const rule = `which takes ${taken[config.writePolicy]} and deletes only`;
       respond({ ok: false, error: new CacheError("INVALID_ARGUMENT", `${text}, ${rule}`) });
     } else this.#cache.execute(request, options, respond);
-  }
-
-  readInto(
-    sink: ReadSink,
-    namespace: string,
-    key: Uint8Array,
-    epoch: number,
-    mayLoad = false,
-  ): boolean {
-    const isLoad = mayLoad || this.#originOf(namespace)?.origin === "read_through";
-    return this.#cache.readInto(sink, namespace, key, epoch, isLoad);
-  }
-
-  setNow(request: SetRequest, epoch: number): ReturnType<ClientCache["setNow"]> {
-    const policy = this.#originOf(request.namespace)?.writePolicy ?? "cache";
-    return policy === "cache" ? this.#cache.setNow(request, epoch) : undefined;
   }
 
   #originOf(namespace: string): NamespaceConfig | undefined {

@@ -2,23 +2,17 @@
 // node has read the request until its answer is ready. Hot path: bench:sdk.
 
 import type { Respond } from "../../driver/shard-call.js";
-import type { ReadSink } from "../../driver/shard-driver.js";
-import type { DataRequest, SetRequest } from "../../model/data-request.js";
+import type { DataRequest } from "../../model/data-request.js";
 import type { Clock } from "../../ports/clock.js";
 import type { ClientCache } from "../client-cache.js";
 import type { InvalidationService } from "../invalidation/invalidation.js";
 import type { ExecuteOptions } from "../ongoing.js";
 import type { DoorMeter } from "./request-meter.js";
 
-/** One of so many requests that are answered at once is timed. The others count as equally fast. */
-const requestsPerLook = 16;
-
 export class MeteredCache implements ClientCache {
   readonly #cache: ClientCache;
   readonly #clock: Clock;
   readonly #door: DoorMeter;
-  #readsUntilLook = 0;
-  #setsUntilLook = 0;
 
   constructor(cache: ClientCache, door: DoorMeter, clock: Clock) {
     this.#cache = cache;
@@ -34,44 +28,6 @@ export class MeteredCache implements ClientCache {
       this.#door.of(kind, namespace).add(this.#clock.now() - begun, code);
       respond(executed);
     });
-  }
-
-  readInto(
-    sink: ReadSink,
-    namespace: string,
-    key: Uint8Array,
-    epoch: number,
-    mayLoad = false,
-  ): boolean {
-    const row = this.#door.of(mayLoad ? "load" : "get", namespace);
-    if (this.#readsUntilLook > 0 && row.isTimed) {
-      if (!this.#cache.readInto(sink, namespace, key, epoch, mayLoad)) return false;
-      this.#readsUntilLook--;
-      row.addAlike();
-      return true;
-    }
-    const begun = this.#clock.now();
-    if (!this.#cache.readInto(sink, namespace, key, epoch, mayLoad)) return false;
-    this.#readsUntilLook = requestsPerLook - 1;
-    row.addQuick(this.#clock.now() - begun);
-    return true;
-  }
-
-  setNow(request: SetRequest, epoch: number): ReturnType<ClientCache["setNow"]> {
-    const row = this.#door.of("set", request.namespace);
-    const isLook = this.#setsUntilLook <= 0 || !row.isTimed;
-    const begun = isLook ? this.#clock.now() : 0;
-    const done = this.#cache.setNow(request, epoch);
-    // With an error, the caller goes on with `execute`.
-    if (done?.ok !== true) return done;
-    if (isLook) {
-      this.#setsUntilLook = requestsPerLook - 1;
-      row.addQuick(this.#clock.now() - begun);
-    } else {
-      this.#setsUntilLook--;
-      row.addAlike();
-    }
-    return done;
   }
 }
 

@@ -1,7 +1,7 @@
 // Counts the requests of clients and how long they took, by door, operation and namespace.
 // Hot path: bench:sdk.
 
-import { Latencies, latencyBucketOf } from "../../base/latencies.js";
+import { Latencies } from "../../base/latencies.js";
 import type { ErrorCode } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 
@@ -23,9 +23,6 @@ export class MeteredRequests {
   failures = 0;
   /** The code of the last one. */
   failureCode = "";
-  /** The last timed request that was answered at once; −1 = none yet. */
-  #quickMs = 0;
-  #quickBucket = -1;
 
   constructor(door: string, operation: string, namespace: string) {
     this.door = door;
@@ -40,23 +37,6 @@ export class MeteredRequests {
       this.failureCode = code;
     }
     this.latencies.add(milliseconds);
-  }
-
-  /** Counts a request that was answered at once. */
-  addQuick(milliseconds: number): void {
-    this.#quickMs = milliseconds;
-    this.#quickBucket = latencyBucketOf(milliseconds);
-    this.latencies.add(milliseconds, this.#quickBucket);
-  }
-
-  /** Whether {@link addAlike} has something to go by. */
-  get isTimed(): boolean {
-    return this.#quickBucket >= 0;
-  }
-
-  /** Counts a request that was answered as fast as the last timed one, so that few need a clock. */
-  addAlike(): void {
-    this.latencies.add(this.#quickMs, this.#quickBucket);
   }
 }
 

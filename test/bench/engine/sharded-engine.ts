@@ -1,6 +1,7 @@
 // The cache engine as a node runs it: 64 shards in one engine, each the primary of its keys, and
 // the work that the driver does for them at every tick.
 
+import { viewOf } from "../../../src/base/byte-ranges.js";
 import { createCacheEngine } from "../../../src/cache/cache-engine.js";
 import { Reclaimer } from "../../../src/driver/reclaimer.js";
 import type { DataRecord } from "../../../src/model/data-record.js";
@@ -18,7 +19,7 @@ import {
   type EvictionPolicy,
 } from "../../../src/model/namespace-config.js";
 import { shareOf } from "../../../src/model/namespace-schema.js";
-import { PlainSet } from "../../../src/model/plain-set.js";
+import { PlainItem } from "../../../src/model/plain-item.js";
 import type { MutationRequest, ShardStore } from "../../../src/model/shard-store.js";
 import { slotCount, slotOf } from "../../../src/model/slot.js";
 import { nodeTimers } from "../../../src/platform/node-timers.js";
@@ -95,7 +96,10 @@ export class ShardedEngine {
   });
   readonly #timeLoggedAt = new Float64Array(shardCount);
   #configVersion = 0;
-  readonly #set = new PlainSet();
+  readonly #set = new PlainItem();
+  /** Stands for the frame in which a set arrives. */
+  readonly #frame = new Uint8Array(4096);
+  readonly #view = viewOf(this.#frame);
   #sets = 0;
 
   /** @param maxBytes the namespace's budget, Σ footprint over all shards */
@@ -137,18 +141,21 @@ export class ShardedEngine {
   /** Sets a key as a node does for its clients, who may repeat every request. */
   set(shard: number, key: Uint8Array, value: Uint8Array, ttl: number): void {
     const store = this.stores[shard] as ShardStore;
-    const request = this.#set;
-    request.namespace = name;
-    request.key = key;
-    request.value = value;
-    request.ttl = ttl;
-    request.identify("bench" as ClientId, ++this.#sets, Math.max(0, this.#sets - inFlight));
-    const record = store.decidePlain(request, {
-      now: this.now,
-      last: this.#last[shard] as Sequence,
-    });
-    if (record === undefined) throw new Error("a plain set needs more than a plain decision");
-    this.#log(shard, record);
+    const item = this.#set;
+    this.#frame.set(key);
+    this.#frame.set(value, key.length);
+    item.point(this.#view, 0, key.length);
+    item.valueAt = key.length;
+    item.valueEnd = key.length + value.length;
+    item.namespace = namespace;
+    item.ttl = ttl;
+    item.clientId = "bench" as ClientId;
+    item.requestSeq = ++this.#sets;
+    item.ackedUpTo = Math.max(0, this.#sets - inFlight);
+    item.time = this.now;
+    item.stamp = this.#last[shard] as Sequence;
+    if (!store.decidePlain(item)) throw new Error("a plain set needs more than a plain decision");
+    this.#log(shard, item);
   }
 
   /** Evaluates a request and applies what comes out; false when nothing was to be applied. */

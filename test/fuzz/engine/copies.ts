@@ -12,6 +12,7 @@ import {
   type ShardStore,
   walkEnd,
 } from "../../../src/model/shard-store.js";
+import { asReceived } from "../../cache/plain-forms.js";
 import { check, same } from "./check.js";
 import type { FuzzNode } from "./fuzz-node.js";
 
@@ -73,8 +74,11 @@ export class Copies {
     if (this.isPrompt) this.backup.sweep(this.last as Sequence, 0);
     const sequence = ++this.last as Sequence;
     const now = this.now as ShardTime;
-    this.primary.apply(sequence, record, now);
-    const received = this.#random.chance(0.05) ? overTheWire(record) : record;
+    // Each copy takes the short cut for other records.
+    const plain = asReceived(sequence, now, record);
+    this.primary.apply(sequence, sequence % 2 === 0 ? plain : record, now);
+    const other = sequence % 3 === 0 ? asReceived(sequence, now, record) : record;
+    const received = this.#random.chance(0.05) ? overTheWire(record) : other;
     for (const { node, store } of [this.#backup, this.#joining ?? []].flat()) {
       node.follow(() => store.apply(sequence, received, now));
     }

@@ -1,5 +1,6 @@
 // One shard under random steps: its copies and the model get the same, and every answer is judged.
 
+import { recordHash } from "../../../jepsen-like/world/sim/record-tap.js";
 import type { Random } from "../../../src/base/random.js";
 import type { DataRecord } from "../../../src/model/data-record.js";
 import {
@@ -11,6 +12,7 @@ import {
 import { defaultNamespaceConfig } from "../../../src/model/namespace-config.js";
 import type { MutationRequest } from "../../../src/model/shard-store.js";
 import { expectedOf } from "../../cache/naive-evaluate.js";
+import { decidedPlainly, readPlainly } from "../../cache/plain-forms.js";
 import { configRecord, emptyResult } from "../../cache/requests.js";
 import { check, same } from "./check.js";
 import type { Copies } from "./copies.js";
@@ -114,7 +116,11 @@ export class FuzzShard {
     const { id } = this.#namespace(name);
     const store = this.#random.chance(0.9) ? copies.primary : copies.backup;
     const bytes = this.#requests.keyBytes(key);
-    const isHit = store.read(namespaceId(id), bytes, copies.now as ShardTime, out);
+    const asked = { namespace: namespaceId(id), key: bytes, time: copies.now as ShardTime };
+    const isHit =
+      copies.last % 2 === 0
+        ? readPlainly(store, asked, out)
+        : store.read(asked.namespace, bytes, asked.time, out);
     const item = model.live(id, key, copies.now);
     same(`a hit of ${key}`, isHit, item !== undefined);
     if (item === undefined) {
@@ -133,7 +139,12 @@ export class FuzzShard {
     this.lastRequest = request;
     const moment = { now: copies.now as ShardTime, last: copies.last as Sequence };
     const expected = expectedOf(model, request, moment);
+    const plain = decidedPlainly(copies.primary, request, moment);
     const evaluation = copies.primary.evaluate(request, moment);
+    if (plain !== undefined) {
+      const records = evaluation.kind === "apply" ? evaluation.records : [];
+      same("the record of the short cut", `${recordHash(plain)}`, records.map(recordHash).join());
+    }
     const isFull =
       evaluation.kind === "refuse" && /^(OUT_OF_MEMORY|OVERLOADED)$/.test(evaluation.code);
     if (isFull && expected.kind === "apply") {

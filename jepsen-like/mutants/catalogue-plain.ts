@@ -1,0 +1,55 @@
+// Mutants of the short cut for plain gets and sets (PROTOCOL §4, §5), which keeps some rules
+// itself.
+
+import { alwaysFalse, alwaysTrue, dropped, valued } from "./change.js";
+import type { Mutant } from "./mutant.js";
+
+export const plainMutants: readonly Mutant[] = [
+  {
+    name: "batch-without-last-lease-check",
+    rule: "§4 check the lease last ⚑, once for a batch",
+    at: "batch-checks-lease-last",
+    change: alwaysTrue,
+    // A simulated process pauses only between its turns.
+    test: "test/service/plain-requests.test.ts",
+  },
+  {
+    name: "plain-requests-under-an-old-record",
+    rule: "§4 only the primary that the log names serves",
+    at: "new-record-is-judged-anew",
+    change: dropped,
+    scenarios: ["swarm"],
+    seedsMax: 20,
+  },
+  {
+    name: "plain-requests-during-a-release",
+    rule: "§6 I13: nothing is served once a release has begun",
+    at: "release-ends-plain-requests",
+    change: dropped,
+    scenarios: ["swarm"],
+    seedsMax: 20,
+  },
+  {
+    name: "plain-read-without-its-dependency",
+    rule: "§5 dependencies: a reply leaves when what it reveals is acked",
+    at: "plain-read-waits-for-copies",
+    change: alwaysFalse,
+    scenarios: ["replication-unacked-write", "replication-unacked-delete"],
+    seedsMax: 12,
+  },
+  {
+    name: "plain-ack-before-the-in-sync-set",
+    rule: "§5 insync: acked when every in-sync member has it",
+    at: "plain-ack-needs-copies",
+    change: valued("0"),
+    scenarios: ["replication-unacked-write", "swarm"],
+    seedsMax: 20,
+  },
+  {
+    name: "plain-dedupe-beside-the-record",
+    rule: "§5 at most once: the outcome is in the record itself, so it survives failover",
+    at: "outcome-in-plain-record",
+    change: valued("1"),
+    test: "test/replication/plain-record.test.ts",
+  },
+];

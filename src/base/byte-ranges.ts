@@ -1,0 +1,60 @@
+// Compares and copies ranges of bytes where they lie, four at a time. Creating an array for a short
+// range takes longer than copying it. Hot path: bench:resp.
+
+/** Up to this many bytes, a loop copies faster than the platform. */
+const shortMax = 320;
+
+export const emptyView: DataView = new DataView(new ArrayBuffer(0));
+
+export function viewOf(bytes: Uint8Array): DataView {
+  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+}
+
+/** The same memory as an array, from `at` up to `end`. */
+export function bytesIn(view: DataView, at: number, end: number): Uint8Array {
+  return new Uint8Array(view.buffer, view.byteOffset + at, end - at);
+}
+
+/** Copies `length` bytes. The ranges must not overlap. */
+export function copyRange(
+  to: DataView,
+  at: number,
+  from: DataView,
+  start: number,
+  length: number,
+): void {
+  if (length > shortMax) {
+    bytesIn(to, at, at + length).set(bytesIn(from, start, start + length));
+    return;
+  }
+  let done = 0;
+  for (; done + 16 <= length; done += 16) {
+    const source = start + done;
+    const target = at + done;
+    to.setInt32(target, from.getInt32(source, true), true);
+    to.setInt32(target + 4, from.getInt32(source + 4, true), true);
+    to.setInt32(target + 8, from.getInt32(source + 8, true), true);
+    to.setInt32(target + 12, from.getInt32(source + 12, true), true);
+  }
+  for (; done + 4 <= length; done += 4) {
+    to.setInt32(at + done, from.getInt32(start + done, true), true);
+  }
+  for (; done < length; done++) to.setUint8(at + done, from.getUint8(start + done));
+}
+
+export function rangesEqual(
+  one: DataView,
+  at: number,
+  other: DataView,
+  start: number,
+  length: number,
+): boolean {
+  let done = 0;
+  for (; done + 4 <= length; done += 4) {
+    if (one.getInt32(at + done, true) !== other.getInt32(start + done, true)) return false;
+  }
+  for (; done < length; done++) {
+    if (one.getUint8(at + done) !== other.getUint8(start + done)) return false;
+  }
+  return true;
+}

@@ -1,0 +1,145 @@
+// A shard as plain gets and sets see it: one number says whether it serves them, and at which
+// epoch. The node's lease is checked by the caller, after its batch. Hot path: bench:resp.
+
+import type { Instant } from "../base/time.js";
+import type { Listable } from "../base/work-list.js";
+import type { DataRecord } from "../model/data-record.js";
+import type { DataReply } from "../model/data-request.js";
+import type { MapVersion, NamespaceId, Sequence, ShardId } from "../model/ids.js";
+import type { PlainItem } from "../model/plain-item.js";
+import type { ReadResult, ShardStore } from "../model/shard-store.js";
+import type { Replica } from "../replication/replica.js";
+import type { CopyDemands } from "./copy-demands.js";
+import type { KeySampler } from "./hot-keys/key-sampler.js";
+import type { KeyUses } from "./hot-keys/key-uses.js";
+import type { ShardAnswers } from "./shard-answers.js";
+import type { ShardCall } from "./shard-call.js";
+
+export type ShardRowParts = {
+  readonly store: ShardStore;
+  readonly replica: Replica;
+  readonly uses: KeyUses;
+  readonly sampler: KeySampler;
+  readonly answers: ShardAnswers;
+  readonly demands: CopyDemands;
+  /** Says whether the copy's effects will be carried out anyway. */
+  readonly driver: Listable;
+  readonly mayServe: () => boolean;
+  readonly mapVersion: () => MapVersion;
+  readonly append: (records: readonly DataRecord[], now: Instant) => Sequence;
+  /** Does for records that are logged what `append` does afterwards. */
+  readonly appended: (records: readonly DataRecord[], now: Instant) => void;
+};
+
+export class ShardRow {
+  /** The epoch at which it was found to serve; 0 = it has to be judged anew. */
+  #epoch = 0;
+  readonly store: ShardStore;
+  readonly replica: Replica;
+  readonly #sampler: KeySampler;
+  readonly #driver: Listable;
+  /** False = nobody waits for a load, or for a key to change. */
+  mayBeAwaited = false;
+  readonly shard: ShardId;
+  readonly uses: KeyUses;
+  readonly #parts: ShardRowParts;
+
+  constructor(parts: ShardRowParts) {
+    this.#parts = parts;
+    this.store = parts.store;
+    this.replica = parts.replica;
+    this.#sampler = parts.sampler;
+    this.#driver = parts.driver;
+    this.shard = parts.store.shard;
+    this.uses = parts.uses;
+  }
+
+  /** Whether it may serve as long as the node's lease lasts. @param epoch 0 = at any */
+  servesAt(epoch: number): boolean {
+    if (this.#epoch === 0) {
+      if (!this.#parts.mayServe()) return false;
+      this.#epoch = this.replica.epoch();
+    }
+    return epoch === 0 || epoch === this.#epoch;
+  }
+
+  /** Call it before anything but the lease may end its service. */
+  withdraw(): void {
+    this.#epoch = 0;
+  }
+
+  /**
+   * Reads as the primary that {@link servesAt}. False = it needs the general path.
+   * @param mayLoad whether somebody could load the value: only hits that need no load are possible
+   */
+  read(item: PlainItem, out: ReadResult, now: Instant, mayLoad: boolean): boolean {
+    const { store, replica } = this;
+    item.time = replica.shardTime(now);
+    if (!store.readPlain(item, out)) return false;
+    const { isHit, reveals } = out;
+    const isLoad =
+      mayLoad && (!isHit || store.mayBeRefreshed(item.namespace, item.time, out.expiresAt));
+    // ⚑ plain-read-waits-for-copies
+    const isEarly = reveals > 0 && reveals > replica.acked();
+    if (isLoad || isEarly) {
+      store.uncount(item.namespace, isHit);
+      return false;
+    }
+    if (this.#sampler.isNext()) this.uses.plain(item, "read", isHit ? out.length : 0);
+    return true;
+  }
+
+  /**
+   * Logs a set in the same way. False = it needs the general path, and nothing has changed.
+   * @param mayWait whether the caller answers by {@link awaitCopies} if the item is `insync`
+   */
+  set(item: PlainItem, now: Instant, mayWait: boolean): boolean {
+    const { store, replica } = this;
+    item.time = replica.shardTime(now);
+    item.stamp = replica.last();
+    if (!store.decidePlain(item)) return this.#setAndEvict(item, now);
+    if (item.insync && !(mayWait && this.#mayAwait(item))) return false;
+    replica.appendPlain(item, now);
+    if (this.#sampler.isNext()) this.uses.plain(item, "write", item.valueEnd - item.valueAt);
+    if (this.mayBeAwaited || !this.#driver.isListed) this.#parts.appended([item], now);
+    return true;
+  }
+
+  /** Answers the `insync` set that was just logged, once its copies have it. */
+  awaitCopies({ sequence, namespace }: PlainItem, call: ShardCall): void {
+    const { replica, shard } = this;
+    const { answers, mapVersion } = this.#parts;
+    const reply = (): DataReply => {
+      const fence = { shard, epoch: replica.epoch(), mapVersion: mapVersion(), sequence };
+      const achieved = replica.achieved(sequence);
+      return { kind: "set", status: "STORED", version: sequence, achieved, fence };
+    };
+    // ⚑ plain-ack-needs-copies
+    const need = sequence;
+    answers.write(call, reply, need, { insync: true, minInSync: this.#copiesIn(namespace) });
+  }
+
+  #mayAwait({ namespace }: PlainItem): boolean {
+    const { demands, answers } = this.#parts;
+    return demands.obstacle(this.#copiesIn(namespace), true) === undefined && !answers.full;
+  }
+
+  #copiesIn(namespace: NamespaceId): number {
+    return this.store.configOf(namespace)?.config.minInSync ?? 1;
+  }
+
+  /** Logs a plain set that needs more than its own record, unless its answer must wait. */
+  #setAndEvict(item: PlainItem, now: Instant): boolean {
+    const { store } = this;
+    const namespace = store.configOf(item.namespace);
+    if (namespace === undefined) return false;
+    if ((item.writeConcern ?? namespace.config.writeConcern) !== "async") return false;
+    const request = item.request(namespace.name);
+    const evaluation = store.evaluate(request, { now: item.time, last: item.stamp });
+    if (evaluation.kind !== "apply" || evaluation.insync) return false;
+    this.uses.write(request);
+    item.sequence = this.#parts.append(evaluation.records, now);
+    item.insync = false;
+    return true;
+  }
+}

@@ -1,0 +1,130 @@
+// The most frequent requests and records: a get, or a set without condition, tags and other rare
+// fields. Key and value stay where they lie in a frame. One object is first the request, then the
+// record, so that nothing is created on the way. Hot path: bench:resp.
+
+import { bytesIn, emptyView } from "../base/byte-ranges.js";
+import type { Dedupe, MutationOutcome, SetRecord } from "./data-record.js";
+import type { SetRequest, TtlChoice } from "./data-request.js";
+import type { ClientId, NamespaceId, Sequence, ShardTime } from "./ids.js";
+import type { WriteConcern } from "./namespace-config.js";
+
+const noTags: readonly string[] = [];
+const always = { kind: "none" } as const;
+
+/** The client of a set that nobody can repeat. */
+export const noClient = "" as ClientId;
+
+/** A door reuses its object, so that one is valid only during the call that it is passed to. */
+export class PlainItem implements SetRecord, Dedupe {
+  view: DataView = emptyView;
+  keyAt = 0;
+  keyEnd = 0;
+  valueAt = 0;
+  valueEnd = 0;
+  namespace = 0 as NamespaceId;
+  /** The key's hash as a signed integer, once a store has looked the key up. */
+  hash = 0;
+  /** The store's handle of the item that it has decided to overwrite; 0 = it has to look. */
+  replaces = 0;
+
+  // What a client asks for.
+  ttl: TtlChoice = "default";
+  ttlJitterPct: number | undefined = undefined;
+  writeConcern: WriteConcern | undefined = undefined;
+  clientId = noClient;
+  /** Where its text lies in `view`. */
+  clientAt = 0;
+  clientEnd = 0;
+  requestSeq = 0;
+  ackedUpTo = 0;
+
+  // What the primary decides.
+  sequence = 0 as Sequence;
+  time = 0 as ShardTime;
+  stamp = 0 as Sequence;
+  expiresAt = 0 as ShardTime;
+  insync = false;
+
+  /** Where the whole record lies in `view`, if it came from another node; otherwise both 0. */
+  recordAt = 0;
+  recordEnd = 0;
+  #key: Uint8Array | undefined = undefined;
+  #value: Uint8Array | undefined = undefined;
+
+  /** Turns to another key. */
+  point(view: DataView, keyAt: number, keyEnd: number): void {
+    // Storing a young object in an old one is slow, and most keys follow others of their frame.
+    if (this.view !== view) this.view = view;
+    this.keyAt = keyAt;
+    this.keyEnd = keyEnd;
+    this.replaces = 0;
+    this.#key = undefined;
+    this.#value = undefined;
+  }
+
+  /** The same set for those who take any. Key and value are views. */
+  request(namespace: string): SetRequest {
+    const { key, value, ttl, ttlJitterPct, writeConcern, clientId, requestSeq, ackedUpTo } = this;
+    return {
+      kind: "set",
+      namespace,
+      key,
+      value,
+      ttl,
+      ttlJitterPct,
+      tags: noTags,
+      graceMs: undefined,
+      condition: always,
+      writeConcern,
+      loadStamp: undefined,
+      identity: clientId === noClient ? undefined : { clientId, requestSeq, ackedUpTo },
+    };
+  }
+
+  get key(): Uint8Array {
+    this.#key ??= bytesIn(this.view, this.keyAt, this.keyEnd);
+    return this.#key;
+  }
+
+  get value(): Uint8Array {
+    this.#value ??= bytesIn(this.view, this.valueAt, this.valueEnd);
+    return this.#value;
+  }
+
+  /** As an entry of a shard's stream, it is its own record. */
+  get record(): SetRecord {
+    return this;
+  }
+
+  get encoded(): Uint8Array | undefined {
+    return this.recordEnd === 0 ? undefined : bytesIn(this.view, this.recordAt, this.recordEnd);
+  }
+
+  get dedupe(): Dedupe | undefined {
+    return this.clientId === noClient ? undefined : this;
+  }
+
+  get outcome(): MutationOutcome {
+    return { status: "STORED", value: 0, expiresAt: this.expiresAt };
+  }
+
+  get kind(): "set" {
+    return "set";
+  }
+
+  get tags(): readonly string[] {
+    return noTags;
+  }
+
+  get graceMs(): number {
+    return 0;
+  }
+
+  get sourceVersion(): number {
+    return 0;
+  }
+
+  get pages(): undefined {
+    return undefined;
+  }
+}

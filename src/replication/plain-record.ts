@@ -1,0 +1,186 @@
+// Writes and reads the record of a plain set without a Writer or Reader. The bytes are those of
+// stream-record.ts; a test compares them. Hot path: bench:sdk.
+
+import { copyRange, rangesEqual } from "../base/byte-ranges.js";
+import { InternedTexts } from "../base/bytes.js";
+import type { ClientId, NamespaceId, Sequence, ShardTime } from "../model/ids.js";
+import { limits } from "../model/limits.js";
+import { noClient, PlainItem } from "../model/plain-item.js";
+
+/** The position of "set" among the kinds of record, and the flags of two rare fields. */
+const setCode = 3;
+const expiryBit = 1;
+const insyncBit = 16;
+const two28 = 2 ** 28;
+/** The most bytes of a record besides key, value and client. */
+const fieldBytesMax = 96;
+/** An outcome's status, sign and value, all 0, and its expiry. */
+const outcomeBytes = 11;
+
+const clients = new InternedTexts();
+
+/** The most bytes that {@link writePlain} needs. */
+export function roomForPlain(item: PlainItem): number {
+  if (item.recordEnd > 0) return item.recordEnd - item.recordAt;
+  const contents = item.keyEnd - item.keyAt + item.valueEnd - item.valueAt;
+  return fieldBytesMax + contents + item.clientEnd - item.clientAt;
+}
+
+/** Writes the record from `start` on, and returns its end. */
+export function writePlain(to: DataView, start: number, item: PlainItem): number {
+  const { view, keyAt, valueAt, recordAt, recordEnd, expiresAt } = item;
+  if (recordEnd > 0) {
+    copyRange(to, start, view, recordAt, recordEnd - recordAt);
+    return start + recordEnd - recordAt;
+  }
+  const keyLength = item.keyEnd - keyAt;
+  const valueLength = item.valueEnd - valueAt;
+  let at = putLarge(to, start, item.sequence);
+  at = putLarge(to, at, item.time);
+  to.setUint8(at, setCode);
+  at = putLarge(to, at + 1, item.namespace);
+  at = putSmall(to, at, keyLength);
+  copyRange(to, at, view, keyAt, keyLength);
+  at = putSmall(to, at + keyLength, valueLength);
+  copyRange(to, at, view, valueAt, valueLength);
+  at = putLarge(to, at + valueLength, item.stamp);
+  to.setUint8(at++, (expiresAt === 0 ? 0 : expiryBit) | (item.insync ? insyncBit : 0));
+  if (expiresAt !== 0) {
+    to.setFloat64(at, expiresAt, true);
+    at += 8;
+  }
+  const hasClient = item.clientId !== noClient;
+  to.setUint8(at++, hasClient ? 1 : 0);
+  return hasClient ? putOutcome(to, at, item) : at;
+}
+
+function putOutcome(to: DataView, start: number, item: PlainItem): number {
+  // ⚑ outcome-in-plain-record
+  const length = item.clientEnd - item.clientAt;
+  let at = putSmall(to, start, length);
+  copyRange(to, at, item.view, item.clientAt, length);
+  at = putLarge(to, at + length, item.requestSeq);
+  at = putLarge(to, at, item.ackedUpTo);
+  to.setInt32(at, 0, true);
+  to.setFloat64(at + 3, item.expiresAt, true);
+  return at + outcomeBytes;
+}
+
+/** A varint below 2³¹. */
+function putSmall(to: DataView, start: number, value: number): number {
+  let at = start;
+  let rest = value;
+  for (; rest >= 0x80; rest >>>= 7) to.setUint8(at++, rest | 0x80);
+  to.setUint8(at, rest);
+  return at + 1;
+}
+
+function putLarge(to: DataView, at: number, value: number): number {
+  if (value < two28) return putSmall(to, at, value | 0);
+  const low = value & (two28 - 1);
+  const spread = (low & 0x7f) | ((low << 1) & 0x7f00) | ((low << 2) & 0x7f0000);
+  to.setInt32(at, spread | ((low << 3) & 0x7f000000) | 0x80808080, true);
+  return putSmall(to, at + 4, (value / two28) | 0);
+}
+
+/** Reads plain records from one frame. */
+export class PlainReader {
+  readonly #bytes: Uint8Array;
+  readonly #view: DataView;
+  /** Beyond the frame's end once a number was malformed. */
+  #at = 0;
+  /** The last record with a client. Most of a frame are of a few. */
+  #last: PlainItem | undefined = undefined;
+
+  constructor(bytes: Uint8Array, view: DataView) {
+    this.#bytes = bytes;
+    this.#view = view;
+  }
+
+  /** The record that begins at `start`; undefined = it is another one, or malformed. */
+  read(start: number): PlainItem | undefined {
+    const bytes = this.#bytes;
+    this.#at = start;
+    const sequence = this.#varint();
+    const time = this.#varint();
+    if (bytes[this.#at++] !== setCode) return undefined;
+    const item = new PlainItem();
+    item.sequence = sequence as Sequence;
+    item.time = time as ShardTime;
+    item.namespace = this.#varint() as NamespaceId;
+    const keyLength = this.#varint();
+    if (keyLength === 0 || keyLength > limits.keyBytesMax) return undefined;
+    item.point(this.#view, this.#at, this.#skip(keyLength));
+    const valueLength = this.#varint();
+    if (valueLength > limits.valueBytesMax) return undefined;
+    item.valueAt = this.#at;
+    item.valueEnd = this.#skip(valueLength);
+    item.stamp = this.#varint() as Sequence;
+    const flags = bytes[this.#at++] ?? 0xff;
+    if ((flags & ~(expiryBit | insyncBit)) !== 0) return undefined;
+    item.insync = (flags & insyncBit) !== 0;
+    if ((flags & expiryBit) !== 0) item.expiresAt = this.#float() as ShardTime;
+    const hasClient = bytes[this.#at++];
+    if (hasClient !== 0 && (hasClient !== 1 || !this.#readOutcome(item))) return undefined;
+    if (this.#at > bytes.length || !Number.isFinite(item.expiresAt)) return undefined;
+    item.recordAt = start;
+    item.recordEnd = this.#at;
+    return item;
+  }
+
+  /** False = it is not the outcome of a plain set. */
+  #readOutcome(item: PlainItem): boolean {
+    const bytes = this.#bytes;
+    const length = this.#varint();
+    const start = this.#at;
+    if (length === 0 || length > limits.clientIdMax || this.#skip(length) > bytes.length) {
+      return false;
+    }
+    const before = this.#last;
+    const isSame =
+      before !== undefined &&
+      before.clientEnd - before.clientAt === length &&
+      rangesEqual(this.#view, before.clientAt, this.#view, start, length);
+    item.clientId = isSame ? before.clientId : (clients.in(bytes, start, length) as ClientId);
+    item.clientAt = start;
+    item.clientEnd = start + length;
+    this.#last = item;
+    item.requestSeq = this.#varint();
+    item.ackedUpTo = this.#varint();
+    const at = this.#at;
+    this.#at += 3;
+    const isStored = bytes[at] === 0 && bytes[at + 1] === 0 && bytes[at + 2] === 0;
+    return isStored && this.#float() === item.expiresAt;
+  }
+
+  #skip(length: number): number {
+    this.#at += length;
+    return this.#at;
+  }
+
+  #float(): number {
+    const end = this.#skip(8);
+    return end > this.#bytes.length ? Number.NaN : this.#view.getFloat64(end - 8, true);
+  }
+
+  #varint(): number {
+    const low = this.#bits();
+    if (low >= 0) return low;
+    const high = this.#bits();
+    // Beyond 2⁵³.
+    if (high < 0 || high >= 2 ** 25) this.#at = this.#bytes.length + 1;
+    return ~low + high * two28;
+  }
+
+  /** Up to 28 bits of a varint; their complement if more follow. */
+  #bits(): number {
+    const bytes = this.#bytes;
+    let value = 0;
+    for (let shift = 0; shift < 28; shift += 7) {
+      const byte = bytes[this.#at++] ?? 0;
+      value |= (byte & 0x7f) << shift;
+      if (byte < 0x80) return value;
+    }
+    return ~value;
+  }
+}

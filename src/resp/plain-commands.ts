@@ -1,0 +1,91 @@
+// Recognises `GET key` and `SET key value`, with or without EX or PX, in the form in which clients
+// send them. It compares whole words of bytes, and leaves all else to the parser, errors included.
+// Hot path: bench:resp.
+
+import type { PlainItem } from "../model/plain-item.js";
+
+const wordOf = (text: string): number =>
+  [...text].reduceRight((word, letter) => (word << 8) | letter.charCodeAt(0), 0);
+
+const [twoWords, threeWords, fiveWords] = [wordOf("*2\r\n"), wordOf("*3\r\n"), wordOf("*5\r\n")];
+const [twoLetters, threeLetters] = [wordOf("$2\r\n"), wordOf("$3\r\n")];
+const [get, set] = [wordOf("get\r"), wordOf("set\r")];
+const [seconds, milliseconds] = [wordOf("ex\r\n"), wordOf("px\r\n")];
+const lineEnd = wordOf("\r\n");
+const [lf, dollar, zero] = [0x0a, 0x24, 0x30];
+/** Bytes of "*2\r\n$3\r\nGET\r\n". */
+const nameBytes = 13;
+/** Digits of a length, and of a time to live. */
+const lengthDigitsMax = 7;
+const ttlDigitsMax = 8;
+
+export class PlainCommands {
+  /** Where the command ends that was found. */
+  end = 0;
+  isSet = false;
+  /** Where the last string began. */
+  #stringAt = 0;
+
+  /** Fills the item with the command at `at`. False = no plain one is there, complete. */
+  find(view: DataView, at: number, limit: number, item: PlainItem): boolean {
+    if (at + nameBytes > limit || view.getInt32(at + 4, true) !== threeLetters) return false;
+    const words = view.getInt32(at, true);
+    const name = view.getInt32(at + 8, true) | 0x202020;
+    const isSet = name === set && (words === threeWords || words === fiveWords);
+    if (!(isSet || (name === get && words === twoWords)) || view.getUint8(at + 12) !== lf) {
+      return false;
+    }
+    let end = this.#string(view, at + nameBytes, limit);
+    if (end < 0) return false;
+    item.point(view, this.#stringAt, end);
+    if (isSet) {
+      end = this.#string(view, end + 2, limit);
+      if (end < 0) return false;
+      item.valueAt = this.#stringAt;
+      item.valueEnd = end;
+      item.ttl = "default";
+      item.ttlJitterPct = undefined;
+      if (words === fiveWords) end = this.#ttl(view, end + 2, limit, item);
+    }
+    this.isSet = isSet;
+    this.end = end + 2;
+    return end >= 0;
+  }
+
+  /** Reads a string's length. Returns where its bytes end; −1 = it is not there. */
+  #string(view: DataView, start: number, limit: number): number {
+    if (start >= limit || view.getUint8(start) !== dollar) return -1;
+    const stop = Math.min(limit, start + 1 + lengthDigitsMax);
+    let at = start + 1;
+    let length = 0;
+    for (; at < stop; at++) {
+      const digit = view.getUint8(at) - zero;
+      if (digit < 0 || digit > 9) break;
+      length = 10 * length + digit;
+    }
+    const end = at + 2 + length;
+    if (at === start + 1 || end + 2 > limit) return -1;
+    if (view.getUint16(at, true) !== lineEnd || view.getUint16(end, true) !== lineEnd) return -1;
+    this.#stringAt = at + 2;
+    return end;
+  }
+
+  /** Reads `EX seconds` or `PX milliseconds`. Returns as {@link #string}. */
+  #ttl(view: DataView, at: number, limit: number, item: PlainItem): number {
+    if (at + 8 > limit || view.getInt32(at, true) !== twoLetters) return -1;
+    const unit = view.getInt32(at + 4, true) | 0x2020;
+    if (unit !== seconds && unit !== milliseconds) return -1;
+    const end = this.#string(view, at + 8, limit);
+    if (end < 0 || end - this.#stringAt > ttlDigitsMax) return -1;
+    let time = 0;
+    for (let next = this.#stringAt; next < end; next++) {
+      const digit = view.getUint8(next) - zero;
+      if (digit > 9 || digit < (time === 0 ? 1 : 0)) return -1;
+      time = 10 * time + digit;
+    }
+    item.ttl = unit === seconds ? 1000 * time : time;
+    // A caller that names a time means it.
+    item.ttlJitterPct = 0;
+    return time === 0 ? -1 : end;
+  }
+}

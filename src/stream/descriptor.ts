@@ -1,0 +1,45 @@
+// Writes to a TCP connection by its descriptor. The streams of Node.js cost several times as much
+// as the system call. Hot path: bench:resp.
+
+import { writeSync, writevSync } from "node:fs";
+import type { Socket } from "node:net";
+
+/** Other runtimes buffer behind the socket's back. */
+const isNode = !("bun" in process.versions || "deno" in process.versions);
+
+/** What Node.js keeps of a connection. Windows has no descriptors for sockets. */
+export type HandleOwner = { _handle?: { readonly fd?: number } | null };
+
+/** The socket's descriptor while it is open, plain and has nothing waiting; otherwise −1. */
+export function idleDescriptor(socket: Socket): number {
+  if (!isNode || socket.connecting || "encrypted" in socket) return -1;
+  // The number of a closed descriptor may belong to another file by now.
+  if (!socket.writable || socket.writableLength > 0) return -1;
+  return (socket as HandleOwner)._handle?.fd ?? -1;
+}
+
+/**
+ * Gives the system what it takes at once, and returns how many bytes that were. The caller writes
+ * the rest to the socket, which waits for room, or reports the error.
+ */
+export function writeAtOnce(
+  descriptor: number,
+  bytes: Uint8Array,
+  start: number,
+  length: number,
+): number {
+  try {
+    return descriptor < 0 ? 0 : writeSync(descriptor, bytes, start, length);
+  } catch {
+    return 0;
+  }
+}
+
+/** The same for several pieces. */
+export function writeAllAtOnce(descriptor: number, pieces: readonly Uint8Array[]): number {
+  try {
+    return descriptor < 0 ? 0 : writevSync(descriptor, pieces);
+  } catch {
+    return 0;
+  }
+}

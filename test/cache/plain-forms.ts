@@ -1,0 +1,47 @@
+// Requests and records in the form in which the engine's short cuts take them.
+
+import { fillPlainSet } from "../../jepsen-like/world/sim/plain-door.js";
+import { viewOf } from "../../src/base/byte-ranges.js";
+import type { DataRecord } from "../../src/model/data-record.js";
+import type { NamespaceId, Sequence, ShardTime } from "../../src/model/ids.js";
+import { PlainItem } from "../../src/model/plain-item.js";
+import type {
+  EvaluationContext,
+  MutationRequest,
+  ReadResult,
+  ShardStore,
+} from "../../src/model/shard-store.js";
+import { PlainReader } from "../../src/replication/plain-record.js";
+import { bytesOfRecord } from "../../src/replication/stream-record.js";
+
+/** The record as a backup reads it from a frame: a plain item, if it can be one. */
+export function asReceived(sequence: Sequence, time: ShardTime, record: DataRecord): DataRecord {
+  if (record.kind !== "set" || !Number.isInteger(time)) return record;
+  const bytes = bytesOfRecord({ sequence, time, record });
+  return new PlainReader(bytes, viewOf(bytes)).read(0) ?? record;
+}
+
+/** The record that the short cut makes of a request; undefined = it declines. */
+export function decidedPlainly(
+  store: ShardStore,
+  request: MutationRequest,
+  { now, last }: EvaluationContext,
+): PlainItem | undefined {
+  const item = new PlainItem();
+  const namespace = store.resolve(request.namespace)?.id;
+  if (namespace === undefined || !fillPlainSet(item, request)) return undefined;
+  return store.decidePlain(Object.assign(item, { namespace, time: now, stamp: last }))
+    ? item
+    : undefined;
+}
+
+/** As {@link ShardStore.read}, by the short cut where that is possible. */
+export function readPlainly(
+  store: ShardStore,
+  { namespace, key, time }: { namespace: NamespaceId; key: Uint8Array; time: ShardTime },
+  out: ReadResult,
+): boolean {
+  const item = Object.assign(new PlainItem(), { namespace, time });
+  item.point(viewOf(key), 0, key.length);
+  return store.readPlain(item, out) ? out.isHit : store.read(namespace, key, time, out);
+}

@@ -1,0 +1,81 @@
+// The record of a plain set, written and read by hand, against the general codec.
+import fc from "fast-check";
+import "../model/fixed-seed.js";
+import { expect, it } from "vitest";
+import { Reader } from "../../src/base/binary.js";
+import { viewOf } from "../../src/base/byte-ranges.js";
+import { concatBytes, utf8 } from "../../src/base/bytes.js";
+import { PlainItem } from "../../src/model/plain-item.js";
+import { PlainReader, roomForPlain, writePlain } from "../../src/replication/plain-record.js";
+import { bytesOfRecord, decodeStreamRecord } from "../../src/replication/stream-record.js";
+
+const number = fc.oneof(
+  fc.nat(300),
+  fc.maxSafeNat(),
+  fc.constantFrom(2 ** 28 - 1, 2 ** 28, 2 ** 31, 2 ** 32, 2 ** 35, 2 ** 53 - 1),
+);
+
+const anyItem = fc
+  .record({
+    key: fc.uint8Array({ minLength: 1, maxLength: 200 }),
+    value: fc.uint8Array({ maxLength: 700, size: "max" }),
+    sequence: number,
+    time: number,
+    stamp: number,
+    namespace: number,
+    expiresAt: fc.constantFrom(0, 12_345.5),
+    insync: fc.boolean(),
+    clientId: fc.stringMatching(/^[a-zä0-9-]{0,40}$/),
+    requestSeq: number,
+    ackedUpTo: number,
+  })
+  .map(({ key, value, ...fields }) => {
+    const item = Object.assign(new PlainItem(), fields);
+    const frame = concatBytes([value, key, utf8(fields.clientId)]);
+    item.point(viewOf(frame), value.length, value.length + key.length);
+    item.clientAt = item.keyEnd;
+    item.clientEnd = frame.length;
+    item.valueEnd = value.length;
+    return item;
+  });
+
+function written(item: PlainItem): Uint8Array {
+  const room = new Uint8Array(roomForPlain(item)).fill(0xee);
+  return room.subarray(0, writePlain(viewOf(room), 0, item));
+}
+
+const read = (bytes: Uint8Array) => new PlainReader(bytes, viewOf(bytes)).read(0);
+const general = ({ sequence, time, record }: PlainItem) =>
+  bytesOfRecord({ sequence, time, record });
+
+it("has the bytes of any other set, and is read back", () => {
+  fc.assert(
+    fc.property(anyItem, (item) => {
+      const bytes = written(item);
+      expect(bytes).toEqual(general(item));
+      const back = read(bytes) as PlainItem;
+      expect([general(back), written(back)]).toEqual([bytes, bytes]);
+    }),
+    { numRuns: 200 },
+  );
+});
+
+it("reads nothing that the general codec refuses or reads otherwise", () => {
+  let readAll = 0;
+  fc.assert(
+    fc.property(anyItem, fc.nat(), fc.nat(255), fc.nat(3), (item, place, byte, cut) => {
+      const whole = written(item);
+      // The fields stand at both ends.
+      const at = place % 2 === 0 ? place % 24 : whole.length - 1 - (place % 60);
+      whole[at] = byte;
+      const bytes = whole.slice(0, whole.length - (cut === 0 ? 1 + (place % 9) : 0));
+      const plain = read(bytes);
+      if (plain === undefined) return;
+      readAll++;
+      const { encoded, ...record } = decodeStreamRecord(new Reader(bytes));
+      expect([plain.encoded, general(plain)]).toEqual([encoded, bytesOfRecord(record)]);
+    }),
+    { numRuns: 1500 },
+  );
+  expect(readAll).toBeGreaterThan(150);
+});

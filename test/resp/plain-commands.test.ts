@@ -1,0 +1,83 @@
+// GET and SET, recognised by sight, against the parser.
+import fc from "fast-check";
+import "../model/fixed-seed.js";
+import { expect, it } from "vitest";
+import { viewOf } from "../../src/base/byte-ranges.js";
+import { fromUtf8, utf8 } from "../../src/base/bytes.js";
+import { PlainItem } from "../../src/model/plain-item.js";
+import { PlainCommands } from "../../src/resp/plain-commands.js";
+import { RequestParser } from "../../src/resp/request-parser.js";
+
+const command = (...words: string[]) =>
+  utf8(`*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join("")}`);
+
+function sighted(bytes: Uint8Array, limit = bytes.length) {
+  const [commands, item] = [new PlainCommands(), new PlainItem()];
+  if (!commands.find(viewOf(bytes), 0, limit, item)) return undefined;
+  const { isSet, end } = commands;
+  return { end, isSet, key: item.key, ...(isSet ? { value: item.value, ttl: item.ttl } : {}) };
+}
+
+it.each([
+  [["GET", "k"], { isSet: false }],
+  [["sEt", "k", ""], { isSet: true, ttl: "default" }],
+  [["SET", "k", "v", "ex", "10"], { ttl: 10_000 }],
+  [["SET", "k", "v", "PX", "99999999"], { ttl: 99_999_999 }],
+])("knows %j once all of it has arrived", (words, fields) => {
+  const bytes = command(...words);
+  expect(sighted(bytes)).toMatchObject({ ...fields, key: utf8("k"), end: bytes.length });
+  for (let limit = 0; limit < bytes.length; limit++) expect(sighted(bytes, limit)).toBeUndefined();
+});
+
+it.each([
+  ["GET", "k", "more"],
+  ["DEL", "k"],
+  ["SET", "k"],
+  ["SET", "k", "v", "NX"],
+  ["SET", "k", "v", "NX", "GET"],
+  ["SET", "k", "v", "EX", "0"],
+  ["SET", "k", "v", "EX", ""],
+  ["SET", "k", "v", "EX", "01"],
+  ["SET", "k", "v", "EX", "-1"],
+  ["SET", "k", "v", "EX", "123456789"],
+])("leaves %s %s %s %s %s to the parser", (...words) => {
+  expect(sighted(command(...words.filter((word) => typeof word === "string")))).toBeUndefined();
+});
+
+it("sees in damaged bytes only what the parser finds there", () => {
+  const samples = [command("GET", "key"), command("set", "key", "0123456789", "EX", "25")];
+  fc.assert(
+    fc.property(fc.constantFrom(...samples), fc.nat(), fc.nat(127), (sample, at, byte) => {
+      const bytes = sample.with(at % sample.length, byte);
+      const seen = sighted(bytes);
+      if (seen === undefined) return;
+      const parser = new RequestParser();
+      parser.push(bytes);
+      expect([parser.next(), parser.unreadAt]).toEqual([true, seen.end]);
+      const [name, key, value, unit, time] = parser.words();
+      const textOf = (word = utf8("")) => fromUtf8(word).toLowerCase();
+      expect([textOf(name), key, value]).toEqual([
+        seen.isSet ? "set" : "get",
+        seen.key,
+        seen.value,
+      ]);
+      if (time !== undefined)
+        expect(Number(textOf(time)) * (textOf(unit) === "ex" ? 1000 : 1)).toBe(seen.ttl);
+    }),
+    { numRuns: 5000 },
+  );
+});
+
+it("keeps what it has not read of borrowed bytes", () => {
+  const parser = new RequestParser();
+  const whole = command("ECHO", "hello");
+  const lent = new Uint8Array(64);
+  for (const part of [whole.subarray(0, 9), whole.subarray(9)]) {
+    lent.set(part);
+    if (parser.isEmpty) parser.borrow(lent, part.length);
+    else parser.push(part);
+    parser.rest();
+    lent.fill(0);
+  }
+  expect([parser.next(), parser.words().map(fromUtf8)]).toEqual([true, ["ECHO", "hello"]]);
+});
