@@ -16,6 +16,7 @@ import {
   lineLength,
   noForeignWords,
   noOwnTimeLimit,
+  noPrivateAccessor,
   noPromise,
   openingComment,
   portsAreTypes,
@@ -67,6 +68,10 @@ it("keeps lines within 100 characters", () => {
 
 it("keeps functions within 70 lines", () => {
   expect(findings(functionLength, shipped)).toEqual([]);
+});
+
+it("has no private accessors, which are slow", () => {
+  expect(findings(noPrivateAccessor, shipped)).toEqual([]);
 });
 
 it("awaits nothing below driver/", () => {

@@ -17,7 +17,7 @@ import type { Slot } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import type { WriteConcern } from "../model/namespace-config.js";
 import { parseDuration } from "../model/quantity.js";
-import { slotOf, slotOfText } from "../model/slot.js";
+import { slotOf, slotOfAscii } from "../model/slot.js";
 import { bytes, type Codec, makesNewBytes } from "./codec.js";
 
 /** A key: text (as UTF-8) or bytes, 1 B – 64 KiB. */
@@ -42,8 +42,7 @@ export function slotOfKey(key: Key): Slot {
   const isShort = typeof key === "string" && key.length <= limits.keyBytesMax / 3;
   if (!isShort || key.length === 0) return slotOf(keyBytes(key));
   if (key === lastKey) return lastSlot;
-  demand(textProblem("key", key));
-  lastSlot = slotOfText(key);
+  lastSlot = slotOfAscii(key) ?? slotOf(keyBytes(key));
   lastKey = key;
   return lastSlot;
 }

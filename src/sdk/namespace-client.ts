@@ -230,7 +230,7 @@ export class NamespaceClient<Value> {
     // With a condition, the present item may have been meant to stay.
     if (!isUnstorable(error) || hasCondition(options)) throw error;
     const { timeoutMs, signal } = options;
-    const mayDrop = this.#rules?.droppable ?? false;
+    const mayDrop = this.#rules()?.droppable ?? false;
     throw await withoutOld(error, mayDrop, () => this.#delete(key, { timeoutMs, signal }));
   }
 
@@ -240,7 +240,7 @@ export class NamespaceClient<Value> {
       const slot = slotOfKey(key);
       const ttlMs = ttlOf(options.ttl);
       const loadStamp = loadStampOf(options);
-      const rare = rareFields(options);
+      const rare = options === noOptions ? undefined : rareFields(options);
       const writeConcern = concernOf(options.writeConcern);
       // Last: an identity that is never used would keep the servers from forgetting later ones.
       const { clientId, requestSeq } = this.#parts.identities.next();
@@ -257,7 +257,7 @@ export class NamespaceClient<Value> {
       };
       return new SetOperation(slot, fields, this.#parts.own);
     });
-    const isAlone = this.#seen === undefined && this.#notifiedReader === undefined;
+    const isAlone = this.#seen === undefined && this.#notifiedReader() === undefined;
     if (!this.#parts.fallback.isOpen && isAlone) return written;
     return written.then((result) => {
       this.#wrote(key, slotOfKey(key), result.version);
@@ -289,7 +289,7 @@ export class NamespaceClient<Value> {
     throw new CacheError("INVALID_ARGUMENT", text);
   }
 
-  get #rules(): NamespaceRules | undefined {
+  #rules(): NamespaceRules | undefined {
     const { rules, router } = this.#parts;
     return rules ?? router.map.rules.get(this.#name);
   }
@@ -352,7 +352,7 @@ export class NamespaceClient<Value> {
 
   /** Counts an event of this key, unless `max` have passed within the last period. */
   limit(key: Key, options: LimitOptions): Promise<LimitResult> {
-    return takeLimit(this.#ask, key, options);
+    return takeLimit(this.#ask(), key, options);
   }
 
   /**
@@ -365,7 +365,7 @@ export class NamespaceClient<Value> {
     options: LockOptions,
     work: (held: Held) => Promise<Result> | Result,
   ): Promise<Result> {
-    return new LockCall(this.#ask, key, lockSettings(options)).run(work);
+    return new LockCall(this.#ask(), key, lockSettings(options)).run(work);
   }
 
   /**
@@ -377,10 +377,10 @@ export class NamespaceClient<Value> {
     work: (held: Held) => Promise<unknown> | unknown,
     options: LeaderOptions = {},
   ): Leadership {
-    return new Leadership(this.#ask, key, work, options);
+    return new Leadership(this.#ask(), key, work, options);
   }
 
-  get #ask(): Ask {
+  #ask(): Ask {
     return { namespace: this.#name, run: (options, make) => this.#run(options, make) };
   }
 
@@ -432,8 +432,8 @@ export class NamespaceClient<Value> {
     this.#parts.fallback.worked();
     this.#seen?.noteAll(receipt.shards);
     this.#parts.own?.noteAll(receipt.shards);
-    if (targets.keys.length > 0) this.#notifiedReader?.invalidatedKeys(targets.keys, receipt);
-    else this.#notifiedReader?.invalidated(targets.tags);
+    if (targets.keys.length > 0) this.#notifiedReader()?.invalidatedKeys(targets.keys, receipt);
+    else this.#notifiedReader()?.invalidated(targets.tags);
     return receipt;
   }
 
@@ -443,7 +443,7 @@ export class NamespaceClient<Value> {
     this.#parts.fallback.worked();
     this.#seen?.note(slot, sequence);
     this.#parts.own?.note(slot, sequence);
-    this.#notifiedReader?.wrote(key, sequence);
+    this.#notifiedReader()?.wrote(key, sequence);
   }
 
   /** How reads that name no mode are to be done; undefined = by the primary. */
@@ -475,8 +475,8 @@ export class NamespaceClient<Value> {
       kept: (key) => this.#nearValue(key, noOptions)?.fields,
       nearby: (key, timeoutMs) => this.#readNearby(key, timeoutMs),
       heldMs: () => heldMsOf(this.#followed()),
-      mayDrop: () => this.#rules?.droppable ?? false,
-      negativeMs: () => this.#rules?.negativeMs,
+      mayDrop: () => this.#rules()?.droppable ?? false,
+      negativeMs: () => this.#rules()?.negativeMs,
       keep: (key) => this.#plainReader?.begin(key, slotOfKey(key)),
       hot: this.#hot,
       saw: (slot, sequence) => this.#seen?.note(slot, sequence),
@@ -501,7 +501,7 @@ export class NamespaceClient<Value> {
     const copyRead = mode === "linearizable" ? undefined : this.#copyRead(mode, asked);
     // Sessions read from the cluster.
     const hotKey = copyRead && this.#seen === undefined ? this.#hot?.find(key) : undefined;
-    const keeper = this.#plainReader ?? (hotKey?.isKept ? this.#notifiedReader : undefined);
+    const keeper = this.#plainReader ?? (hotKey?.isKept ? this.#notifiedReader() : undefined);
     const keep = mode === "session" ? undefined : keeper?.begin(key, slot);
     const spreads = hotKey !== undefined && keep === undefined && mode === "bounded";
     const asides = copyRead || keep ? { copyRead, keep, spreads } : undefined;
@@ -527,14 +527,14 @@ export class NamespaceClient<Value> {
     if (this.#plainReader !== undefined) return this.#plainReader.find(key, options);
     if (this.#hot === undefined || this.#hot.isIdle || this.#seen !== undefined) return undefined;
     const isPlain = options?.readMode === undefined && options?.maxStalenessMs === undefined;
-    return this.#notifiedReader?.findBounded(
+    return this.#notifiedReader()?.findBounded(
       key,
       isPlain && policy ? freshnessOf(policy) : options,
     );
   }
 
   /** The near cache that is told of every change: the application's, or that of the hot keys. */
-  get #notifiedReader(): NearReader<Value> | undefined {
+  #notifiedReader(): NearReader<Value> | undefined {
     const own = this.#hot?.own;
     if (this.#appReader !== undefined || own === undefined) return this.#appReader;
     this.#hotKeyReader ??= new NearReader(own, own.table.namespace(this.#name), this.#codec, {
@@ -580,12 +580,11 @@ export class NamespaceClient<Value> {
 
   /** Starts an operation. Invalid arguments reject the promise, too. */
   #run<Result>(options: CallOptions, make: () => Operation<Result>): Promise<Result> {
-    const write = new Promise<Result>((resolve, reject) => {
+    return new Promise<Result>((resolve, reject) => {
       demand(this.#misnamed);
       checkCallOptions(options);
-      new OperationRun(this.#parts, make(), options, resolve, reject).begin();
+      new OperationRun(this.#parts, make(), options, resolve, reject).begin(this.#parts.underWay);
     });
-    return this.#parts.underWay?.add(write) ?? write;
   }
 
   #written(key: Uint8Array, options: WriteOptions) {

@@ -2,6 +2,7 @@
 // the generated code for all other operations, and for those with rare fields: the encoding is the
 // same. For plain sets, it would cost the primary an eighth more processor time.
 
+import { emptyView, viewOf } from "../base/byte-ranges.js";
 import type { FrameReader } from "./frame-reader.js";
 import type { FrameWriter } from "./frame-writer.js";
 
@@ -103,6 +104,19 @@ export function writeGet(
   endOperation(to, start, expected);
 }
 
+/**
+ * The id that was written last. A process has few clients, and each sends its id with every set.
+ */
+let client = { id: "", bytes: emptyView, length: 0 };
+
+function writeClient(to: FrameWriter, id: string): void {
+  if (id !== client.id) {
+    const bytes = Buffer.from(id);
+    client = { id, bytes: viewOf(bytes), length: bytes.length };
+  }
+  to.range(0x62, client.bytes, 0, client.length);
+}
+
 /** The fields of a write. */
 export type SetFields = {
   readonly namespace: string;
@@ -143,7 +157,7 @@ export function writeSet(
   if (rare !== undefined) to.raw(rare);
   if (set.writeConcern !== 0) to.uint(0x50, set.writeConcern);
   if (set.loadStamp !== 0) to.uint(0x58, set.loadStamp);
-  if (clientId !== "") to.text(0x62, clientId);
+  if (clientId !== "") writeClient(to, clientId);
   if (set.requestSeq !== 0) to.uint(0x68, set.requestSeq);
   if (ackedUpTo !== 0) to.uint(0x70, ackedUpTo);
   if (epoch !== 0) to.uint(0x78, epoch);

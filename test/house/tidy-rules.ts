@@ -194,6 +194,14 @@ export const cheapAssertion: Rule = (file) =>
       : undefined;
   });
 
+/** Node.js 20 calls into its runtime for each use of one. */
+export const noPrivateAccessor: Rule = (file) =>
+  findNodes(file, "no-private-accessor", (node) =>
+    ts.isAccessor(node) && ts.isPrivateIdentifier(node.name)
+      ? "a private accessor, not a method"
+      : undefined,
+  );
+
 /** A gRPC client is dialled as wire/dialing says: any other follows proxies, and misreads hosts. */
 export const dialledByName: Rule = (file) =>
   findNodes(file, "dialled-by-name", (node, source) => {

@@ -164,7 +164,7 @@ export class NodeStream {
 
   /** Sends an attempt together with the others of this turn. */
   submit(attempt: Attempt): void {
-    const isNext = this.#backlog.length === 0 && this.#hasRoom;
+    const isNext = this.#backlog.length === 0 && this.#hasRoom();
     const isFirst = goesFirst(attempt) && this.#open < this.#window;
     if (isNext || isFirst) this.#write(attempt);
     else if (this.#backlog.length < backlogMax) {
@@ -202,7 +202,7 @@ export class NodeStream {
   /** Sends queued operations elsewhere if the node is silent, and drops finished ones. */
   #sortBacklog(now: number): void {
     // A connection that is sending large items is active even without answers.
-    const isSilent = Math.min(this.#silentMs(now), now - this.#takenAt) >= this.#progressMs;
+    const isSilent = Math.min(this.#silentMs(now), now - this.#takenAt) >= this.#progressMs();
     for (let left = this.#backlog.length; left > 0; left--) {
       const attempt = this.#backlog.shift();
       if (attempt === undefined || attempt.owner.over) continue;
@@ -273,11 +273,11 @@ export class NodeStream {
    * that was written later. Asking another node would only make both busier.
    */
   #isInLine({ ticket }: Attempt, now: number): boolean {
-    return ticket > this.#reached && now - this.#answeredAt < this.#progressMs;
+    return ticket > this.#reached && now - this.#answeredAt < this.#progressMs();
   }
 
   /** Milliseconds without progress after which a node is silent; more if it has much to read. */
-  get #progressMs(): number {
+  #progressMs(): number {
     return progressMs + this.#openBytes / bytesPerMs;
   }
 
@@ -403,7 +403,7 @@ export class NodeStream {
     this.#goOn();
   }
 
-  get #hasRoom(): boolean {
+  #hasRoom(): boolean {
     const isPaced = this.#open - this.#waiting.parked >= this.#pace;
     return !isPaced && this.#open < this.#window && this.#unsent.bytes < unsentBytesMax;
   }
@@ -418,7 +418,7 @@ export class NodeStream {
 
   /** Writes queued operations while there is room. */
   #goOn(): void {
-    while (this.#hasRoom) {
+    while (this.#hasRoom()) {
       const next = this.#backlog.shift();
       if (next === undefined) break;
       if (next.owner.over) continue;

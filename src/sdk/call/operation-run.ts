@@ -19,6 +19,7 @@ import type { Operation } from "./operation.js";
 import { type Outage, restMs } from "./outage.js";
 import type { IdentitySource } from "./request-identity.js";
 import { type BackoffOptions, nextDelay, type RetryBudget, tryTimeout } from "./retry-policy.js";
+import type { UnderWay } from "./under-way.js";
 
 export type RunParts = {
   readonly router: Router;
@@ -89,6 +90,7 @@ export class OperationRun<Result> implements AttemptOwner {
   readonly #span: CallSpan | undefined;
   /** Stops listening to the caller's signal. */
   #stayDeaf: (() => void) | undefined;
+  #underWay: UnderWay | undefined;
 
   constructor(
     parts: RunParts,
@@ -109,7 +111,10 @@ export class OperationRun<Result> implements AttemptOwner {
     this.deadline = this.#startBy + (operation.waitMs ?? 0);
   }
 
-  begin(): void {
+  /** @param underWay counts it until it has ended */
+  begin(underWay?: UnderWay): void {
+    this.#underWay = underWay;
+    underWay?.begun();
     const { signal } = this.#options;
     if (signal !== undefined) {
       if (signal.aborted) {
@@ -258,11 +263,12 @@ export class OperationRun<Result> implements AttemptOwner {
 
   #detour(): Route | undefined {
     const { router, detours } = this.#parts;
+    if (detours === undefined || detours.isEmpty) return undefined;
     const { slot } = this.#operation;
-    const address = detours?.to(router.primaryAddress(router.shardOf(slot)));
+    const address = detours.to(router.primaryAddress(router.shardOf(slot)));
     if (address === undefined) return undefined;
     if (this.#last?.address === address || this.#tried.some((one) => one.address === address)) {
-      detours?.failed(address);
+      detours.failed(address);
       return undefined;
     }
     return { address, epoch: noEpoch, latestEpoch: router.epochOf(slot), settled: false };
@@ -395,8 +401,10 @@ export class OperationRun<Result> implements AttemptOwner {
     if (requestSeq !== 0) this.#parts.identities.conclude(requestSeq);
     if (this.#next !== undefined) clearTimeout(this.#next);
     // Otherwise a node would keep a place for a caller that has left.
-    for (const attempt of this.#waiting ?? []) this.#parts.streams.cancel(attempt);
+    if (this.#waiting !== undefined)
+      for (const one of this.#waiting) this.#parts.streams.cancel(one);
     this.#stayDeaf?.();
+    this.#underWay?.ended();
   }
 }
 

@@ -10,9 +10,14 @@ export class UnderWay {
 
   /** Counts a write until it has ended. Returns it. */
   add<Result>(write: Promise<Result>): Promise<Result> {
-    this.#count++;
-    write.then(this.#ended, this.#ended);
+    this.begun();
+    write.then(this.ended, this.ended);
     return write;
+  }
+
+  /** Counts a write until {@link ended} is called for it, which saves the promise of `add`. */
+  begun(): void {
+    this.#count++;
   }
 
   /** Resolves when all have ended, or have taken too long; undefined if there are none. */
@@ -28,7 +33,7 @@ export class UnderWay {
     return this.#ending;
   }
 
-  readonly #ended = (): void => {
+  readonly ended = (): void => {
     if (--this.#count === 0) this.#whenNone?.();
   };
 }
