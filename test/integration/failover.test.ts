@@ -165,9 +165,9 @@ describe("kill -9 during a replay", () => {
   it("goes on with the trace, and no request fails for good", async (context) => {
     if (!existsSync(trace)) context.skip(`no trace at ${trace}: the replay is not tested`);
     const file = traceBeginning();
-    await giveShards((await pick("follower")).id, 16);
+    await giveShards((await pick("follower")).id, 4);
     const victim = await pick("follower");
-    expect(victim.led.length).toBeGreaterThanOrEqual(16);
+    expect(victim.led.length).toBeGreaterThanOrEqual(4);
     const { appliedIndex } = await cluster.client.admin.status();
     const words = ["replay", file, "--namespace", "replayed", "--create", "--eviction", "lru"];
     const more = ["--items", "2000", "--value-bytes", "100", "--concurrency", "64"];

@@ -24,12 +24,12 @@ afterEach(async () => {
   await cluster[Symbol.asyncDispose]();
 });
 
-/** One key for every shard of the default 64. */
+/** One key for every shard of the default 16. */
 function keyPerShard(): Buffer[] {
   const byShard = new Map<number, Buffer>();
-  for (let number = 0; byShard.size < 64; number++) {
+  for (let number = 0; byShard.size < 16; number++) {
     const key = Buffer.from(`minority-${number}`);
-    const shard = Math.floor(slotOf(key) / 256);
+    const shard = Math.floor(slotOf(key) / 1024);
     if (!byShard.has(shard)) byShard.set(shard, key);
   }
   return [...byShard.values()];
@@ -83,7 +83,7 @@ async function expectStatus(survivor: string): Promise<void> {
     const { leader, nodes, shards } = json as Record<string, unknown> & { nodes: object[] };
     expect(leader).toBeNull();
     // Each shard has a copy on a node that does not answer.
-    expect(shards).toMatchObject({ total: 64, serving: 0, underReplicated: 64 });
+    expect(shards).toMatchObject({ total: 16, serving: 0, underReplicated: 16 });
     const alive = nodes.filter((node) => "pid" in node && node.pid !== null);
     expect(alive).toMatchObject([{ id: survivor }]);
   }
@@ -101,7 +101,7 @@ async function expectTwoServe(): Promise<void> {
   await eventually(async () => {
     const { shards, leader } = await cluster.client.admin.status();
     expect(leader).not.toBeNull();
-    expect(shards).toMatchObject({ total: 64, serving: 64, underReplicated: 0 });
+    expect(shards).toMatchObject({ total: 16, serving: 16, underReplicated: 0 });
   });
   for (const key of keys) {
     // On a busy machine a copy may leave the in-sync set for a moment.

@@ -97,7 +97,7 @@ describe("a stub made from the .proto files alone", () => {
         value: Buffer.from("5"),
       });
       const receipt = await call(stub, "Invalidate", { namespace, tags: ["t"], wait: "PRIMARY" });
-      expect(receipt["shards"]).toHaveLength(64);
+      expect(receipt["shards"]).toHaveLength(16);
       expect(await call(stub, "Get", item)).toMatchObject({ status: "MISS" });
       const items = [{ set: { ...item, value } }, { get: item }, { delete: item }, { touch: item }];
       const { results } = await call(stub, "Batch", { items });
@@ -121,7 +121,7 @@ describe("a stub made from the .proto files alone", () => {
       ),
     );
     const [first] = maps;
-    expect(first?.["shards"]).toHaveLength(64);
+    expect(first?.["shards"]).toHaveLength(16);
     for (const map of maps) {
       expect(map["shards"]).toEqual(first?.["shards"]);
       expect(map["cluster_id"]).toBe(first?.["cluster_id"]);

@@ -105,7 +105,7 @@ describe("any node", () => {
       keys.map((name) => `in-${name}`),
     );
     const receipt = await remover.call(invalidate, { namespace: "default" });
-    expect(receipt.shards).toHaveLength(64);
+    expect(receipt.shards).toHaveLength(16);
     const items2 = cluster.client.namespace("default", { codec: text });
     expect(await items2.getMany(keys)).toEqual(keys.map(() => undefined));
   });

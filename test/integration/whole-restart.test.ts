@@ -69,7 +69,7 @@ async function begin(): Promise<void> {
   await admin.waitEffective("users", index, { timeoutMs: 20_000 });
   const items = cluster.client.namespace("users", { codec: text });
   await Promise.all(Array.from({ length: 50 }, (_, number) => items.set(`user-${number}`, "here")));
-  for (const shard of [0, 7, 63]) await admin.failover({ shard }, { timeoutMs: 15_000 });
+  for (const shard of [0, 7, 15]) await admin.failover({ shard }, { timeoutMs: 15_000 });
   await cluster.untilWhole();
 }
 

@@ -47,7 +47,7 @@ it("fills in defaults", () => {
     leaseMs: 1000,
     region: "local",
     zone: "n1",
-    shards: 64,
+    shards: 16,
     nodes: 1,
     log: undefined,
   });

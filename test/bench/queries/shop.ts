@@ -77,7 +77,7 @@ export class Shop implements AsyncDisposable {
     say("starting PostgreSQL with ten tables, 3 nodes and a worker");
     const postgres = await OwnPostgres.start();
     await postgres.sql(setup);
-    const cluster = await BenchCluster.start({ nodes: 3, basePort, leaseMs, shards: 16 });
+    const cluster = await BenchCluster.start({ nodes: 3, basePort, leaseMs });
     const endpoints = [...cluster.addresses];
     const near = { maxBytes: "64mb", namespaces: [queriesName] };
     const client = await connect({ endpoints, near, shared: false });
