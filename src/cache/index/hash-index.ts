@@ -22,6 +22,11 @@ const expectedBitsMax = 14;
 /** The most slots that one search for expired items looks at. */
 const dueSlots = 8192;
 
+/** The number of hashes in a segment of this depth. A power would take as long as a look-up. */
+function widthAt(depth: number): number {
+  return hashes / (1 << depth);
+}
+
 /** Finds items by the hash of their names. Several items may share a hash. */
 export class HashIndex {
   readonly #items: IndexedItems;
@@ -182,7 +187,7 @@ export class HashIndex {
       const row = table.row(segment);
       assert(this.#due <= table.dues[row]!, "the index knows when something may be due");
       const end = this.#endOf(segment, from);
-      const width = 2 ** (32 - table.depth(segment));
+      const width = widthAt(table.depth(segment));
       assert(end - from === width, "a segment begins where its range does");
       assert(this.#segmentOf(end - 1) === segment, "a segment has its whole range");
       size += table.sizes[row]!;
@@ -292,7 +297,7 @@ export class HashIndex {
     const right = this.#segments.split(segment);
     this.#depths[depth]!--;
     this.#depths[depth + 1]! += 2;
-    this.#put(right, end - 2 ** (32 - depth - 1));
+    this.#put(right, end - widthAt(depth + 1));
   }
 
   /** Merges a segment with its neighbour if both are small. */
@@ -300,7 +305,7 @@ export class HashIndex {
     const { table } = this.#segments;
     const depth = table.depth(segment);
     if (depth === 0) return;
-    const width = 2 ** (32 - depth);
+    const width = widthAt(depth);
     const from = this.#endOf(segment, hash) - width;
     const isLeft = (from / width) % 2 === 0;
     const other = this.#segmentOf(isLeft ? from + width : from - width);
@@ -326,13 +331,13 @@ export class HashIndex {
 
   /** The first hash with a tag, in the segment that contains `hash`. */
   #hashOf(segment: number, hash: number, tag: number): number {
-    const width = 2 ** (32 - this.#segments.table.depth(segment));
+    const width = widthAt(this.#segments.table.depth(segment));
     return Math.floor(hash / width) * width + Math.ceil((tag * width) / 0x1_0000);
   }
 
   /** The first hash after the range of the segment that contains `hash`. */
   #endOf(segment: number, hash: number): number {
-    const width = 2 ** (32 - this.#segments.table.depth(segment));
+    const width = widthAt(this.#segments.table.depth(segment));
     return (Math.floor(hash / width) + 1) * width;
   }
 }

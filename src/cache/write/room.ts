@@ -1,6 +1,6 @@
 // Makes room for what a write stores: in its namespace's budget, and in the node's memory.
 
-import { needsVersion } from "../../model/cluster-version.js";
+import { needsVersion, spokenVersions } from "../../model/cluster-version.js";
 import { type EvictRecord, hasKeptFields, rareFields } from "../../model/data-record.js";
 import type { Sequence } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
@@ -89,6 +89,7 @@ export function roomFor(
 
 /** The refusal of a field that nodes of an older release may not know. */
 function tooNew({ rules }: ShardState, item: NewItem["item"]): Refusal | undefined {
+  if (rules.clusterVersion === spokenVersions.newest) return undefined;
   const versions = { needed: rareFields.neededVersion(item), present: rules.clusterVersion };
   if (versions.needed <= versions.present) return undefined;
   const { code, message } = needsVersion("a field of this item", versions);
