@@ -26,8 +26,7 @@ export const plainMutants: readonly Mutant[] = [
     rule: "§6 I13: nothing is served once a release has begun",
     at: "release-ends-plain-requests",
     change: dropped,
-    scenarios: ["swarm"],
-    seedsMax: 20,
+    test: "test/service/plain-requests.test.ts",
   },
   {
     name: "plain-read-without-its-dependency",

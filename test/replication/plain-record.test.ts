@@ -48,6 +48,12 @@ const read = (bytes: Uint8Array) => new PlainReader(bytes, viewOf(bytes)).read(0
 const general = ({ sequence, time, record }: PlainItem) =>
   bytesOfRecord({ sequence, time, record });
 
+it("names the client that made it, so that a backup recognizes a retry", () => {
+  for (const item of fc.sample(anyItem, 20)) {
+    expect(read(written(item))?.clientId).toBe(item.clientId);
+  }
+});
+
 it("has the bytes of any other set, and is read back", () => {
   fc.assert(
     fc.property(anyItem, (item) => {
