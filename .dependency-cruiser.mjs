@@ -21,7 +21,7 @@ const pure = {
 };
 
 /** Folders that speak the wire format: protobufjs and nothing else from outside. */
-const wire = ["wire", "gen"];
+const wire = { wire: ["base"], gen: [] };
 
 /** Folders that face the real world: any npm package or node: module, and of ours only these. */
 const worldly = {
@@ -105,12 +105,12 @@ const pureRules = Object.entries(pure).map(([folder, below]) => ({
   to: { pathNot: `^src/${anyOf([folder, ...below])}/` },
 }));
 
-const wireRules = wire.map((folder) => ({
+const wireRules = Object.entries(wire).map(([folder, below]) => ({
   name: `floor-${folder}`,
-  comment: `src/${folder} may import only itself and protobufjs`,
+  comment: `src/${folder} may import only ${["itself", ...below].join(", ")} and protobufjs`,
   severity: "error",
   from: { path: `^src/${folder}/` },
-  to: { pathNot: `^src/${folder}/|(?:^|/)node_modules/protobufjs/` },
+  to: { pathNot: `^src/${anyOf([folder, ...below])}/|(?:^|/)node_modules/protobufjs/` },
 }));
 
 const worldlyRules = Object.entries(worldly).map(([folder, below]) => ({

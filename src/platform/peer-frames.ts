@@ -29,7 +29,7 @@ export function decodePeerFrame(bytes: Uint8Array): cache.v1.PeerFrame | undefin
   }
 }
 
-export const kindNumbers: Readonly<Record<PeerMessageKind, cache.v1.PeerMessage.Kind>> = {
+const kindNumbers: Readonly<Record<PeerMessageKind, cache.v1.PeerMessage.Kind>> = {
   raft: Kind.RAFT,
   lease: Kind.LEASE,
   replication: Kind.REPLICATION,

@@ -11,11 +11,6 @@ export function dataRefusal(
   caller: Caller,
   { kind, namespace }: Pick<DataRequest, "kind" | "namespace">,
 ): CacheError | undefined {
-  return guard.mayDo(caller, accessFor(kind), namespace);
-}
-
-/** The right that a request needs. */
-export function accessFor(kind: DataRequest["kind"]): "read" | "write" {
   // A lease to load a value keeps all others from loading it, and its holder fills the value.
-  return kind === "get" || kind === "scan" ? "read" : "write";
+  return guard.mayDo(caller, kind === "get" || kind === "scan" ? "read" : "write", namespace);
 }
