@@ -161,6 +161,8 @@ describe("SLOWLOG and INFO", () => {
     expect(info).toContain("errorstat_WRONGTYPE:count=1\r");
     expect(info).toContain("total_error_replies:2\r");
     expect(await redis.info()).not.toContain("cmdstat_");
+    await expect(redis.get("l")).rejects.toThrow("WRONGTYPE");
+    expect(await redis.info("everything")).toMatch(/cmdstat_get:calls=1,.*,failed_calls=1\r/);
   });
 });
 

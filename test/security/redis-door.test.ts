@@ -74,6 +74,13 @@ it("serves a user only in the namespaces of its roles", async () => {
   expect(answers).toEqual(commands.map(() => "-NOPERM"));
 });
 
+it("signs a client out with RESET", async () => {
+  const { token } = await secure.admin.admin.users.newToken("admin");
+  const get = ["GET", "absent"];
+  const answers = await answersTo([["AUTH", token], get, ["RESET"], get, ["AUTH", token], get]);
+  expect(answers).toEqual(["+OK", "$-1", "+RESET", "-NOAUTH", "+OK", "$-1"]);
+});
+
 it("takes a token from clients that name the user default, but no other wrong name", async () => {
   const { token } = await secure.admin.admin.users.newToken("admin");
   const ask = (user: string) => answersTo([["AUTH", user, token]]);

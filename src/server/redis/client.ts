@@ -88,6 +88,8 @@ export type Client = Subscriber & {
   lastCommand: string;
   /** Signs in. Returns the error, if any. */
   signIn(user: string | undefined, token: string): ErrorReply | undefined;
+  /** Leaves it only the rights that it had before it signed in. */
+  signOut(): void;
   /** Why the client may not do this in a namespace. */
   denial(action: Action, namespace: string): ErrorReply | undefined;
   /** Hears how long a result is as soon as it is here, even before it can be sent. */

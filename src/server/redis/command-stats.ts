@@ -63,6 +63,12 @@ export class CommandStats {
     this.commands += gets + sets;
   }
 
+  /** One of those calls was answered with an error. */
+  failedPlain(name: "get" | "set", error: Reply): void {
+    this.#countsOf(name).failed++;
+    this.#noteError(error);
+  }
+
   #count(name: string): CommandCounts {
     const counts = this.#countsOf(name);
     counts.calls++;

@@ -87,6 +87,7 @@ export class Connection implements Client, Holder {
   database = 0;
   namespace: string;
   caller: Caller | undefined;
+  readonly #firstCaller: Caller | undefined;
   readsCopies = false;
   transaction: Transaction | undefined;
   isExecuting = false;
@@ -156,6 +157,7 @@ export class Connection implements Client, Holder {
     this.#isOrdered = visitor?.isUnordered !== true;
     this.isBrief = visitor?.isBrief ?? false;
     this.caller = visitor?.caller ?? callerOn(socket, guard);
+    this.#firstCaller = this.caller;
     this.#parser.isTrusted = this.caller !== undefined;
     this.#bound = visitor === undefined ? bounds.open(this.caller?.name) : visitor.bound;
     if (socket.borrow === undefined) socket.on("data", (chunk) => this.#take(chunk));
@@ -186,17 +188,23 @@ export class Connection implements Client, Holder {
     // Clients send this name with a password alone.
     const user = name === "default" ? undefined : name;
     const address = this.#socket.remoteAddress ?? "";
-    const before = this.caller?.name;
     try {
-      this.caller = this.#options.guard.authenticate({ address, user, token });
-      this.#parser.isTrusted = true;
-      const present = this.caller.name;
-      if (present !== before) this.#bound = this.#options.bounds.open(present);
+      this.#become(this.#options.guard.authenticate({ address, user, token }));
       return undefined;
     } catch (error) {
       if (!(error instanceof CacheError)) throw error;
       return errorReply(`WRONGPASS ${error.message}`);
     }
+  }
+
+  signOut(): void {
+    this.#become(this.#firstCaller);
+  }
+
+  #become(caller: Caller | undefined): void {
+    if (caller?.name !== this.caller?.name) this.#bound = this.#options.bounds.open(caller?.name);
+    this.caller = caller;
+    this.#parser.isTrusted = caller !== undefined;
   }
 
   push(message: Reply): void {

@@ -3,7 +3,7 @@
 
 import { lapsed, lapsedRead } from "../../driver/refusals.js";
 import { PlainCommands } from "../../resp/plain-commands.js";
-import { errorReply } from "../../resp/reply.js";
+import { type ErrorReply, errorReply } from "../../resp/reply.js";
 import type { ReplyWriter } from "../../resp/reply-writer.js";
 import type { RequestParser } from "../../resp/request-parser.js";
 import type { PlainRequests, PlainRoute } from "../../service/plain-requests.js";
@@ -63,7 +63,7 @@ export class QuickAnswers {
     let end = route === undefined ? 0 : this.#runAll(parser, route, client, caller, bound);
     if (!plain.end()) {
       this.#writer.cut(before);
-      end = this.#refuseBatch(parser);
+      end = this.#refuseBatch(parser, client);
     }
     if (this.#gets + this.#sets === 0) return false;
     parser.skipTo(end);
@@ -76,13 +76,14 @@ export class QuickAnswers {
    * The lease has ended. A set may have taken effect, so neither it nor a read before it can run
    * again; later reads wait for the next lease. Returns where those begin.
    */
-  #refuseBatch({ view, unreadAt, unreadEnd }: RequestParser): number {
+  #refuseBatch({ view, unreadAt, unreadEnd }: RequestParser, client: Client): number {
     const commands = this.#commands;
     let end = unreadAt;
     this.#gets = 0;
     for (let sets = 0; sets < this.#sets; end = commands.end) {
       commands.find(view, end, unreadEnd, this.#plain.item);
-      this.#writer.reply(errorOf(commands.isSet ? lapsed() : lapsedRead()));
+      if (commands.isSet) this.#fail("set", errorOf(lapsed()), client);
+      else this.#fail("get", errorOf(lapsedRead()), client);
       if (commands.isSet) sets++;
       else this.#gets++;
     }
@@ -109,13 +110,18 @@ export class QuickAnswers {
         if (this.#guard.mayDo(caller, isSet ? "write" : "read", name) !== undefined) break;
       }
       if (bound !== undefined && bound.waitMs(plain.now) > 0) break;
-      if (!(isSet ? this.#set(route, client) : this.#get(route))) break;
+      if (!(isSet ? this.#set(route, client) : this.#get(route, client))) break;
       bound?.charge(plain.now, 1);
       this.#isSetLast = isSet;
       end = commands.end;
       if (this.#gets + this.#sets === batchMax || this.#writer.length > replyBytesMax) break;
     } while (commands.find(view, end, unreadEnd, plain.item));
     return end;
+  }
+
+  #fail(command: "get" | "set", error: ErrorReply, client: Client): void {
+    this.#writer.reply(error);
+    client.services.stats.failedPlain(command, error);
   }
 
   #takesSets(route: PlainRoute): boolean {
@@ -126,13 +132,13 @@ export class QuickAnswers {
     return !this.#announces;
   }
 
-  #get(route: PlainRoute): boolean {
+  #get(route: PlainRoute, client: Client): boolean {
     const plain = this.#plain;
     if (plain.read(route, 0, false) === undefined) return false;
     const { isHit, bytes, view, start, length } = plain.result;
     if (!isHit) this.#writer.null();
     else if (kindOf(bytes, start, start + length) !== "string") {
-      this.#writer.reply(errorReply(wrongType));
+      this.#fail("get", errorReply(wrongType), client);
     } else this.#writer.bulkFrom(view, start, length);
     this.#gets++;
     return true;

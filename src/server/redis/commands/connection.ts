@@ -84,6 +84,7 @@ function reset(self: Client): Reply {
   self.version = 2;
   self.name = "";
   self.readsCopies = false;
+  self.signOut();
   self.database = 0;
   self.namespace = databases.namespaceOf(0) ?? self.namespace;
   return { kind: "status", text: "RESET" };
