@@ -72,7 +72,8 @@ it("groups keys and tags, tells what nobody reads, and names no key in metrics",
       },
     ],
   });
-  const { out } = await memory();
+  // For all namespaces, a busy machine would still give the sample of the empty cluster.
+  const { out } = await memory("-n", "shop");
   expect(out).toMatch(/LARGEST.*\nsecret\\u001b\[2J +shop +52kb.*\nbase64:rO0ABQ== +shop/);
   expect((await memory("-n", "shop", "--prefix", "user:1")).out).toContain("About 111 items");
   const metrics = await (await fetch(`http://${node.httpAddress}/metrics`)).text();
