@@ -61,6 +61,10 @@ export async function benchTls(
       }
     }
   }
+  if (rows.some((row) => row.secure.length === 0)) {
+    const versions = { holdfast: holdfastVersion() };
+    return { versions, text: "not measured: no round had time", record: { target, rows } };
+  }
   const ratios = rows.map((row) => {
     return rounded(median(row.secure.map(({ ops }, at) => ops / (row.plain[at]?.ops ?? 0))));
   });
