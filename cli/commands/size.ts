@@ -1,6 +1,7 @@
 // `cachectl size`: how many nodes of what size a load needs. It asks no cluster.
 
 import { type Command, InvalidArgumentError } from "commander";
+import { firstShardsFor } from "../../src/model/first-shards.js";
 import { limits } from "../../src/model/limits.js";
 import { UsageError } from "../exit-code.js";
 import { bytesText, facts, sizeText, table } from "../output/table.js";
@@ -59,6 +60,12 @@ function check({ valueBytes, keyBytes, memory, survive, regions, copies }: Flags
   }
 }
 
+/** Four or more for each node of a region. A power of two gives all shards as many slots. */
+function shardsFor(regions: ClusterSize["regions"]): number {
+  const nodes = Math.max(...regions.map((region) => region.nodes));
+  return Math.max(firstShardsFor(nodes), 2 ** Math.ceil(Math.log2(4 * nodes)));
+}
+
 function textOf({ itemBytes, maxBytes, regions, needsWitness }: ClusterSize): string {
   const right = (head: string) => ({ head, align: "right" as const });
   const heads = ["COPIES", "NODES", "--memory", "CONTAINER", "BUSY"].map(right);
@@ -77,6 +84,7 @@ function textOf({ itemBytes, maxBytes, regions, needsWitness }: ClusterSize): st
     facts([
       ["an item takes", bytesText(itemBytes)],
       ["max_bytes", `${maxBytes / mib}mb, for all namespaces together`],
+      ["--shards", `${shardsFor(regions)}, so that the nodes fill evenly`],
     ]),
     `Each node needs a core, and a disk as large as its memory. One may be missing.${witness}`,
   ].join("\n\n");

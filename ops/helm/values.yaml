@@ -12,6 +12,9 @@ name: ""
 # cluster and keeps everything: start it again with the number that it had.
 replicas: 3
 
+# Shards of a new cluster: four or more for each pod that it may come to have. 16 are faster.
+shards: 64
+
 # How long a superfluous pod may take to give its copies back.
 leaveSeconds: 600
 

@@ -345,6 +345,7 @@ spec:
             - --config=/run/holdfast/place/node.json
             - --data=/var/lib/holdfast
             - --rejoin
+            - --shards=64
             - --memory=1024mb
             - --listen=0.0.0.0:7401
             - --advertise=$(POD_NAME).cache.holdfast.svc:7401

@@ -45,8 +45,6 @@ export const limits = {
   subscriptionsMax: 4096,
   /** Milliseconds without news of a shard after which a near cache must not answer for it. */
   nearStalenessMs: 1000,
-  /** Shards of a new cluster. Each costs memory, messages, and a record for each invalidation. */
-  shardsAtFirst: 16,
   /** Shards of a cluster: a shard owns at least one slot. */
   shardsMax: 16_384,
   /** Nodes of a cluster. */

@@ -5,6 +5,7 @@
 import { resolve } from "node:path";
 import type { ChannelCredentials } from "@grpc/grpc-js";
 import { CacheError } from "../model/cache-error.js";
+import { firstShardsHelp } from "../model/first-shards.js";
 import { limits } from "../model/limits.js";
 import { DataDirectoryError } from "../platform/data-directory-error.js";
 import { onEndSignal } from "./end-signals.js";
@@ -37,7 +38,7 @@ import { memoryOf } from "./node-config.js";
 const flagSpecs: FlagSpecs = {
   nodes: { value: "N", help: "how many nodes (default 3)" },
   regions: { value: "NAME:N,…", help: "their regions, as eu:2,us:2,ap:1; the first is home" },
-  shards: { value: "N", help: `shards of a new cluster (default ${limits.shardsAtFirst})` },
+  shards: { value: "N", help: firstShardsHelp },
   data: { value: "DIR", help: "where the data lives (default ./.holdfast)" },
   "base-port": { value: "PORT", help: `gRPC port of n1 (default ${defaultBasePort})` },
   memory: { value: "SIZE", help: "memory of each node (default 1gb, less on a small machine)" },

@@ -3,6 +3,7 @@
 
 import { dirname, isAbsolute, join, resolve } from "node:path";
 import { isLease } from "../model/cluster-settings.js";
+import { firstShardsFor, firstShardsHelp } from "../model/first-shards.js";
 import { isNodeId, type NodeId } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import { parseDuration, parseSize } from "../model/quantity.js";
@@ -120,7 +121,7 @@ export const nodeFlags: FlagSpecs = {
   witness: { value: undefined, help: "only vote, and hold no items" },
   region: { value: "NAME", help: "default: local" },
   zone: { value: "NAME", help: "default: the node's name" },
-  shards: { value: "N", help: `shards of a new cluster (default ${limits.shardsAtFirst})` },
+  shards: { value: "N", help: firstShardsHelp },
   nodes: { value: "N", help: "nodes a new cluster waits for (default: as many as voters)" },
   "split-above": {
     value: "TIMES",
@@ -338,6 +339,7 @@ function checked(given: Given): NodeConfig {
   };
   const { voters, founders } = firstVotersOf(text("voters"), origin("voters"));
   const votersCount = voters.length + founders.length;
+  const nodes = number("nodes", Math.max(1, votersCount), 1, limits.nodesMax);
   const join = text("join");
   if (join !== undefined && votersCount > 0) {
     throw new UsageError(`${origin("join")} and ${origin("voters")} exclude each other`);
@@ -376,8 +378,8 @@ function checked(given: Given): NodeConfig {
     leaseMs: leaseOf(text("leaseMs") ?? "1000", origin("leaseMs")),
     region: text("region") ?? "local",
     zone: text("zone") ?? id,
-    shards: number("shards", limits.shardsAtFirst, 1, limits.shardsMax),
-    nodes: number("nodes", Math.max(1, votersCount), 1, limits.nodesMax),
+    shards: number("shards", firstShardsFor(nodes), 1, limits.shardsMax),
+    nodes,
     splitAbove: text("splitAbove") === undefined ? undefined : number("splitAbove", 2, 2, 1000),
     autoUpgrade: isOn(text("autoUpgrade") ?? "on", origin("autoUpgrade")),
     rates: { perClient: rate("clientRate"), perUser: rate("userRate") },

@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { limits } from "../../src/model/limits.js";
+import { firstShardsFor } from "../../src/model/first-shards.js";
 import {
   type CacheClient,
   CacheError,
@@ -71,7 +71,7 @@ export class BenchCluster implements AsyncDisposable {
   /** Starts a cluster and waits until it is whole. */
   static async start(options: BenchClusterOptions): Promise<BenchCluster> {
     const { nodes, basePort, leaseMs, zones = [], memory = "256mb" } = options;
-    const { shards = limits.shardsAtFirst, secure = false } = options;
+    const { shards = firstShardsFor(options.nodes), secure = false } = options;
     const data = mkdtempSync(join(tmpdir(), "holdfast-bench-"));
     removeOnExit(data);
     zones.forEach((zone, at) => {

@@ -8,7 +8,6 @@ import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { limits } from "../../src/model/limits.js";
 import { BenchCluster } from "./cluster.js";
 import {
   type BenchResult,
@@ -99,7 +98,7 @@ async function measureGets(wish: BenchWish, hasRedis: boolean, budget: TimeBudge
 async function measureSets(wish: BenchWish, hasRedis: boolean, budget: TimeBudget): Promise<Row[]> {
   say("sets: one primary and one backup each");
   await using cluster = await BenchCluster.start({ nodes: 2, basePort: wish.basePort });
-  await cluster.letLead("n1", limits.shardsAtFirst);
+  await cluster.letLead("n1", (await cluster.client.admin.shards()).length);
   await evictNothing(cluster);
   await using subjects = new Together();
   const redisPort = wish.basePort + redisOffset;

@@ -1,7 +1,7 @@
 // Programs written against a release keep working: its client library, command line, APIs, flags
 // and configuration are still there, and nothing new has to be said.
 import { describe, expect, it } from "vitest";
-import { limits } from "../../src/model/limits.js";
+import { firstShardsFor } from "../../src/model/first-shards.js";
 import { type Configured, configOf, configOfWords } from "./configured.js";
 import { leftBy, releases } from "./releases.js";
 import { broken, surfaces } from "./surfaces.js";
@@ -29,7 +29,9 @@ for (const release of releases) {
         const today = file === undefined ? configOfWords(words ?? []) : configOf(file);
         // Only a new cluster asks how many shards it has, and it splits them as it grows.
         const namesShards = JSON.stringify([file, words]).includes("shards");
-        const expected = namesShards ? config : { ...config, shards: limits.shardsAtFirst };
+        const expected = namesShards
+          ? config
+          : { ...config, shards: firstShardsFor(Number(today["nodes"])) };
         expect({ file, words, config: today }).toMatchObject({ file, words, config: expected });
       }
     });

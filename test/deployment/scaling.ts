@@ -1,6 +1,5 @@
 // The life of a cluster that Helm installed. While an application works, nothing changes but the
 // number of replicas; `cachectl` only looks.
-import { limits } from "../../src/model/limits.js";
 import type { ClusterStatus } from "../../src/sdk/index.js";
 import type { ApiServer } from "./api-server.js";
 import type { Kubelet } from "./kubernetes.js";
@@ -13,7 +12,7 @@ type Scene = {
   readonly say: (text: string) => void;
 };
 
-const copies = 2 * limits.shardsAtFirst;
+const copies = 128;
 
 export async function scale(scene: Scene): Promise<void> {
   const { api, kubelet, say } = scene;

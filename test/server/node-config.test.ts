@@ -33,6 +33,11 @@ function mistake(work: () => unknown): string {
   throw new Error("accepted");
 }
 
+it("gives a new cluster of five nodes more shards than one of four", () => {
+  const shardsOf = (nodes: number) => read(`--id n1 --data d --nodes ${nodes}`)?.shards;
+  expect([4, 5].map(shardsOf)).toEqual([16, 64]);
+});
+
 it("fills in defaults", () => {
   expect(read("--id n1 --data d")).toMatchObject({
     id: "n1",

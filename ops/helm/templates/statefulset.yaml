@@ -104,6 +104,7 @@ spec:
             {{- end }}
             - --data=/var/lib/holdfast
             - --rejoin
+            - --shards={{ .Values.shards }}
             - --memory={{ $memory }}mb
             - --listen={{ .Values.listenHost }}:7401
             - --advertise=$(POD_NAME).{{ $domain }}:7401

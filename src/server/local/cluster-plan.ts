@@ -4,8 +4,8 @@
 import { existsSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { votersFor } from "../../control/leader/voters.js";
+import { firstShardsFor } from "../../model/first-shards.js";
 import { nodeId, type StoreId, storeId } from "../../model/ids.js";
-import { limits } from "../../model/limits.js";
 import { demandUnlocked, formatStore } from "../../platform/level-log-store.js";
 import { makeDirectory } from "../../platform/make-directory.js";
 import { usualMemory } from "../../platform/usual-memory.js";
@@ -189,7 +189,7 @@ function configOf(
     zone: node.id,
     memory: usualMemory(wish.nodes),
     leaseMs: 1000,
-    shards: limits.shardsAtFirst,
+    shards: firstShardsFor(wish.nodes),
     peers: {},
     ...present,
     id: node.id,

@@ -1,5 +1,5 @@
-// The cache engine as a node runs it: 64 shards in one engine, each the primary of its keys, and
-// the work that the driver does for them at every tick.
+// The cache engine with 64 shards, each the primary of its keys, and the work that the driver does
+// for them at every tick.
 
 import { viewOf } from "../../../src/base/byte-ranges.js";
 import { createCacheEngine } from "../../../src/cache/cache-engine.js";

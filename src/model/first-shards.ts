@@ -1,0 +1,12 @@
+// The number of shards that a new cluster gets unless its operator chooses one.
+
+/**
+ * Each shard costs memory, messages, and a record for each invalidation. But with fewer than four a
+ * node, some nodes hold a quarter more than others, and run out of memory first.
+ */
+export function firstShardsFor(nodes: number): number {
+  return nodes <= 4 ? 16 : 64;
+}
+
+/** The same in a flag's help. */
+export const firstShardsHelp = "shards of a new cluster (default 16, or 64 from five nodes on)";
