@@ -8,7 +8,7 @@ export const plainMutants: readonly Mutant[] = [
   {
     name: "batch-without-last-lease-check",
     rule: "§4 check the lease last ⚑, once for a batch",
-    at: "batch-checks-lease-last",
+    at: "batch-ends-under-its-lease",
     change: alwaysTrue,
     // A simulated process pauses only between its turns.
     test: "test/service/plain-requests.test.ts",
@@ -18,7 +18,7 @@ export const plainMutants: readonly Mutant[] = [
     rule: "§4 only the primary that the log names serves",
     at: "new-record-is-judged-anew",
     change: dropped,
-    scenarios: ["swarm"],
+    scenarios: ["service-plain-set-deposed", "hand-over-reads", "swarm"],
     seedsMax: 20,
   },
   {

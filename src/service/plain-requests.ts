@@ -159,7 +159,7 @@ export class PlainRequests {
     this.#eachMs = (now - this.now) / this.#answered;
     this.#answered = 0;
     this.#tellMeter();
-    // ⚑ batch-checks-lease-last
+    // ⚑ batch-ends-under-its-lease
     return this.#node.leased(now, 0) === shards;
   }
 
