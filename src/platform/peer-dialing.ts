@@ -2,6 +2,7 @@
 
 import { Client } from "@grpc/grpc-js";
 import { peerServiceDefinition } from "../gen/services.js";
+import { writeAllAtOnce } from "../stream/descriptor.js";
 import { DialedStream, type DialSecurity } from "../stream/dialed-stream.js";
 import type { FrameStream } from "../stream/frame-stream.js";
 import { channelCredentials, openCall } from "../stream/grpc-stream.js";
@@ -55,6 +56,6 @@ export function dialPeer(
     path,
     frameBytesMax: answerBytesMax,
     fallBack,
-    isDirect: true,
+    direct: writeAllAtOnce,
   });
 }

@@ -35,8 +35,11 @@ export function writeAtOnce(
   }
 }
 
-/** The same for several pieces. */
-export function writeAllAtOnce(descriptor: number, pieces: readonly Uint8Array[]): number {
+export type DirectWrite = typeof writeAllAtOnce;
+
+/** The same for several pieces, if the socket is idle. */
+export function writeAllAtOnce(socket: Socket, pieces: readonly Uint8Array[]): number {
+  const descriptor = idleDescriptor(socket);
   try {
     return descriptor < 0 ? 0 : writevSync(descriptor, pieces);
   } catch {

@@ -4,6 +4,7 @@
 import { connect, isIP, type Socket } from "node:net";
 import { connect as connectSecurely, type PeerCertificate, type SecureContext } from "node:tls";
 import { status } from "@grpc/grpc-js";
+import type { DirectWrite } from "./descriptor.js";
 import type { Ending, FrameListener, FrameStream } from "./frame-stream.js";
 import { encodeOpening, type Opening } from "./packets.js";
 import { type Loss, type Patience, SocketStream } from "./socket-stream.js";
@@ -32,7 +33,7 @@ export type DialOptions = Opening & {
    */
   readonly fallBack: (wasConnected: boolean) => FrameStream | undefined;
   /** See {@link SocketStream}. */
-  readonly isDirect?: boolean;
+  readonly direct?: DirectWrite;
   /** Called when a node has accepted the stream on the socket. */
   readonly onAccepted?: () => void;
   /** Called when an accepted socket is lost without an ending. */
@@ -60,7 +61,7 @@ export class DialedStream implements FrameStream {
   constructor(options: DialOptions) {
     this.#options = options;
     const socket = dial(options, () => this.#connected());
-    this.#socket = new SocketStream(socket, patience, options.frameBytesMax, options.isDirect);
+    this.#socket = new SocketStream(socket, patience, options.frameBytesMax, options.direct);
     this.#socket.listen({
       frame: (bytes) => (this.#carrier ? this.#listener?.frame(bytes) : this.#accepted()),
       closed: (ending) => this.#socketClosed(ending),

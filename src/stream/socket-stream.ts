@@ -4,7 +4,7 @@
 import type { Socket } from "node:net";
 import { status } from "@grpc/grpc-js";
 import { RingBuffer } from "../base/ring-buffer.js";
-import { idleDescriptor, writeAllAtOnce } from "./descriptor.js";
+import type { DirectWrite } from "./descriptor.js";
 import type { Ending, FrameListener, FrameStream } from "./frame-stream.js";
 import {
   decodeEnding,
@@ -48,7 +48,7 @@ export type Loss = Ending & { readonly loss: "broken" | "silent" };
 export class SocketStream implements FrameStream {
   readonly #socket: Socket;
   readonly #patience: Patience;
-  readonly #isDirect: boolean;
+  readonly #direct: DirectWrite | undefined;
   readonly #reader: PacketReader;
   #listener: FrameListener | undefined;
   /** Set once the stream is over. The socket may take a moment longer. */
@@ -71,11 +71,11 @@ export class SocketStream implements FrameStream {
 
   /**
    * @param socket connected, or still connecting
-   * @param isDirect whether frames are written by descriptor. Only nodes may: in an application, a
-   * test runner may have replaced the file system and `process.nextTick`.
+   * @param direct writes frames by descriptor. Only nodes may: in an application, a test
+   * runner may have replaced the file system and `process.nextTick`.
    */
-  constructor(socket: Socket, patience: Patience, frameBytesMax: number, isDirect = false) {
-    this.#isDirect = isDirect;
+  constructor(socket: Socket, patience: Patience, frameBytesMax: number, direct?: DirectWrite) {
+    this.#direct = direct;
     this.#socket = socket;
     this.#patience = patience;
     this.#reader = new PacketReader(frameBytesMax, (type, payload) => this.#take(type, payload));
@@ -136,7 +136,7 @@ export class SocketStream implements FrameStream {
     const socket = this.#socket;
     writeHeader(header, type, payload.length);
     this.#mutedTicks = 0;
-    const sent = this.#isDirect ? writeAllAtOnce(idleDescriptor(socket), [header, payload]) : 0;
+    const sent = this.#direct?.(socket, [header, payload]) ?? 0;
     this.#directBytes += sent;
     if (sent === headerBytes + payload.length) {
       if (taken !== undefined) process.nextTick(taken);

@@ -3,6 +3,7 @@
 
 import type { Socket } from "node:net";
 import { status } from "@grpc/grpc-js";
+import { writeAllAtOnce } from "../../stream/descriptor.js";
 import type { FrameStream } from "../../stream/frame-stream.js";
 import { decodeOpening } from "../../stream/packets.js";
 import { type Patience, SocketStream } from "../../stream/socket-stream.js";
@@ -40,7 +41,7 @@ export class FrameDoor {
   }
 
   accept(socket: Socket): void {
-    const stream = new SocketStream(socket, patience, openingBytesMax, true);
+    const stream = new SocketStream(socket, patience, openingBytesMax, writeAllAtOnce);
     const late = setTimeout(() => stream.destroy(), openingMsMax);
     this.#streams.set(stream, false);
     socket.once("close", () => {
