@@ -8,8 +8,6 @@ const flags = [
   // for failovers and moves would then be compiled in the middle of one.
   "--no-lazy",
   "--no-flush-bytecode",
-  // A plain request passes many small functions, and calls between them are much of its cost.
-  "--max-inlined-bytecode-size-cumulative=2400",
   // Young garbage: collect seldom, and without waiting for other threads to get a processor.
   "--semi-space-growth-factor=16",
   "--no-parallel-scavenge",
