@@ -338,10 +338,9 @@ function checked(given: Given): NodeConfig {
     return text(name) === undefined ? undefined : number(name, 1, 1, 1_000_000_000);
   };
   const { voters, founders } = firstVotersOf(text("voters"), origin("voters"));
-  const votersCount = voters.length + founders.length;
-  const nodes = number("nodes", Math.max(1, votersCount), 1, limits.nodesMax);
+  const nodes = number("nodes", Math.max(1, voters.length + founders.length), 1, limits.nodesMax);
   const join = text("join");
-  if (join !== undefined && votersCount > 0) {
+  if (join !== undefined && voters.length + founders.length > 0) {
     throw new UsageError(`${origin("join")} and ${origin("voters")} exclude each other`);
   }
   const listen = address(text("listen") ?? "127.0.0.1:7401", origin("listen"));
