@@ -29,7 +29,8 @@ it.each([
 ])("refuses Redis commands up to the last set, and leaves the rest", (commands, errors, left) => {
   const [writer, parser] = [new ReplyWriter(), new RequestParser()];
   const quick = new QuickAnswers({ plain: pausing(), guard: openGuard, writer });
-  const services = { stats: { countPlain: () => undefined } };
+  let failed = 0;
+  const services = { stats: { countPlain: () => undefined, failedPlain: () => failed++ } };
   const client = { namespace: "loose", written: new WrittenShards(), services };
   writer.integer(7);
   parser.push(utf8(commands.join("")));
@@ -38,6 +39,7 @@ it.each([
   const replies = fromUtf8(writer.take()).trim().split("\r\n");
   expect(replies.map((reply) => reply.split(" ")[0])).toEqual([":7", ...errors]);
   expect(parser.unreadEnd - parser.unreadAt).toBe(left * get.length);
+  expect(failed).toBe(errors.length);
 });
 
 it("refuses every operation of a request stream's batch", () => {
