@@ -50,6 +50,17 @@ it("needs no cluster, and sizes every region", async () => {
 });
 
 it.each([
+  ["1000", 16],
+  ["40m", 64],
+  ["400m", 1024],
+])("names enough shards for the nodes that %s items need", async (items, shards) => {
+  const words = ["size", "--items", items, "--value-bytes", "1000"];
+  const { json } = await cachectlJson(words);
+  expect(shards).toBeGreaterThanOrEqual(4 * (json as { nodes: number }).nodes);
+  expect((await cachectl(words)).out).toMatch(new RegExp(`^--shards +${shards},`, "m"));
+});
+
+it.each([
   [["--items", "many"], "a count such as"],
   [["--items", "1gb"], "a count such as"],
   [["--items", "900b"], "a cluster has at most"],
