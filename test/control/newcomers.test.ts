@@ -47,19 +47,45 @@ function moveByHand(world: World, shard: Shard, from: string): string {
 }
 
 it.each([4, 6, 12])("grows from 3 to %i nodes, and moves copies only to the new ones", (count) => {
-  const world = cluster();
+  const world = cluster({ shards: 36 });
   const names = Array.from({ length: count }, (_, at) => `n${at + 1}`);
   for (const name of names.slice(3)) world.start(name);
   settle(world);
   world.run(10_000);
   for (const name of names) {
-    expect(Math.abs(copiesOn(world, name) - 48 / count)).toBeLessThanOrEqual(2);
+    expect(Math.abs(copiesOn(world, name) - 72 / count)).toBeLessThanOrEqual(2);
     expect(ledBy(world, name)).toBeGreaterThan(0);
   }
   const moves = world.proposed.flatMap(({ command }) =>
     command.kind === "begin-moves" ? command.items : [],
   );
   expect(moves.length).toBe(names.slice(3).reduce((sum, name) => sum + copiesOn(world, name), 0));
+});
+
+it.each([
+  [16, 4, 16],
+  [16, 5, 64],
+  [16, 10, 64],
+  [32, 6, 64],
+  [8, 10, 8],
+])("makes of %i shards on %i nodes %i, before it moves any", (shards, count, expected) => {
+  const world = cluster({ shards });
+  const names = Array.from({ length: count }, (_, at) => `n${at + 1}`);
+  for (const name of names.slice(3)) world.start(name);
+  settle(world);
+  const widths = world.state.shards.map(({ slots }) => slots.hi - slots.lo + 1);
+  expect(widths).toEqual(Array(expected).fill(16_384 / expected));
+  const most = Math.max(...names.map((name) => copiesOn(world, name)));
+  expect(most).toBeLessThanOrEqual(Math.ceil((1.15 * 2 * expected) / count));
+});
+
+it("splits nothing for nodes that join while auto_split is off", () => {
+  const world = cluster({ shards: 16 });
+  const change = { leaseMs: undefined, copies: undefined, autoUpgrade: undefined };
+  world.commit({ kind: "change-settings", change: { ...change, autoSplit: false } });
+  for (const name of ["n4", "n5", "n6"]) world.start(name);
+  settle(world);
+  expect([world.state.shards.length, copiesOn(world, "n6") > 3]).toEqual([16, true]);
 });
 
 it("gives nothing to a node that does not stay up", () => {
@@ -103,7 +129,7 @@ it("leaves both settings off in a cluster whose program was replaced", () => {
 });
 
 it("leaves copies and primaries where an operator put them", () => {
-  const world = cluster();
+  const world = cluster({ shards: 36 });
   const wishes = world.state.shards.map((shard) => {
     // Shards 0, 2, … get another primary, the others another backup.
     const from = holders(shard)[shard.id % 2] ?? "";

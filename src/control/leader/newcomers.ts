@@ -1,9 +1,12 @@
 // Gives nodes that joined their share of the copies while `auto_balance` is on (PROTOCOL §7). The
-// moves form a rebalance, so they keep its pace and can be watched and cancelled. Leveling evens
-// out the primaries afterwards.
+// moves form a rebalance, so they keep its pace and can be watched and cancelled. Too few shards
+// are split before, and leveling evens out the primaries afterwards.
 
 import { after, type Duration, type Instant } from "../../base/time.js";
-import type { Incarnation } from "../../model/ids.js";
+import { firstShardsFor } from "../../model/first-shards.js";
+import { type Incarnation, slot } from "../../model/ids.js";
+import { slotCount } from "../../model/slot.js";
+import { holdsItems } from "../state/registry.js";
 import type { ProposalBook } from "./proposals.js";
 import { planShares } from "./rebalance.js";
 import { isQuiet } from "./returned-nodes.js";
@@ -33,8 +36,28 @@ export class Newcomers {
     );
     if (isBusy || book.isTopicBusy(topic)) return;
     const isDue = waiting.every((one) => time.hasCome(after(since(one), restMs)));
-    if (isDue && isQuiet(cluster, book)) give(waiting, cluster, book);
+    if (!isDue || !isQuiet(cluster, book)) return;
+    if (!splitFew(cluster, book)) give(waiting, cluster, book);
   }
+}
+
+/**
+ * Halves the shards of a cluster that began small, until it has as many as it would begin with now.
+ * False = it has enough, or somebody chose to have fewer than any cluster gets by itself.
+ */
+function splitFew({ state, roster }: LeaderView, book: ProposalBook): boolean {
+  const { shards, settings } = state;
+  const nodes = roster.active.filter(({ record }) => holdsItems(record)).length;
+  const wanted = firstShardsFor(nodes);
+  const areFew = shards.length >= firstShardsFor(1) && shards.length < wanted;
+  if (!settings.autoSplit || !areFew) return false;
+  const wide = shards.filter(({ slots }) => slots.hi - slots.lo + 1 >= (2 * slotCount) / wanted);
+  const reason = `${shards.length} shards cannot fill ${nodes} nodes evenly`;
+  for (const { id, slots } of wide) {
+    const at = slot(Math.ceil((slots.lo + slots.hi + 1) / 2));
+    book.propose({ kind: "begin-split", shard: id, at, reason }, { shards: [id], nodes: [] });
+  }
+  return wide.length > 0;
 }
 
 /** One round: a shard moves one copy in each, so a cluster that more than doubles needs several. */
