@@ -308,22 +308,19 @@ export class Reader {
   }
 
   varint(): number {
-    const first = this.#bytes[this.#at] ?? 0x80;
-    if (first < 0x80) {
-      this.#at++;
-      return first;
-    }
+    const bytes = this.#bytes;
     let value = 0;
     let scale = 1;
-    for (let count = 0; count < 8; count++) {
-      const byte = this.u8();
+    for (let at = this.#at, end = Math.min(at + 8, bytes.length); at < end; scale *= 0x80) {
+      const byte = bytes[at++]!;
       value += (byte & 0x7f) * scale;
-      if (byte < 0x80) {
-        if (!Number.isSafeInteger(value)) throw new DecodeError("integer beyond 2^53");
-        return value;
-      }
-      scale *= 0x80;
+      if (byte >= 0x80) continue;
+      if (value > Number.MAX_SAFE_INTEGER) throw new DecodeError("integer beyond 2^53");
+      this.#at = at;
+      // Small numbers need no memory of their own, if the engine can tell that they are whole.
+      return scale < two28 ? value | 0 : value;
     }
+    this.#take(8);
     throw new DecodeError("varint longer than 8 bytes");
   }
 

@@ -19,7 +19,6 @@ import { hashRange } from "../base/hash.js";
 import type { Sequence, ShardTime } from "../model/ids.js";
 import type { PlainItem } from "../model/plain-item.js";
 import type { ReadResult } from "../model/shard-store.js";
-import { BriefCopies } from "./brief-copies.js";
 import { EpochCodes, uncoded } from "./epoch-codes.js";
 import { plainFootprint } from "./footprint.js";
 import {
@@ -93,7 +92,6 @@ export class ItemLayout implements ItemAccess {
   readonly room: ItemRoom;
   readonly #epochs = new EpochCodes();
   readonly #pieces: Pieces;
-  readonly #copies = new BriefCopies();
   readonly #large: LargeItems;
   /** By owner: the start value for the hashes of its keys. */
   #seeds = new Uint32Array(64);
@@ -497,14 +495,14 @@ export class ItemLayout implements ItemAccess {
     return this.source.slice(this.start, this.start + this.length);
   }
 
-  /** The contents in the form for another copy, to be used at once. */
+  /** The contents in the form for another copy. The value is valid until any item changes. */
   fields(item: Handle): StoredFields {
     const { tags, kept } = this.#extras(item);
     this.locate(item);
     const { source, start, length } = this;
     // A walk makes one for every item. Spreading objects would take a fifth of its time.
     return {
-      value: this.#copies.copy(source, start, length),
+      value: source.subarray(start, start + length),
       version: this.version(item),
       stamp: this.stamp(item),
       expiresAt: this.expiresAt(item),

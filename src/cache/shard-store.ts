@@ -379,7 +379,8 @@ export class CacheShardStore implements ShardStore {
   copyOf(name: KeyName): ItemCopy | undefined {
     const item = this.#find(name);
     if (item === none || this.#state.isDead(this.#state.ownerOf(item), item)) return undefined;
-    return copyOf(this.#state, item);
+    const copy = copyOf(this.#state, item);
+    return { ...copy, value: copy.value.slice() };
   }
 
   seed(item: ItemCopy): void {

@@ -158,10 +158,12 @@ export function copyOf(state: ShardState, item: Handle): ItemCopy {
 export function copiesAt(state: ShardState, hash: number): ItemCopy[] {
   const handles: Handle[] = [];
   state.range(hash, handles, 1);
-  return handles
-    .filter((item) => state.items.computeHash(item) === hash)
-    .filter((item) => !state.isDead(state.ownerOf(item), item))
-    .map((item) => copyOf(state, item));
+  const copies: ItemCopy[] = [];
+  for (const item of handles) {
+    const isThere = state.items.computeHash(item) === hash;
+    if (isThere && !state.isDead(state.ownerOf(item), item)) copies.push(copyOf(state, item));
+  }
+  return copies;
 }
 
 /**
@@ -174,12 +176,12 @@ export function hottestOf(state: ShardState, max: number): number[] {
     const share = Math.ceil((max * namespace.items) / Math.max(1, state.index.size));
     if (share === 0 || namespace.droppedAt !== 0) continue;
     const end = hashes.size + share;
-    for (const hash of namespace.order.mostUsed().slice(0, share)) hashes.add(hash);
+    for (const hash of namespace.order.mostUsed().slice(0, share)) hashes.add(hash | 0);
     let looks = share;
     namespace.order.visitHottest((item) => {
-      if (hashes.size < end) hashes.add(state.items.computeHash(item));
+      if (hashes.size < end) hashes.add(state.items.computeHash(item) | 0);
       return --looks > 0 && hashes.size < end;
     });
   }
-  return [...hashes];
+  return Array.from(hashes, (hash) => hash >>> 0);
 }

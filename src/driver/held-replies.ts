@@ -3,17 +3,31 @@
 
 import { RingBuffer } from "../base/ring-buffer.js";
 import type { Instant } from "../base/time.js";
+import type { CacheError } from "../model/cache-error.js";
 import { limits } from "../model/limits.js";
+import { type HeldFailure, staleRead, unconfirmed } from "./refusals.js";
 
-/** Why a held reply was dropped. */
-export type HeldFailure = "deadline" | "demoted";
+/** What was promised to the caller of a write. */
+export type WritePromise = {
+  /** Whether all in-sync copies must have it. */
+  readonly insync: boolean;
+  readonly minInSync: number;
+};
+
+/** Hears once what becomes of its reply. */
+export type Waiter = {
+  /** @param need the sequence that it has waited for */
+  release(need: number): void;
+  fail(error: CacheError): void;
+};
 
 export type HeldReply = {
   /** The greatest sequence that it reveals. */
   readonly need: number;
   readonly deadline: Instant;
-  readonly release: () => void;
-  readonly fail: (why: HeldFailure) => void;
+  /** undefined = nothing was written. */
+  readonly promise: WritePromise | undefined;
+  readonly waiter: Waiter;
 };
 
 /** The replies that one shard holds back, limited by `limits.heldRepliesMax`. */
@@ -42,13 +56,10 @@ export class HeldReplies {
     this.#queue.push(reply);
   }
 
-  /** Releases, in order, all replies that need at most `acked`. */
-  release(acked: number): void {
-    for (let first = this.#queue.at(0); first !== undefined; first = this.#queue.at(0)) {
-      if (first.need > acked) return;
-      this.#queue.shift();
-      first.release();
-    }
+  /** Takes the first reply, if it needs at most `acked`. */
+  take(acked: number): HeldReply | undefined {
+    const first = this.#queue.at(0);
+    return first === undefined || first.need > acked ? undefined : this.#queue.shift();
   }
 
   /** Ends all replies whose deadline has passed. */
@@ -64,13 +75,18 @@ export class HeldReplies {
       if (reply.deadline <= now) failed.push(reply);
       else this.#queue.push(reply);
     }
-    for (const reply of failed) reply.fail("deadline");
+    for (const reply of failed) fail(reply, "deadline");
   }
 
   /** Ends all replies, because this copy is no longer the primary that created them. */
   demote(): void {
     const old = this.#queue;
     this.#queue = new RingBuffer<HeldReply>();
-    for (const reply of old) reply.fail("demoted");
+    for (const reply of old) fail(reply, "demoted");
   }
+}
+
+function fail({ promise, waiter }: HeldReply, why: HeldFailure): void {
+  // ⚑ late-write-is-unknown
+  waiter.fail(promise !== undefined ? unconfirmed(why) : staleRead(why));
 }

@@ -509,23 +509,25 @@ export class NodeDriver {
     }
   }
 
-  #dispatch(from: NodeId, message: PeerMessage, now: Instant): void {
-    switch (message.kind) {
+  #dispatch(from: NodeId, { kind, payload: lent }: PeerMessage, now: Instant): void {
+    // Only the copies take care to keep nothing of the bytes.
+    const payload = kind === "replication" ? lent : new Uint8Array(lent);
+    switch (kind) {
       case "raft":
-        if (this.#namesakes.isDoubted || this.#founding.holdsBack(message.payload)) return;
-        this.#raftDriver.receive(message.payload, now);
+        if (this.#namesakes.isDoubted || this.#founding.holdsBack(payload)) return;
+        this.#raftDriver.receive(payload, now);
         return;
       case "lease":
-        this.#receiveLease(from, decodeLeaseMessage(message.payload), now);
+        this.#receiveLease(from, decodeLeaseMessage(payload), now);
         return;
       case "replication":
-        this.#process?.shards.receive(from, message.payload, now);
+        this.#process?.shards.receive(from, payload, now);
         return;
       case "call":
-        this.calls.receiveCall(from, message.payload);
+        this.calls.receiveCall(from, payload);
         return;
       case "answer":
-        this.calls.receiveAnswer(from, message.payload);
+        this.calls.receiveAnswer(from, payload);
         return;
     }
   }

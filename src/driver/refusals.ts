@@ -1,7 +1,9 @@
 // The errors of a shard's copy that cannot answer.
 
 import { CacheError } from "../model/cache-error.js";
-import type { HeldFailure } from "./held-replies.js";
+
+/** Why a held reply was dropped. */
+export type HeldFailure = "deadline" | "demoted";
 
 const reasons = {
   deadline: "the copies did not acknowledge the write before its deadline",

@@ -5,8 +5,8 @@ import type { Instant } from "../base/time.js";
 import type { DataReply } from "../model/data-request.js";
 import type { Replica } from "../replication/replica.js";
 import type { CopyDemands } from "./copy-demands.js";
-import { HeldReplies, type HeldReply } from "./held-replies.js";
-import { indeterminate, overloaded, staleRead, unconfirmed } from "./refusals.js";
+import { HeldReplies, type HeldReply, type Waiter, type WritePromise } from "./held-replies.js";
+import { indeterminate, overloaded } from "./refusals.js";
 import { refuse, type ShardCall } from "./shard-call.js";
 
 export type ShardAnswersOptions = {
@@ -18,13 +18,6 @@ export type ShardAnswersOptions = {
   readonly hasLease: () => boolean;
   /** Reports that there are effects to carry out. */
   readonly dirty: () => void;
-};
-
-/** What was promised to the caller of a write. */
-export type WritePromise = {
-  /** Whether all in-sync copies must have it. */
-  readonly insync: boolean;
-  readonly minInSync: number;
 };
 
 /** If a caller waits this many ticks (25 ms) for an acknowledgement, the shard is slow. */
@@ -58,10 +51,7 @@ export class ShardAnswers {
     const { replica, mayServe } = this.#options;
     if (need > replica.acked()) {
       if (this.#held.full) return refuse(call, overloaded());
-      this.#hold(call, need, {
-        release: () => call.respond({ ok: true, reply }),
-        fail: (why) => call.respond({ ok: false, error: staleRead(why) }),
-      });
+      this.write(call, () => reply, need, undefined);
       return true;
     }
     // The lease must be checked after the read, before the answer leaves.
@@ -80,27 +70,16 @@ export class ShardAnswers {
     need: number,
     promise: WritePromise | undefined,
   ): void {
-    const { replica, demands } = this.#options;
-    this.#hold(call, need, {
-      release: () => {
-        // ⚑ min-in-sync-at-ack
-        if (promise !== undefined && promise.minInSync > replica.inSyncCount()) {
-          call.respond({ ok: false, error: indeterminate("too few copies are in sync") });
-          return;
-        }
-        // ⚑ two-regions-at-ack
-        if (promise?.insync && !demands.survivesRegion()) {
-          call.respond({ ok: false, error: indeterminate("one region has all in-sync copies") });
-          return;
-        }
-        call.respond({ ok: true, reply: reply() });
-      },
-      fail: (why) => {
-        // ⚑ late-write-is-unknown
-        const error = promise !== undefined ? unconfirmed(why) : staleRead(why);
-        call.respond({ ok: false, error });
-      },
-    });
+    const waiter: Waiter = {
+      release: () => call.respond({ ok: true, reply: reply() }),
+      fail: (error) => call.respond({ ok: false, error }),
+    };
+    this.hold({ need, deadline: call.deadline, promise, waiter });
+  }
+
+  hold(reply: HeldReply): void {
+    this.#held.push(reply);
+    this.#options.dirty();
   }
 
   /** Lets answers leave that are acknowledged. Call it after replication has advanced. */
@@ -109,7 +88,7 @@ export class ShardAnswers {
     const { replica, hasLease } = this.#options;
     if (replica.role() !== "primary") return;
     // ⚑ lease-last
-    if (hasLease()) this.#held.release(replica.acked());
+    if (hasLease()) this.#release(replica.acked());
     // Answers that could not leave before the release must not leave at this epoch any more (I13).
     // ⚑ released-answers-no-more
     if (replica.released() !== undefined) this.#held.demote();
@@ -125,12 +104,19 @@ export class ShardAnswers {
     this.#held.demote();
   }
 
-  #hold(
-    { deadline }: ShardCall,
-    need: number,
-    { release, fail }: Pick<HeldReply, "release" | "fail">,
-  ): void {
-    this.#held.push({ need, deadline, release, fail });
-    this.#options.dirty();
+  #release(acked: number): void {
+    const { replica, demands } = this.#options;
+    for (let next = this.#held.take(acked); next !== undefined; next = this.#held.take(acked)) {
+      const { need, promise, waiter } = next;
+      // ⚑ min-in-sync-at-ack
+      if (promise !== undefined && promise.minInSync > replica.inSyncCount()) {
+        waiter.fail(indeterminate("too few copies are in sync"));
+        continue;
+      }
+      // ⚑ two-regions-at-ack
+      if (promise?.insync && !demands.survivesRegion()) {
+        waiter.fail(indeterminate("one region has all in-sync copies"));
+      } else waiter.release(need);
+    }
   }
 }

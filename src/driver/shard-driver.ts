@@ -111,6 +111,8 @@ export class ShardDriver {
   readonly store: ShardStore;
   /** Whether it is on the list of copies with effects to carry out. */
   isListed = false;
+  /** Whether it {@link isAtRest} since its last tick, so that it needs few of them. */
+  isResting = false;
   /** The same copy for plain gets and sets. */
   readonly row: ShardRow;
   /** When all earlier primaries have surely stopped answering. */
@@ -154,7 +156,7 @@ export class ShardDriver {
       restored: options.restored,
     });
     const { store, replica } = this;
-    const { shard, settings, origins, loadWaiters: waiters, hotKeys, mapVersion } = options;
+    const { shard, settings, origins, loadWaiters: waiters, hotKeys } = options;
     const mayServe = (): boolean => this.mayServe();
     const append: ShardRowParts["append"] = (records, now) => this.#append(records, now);
     const shared = { store, replica, mayServe, append };
@@ -182,7 +184,6 @@ export class ShardDriver {
     this.#flushes = new ShardFlushes({ ...shared, slots: () => this.#slots() });
     this.row = new ShardRow({
       ...shared,
-      mapVersion,
       uses: this.uses,
       sampler: hotKeys.sampler,
       answers: this.#answers,

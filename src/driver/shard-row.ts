@@ -4,16 +4,15 @@
 import type { Instant } from "../base/time.js";
 import type { Listable } from "../base/work-list.js";
 import type { DataRecord } from "../model/data-record.js";
-import type { DataReply } from "../model/data-request.js";
-import type { MapVersion, NamespaceId, Sequence, ShardId } from "../model/ids.js";
+import type { NamespaceId, Sequence, ShardId } from "../model/ids.js";
 import type { PlainItem } from "../model/plain-item.js";
 import type { ReadResult, ShardStore } from "../model/shard-store.js";
 import type { Replica } from "../replication/replica.js";
 import type { CopyDemands } from "./copy-demands.js";
+import type { Waiter, WritePromise } from "./held-replies.js";
 import type { KeySampler } from "./hot-keys/key-sampler.js";
 import type { KeyUses } from "./hot-keys/key-uses.js";
 import type { ShardAnswers } from "./shard-answers.js";
-import type { ShardCall } from "./shard-call.js";
 
 export type ShardRowParts = {
   readonly store: ShardStore;
@@ -25,7 +24,6 @@ export type ShardRowParts = {
   /** Says whether the copy's effects will be carried out anyway. */
   readonly driver: Listable;
   readonly mayServe: () => boolean;
-  readonly mapVersion: () => MapVersion;
   readonly append: (records: readonly DataRecord[], now: Instant) => Sequence;
   /** Does for records that are logged what `append` does afterwards. */
   readonly appended: (records: readonly DataRecord[], now: Instant) => void;
@@ -43,6 +41,8 @@ export class ShardRow {
   readonly shard: ShardId;
   readonly uses: KeyUses;
   readonly #parts: ShardRowParts;
+  /** That of the last `insync` set. */
+  #promise: WritePromise = { insync: true, minInSync: 1 };
 
   constructor(parts: ShardRowParts) {
     this.#parts = parts;
@@ -105,18 +105,13 @@ export class ShardRow {
     return true;
   }
 
-  /** Answers the `insync` set that was just logged, once its copies have it. */
-  awaitCopies({ sequence, namespace }: PlainItem, call: ShardCall): void {
-    const { replica, shard } = this;
-    const { answers, mapVersion } = this.#parts;
-    const reply = (): DataReply => {
-      const fence = { shard, epoch: replica.epoch(), mapVersion: mapVersion(), sequence };
-      const achieved = replica.achieved(sequence);
-      return { kind: "set", status: "STORED", version: sequence, achieved, fence };
-    };
+  /** Tells the waiter when the copies have the `insync` set that was just logged. */
+  awaitCopies({ sequence, namespace }: PlainItem, deadline: Instant, waiter: Waiter): void {
+    const minInSync = this.#copiesIn(namespace);
+    if (this.#promise.minInSync !== minInSync) this.#promise = { insync: true, minInSync };
     // ⚑ plain-ack-needs-copies
     const need = sequence;
-    answers.write(call, reply, need, { insync: true, minInSync: this.#copiesIn(namespace) });
+    this.#parts.answers.hold({ need, deadline, promise: this.#promise, waiter });
   }
 
   #mayAwait({ namespace }: PlainItem): boolean {

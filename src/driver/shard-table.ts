@@ -14,6 +14,7 @@ import {
   type NamespaceRecord,
 } from "../control/state/control-state.js";
 import type { Epoch, MapVersion, NodeId, ShardId } from "../model/ids.js";
+import type { PlainItem } from "../model/plain-item.js";
 import {
   copiesOf,
   hasMember,
@@ -109,6 +110,7 @@ export class ShardTable {
   /** When to drop copies that the map no longer assigns to this process. */
   readonly #dropAt = new Map<ShardId, Instant>();
   readonly #frames: PairFrames;
+  readonly #plainItems: PlainItem[] = [];
   readonly #allowances = new Allowances();
   /** Whether some shards may only fill a part of their shares. */
   #areLimited = false;
@@ -128,10 +130,10 @@ export class ShardTable {
   #configsSince: ControlState["namespaces"] | undefined;
   /** Whether nothing has happened to any copy since the last tick. */
   isAtRest = false;
-  #copiesTickedAt: Instant = longAgo;
-  /** The ticks since then that left the copies alone, and when the last of them was. */
+  /** The last tick, the last one for all copies, and how many in a row have left all alone. */
+  #tickedAt: Instant = longAgo;
+  #allTickedAt: Instant = longAgo;
   #quietTicks = 0;
-  #quietAt: Instant = longAgo;
   /** Whether all copies are sealed, since the node ends. */
   isSealed = false;
   /** Whether its copies have been given up. */
@@ -139,7 +141,7 @@ export class ShardTable {
 
   constructor(options: ShardTableOptions) {
     this.#options = options;
-    this.#frames = new PairFrames(options.self, options.transport);
+    this.#frames = new PairFrames(options.self, options.transport, this.#allowances);
     this.#events = new ShardEvents(options.logger);
     this.#logMemory = new LogMemory(options.memoryBytes);
     this.#reclaimer = new Reclaimer({
@@ -176,6 +178,7 @@ export class ShardTable {
     if (this.isSealed) return;
     this.#state = next;
     this.isAtRest = false;
+    this.#allTickedAt = longAgo;
     this.#losses = next.losses;
     // Before the map, since it affects what a new primary writes.
     this.#options.engine.speak(next.clusterVersion);
@@ -275,7 +278,7 @@ export class ShardTable {
 
   /** Handles a "replication" message. @throws {DecodeError} when it is malformed */
   receive(from: NodeId, payload: Uint8Array, now: Instant): void {
-    const frame = decodeFrame(payload);
+    const frame = decodeFrame(payload, this.#plainItems);
     // The message is for an earlier process of this node (I15).
     if (frame.to !== this.#options.self.incarnation) return;
     const member: Member = { node: from, incarnation: frame.from };
@@ -300,42 +303,44 @@ export class ShardTable {
       if (kind === "ack") driver?.settleReplies();
       else if (driver?.replica.isAckAwaited) this.#drain(driver);
     }
-    this.#frames.send(this.#allowances.own);
+    this.#frames.send();
   }
 
   /** @param lateMs how late this tick is */
   tick(now: Instant, lateMs: Duration): void {
     if (this.isSealed) return;
-    if (this.#isQuiet(now)) {
-      this.#quietTicks++;
-      this.#quietAt = now;
-    } else this.#tickCopies(now, lateMs);
+    const areAllDue = this.#areAllDue(now);
+    if (areAllDue || !this.isAtRest) this.#tickCopies(now, lateMs, areAllDue);
+    else this.#quietTicks++;
+    this.#tickedAt = now;
     this.#options.origins.tick(now);
     if (this.#options.origins.hasNews()) this.#options.onNews();
     if (this.#ticks++ % ticksPerAllowance === 0) this.#allow();
     this.#options.wake();
   }
 
-  /** Whether no copy needs this tick. The answer costs the same for any number of them. */
-  #isQuiet(now: Instant): boolean {
-    if (!this.isAtRest || !isSameBeat(this.#copiesTickedAt, now, restMs)) return false;
-    if (this.roomWaits.length > 0 || this.#dropAt.size > 0) return false;
-    return !this.#contacts.isAnswerOwed(now, this.#state.settings.heartbeatMs);
+  /** Whether even copies that rest need this tick. The answer costs the same for any number. */
+  #areAllDue(now: Instant): boolean {
+    if (!isSameBeat(this.#allTickedAt, now, restMs) || this.#trims.left < trimsPerTick) return true;
+    if (this.roomWaits.length > 0 || this.#dropAt.size > 0) return true;
+    return this.#contacts.isAnswerOwed(now, this.#state.settings.heartbeatMs);
   }
 
   /** Lets deadlines of the copies pass, and finds out whether all of them rest. */
-  #tickCopies(now: Instant, lateMs: Duration): void {
+  #tickCopies(now: Instant, lateMs: Duration, areAllDue: boolean): void {
     this.#pacer.refill(this.#isStrained(lateMs));
     this.#trims.left = trimsPerTick;
     this.roomWaits.expire(now);
     this.#isRoomMade = this.roomWaits.length > 0;
-    this.#copiesTickedAt = now;
+    if (areAllDue) this.#allTickedAt = now;
     let isAtRest = this.#awaited.size === 0;
     for (const driver of this.#drivers.values()) {
-      // Otherwise a primary would take the quiet ticks for a pause of this process.
-      if (this.#quietTicks > 0) driver.replica.rest(this.#quietAt);
+      if (driver.isResting && !areAllDue) continue;
+      // Otherwise a primary would take the ticks that left it alone for a pause of this process.
+      driver.replica.rest(this.#tickedAt);
       driver.tick(now);
-      isAtRest &&= driver.isAtRest;
+      driver.isResting = driver.isAtRest;
+      isAtRest &&= driver.isResting;
     }
     this.#reclaimer.tick(1 + this.#quietTicks);
     this.#quietTicks = 0;
@@ -354,8 +359,7 @@ export class ShardTable {
     this.#makeRoom(now);
     // A copy that is marked again in the meantime gets another turn after the others.
     this.#dirty.run(this.#drain);
-    this.#frames.send(this.#allowances.own);
-    this.#logMemory.allSent();
+    this.#frames.send();
   }
 
   /**
@@ -451,8 +455,9 @@ export class ShardTable {
   #isStrained(lateMs: Duration): boolean {
     let strained = lateMs > lateTickMs;
     // Nobody waits at a copy that rests.
-    if (this.isAtRest) return strained;
-    for (const driver of this.#drivers.values()) if (driver.isSlow()) strained = true;
+    for (const driver of this.#drivers.values()) {
+      if (!driver.isResting && driver.isSlow()) strained = true;
+    }
     return strained;
   }
 
@@ -607,7 +612,8 @@ export class ShardTable {
     const ready = driver.replica.ready();
     if (ready !== undefined) this.#carryOut(driver, ready);
     driver.settleReplies();
-    this.isAtRest &&= driver.isAtRest;
+    driver.isResting &&= driver.isAtRest;
+    this.isAtRest &&= driver.isResting;
     return true;
   };
 

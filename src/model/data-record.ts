@@ -1,6 +1,7 @@
 // The records of a shard's stream. They are physical and idempotent: they say what a copy must do,
 // not what a client requested (PROTOCOL §5). Only records change or remove items, on every copy.
 
+import { DecodeError } from "../base/binary.js";
 import { InternedTexts } from "../base/bytes.js";
 import {
   bits8,
@@ -101,6 +102,9 @@ const itemFields = {
   pages: rarely(lackable(optional(pagesOf), undefined), undefined, 3),
 };
 export const rareFields = sparse(itemFields);
+/** The flags of the two that are not so rare, for those who write and read them by hand. */
+export const expiryBit = 1;
+export const insyncBit = 16;
 export type RareFields = ValueOf<typeof rareFields>;
 
 /** The rare fields for which a stored item has no fixed place. */
@@ -126,6 +130,8 @@ export const namespaceSettings = struct({
 
 export const keyName = struct({ namespace, key: itemKey });
 
+const noTags = rareFields.usual.tags;
+
 const itemCopyFields = joined(
   struct({
     namespace,
@@ -149,19 +155,28 @@ export const itemCopy: Shape<ValueOf<typeof itemCopyFields>> = {
   write(writer, item) {
     writer.varint(item.namespace).bytes(item.key).bytes(item.value);
     writer.varint(item.version).varint(item.stamp);
-    recordTime.write(writer, item.writtenAt);
-    bits8.write(writer, item.frequency);
-    rareFields.write(writer, item);
+    writer.f64(item.writtenAt).u8(item.frequency);
+    const { expiresAt, insync } = item;
+    if (item.tags.length > 0 || hasKeptFields(item)) rareFields.write(writer, item);
+    else if (expiresAt === 0) writer.u8(insync ? insyncBit : 0);
+    else writer.u8(insync ? insyncBit | expiryBit : expiryBit).f64(expiresAt);
   },
   read(reader) {
-    const id = namespace.read(reader);
-    const key = itemKey.read(reader);
-    const value = itemValue.read(reader);
-    const version = stamp.read(reader);
-    const loadStamp = stamp.read(reader);
-    const writtenAt = recordTime.read(reader);
-    const frequency = bits8.read(reader);
-    const rare = rareFields.read(reader);
+    const id = reader.varint() as NamespaceId;
+    const key = reader.bytes();
+    const value = reader.bytes();
+    const version = reader.varint() as Sequence;
+    const loadStamp = reader.varint() as Sequence;
+    const writtenAt = reader.f64() as ShardTime;
+    const frequency = reader.u8();
+    const bits = ((reader.next ?? 0) & ~(expiryBit | insyncBit)) === 0 ? reader.u8() : 0xff;
+    const rare = bits === 0xff ? rareFields.read(reader) : undefined;
+    const expiresAt = rare?.expiresAt ?? ((bits & expiryBit ? reader.f64() : 0) as ShardTime);
+    const hasKey = key.length > 0 && key.length <= limits.keyBytesMax;
+    const hasTimes = Number.isFinite(writtenAt) && Number.isFinite(expiresAt);
+    if (!hasKey || !hasTimes || value.length > limits.valueBytesMax) {
+      throw new DecodeError("an item's key, value or time is out of range");
+    }
     return {
       namespace: id,
       key,
@@ -170,12 +185,12 @@ export const itemCopy: Shape<ValueOf<typeof itemCopyFields>> = {
       stamp: loadStamp,
       writtenAt,
       frequency,
-      expiresAt: rare.expiresAt,
-      tags: rare.tags,
-      graceMs: rare.graceMs,
-      sourceVersion: rare.sourceVersion,
-      insync: rare.insync,
-      pages: rare.pages,
+      expiresAt,
+      tags: rare?.tags ?? noTags,
+      graceMs: rare?.graceMs ?? 0,
+      sourceVersion: rare?.sourceVersion ?? 0,
+      insync: rare?.insync ?? (bits & insyncBit) !== 0,
+      pages: rare?.pages,
     };
   },
 };

@@ -9,6 +9,7 @@ import type { ClientId, NamespaceId, Sequence, ShardTime } from "./ids.js";
 import type { WriteConcern } from "./namespace-config.js";
 
 const noTags: readonly string[] = [];
+const storedForGood: MutationOutcome = { status: "STORED", value: 0, expiresAt: 0 as ShardTime };
 const always = { kind: "none" } as const;
 
 /** The client of a set that nobody can repeat. */
@@ -105,7 +106,8 @@ export class PlainItem implements SetRecord, Dedupe {
   }
 
   get outcome(): MutationOutcome {
-    return { status: "STORED", value: 0, expiresAt: this.expiresAt };
+    const { expiresAt } = this;
+    return expiresAt === 0 ? storedForGood : { status: "STORED", value: 0, expiresAt };
   }
 
   get kind(): "set" {

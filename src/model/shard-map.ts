@@ -189,7 +189,8 @@ export function sameMember(a: Member | undefined, b: Member | undefined): boolea
 }
 
 export function hasMember(members: readonly Member[], member: Member): boolean {
-  return members.some((one) => sameMember(one, member));
+  for (const one of members) if (sameMember(one, member)) return true;
+  return false;
 }
 
 export function withoutMember(members: readonly Member[], member: Member): readonly Member[] {

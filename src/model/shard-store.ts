@@ -185,6 +185,7 @@ export type KeptItem = {
 
 /** A part of a walk over all items, in the order of their hashes. */
 export type WalkChunk = {
+  /** Their values stay where they lie: they are valid until an item of the node changes. */
   readonly items: readonly ItemCopy[];
   /** Hashes of the items that another copy has. */
   readonly skipped: readonly number[];
@@ -311,7 +312,7 @@ export type ShardStore = {
    * copy needs these most. Some may be gone.
    */
   hottest(max: number): readonly number[];
-  /** The items at a hash. Two keys rarely share one. */
+  /** The items at a hash, valid like those of a {@link WalkChunk}. Two keys rarely share one. */
   copiesAt(hash: number): readonly ItemCopy[];
   /**
    * The items from hash `from` on, whole hashes, until about `maxBytes` are reached. Items

@@ -20,6 +20,7 @@ import { factsOf, type Greeter, type HelloFacts } from "./peer-hello.js";
 const frameBytesMax = 256 * 1024;
 /** Frames that the stream has accepted but not written yet. */
 const framesInFlightMax = 2;
+const spareWritersMax = 2 * framesInFlightMax;
 /** The approximate bytes of a message besides its payload. */
 const messageOverheadBytes = 16;
 /**
@@ -64,13 +65,16 @@ export type PeerLinkOptions = {
   readonly metrics: Metrics;
 };
 
+/** A frame that has not left yet, and what its messages count for in the queue. */
+type Frame = { readonly writer: FrameWriter; messages: number; bytes: number };
+
 /** Only `open` sends. Messages may also wait during the first `connecting`. */
 type LinkState = "connecting" | "open" | "waiting" | "closed";
 
 /** Sends messages to one peer on one lane. */
 export class PeerLink {
   readonly #options: PeerLinkOptions;
-  readonly #queue = new RingBuffer<PeerMessage>();
+  readonly #queue = new RingBuffer<Frame>();
   readonly #labels: { readonly peer: string; readonly lane: string };
   #queuedBytes = 0;
   #state: LinkState = "waiting";
@@ -166,7 +170,10 @@ export class PeerLink {
       this.#drop(trouble);
       return false;
     }
-    this.#queue.push(message);
+    const frame = this.#frameFor(bytes);
+    writePeerMessage(frame.writer, message);
+    frame.messages++;
+    frame.bytes += bytes;
     this.#queuedBytes += bytes;
     // These are sent at the end of a turn, all at once, and callers wait for them.
     if (message.kind === "replication" || message.kind === "raft") this.#flushSoon();
@@ -310,8 +317,8 @@ export class PeerLink {
     stream?.end();
     this.#framesInFlight = 0;
     this.#isCompressing = false;
-    if (this.#queue.length > 0) this.#drop("disconnected", this.#queue.length);
-    while (this.#queue.shift() !== undefined);
+    for (const { messages } of this.#queue) this.#drop("disconnected", messages);
+    this.#queue.clear();
     this.#queuedBytes = 0;
   }
 
@@ -343,10 +350,13 @@ export class PeerLink {
       this.#reconnectLater("the peer is silent");
       return;
     }
-    while (this.#queue.length > 0 && this.#framesInFlight < framesInFlightMax) {
+    while (this.#framesInFlight < framesInFlightMax) {
       if (this.#isCompressing) return;
+      const next = this.#queue.shift();
+      if (next === undefined) return;
       this.#framesInFlight++;
-      const writer = this.#nextFrame();
+      this.#queuedBytes -= next.bytes;
+      const { writer } = next;
       const frame = writer.written;
       if (!this.isFar || !this.#compression.isWorth(frame.length))
         this.#write(stream, frame, writer);
@@ -384,22 +394,19 @@ export class PeerLink {
     stream.write(frame, () => {
       if (this.#stream !== stream) return;
       writer.reset();
-      this.#writers.push(writer);
+      if (this.#writers.length < spareWritersMax) this.#writers.push(writer);
       this.#framesInFlight--;
       if (this.#queue.length > 0) this.#flush();
     });
   }
 
-  #nextFrame(): FrameWriter {
-    const writer = this.#writers.pop() ?? new FrameWriter();
-    for (let next = this.#queue.at(0); next !== undefined; next = this.#queue.at(0)) {
-      const size = next.payload.length + messageOverheadBytes;
-      if (writer.length > 0 && writer.length + size > frameBytesMax) break;
-      this.#queue.shift();
-      this.#queuedBytes -= size;
-      writePeerMessage(writer, next);
-    }
-    return writer;
+  /** The last frame in the queue, or a new one if so many more bytes do not fit into that. */
+  #frameFor(bytes: number): Frame {
+    const last = this.#queue.at(this.#queue.length - 1);
+    if (last !== undefined && last.bytes + bytes <= frameBytesMax) return last;
+    const frame = { writer: this.#writers.pop() ?? new FrameWriter(), messages: 0, bytes: 0 };
+    this.#queue.push(frame);
+    return frame;
   }
 
   #drop(reason: string, count = 1): void {

@@ -12,6 +12,7 @@ export type PeerLane = "control" | "bulk";
 
 export type PeerMessage = {
   readonly kind: PeerMessageKind;
+  /** Valid only during the call that it is passed to, in both directions. */
   readonly payload: Uint8Array;
 };
 

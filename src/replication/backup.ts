@@ -7,6 +7,7 @@ import { noSequence } from "../model/sequence.js";
 import { hasMember, type Member, type Shard } from "../model/shard-map.js";
 import { walkEnd } from "../model/shard-store.js";
 import { TablesAssembly } from "./catch-up.js";
+import { owned } from "./codec.js";
 import { assertSameRecord, assertUnderEpoch } from "./invariants.js";
 import { lostChanges } from "./lost-changes.js";
 import type {
@@ -146,7 +147,7 @@ export class Backup {
         this.#conduct(this.#rewind.begin(message, now), message, now);
         return;
       case "rewind-answer":
-        this.#conduct(this.#rewind.takeAnswer(message, now), message, now);
+        this.#conduct(this.#rewind.takeAnswer(owned(message), now), message, now);
         return;
       case "relay":
         this.#passOn(message);
@@ -205,7 +206,7 @@ export class Backup {
   #receiveAppend(message: Append, now: Instant): void {
     if (this.#needsFull !== undefined || this.#assembly?.begun) return;
     if (this.staged) {
-      this.#conduct(this.#rewind.takeRecords(message, now), message, now);
+      this.#conduct(this.#rewind.takeRecords(owned(message), now), message, now);
       return;
     }
     assertUnderEpoch(message.epoch, this.#shard.epoch);
@@ -263,8 +264,12 @@ export class Backup {
     const copy = this.#copy;
     const { record } = entry;
     const ledLast = record.kind === "epoch" ? copy.ledLast : undefined;
-    // ⚑ only-primary-evicts
-    if (!this.#attempt(() => copy.apply(entry), now)) return false;
+    try {
+      // ⚑ only-primary-evicts
+      copy.apply(entry);
+    } catch (error) {
+      return this.#cannotApply(error, now);
+    }
     if (record.kind === "epoch" && ledLast !== undefined) {
       this.#outbox.reportLoss({ fromEpoch: ledLast, toEpoch: record.epoch, lostCount: 0 });
     }
@@ -431,9 +436,13 @@ export class Backup {
       change();
       return true;
     } catch (error) {
-      this.#giveUp("cannot-apply", now, error instanceof Error ? error.message : String(error));
-      return false;
+      return this.#cannotApply(error, now);
     }
+  }
+
+  #cannotApply(error: unknown, now: Instant): false {
+    this.#giveUp("cannot-apply", now, error instanceof Error ? error.message : String(error));
+    return false;
   }
 
   /** Begins a new round and reports the copy's position. */

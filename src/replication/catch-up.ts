@@ -87,7 +87,7 @@ export function sendChunks(progress: CopyProgress, context: CatchUpContext): voi
 /** What the walk need not send again: since then, records have kept these items up to date. */
 function sentAhead({ sentAhead: hashes }: CopyProgress): HeldRange | undefined {
   if (hashes.size === 0) return undefined;
-  return { to: walkEnd, isHeld: (hash) => hashes.has(hash) };
+  return { to: walkEnd, isHeld: (hash) => hashes.has(hash | 0) };
 }
 
 /**
@@ -103,8 +103,8 @@ function takeHottest(
   const items: ItemCopy[] = [];
   let bytes = 0;
   const take = (hash: number): void => {
-    if (sentAhead.has(hash)) return;
-    sentAhead.add(hash);
+    if (sentAhead.has(hash | 0)) return;
+    sentAhead.add(hash | 0);
     for (const item of copy.store.copiesAt(hash)) {
       items.push(item);
       bytes += item.key.length + item.value.length + itemOverhead;

@@ -2,14 +2,15 @@
 // and names both processes: messages of another incarnation do not count.
 
 import { DecodeError, Reader, Writer } from "../base/binary.js";
-import { viewOf } from "../base/byte-ranges.js";
+import { bytesIn, viewOf } from "../base/byte-ranges.js";
 import { epoch, type Incarnation, incarnation, shardId, shardTime } from "../model/ids.js";
 import { limits } from "../model/limits.js";
+import type { PlainItem } from "../model/plain-item.js";
 import { streamSequence } from "../model/sequence.js";
 import { type ReplicationMessage, rareMessage, type StreamRecord, walkCursor } from "./message.js";
 import { PlainReader } from "./plain-record.js";
 import { RecordRun } from "./replication-log.js";
-import { decodeStreamRecord, encodeStreamRecord, roomFor } from "./stream-record.js";
+import { decodeStreamRecord, encodeStreamRecord } from "./stream-record.js";
 
 /** The messages of one payload between two processes. */
 export type ReplicationFrame = {
@@ -26,44 +27,70 @@ const ackCode = 1;
 const formatVersion = 3;
 /** The allowance is sent in these units, rounded down. */
 const allowanceParts = 1000;
-/** Bytes before a frame's first message, at most. */
-const frameHeadBytes = 32;
-/** The same for an append without its records, and for an ack. */
-const appendHeadBytes = 56;
+/** Room for the bytes before a frame's first message, which are written last. */
+const headRoom = new Uint8Array(32);
+/** The memory that an encoder begins with, and the most that it keeps for its next frame. */
+const roomBytes = { first: 1024, most: 512 * 1024 };
 
-/**
- * Encodes messages in order into frames of about `frameBytes`; a larger message gets its own.
- * @param frameBytes default 1 MiB
- */
-export function encodeFrames(frame: ReplicationFrame, frameBytes = 1_048_576): Uint8Array[] {
-  const frames: Uint8Array[] = [];
-  let part: ReplicationMessage[] = [];
-  let bytes = frameHeadBytes;
-  const flush = () => {
-    if (part.length === 0) return;
-    const writer = new Writer(bytes).u8(formatVersion).varint(frame.from).varint(frame.to);
-    writer.varint(Math.floor(frame.allowance * allowanceParts)).list(part, encodeMessage);
-    frames.push(writer.finish());
-    part = [];
-    bytes = frameHeadBytes;
-  };
-  for (const message of frame.messages) {
-    const more = sizeHint(message);
-    if (bytes + more > frameBytes) flush();
-    part.push(message);
-    bytes += more;
+/** Writes one frame after the other into the same memory. */
+export class FrameEncoder {
+  #room: Uint8Array = new Uint8Array(roomBytes.first);
+  readonly #writer = new Writer(this.#room);
+  #messages = 0;
+
+  /** Bytes of the messages so far. */
+  get length(): number {
+    return this.#messages === 0 ? 0 : this.#writer.length - headRoom.length;
   }
-  flush();
-  return frames;
+
+  add(message: ReplicationMessage): void {
+    if (this.#messages++ === 0) this.#writer.open(this.#room, 0).raw(headRoom);
+    encodeMessage(this.#writer, message);
+  }
+
+  /** Ends a frame that has a message. Its bytes are valid until the next one begins. */
+  finish({ from, to, allowance }: Omit<ReplicationFrame, "messages">): Uint8Array {
+    const writer = this.#writer;
+    const hasGrown = !writer.isIn(this.#room);
+    const frame = writer.finish();
+    if (hasGrown && frame.buffer.byteLength <= roomBytes.most) {
+      this.#room = new Uint8Array(frame.buffer);
+    }
+    writer.open(frame, 0).u8(formatVersion).varint(from).varint(to);
+    writer.varint(Math.floor(allowance * allowanceParts)).varint(this.#messages);
+    this.#messages = 0;
+    const start = headRoom.length - writer.length;
+    writer.open(this.#room, 0);
+    return frame.copyWithin(start, 0, headRoom.length - start).subarray(start);
+  }
+}
+
+/** One frame in memory of its own. It must have a message. */
+export function encodeFrame({ messages, ...head }: ReplicationFrame): Uint8Array {
+  const encoder = new FrameEncoder();
+  for (const message of messages) encoder.add(message);
+  return encoder.finish(head);
+}
+
+/** The same message in memory of its own, for those who keep it beyond the call that brought it. */
+export function owned<Message extends ReplicationMessage>(message: Message): Message {
+  const writer = new Writer();
+  encodeMessage(writer, message);
+  const bytes = writer.finish();
+  return decodeMessage(new Reader(bytes), new PlainReader(bytes, viewOf(bytes))) as Message;
 }
 
 /**
  * Keys and values are views of the bytes.
+ * @param items those of earlier frames, which are used again for plain sets
  * @throws {DecodeError} when the bytes are no frame
  */
-export function decodeFrame(bytes: Uint8Array): ReplicationFrame {
+export function decodeFrame(payload: Uint8Array, items: PlainItem[] = []): ReplicationFrame {
+  const view = viewOf(payload);
+  // Whoever keeps a part copies it by `slice`, which in a Buffer copies nothing.
+  const bytes = bytesIn(view, 0, payload.length);
   const reader = new Reader(bytes);
-  const plain = new PlainReader(bytes, viewOf(bytes));
+  const plain = new PlainReader(bytes, view, items);
   const version = reader.u8();
   if (version !== formatVersion) throw new DecodeError(`frame format ${version}`);
   const from = incarnation(reader.varint());
@@ -89,20 +116,6 @@ function encodeMessage(writer: Writer, message: ReplicationMessage): void {
     writer.u8(ackCode).varint(message.shard).varint(message.epoch).varint(message.round);
     writer.varint(message.sequence).varint(message.staged).varint(message.cursor);
   } else rareMessage.write(writer, message);
-}
-
-/** Estimates a message's size, so that its writer need not grow and copy. */
-function sizeHint(message: ReplicationMessage): number {
-  if (message.kind === "ack") return appendHeadBytes;
-  let bytes = 128;
-  if (message.kind === "append") {
-    const { records } = message;
-    if (records instanceof RecordRun) return appendHeadBytes + records.end - records.start;
-    for (const entry of records) bytes += roomFor(entry);
-  } else if (message.kind === "chunk") {
-    for (const { key, value } of message.items) bytes += key.length + value.length + 128;
-  } else if (message.kind === "tables") bytes += message.bytes.length;
-  return bytes;
 }
 
 /** @throws {DecodeError} when the bytes are no message */

@@ -111,7 +111,8 @@ export class Feeder {
 
   /** This process's progress; undefined if the shard's record names no such copy (I15). */
   progressOf(member: Member): CopyProgress | undefined {
-    return this.#copies.find((progress) => sameMember(progress.member, member));
+    for (const progress of this.#copies) if (sameMember(progress.member, member)) return progress;
+    return undefined;
   }
 
   /** Follows the record's lists. Returns the members that are no copies any more. */

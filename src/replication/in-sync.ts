@@ -51,6 +51,8 @@ export class InSyncSet {
   #candidates: Candidate[] = [];
   #excluded: readonly Excluded[] = [];
   #unresolved: Unresolved | undefined;
+  /** The other members that an acknowledgement needs; undefined = they may have changed. */
+  #needed: readonly Member[] | undefined;
 
   constructor(self: Member, shard: Shard, repeatMs: Duration) {
     this.#self = self;
@@ -69,6 +71,14 @@ export class InSyncSet {
       : [this.committed, ...this.#unresolved.sets];
   }
 
+  /** The size of the smallest of them. */
+  get leastCount(): number {
+    let least = this.committed.length;
+    if (this.#unresolved === undefined) return least;
+    for (const { length } of this.#unresolved.sets) least = Math.min(least, length);
+    return least;
+  }
+
   /** Whether a proposal's outcome is unknown. */
   get unresolved(): boolean {
     return this.#unresolved !== undefined;
@@ -82,6 +92,7 @@ export class InSyncSet {
   /** Takes the shard's newer record, which resolves proposals under older ones. */
   configure(shard: Shard): void {
     this.#shard = shard;
+    this.#needed = undefined;
     const { configVersion } = shard;
     if (this.#unresolved && configVersion > this.#unresolved.expect.configVersion) {
       this.#unresolved = undefined;
@@ -94,8 +105,7 @@ export class InSyncSet {
 
   /** Whether an acknowledgement needs no other member. */
   get isAlone(): boolean {
-    const others = this.#candidates.length + this.#proposed().length;
-    return others === 0 && this.committed.length <= 1;
+    return (this.#needed ?? this.#recount()).length === 0;
   }
 
   /** Whether an acknowledgement needs this member. */
@@ -110,7 +120,8 @@ export class InSyncSet {
 
   /** Whether the copy counts ahead of a proposal. */
   isCandidate(member: Member): boolean {
-    return this.#candidates.some((one) => sameMember(one.member, member));
+    for (const one of this.#candidates) if (sameMember(one.member, member)) return true;
+    return false;
   }
 
   /**
@@ -127,25 +138,23 @@ export class InSyncSet {
   addCandidate(member: Member, last: Sequence): void {
     if (this.needs(member) || this.#isExcluded(member)) return;
     this.#candidates.push({ member, bar: last });
+    this.#needed = undefined;
   }
 
   /** Stops counting a copy ahead of a proposal; a proposed one still counts. */
   dropCandidate(member: Member): void {
     this.#candidates = this.#candidates.filter((one) => !sameMember(one.member, member));
+    this.#needed = undefined;
   }
 
   /** The sequence that every needed member has; `last` is this primary's own. */
   ackedByAll(last: Sequence, ackedBy: (member: Member) => Sequence): Sequence {
     let least = last;
-    const count = (member: Member) => {
-      if (sameMember(member, this.#self)) return;
+    for (const member of this.#needed ?? this.#recount()) {
       // ⚑ in-sync-candidate-counts
       const acked = ackedBy(member);
       if (acked < least) least = acked;
-    };
-    for (const member of this.committed) count(member);
-    for (const member of this.#proposed()) count(member);
-    for (const { member } of this.#candidates) count(member);
+    }
     return least;
   }
 
@@ -162,10 +171,12 @@ export class InSyncSet {
       const expect = expectationOf(this.#shard);
       const repeatAt = after(now, this.#repeatMs);
       this.#unresolved = { expect, members: [...wanted], sets: [wanted], repeatAt };
+      this.#needed = undefined;
       return { expect, inSync: wanted };
     }
     if (now < unresolved.repeatAt) return undefined;
     unresolved.repeatAt = after(now, this.#repeatMs);
+    this.#needed = undefined;
     // Another set may be proposed under the same expectation: the first to commit resolves both,
     // and until then the members of both count.
     for (const member of wanted) {
@@ -173,6 +184,15 @@ export class InSyncSet {
     }
     if (!unresolved.sets.some((set) => sameMembers(set, wanted))) unresolved.sets.push(wanted);
     return { expect: unresolved.expect, inSync: wanted };
+  }
+
+  #recount(): readonly Member[] {
+    const candidates = this.#candidates.map(({ member }) => member);
+    this.#needed = withoutMember(
+      [...this.committed, ...this.#proposed(), ...candidates],
+      this.#self,
+    );
+    return this.#needed;
   }
 
   #wanted(view: InSyncView): readonly Member[] {

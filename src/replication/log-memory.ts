@@ -19,8 +19,6 @@ export class LogMemory {
   readonly #spareMax: number;
   #logs = 0;
   #bytes = 0;
-  /** Pieces that messages may still refer to, and those that are free. */
-  readonly #cooling: DataView[] = [];
   readonly #free: DataView[] = [];
 
   /** @param memoryBytes the node's memory for items; default: the largest node's */
@@ -55,15 +53,9 @@ export class LogMemory {
     return free ?? new DataView(new ArrayBuffer(bytes));
   }
 
-  /** Takes back a piece that only messages of this turn may refer to. */
+  /** Takes back a piece that nothing refers to. */
   giveBack(piece: DataView): void {
-    const hasRoom = this.#cooling.length + this.#free.length < sparePiecesMax;
-    if (hasRoom && piece.byteLength === pieceMax) this.#cooling.push(piece);
-  }
-
-  /** Every message that was made so far has been encoded. */
-  allSent(): void {
-    if (this.#cooling.length > 0) this.#free.push(...this.#cooling.splice(0));
+    if (this.#free.length < sparePiecesMax && piece.byteLength === pieceMax) this.#free.push(piece);
   }
 
   hold(change: number): void {

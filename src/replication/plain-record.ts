@@ -3,19 +3,21 @@
 
 import { copyRange, rangesEqual } from "../base/byte-ranges.js";
 import { InternedTexts } from "../base/bytes.js";
+import { expiryBit, insyncBit } from "../model/data-record.js";
 import type { ClientId, NamespaceId, Sequence, ShardTime } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import { noClient, PlainItem } from "../model/plain-item.js";
 
-/** The position of "set" among the kinds of record, and the flags of two rare fields. */
+/** The position of "set" among the kinds of record. */
 const setCode = 3;
-const expiryBit = 1;
-const insyncBit = 16;
 const two28 = 2 ** 28;
 /** The most bytes of a record besides key, value and client. */
 const fieldBytesMax = 96;
 /** An outcome's status, sign and value, all 0, and its expiry. */
 const outcomeBytes = 11;
+
+/** The most items that are kept for the next frame. */
+const reusedMax = 1024;
 
 const clients = new InternedTexts();
 
@@ -91,8 +93,12 @@ export class PlainReader {
   #at = 0;
   /** The last record with a client. Most of a frame are of a few. */
   #last: PlainItem | undefined = undefined;
+  readonly #items: PlainItem[];
+  #used = 0;
 
-  constructor(bytes: Uint8Array, view: DataView) {
+  /** @param items those of earlier frames, which it uses again and adds to */
+  constructor(bytes: Uint8Array, view: DataView, items: PlainItem[] = []) {
+    this.#items = items;
     this.#bytes = bytes;
     this.#view = view;
   }
@@ -104,7 +110,7 @@ export class PlainReader {
     const sequence = this.#varint();
     const time = this.#varint();
     if (bytes[this.#at++] !== setCode) return undefined;
-    const item = new PlainItem();
+    const item = this.#nextItem();
     item.sequence = sequence as Sequence;
     item.time = time as ShardTime;
     item.namespace = this.#varint() as NamespaceId;
@@ -119,12 +125,20 @@ export class PlainReader {
     const flags = bytes[this.#at++] ?? 0xff;
     if ((flags & ~(expiryBit | insyncBit)) !== 0) return undefined;
     item.insync = (flags & insyncBit) !== 0;
-    if ((flags & expiryBit) !== 0) item.expiresAt = this.#float() as ShardTime;
+    item.expiresAt = ((flags & expiryBit) === 0 ? 0 : this.#float()) as ShardTime;
     const hasClient = bytes[this.#at++];
-    if (hasClient !== 0 && (hasClient !== 1 || !this.#readOutcome(item))) return undefined;
+    if (hasClient === 0) item.clientId = noClient;
+    else if (hasClient !== 1 || !this.#readOutcome(item)) return undefined;
     if (this.#at > bytes.length || !Number.isFinite(item.expiresAt)) return undefined;
     item.recordAt = start;
     item.recordEnd = this.#at;
+    return item;
+  }
+
+  #nextItem(): PlainItem {
+    const items = this.#items;
+    const item = items[this.#used++] ?? new PlainItem();
+    if (this.#used > items.length && items.length < reusedMax) items.push(item);
     return item;
   }
 

@@ -2,7 +2,7 @@
 // in-sync set. Created anew for every epoch, so that no state of an older one remains.
 
 import { assert } from "../base/assert.js";
-import { after, type Instant, longAgo } from "../base/time.js";
+import { after, type Instant, later, longAgo } from "../base/time.js";
 import type { DataRecord } from "../model/data-record.js";
 import type { Sequence } from "../model/ids.js";
 import type { PlainItem } from "../model/plain-item.js";
@@ -118,6 +118,10 @@ export class Primary {
     return this.#inSync.possible;
   }
 
+  get inSyncCount(): number {
+    return this.#inSync.leastCount;
+  }
+
   /** The completed release, if any. */
   get released(): Release | undefined {
     return this.#released;
@@ -176,7 +180,7 @@ export class Primary {
 
   /** Instead of a tick, while nothing is under way and nothing is due: this process runs. */
   rest(now: Instant): void {
-    this.#tickedAt = now;
+    this.#tickedAt = later(this.#tickedAt, now);
   }
 
   /** Stops appends; the release is complete once every needed member has everything. */
@@ -390,7 +394,7 @@ export class Primary {
     if (this.#released !== undefined) return;
     const { inSyncTimeoutMs } = this.#settings();
     const proposal = this.#inSync.propose(now, {
-      ackedBy: (member) => this.#ackedBy(member),
+      ackedBy: this.#ackedBy,
       lagging: (member) => {
         const progress = this.#feeder.progressOf(member);
         if (progress === undefined || progress.state === "waiting-for-removal") return true;
@@ -408,15 +412,15 @@ export class Primary {
   }
 
   /** The part of a copy's ack that counts: none before it has this epoch's EPOCH record. */
-  #ackedBy(member: Member): Sequence {
+  readonly #ackedBy = (member: Member): Sequence => {
     const progress = this.#feeder.progressOf(member);
     if (progress === undefined || !progress.complete) return noSequence;
     return progress.acked >= this.#start ? progress.acked : noSequence;
-  }
+  };
 
   /** Recomputes `acked`, and completes a release that no longer waits for anything. */
   #count(): void {
-    const acked = this.#inSync.ackedByAll(this.#copy.last, (member) => this.#ackedBy(member));
+    const acked = this.#inSync.ackedByAll(this.#copy.last, this.#ackedBy);
     if (acked > this.#acked) {
       assertNotReleased(this.#released, "an acknowledgement");
       this.#acked = acked;

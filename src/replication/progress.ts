@@ -51,7 +51,10 @@ export class CopyProgress {
   walkSent = walkEnd;
   /** Hashes of items to send before the walk reaches them, hottest first. */
   hottest: readonly number[] = [];
-  /** Hashes of which that has happened since the copy last said where it stands. */
+  /**
+   * Hashes of which that has happened since the copy last said where it stands. They are signed,
+   * since larger numbers need memory of their own.
+   */
   readonly sentAhead = new Set<number>();
   /** The items that the copy kept from before the walk; undefined = it began empty. */
   kept: KeptItems | undefined;

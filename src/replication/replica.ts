@@ -18,6 +18,7 @@ import {
 import type { ShardStore, StorePast } from "../model/shard-store.js";
 import { Backup, type RoundCounter } from "./backup.js";
 import { type CatchUpPace, CatchUpPacer } from "./catch-up-pacer.js";
+import { owned } from "./codec.js";
 import { Contacts } from "./contacts.js";
 import { Fence } from "./fencing.js";
 import { isLost, lostRanges, sharedWithReader } from "./lineage.js";
@@ -152,7 +153,10 @@ export class Replica {
     this.#primary.appendPlain(item, now);
   }
 
-  /** Takes a peer's message. Never throws: an invalid one is dropped and reported. */
+  /**
+   * Takes a peer's message, and keeps none of its bytes. Never throws: an invalid one is dropped
+   * and reported.
+   */
   receive(from: Member, message: ReplicationMessage, now: Instant): void {
     this.#now = now;
     if (message.shard !== this.#shardId) {
@@ -164,7 +168,8 @@ export class Replica {
         this.#outbox.drop(from, message, "stale-epoch");
         return;
       case "higher":
-        if (!this.#fence.hold(from, message)) this.#outbox.drop(from, message, "held-too-many");
+        if (this.#fence.hold(from, owned(message))) return;
+        this.#outbox.drop(from, message, "held-too-many");
         return;
       default:
         this.#dispatch(from, message, now);
@@ -183,7 +188,6 @@ export class Replica {
 
   /** See {@link Primary.rest}. */
   rest(now: Instant): void {
-    this.#now = now;
     this.#primary?.rest(now);
   }
 
@@ -228,7 +232,7 @@ export class Replica {
     return this.#backup?.isAckAwaited === true;
   }
 
-  /** The work to do now; undefined = none. */
+  /** The work to do now; undefined = none. Its messages are valid until the copy changes. */
   ready(): ReplicaReady | undefined {
     if (this.#now !== undefined) this.#primary?.pump(this.#now);
     this.#backup?.pump();
@@ -272,9 +276,7 @@ export class Replica {
 
   /** In-sync members, this one included, by every set that may be committed by now. */
   inSyncCount(): number {
-    let least = Number.POSITIVE_INFINITY;
-    for (const { length } of this.inSyncSets()) if (length < least) least = length;
-    return least;
+    return this.#primary?.inSyncCount ?? this.#shard?.inSync.length ?? 0;
   }
 
   /** At a primary: every in-sync set that may be committed by now. */

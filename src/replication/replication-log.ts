@@ -64,9 +64,7 @@ export class StreamEntry implements StreamRecord {
   }
 }
 
-/**
- * Records that lie side by side in the log. Messages carry them in this form, within their turn.
- */
+/** Records that lie side by side in the log, valid until it changes. Messages carry them so. */
 export class RecordRun implements StreamRecords {
   readonly view: DataView;
   readonly start: number;

@@ -67,16 +67,17 @@ export class ShardCopy {
   /** Applies the record that follows the last one. */
   apply(entry: StreamRecord): void {
     const { sequence, time, record } = entry;
-    assert(sequence > this.last, () => `I9: record ${sequence} applied after ${this.last}`);
-    const unnamed = this.#removesUnnamed(record);
+    if (sequence <= this.last) this.#refuse(sequence);
+    const { kind } = record;
+    const unnamed = kind !== "set" && this.#removesUnnamed(record);
     this.store.apply(sequence, record, time);
-    if (record.kind === "epoch") {
+    if (kind === "epoch") {
       const next = { epoch: record.epoch, start: sequence, inherited: this.last };
       this.lineage = lineageWith(this.lineage, next);
     }
     // The first primary after an outage says so at once.
     else this.outageMs = undefined;
-    if (record.kind === "split") this.splitAt = sequence;
+    if (kind === "split") this.splitAt = sequence;
     this.log.push(entry, { previous: this.last, unnamed });
     this.last = sequence;
   }
@@ -171,6 +172,10 @@ export class ShardCopy {
   sweep(max: number): number {
     // ⚑ sweep-below-acked
     return this.sweepable > noSequence ? this.store.sweep(this.sweepable, max) : 0;
+  }
+
+  #refuse(sequence: Sequence): void {
+    assert(false, () => `I9: record ${sequence} applied after ${this.last}`);
   }
 
   /** Whether the record may remove items without naming them. */

@@ -3,12 +3,7 @@
 
 import { writeSync, writevSync } from "node:fs";
 import type { Socket } from "node:net";
-
-/** Other runtimes buffer behind the socket's back. */
-const isNode = !("bun" in process.versions || "deno" in process.versions);
-
-/** What Node.js keeps of a connection. Windows has no descriptors for sockets. */
-export type HandleOwner = { _handle?: { readonly fd?: number } | null };
+import { type HandleOwner, isNode } from "./lent-bytes.js";
 
 /** The socket's descriptor while it is open, plain and has nothing waiting; otherwise −1. */
 export function idleDescriptor(socket: Socket): number {

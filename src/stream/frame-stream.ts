@@ -13,8 +13,11 @@ export type Ending = {
   readonly isUnsent?: boolean;
 };
 
+/** The event of a socket that lends bytes and their number for the call, instead of "data". */
+export const lentEvent = "lent";
+
 export type FrameListener = {
-  /** Takes the next frame. Its bytes stay as they are, but may be part of a larger buffer. */
+  /** Takes the next frame. Its bytes are valid only during the call. */
   frame(bytes: Buffer): void;
   /** The caller sends nothing more, but still listens. Only clients of gRPC do that. */
   finished?(): void;

@@ -18,64 +18,95 @@ export function writeHeader(to: Buffer, type: number, length: number): void {
   to.writeUInt32BE(length, 1);
 }
 
-/** Cuts a connection's bytes into packets. A length alone reserves no memory. */
+/** Packets between these sizes that arrive in parts use the memory of earlier ones. */
+const reusedBytes = { least: 16 * 1024, most: 1024 * 1024 };
+const spareRoomsMax = 4;
+const noRoom = Buffer.alloc(0);
+
+/** Cuts a connection's bytes into packets. A length alone allocates no memory. */
 export class PacketReader {
   /** The longest payload that is accepted. */
   payloadBytesMax: number;
   readonly #take: (type: number, payload: Buffer) => void;
+  readonly #spareRooms: Buffer[] | undefined;
   /** How much of the preface has arrived. */
   #prefaceBytes = 0;
   /** The beginning of an incomplete packet, and the length at which to look at it again. */
-  #pieces: Buffer[] = [];
-  #piecesBytes = 0;
+  #room: Buffer = noRoom;
+  #keptBytes = 0;
   #neededBytes = 0;
 
-  constructor(payloadBytesMax: number, take: (type: number, payload: Buffer) => void) {
+  /**
+   * @param take gets a payload that is valid only during the call
+   * @param spareRooms memory that readers hand on to each other. Default: none is used again
+   */
+  constructor(
+    payloadBytesMax: number,
+    take: (type: number, payload: Buffer) => void,
+    spareRooms?: Buffer[],
+  ) {
+    this.#spareRooms = spareRooms;
     this.payloadBytesMax = payloadBytesMax;
     this.#take = take;
   }
 
   /** Hands on all packets that these bytes complete. Returns their fault, if they have one. */
-  read(chunk: Buffer): "foreign" | "too-large" | undefined {
+  read(chunk: Buffer, length = chunk.length): "foreign" | "too-large" | undefined {
     let at = 0;
-    for (; this.#prefaceBytes < preface.length && at < chunk.length; at++) {
+    for (; this.#prefaceBytes < preface.length && at < length; at++) {
       if (chunk[at] !== preface[this.#prefaceBytes++]) return "foreign";
     }
-    while (at < chunk.length) {
-      let bytes = chunk;
-      let start = at;
-      if (this.#piecesBytes > 0) {
-        const end = Math.min(chunk.length, at + this.#neededBytes - this.#piecesBytes);
-        this.#pieces.push(chunk.subarray(at, end));
-        this.#piecesBytes += end - at;
-        at = end;
-        if (this.#piecesBytes < this.#neededBytes) break;
-        bytes = Buffer.concat(this.#pieces, this.#piecesBytes);
-        start = 0;
-        this.#pieces = [];
-        this.#piecesBytes = 0;
-      }
-      const end = this.#readPacket(bytes, start);
-      if (end === undefined) return "too-large";
-      if (bytes === chunk) at = end;
+    while (at < length) {
+      if (this.#keptBytes === 0 && !this.#measure(chunk, at, length)) return "too-large";
+      const end = Math.min(length, at + this.#neededBytes - this.#keptBytes);
+      if (end - at === this.#neededBytes) this.#handOn(chunk, at);
+      else if (!this.#keep(chunk, at, end)) return "too-large";
+      at = end;
     }
     return undefined;
   }
 
-  /** Hands on one packet, or keeps its beginning. Returns where it stopped, unless too large. */
-  #readPacket(bytes: Buffer, start: number): number | undefined {
-    const left = bytes.length - start;
-    const length = left < headerBytes ? 0 : bytes.readUInt32BE(start + 1);
-    if (length > this.payloadBytesMax) return undefined;
-    if (left < headerBytes + length) {
-      this.#pieces.push(bytes.subarray(start));
-      this.#piecesBytes = left;
-      this.#neededBytes = headerBytes + length;
-      return bytes.length;
-    }
-    const end = start + headerBytes + length;
-    this.#take(bytes[start] ?? 0, bytes.subarray(start + headerBytes, end));
-    return end;
+  /** Finds out how many bytes the packet needs, as far as these tell. False = too many. */
+  #measure(bytes: Buffer, start: number, end: number): boolean {
+    const length = end - start < headerBytes ? 0 : bytes.readUInt32BE(start + 1);
+    this.#neededBytes = headerBytes + length;
+    return length <= this.payloadBytesMax;
+  }
+
+  #handOn(bytes: Buffer, start: number): void {
+    this.#take(bytes[start] ?? 0, bytes.subarray(start + headerBytes, start + this.#neededBytes));
+  }
+
+  /** Adds a part of a packet, and hands that on once it is complete. False = it is too large. */
+  #keep(chunk: Buffer, start: number, end: number): boolean {
+    const kept = this.#keptBytes + end - start;
+    if (kept > this.#room.length) this.#grow(kept);
+    const room = this.#room;
+    chunk.copy(room, this.#keptBytes, start, end);
+    this.#keptBytes = kept;
+    if (!this.#measure(room, 0, kept)) return false;
+    if (kept < this.#neededBytes) return true;
+    this.#room = noRoom;
+    this.#keptBytes = 0;
+    this.#handOn(room, 0);
+    const isReused = room.length >= reusedBytes.least && room.length <= reusedBytes.most;
+    if (isReused && (this.#spareRooms?.length ?? 0) < spareRoomsMax) this.#spareRooms?.push(room);
+    return true;
+  }
+
+  #grow(bytes: number): void {
+    const before = this.#room;
+    const spare = this.#neededBytes >= reusedBytes.least ? this.#spareRooms?.pop() : undefined;
+    const fits = spare !== undefined && spare.length >= bytes;
+    this.#room = fits ? spare : Buffer.allocUnsafe(this.#roomFor(bytes));
+    before.copy(this.#room, 0, 0, this.#keptBytes);
+  }
+
+  /** Memory that is used again should fit the next packet, too, which may be a little longer. */
+  #roomFor(bytes: number): number {
+    const needed = this.#neededBytes;
+    const whole = needed > reusedBytes.most ? needed : 2 ** Math.ceil(Math.log2(needed));
+    return Math.min(4 * bytes, whole);
   }
 }
 

@@ -5,7 +5,7 @@ import type { Socket } from "node:net";
 import { status } from "@grpc/grpc-js";
 import { RingBuffer } from "../base/ring-buffer.js";
 import type { DirectWrite } from "./descriptor.js";
-import type { Ending, FrameListener, FrameStream } from "./frame-stream.js";
+import { type Ending, type FrameListener, type FrameStream, lentEvent } from "./frame-stream.js";
 import {
   decodeEnding,
   encodeEnding,
@@ -38,6 +38,8 @@ const heldBytesMax = 64 * 1024;
 /** Frames up to this size are copied behind their header, which costs less than a second write. */
 const copiedBytesMax = 16 * 1024;
 
+/** Memory in which a node puts packets together. */
+const rooms: Buffer[] = [];
 const nothing = Buffer.alloc(0);
 /** Of the packet that is being sent. */
 const header = Buffer.alloc(headerBytes);
@@ -54,7 +56,7 @@ export class SocketStream implements FrameStream {
   /** Set once the stream is over. The socket may take a moment longer. */
   #ending: Ending | undefined;
   readonly #held = new RingBuffer<Buffer>();
-  /** Bytes read since the first held frame, which may all be kept in memory by such frames. */
+  /** Bytes read since the first held frame. */
   #heldBytes = 0;
   #isPongOwed = false;
   #isPaused = false;
@@ -78,8 +80,11 @@ export class SocketStream implements FrameStream {
     this.#direct = direct;
     this.#socket = socket;
     this.#patience = patience;
-    this.#reader = new PacketReader(frameBytesMax, (type, payload) => this.#take(type, payload));
-    socket.on("data", (chunk: Buffer) => this.#read(chunk));
+    const take = (type: number, payload: Buffer): void => this.#take(type, payload);
+    // An application's codec could keep a part of a frame by mistake, and show another value later.
+    this.#reader = new PacketReader(frameBytesMax, take, direct === undefined ? undefined : rooms);
+    socket.on("data", (chunk: Buffer) => this.#read(chunk, chunk.length));
+    socket.on(lentEvent, (bytes: Buffer, length: number) => this.#read(bytes, length));
     socket.on("error", (error) => this.#lose("broken", error.message || errorCodeOf(error)));
     socket.on("end", () => this.#lose("broken", "the connection was closed"));
     socket.on("close", () => {
@@ -136,7 +141,7 @@ export class SocketStream implements FrameStream {
     const socket = this.#socket;
     writeHeader(header, type, payload.length);
     this.#mutedTicks = 0;
-    const sent = this.#direct?.(socket, [header, payload]) ?? 0;
+    const sent = this.#direct?.(socket, payload.length > 0 ? [header, payload] : [header]) ?? 0;
     this.#directBytes += sent;
     if (sent === headerBytes + payload.length) {
       if (taken !== undefined) process.nextTick(taken);
@@ -154,16 +159,16 @@ export class SocketStream implements FrameStream {
     socket.uncork();
   }
 
-  #read(chunk: Buffer): void {
+  #read(bytes: Buffer, length: number): void {
     if (this.#ending !== undefined) return;
     this.#hasHeard = true;
     this.#silentTicks = 0;
-    const fault = this.#reader.read(chunk);
+    const fault = this.#reader.read(bytes, length);
     if (fault === "foreign") this.#lose("broken", "the other side does not speak frames");
     else if (fault === "too-large") {
       const details = `received a frame larger than max (${this.#reader.payloadBytesMax} bytes)`;
       this.end({ code: status.RESOURCE_EXHAUSTED, details });
-    } else if (this.#ending === undefined) this.#afterRead(chunk.length);
+    } else if (this.#ending === undefined) this.#afterRead(length);
   }
 
   #afterRead(bytes: number): void {
@@ -178,11 +183,11 @@ export class SocketStream implements FrameStream {
   #take(type: number, payload: Buffer): void {
     if (this.#ending !== undefined) return;
     if (type === packetType.frame) {
-      if (this.#isPaused || this.#held.length > 0) this.#held.push(payload);
+      if (this.#isPaused || this.#held.length > 0) this.#held.push(Buffer.from(payload));
       else this.#listener?.frame(payload);
     } else if (type === packetType.ping) this.#isPongOwed = true;
     else if (type === packetType.end) {
-      this.#ending = decodeEnding(payload);
+      this.#ending = decodeEnding(Buffer.from(payload));
       this.#lose("broken", "its ending does not decode");
     }
   }

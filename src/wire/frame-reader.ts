@@ -26,6 +26,11 @@ export class FrameReader {
     this.#view = undefined;
   }
 
+  /** Copies what is still to be read, so that the buffer may be used for something else. */
+  keepRest(): void {
+    if (this.at < this.buffer.length) this.open(Buffer.from(this.buffer.subarray(this.at)));
+  }
+
   /** The same bytes, for words at any offset. */
   get view(): DataView {
     this.#view ??= viewOf(this.buffer);

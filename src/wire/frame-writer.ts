@@ -194,7 +194,9 @@ export class FrameWriter {
   #grow(needed: number): void {
     const before = this.#bytes;
     this.#view = undefined;
-    this.#bytes = Buffer.allocUnsafeSlow(Math.max(needed, before.length * 2));
+    const doubled = Math.max(needed, before.length * 2);
+    const size = needed <= keptBytesMax ? Math.min(doubled, keptBytesMax) : doubled;
+    this.#bytes = Buffer.allocUnsafeSlow(size);
     this.#bytes.set(before.subarray(0, this.#length));
   }
 }

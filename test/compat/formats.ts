@@ -32,7 +32,7 @@ import {
   encodeHardState,
   encodeSnapshot,
 } from "../../src/raft/record-codec.js";
-import { decodeFrame, encodeFrames, type ReplicationFrame } from "../../src/replication/codec.js";
+import { decodeFrame, encodeFrame, type ReplicationFrame } from "../../src/replication/codec.js";
 import type { StreamRecord } from "../../src/replication/message.js";
 import { bytesOfRecord, decodeStreamRecord } from "../../src/replication/stream-record.js";
 import { readIndexAnswer } from "../../src/service/admin/control-reader.js";
@@ -104,12 +104,7 @@ function withoutBytes(frame: ReplicationFrame): ReplicationFrame {
 }
 
 const replication: Format = {
-  encode: (frame) => {
-    const frames = encodeFrames(frame);
-    const [first] = frames;
-    if (first === undefined || frames.length > 1) throw new Error("one sample is one frame");
-    return first;
-  },
+  encode: encodeFrame,
   decode: (bytes) => withoutBytes(decodeFrame(bytes)),
 };
 

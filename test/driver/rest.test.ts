@@ -5,7 +5,7 @@ import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js"
 import { SimCluster } from "../../jepsen-like/world/sim/sim-cluster.js";
 import type { RunningNode } from "../../jepsen-like/world/sim/sim-node.js";
 import { utf8 } from "../../src/base/bytes.js";
-import { after } from "../../src/base/time.js";
+import { after, type Instant } from "../../src/base/time.js";
 import type { DataRequest } from "../../src/model/data-request.js";
 import type { Shard } from "../../src/model/shard-map.js";
 import { slotOf } from "../../src/model/slot.js";
@@ -67,6 +67,30 @@ describe("a cluster at rest", () => {
     cluster.runFor(seconds * 1000);
     // Each look is a call of both.
     expect(visits / seconds / copies.length).toBeCloseTo(4, 0);
+  });
+
+  it("leaves the other copies alone while one shard is busy", () => {
+    const [shard] = cluster.control.newest.shards;
+    const primary = nodes.find(({ driver }) => driver.self === shard?.primary?.node);
+    if (shard === undefined || primary === undefined) throw new Error("nobody serves shard 0");
+    const { driver, process, clock } = primary;
+    const ticks = new Map<number, number>();
+    for (const { shard: id, replica } of driver.copies()) {
+      const tick = replica.tick.bind(replica);
+      replica.tick = (now) => {
+        ticks.set(id, (ticks.get(id) ?? 0) + 1);
+        tick(now);
+      };
+    }
+    for (let ms = 0; ms < 2000; ms += 10) {
+      process.run("client", () => {
+        driver.shard(shard.id)?.execute(incrementIn(shard), callAt(clock.now()));
+      });
+      cluster.runFor(10);
+    }
+    expect(ticks.get(shard.id)).toBeGreaterThan(70);
+    ticks.delete(shard.id);
+    expect([Math.min(...ticks.values()), Math.max(...ticks.values())]).toEqual([4, 4]);
   });
 
   it("ticks soon after something has happened", () => {
@@ -145,4 +169,8 @@ function incrementIn({ slots }: Shard): DataRequest {
     writeConcern: "async",
     identity: undefined,
   };
+}
+
+function callAt(now: Instant) {
+  return { deadline: after(now, 1000), now, respond: () => undefined };
 }

@@ -113,7 +113,9 @@ async function startNode(
     ...more,
   });
   const received: Node["received"] = [];
-  transport.onMessage((from, message) => received.push({ from, message }));
+  transport.onMessage((from, { kind, payload }) => {
+    received.push({ from, message: { kind, payload: Buffer.from(payload) } });
+  });
   const open = carrier === "socket" ? socketDoor : grpcDoor;
   const door = await open((stream) => transport.accept(stream), port);
   const stop = (): void => {

@@ -4,7 +4,7 @@ import { DecodeError } from "../../src/base/binary.js";
 import { utf8 } from "../../src/base/bytes.js";
 import { Random } from "../../src/base/random.js";
 import { epoch, incarnation, sequence, shardId, shardTime } from "../../src/model/ids.js";
-import { decodeFrame, encodeFrames } from "../../src/replication/codec.js";
+import { decodeFrame, encodeFrame, FrameEncoder, owned } from "../../src/replication/codec.js";
 import type { ReplicationMessage, StreamRecord } from "../../src/replication/message.js";
 import { bytesOfRecord } from "../../src/replication/stream-record.js";
 import { theNamespace } from "./copy-node.js";
@@ -36,9 +36,7 @@ const ends = { from: incarnation(5), to: incarnation(6), allowance: 0.25 };
 
 /** The message in a frame of its own. */
 function encodeMessage(message: ReplicationMessage): Uint8Array {
-  const [frame] = encodeFrames({ ...ends, messages: [message] });
-  if (frame === undefined) throw new Error("no frame for a message");
-  return frame;
+  return encodeFrame({ ...ends, messages: [message] });
 }
 
 function decodeMessage(bytes: Uint8Array): ReplicationMessage | undefined {
@@ -125,23 +123,28 @@ describe("a message", () => {
 
 describe("a frame", () => {
   it("carries many messages in order, and the processes at both ends", () => {
-    const frames = encodeFrames({ ...ends, messages });
-    expect(frames).toHaveLength(1);
-    expect(decodeFrame(frames[0] ?? new Uint8Array())).toEqual({ ...ends, messages });
+    expect(decodeFrame(encodeFrame({ ...ends, messages }))).toEqual({ ...ends, messages });
   });
 
-  it("is cut at its size, and a larger message has one of its own", () => {
-    const large = {
-      ...messages[7],
-      kind: "chunk",
-      items: [{ ...item, value: new Uint8Array(900) }],
-    };
-    const mixed = [...messages, large as ReplicationMessage, ...messages];
-    const frames = encodeFrames({ ...ends, messages: mixed }, 300);
-    expect(frames.length).toBeGreaterThan(4);
-    const back = frames.flatMap((frame) => decodeFrame(frame).messages);
-    expect(back).toEqual(mixed);
-    expect(frames.filter(({ length }) => length > 400)).toHaveLength(1);
+  it("is written where the last one was, whether that was larger or smaller", () => {
+    const encoder = new FrameEncoder();
+    const buffers = [10, 5000, 10, 5000, 2_000_000, 10].map((bytes) => {
+      const items = [{ ...item, value: new Uint8Array(bytes).fill(7) }];
+      const sent = [...messages, { ...messages[7], kind: "chunk", items } as ReplicationMessage];
+      for (const message of sent) encoder.add(message);
+      const frame = encoder.finish(ends);
+      expect(Buffer.compare(frame, encodeFrame({ ...ends, messages: sent }))).toBe(0);
+      expect(decodeFrame(frame).messages).toHaveLength(sent.length);
+      return frame.buffer;
+    });
+    expect(buffers.map((buffer) => buffers.indexOf(buffer))).toEqual([0, 1, 1, 1, 4, 1]);
+  });
+
+  it("may be overwritten once its messages are owned", () => {
+    const frame = encodeFrame({ ...ends, messages });
+    const kept = decodeFrame(frame).messages.map(owned);
+    frame.fill(0xee);
+    expect(kept).toEqual(messages);
   });
 
   it("of garbage is a DecodeError", () => {

@@ -1,10 +1,10 @@
 // All records ever appended to the shard, by sequence: the truth against which every copy is
 // compared. A copy's state must be that of an empty store that replayed its lineage's records.
-import { Writer } from "../../src/base/binary.js";
+import { Reader, Writer } from "../../src/base/binary.js";
 import { crc32c } from "../../src/base/checksum.js";
 import { createCacheEngine } from "../../src/cache/cache-engine.js";
 import type { DataRecord } from "../../src/model/data-record.js";
-import { encodeDataRecord } from "../../src/model/data-record-codec.js";
+import { decodeDataRecord, encodeDataRecord } from "../../src/model/data-record-codec.js";
 import { type Epoch, type Sequence, type ShardTime, shardId } from "../../src/model/ids.js";
 import { ordinalOf } from "../../src/model/sequence.js";
 import type { Shard } from "../../src/model/shard-map.js";
@@ -45,9 +45,11 @@ export class Journal {
   note(sequence: Sequence, record: DataRecord, time: ShardTime): void {
     const writer = new Writer();
     encodeDataRecord(writer, record);
-    const hash = crc32c(writer.varint(time).finish());
+    const bytes = writer.varint(time).finish();
+    const hash = crc32c(bytes);
+    const own = decodeDataRecord(new Reader(bytes));
     const earlier = this.#rows.get(sequence);
-    if (earlier === undefined) this.#rows.set(sequence, { sequence, record, time, hash });
+    if (earlier === undefined) this.#rows.set(sequence, { sequence, record: own, time, hash });
     else if (earlier.hash !== hash) {
       throw new Error(`I9: ${sequence} is ${earlier.record.kind} and ${record.kind}`);
     }

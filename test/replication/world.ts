@@ -12,7 +12,7 @@ import {
   sameMember,
   withoutMember,
 } from "../../src/model/shard-map.js";
-import { decodeFrame, encodeFrames } from "../../src/replication/codec.js";
+import { decodeFrame, encodeFrame } from "../../src/replication/codec.js";
 import { LogMemory } from "../../src/replication/log-memory.js";
 import type { ReplicationMessage } from "../../src/replication/message.js";
 import type {
@@ -266,13 +266,13 @@ export class World {
 
   #send(from: Member, to: Member, message: ReplicationMessage): void {
     if (this.onSend !== undefined && !this.onSend(from, to, message)) return;
-    const [payload] = encodeFrames({
+    const payload = encodeFrame({
       from: from.incarnation,
       to: to.incarnation,
       allowance: 1,
       messages: [message],
     });
-    if (payload === undefined || this.cut.has(`${from.node} ${to.node}`)) return;
+    if (this.cut.has(`${from.node} ${to.node}`)) return;
     if (this.random.chance(this.weather.lose)) return;
     const copies = this.random.chance(this.weather.repeat) ? 2 : 1;
     for (let i = 0; i < copies; i++) {
@@ -283,9 +283,11 @@ export class World {
 
   #arrive({ from, to, payload }: Flight): void {
     const node = this.nodes.get(to.node);
-    const frame = decodeFrame(payload);
+    const lent = payload.slice();
+    const frame = decodeFrame(lent);
     if (node === undefined || frame.to !== node.member.incarnation) return;
     for (const message of frame.messages) node.replica.receive(from, message, this.instant);
+    lent.fill(0xee);
   }
 
   /** For a failure's message. */

@@ -2,7 +2,6 @@
 // counts.
 import { expect, it } from "vitest";
 import { instant } from "../../src/base/time.js";
-import type { Executed } from "../../src/driver/shard-call.js";
 import { epoch } from "../../src/model/ids.js";
 import { backup, self, shard, state } from "../driver/lone-primary.js";
 import { door } from "./plain-door.js";
@@ -53,13 +52,15 @@ it.each(["release", "new primary", "seal"])("serves no more after a %s", (change
 
 it("neither answers nor shows an insync set before the copies have it", () => {
   const { plain, driver, get, set } = door();
-  const answers: Executed[] = [];
+  const answers: object[] = [];
   plain.begin();
   const before = driver.replica.last();
   expect([set("a", "strict"), driver.replica.last()]).toEqual([false, before]);
   expect(set("a", "strict", true)).toBe(true);
-  const call = { now: instant(10), deadline: instant(99) };
-  driver.row.awaitCopies(plain.item, { ...call, respond: (one) => answers.push(one) });
+  driver.row.awaitCopies(plain.item, instant(99), {
+    release: (version) => answers.push({ version }),
+    fail: (error) => answers.push({ error }),
+  });
   driver.settleReplies();
   expect([get("strict"), answers]).toEqual([undefined, []]);
   driver.configure(shard(6, [self]), state, instant(20));

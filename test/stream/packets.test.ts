@@ -39,6 +39,28 @@ it("reads the same packets from chunks of any size", () => {
   }
 });
 
+it("puts long packets together in the memory of earlier ones, and keeps a bounded amount", () => {
+  const rooms: Buffer[] = [];
+  const seen: { buffer: ArrayBufferLike; isWhole: boolean }[] = [];
+  const reader = new PacketReader(
+    1 << 22,
+    (type, payload) => {
+      seen.push({ buffer: payload.buffer, isWhole: payload.every((byte) => byte === type) });
+    },
+    rooms,
+  );
+  reader.read(preface);
+  for (const [type, length] of [100_000, 120_000, 20_000, 3_000_000, 100].entries()) {
+    const packet = Buffer.alloc(5 + length, type);
+    packet.writeUInt32BE(length, 1);
+    const step = Math.ceil(length / 3);
+    for (let at = 0; at < packet.length; at += step) reader.read(packet.subarray(at, at + step));
+  }
+  expect(seen.map(({ isWhole }) => isWhole)).toEqual([true, true, true, true, true]);
+  expect(new Set(seen.slice(0, 3).map(({ buffer }) => buffer)).size).toBe(1);
+  expect(rooms.filter(({ length }) => length > 1 << 20)).toEqual([]);
+});
+
 it("refuses another protocol at its first wrong byte, and a long packet at its header", () => {
   expect(new PacketReader(10, ignored).read(Buffer.from("HT"))).toBe("foreign");
   const reader = new PacketReader(10, ignored);

@@ -6,7 +6,7 @@ import { decodeLeaseMessage } from "../../../src/control/lease/message.js";
 import type { PeerMessageKind } from "../../../src/ports/peer-transport.js";
 import { decodeMessage } from "../../../src/raft/codec.js";
 import type { RaftMessage } from "../../../src/raft/message.js";
-import { decodeFrame, encodeFrames } from "../../../src/replication/codec.js";
+import { decodeFrame, encodeFrame } from "../../../src/replication/codec.js";
 import type { ReplicationMessage } from "../../../src/replication/message.js";
 import type { Sent, SimNetwork } from "../../world/sim/sim-network.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
@@ -109,10 +109,8 @@ export class Wire {
 function restOf(sent: Sent, { replication: fitting }: Match): readonly Sent[] {
   const frame = decodeFrame(sent.message.payload);
   const messages = frame.messages.filter((message) => fitting?.(message) !== true);
-  return encodeFrames({ ...frame, messages }).map((payload) => ({
-    ...sent,
-    message: { ...sent.message, payload },
-  }));
+  if (messages.length === 0) return [];
+  return [{ ...sent, message: { ...sent.message, payload: encodeFrame({ ...frame, messages }) } }];
 }
 
 function fits(match: Match, { from, to, message }: Sent): boolean {

@@ -7,8 +7,13 @@ import { lapsed } from "../../../src/driver/refusals.js";
 import { replyToRead } from "../../../src/driver/replies.js";
 import type { Respond } from "../../../src/driver/shard-call.js";
 import type { ShardRow } from "../../../src/driver/shard-row.js";
-import type { DataReply, DataRequest, GetRequest } from "../../../src/model/data-request.js";
-import type { NodeId } from "../../../src/model/ids.js";
+import type {
+  DataReply,
+  DataRequest,
+  GetRequest,
+  SetReply,
+} from "../../../src/model/data-request.js";
+import type { NodeId, Sequence } from "../../../src/model/ids.js";
 import { noClient, type PlainItem } from "../../../src/model/plain-item.js";
 import type { PlainRequests } from "../../../src/service/plain-requests.js";
 
@@ -55,13 +60,16 @@ export function runPlain(plain: PlainRequests, request: DataRequest, call: Plain
   } else if (route !== undefined && fillPlainSet(item, request) && item.clientId !== noClient) {
     const row = plain.write(route, call.epoch, isTaken);
     if (row !== undefined && item.insync) {
-      row.awaitCopies(item, { now, ...call });
+      row.awaitCopies(item, call.deadline, {
+        release: (version: Sequence) => {
+          call.respond({ ok: true, reply: setReply(plain, row, version) });
+        },
+        fail: (error) => call.respond({ ok: false, error }),
+      });
       plain.end();
       return true;
     }
-    const { sequence } = item;
-    const fence = row && { sequence, ...originOf(plain, row) };
-    reply = fence && { kind: "set", status: "STORED", version: sequence, achieved: 1, fence };
+    reply = row && { ...setReply(plain, row, item.sequence), achieved: 1 };
   }
   const isValid = plain.end();
   if (reply === undefined || (!isValid && reply.kind === "get")) return false;
@@ -71,6 +79,11 @@ export function runPlain(plain: PlainRequests, request: DataRequest, call: Plain
 
 function isPlainGet({ readMode, near, seen }: GetRequest): boolean {
   return (readMode ?? "linearizable") === "linearizable" && !near && seen === undefined;
+}
+
+function setReply(plain: PlainRequests, row: ShardRow, version: Sequence): SetReply {
+  const fence = { sequence: version, ...originOf(plain, row) };
+  return { kind: "set", status: "STORED", version, achieved: row.replica.achieved(version), fence };
 }
 
 function readReply(plain: PlainRequests, row: ShardRow, self: NodeId): DataReply {

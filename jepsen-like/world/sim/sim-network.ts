@@ -173,7 +173,8 @@ export class SimNetwork {
     });
     this.#endpoints.set(node, [...elsewhere, endpoint]);
     return {
-      send: (to, lane, message) => process.alive && this.#send(endpoint, to, lane, message),
+      send: (to, lane, { kind, payload }) =>
+        process.alive && this.#send(endpoint, to, lane, { kind, payload: new Uint8Array(payload) }),
       onMessage: (handler) => {
         endpoint.handler = handler;
       },
@@ -373,7 +374,10 @@ export class SimNetwork {
       this.#observer({ from, to: target.node, message });
       target.process.run(message.kind, () => {
         this.#meet(source, target);
-        target.handler?.(from, message, source.facts.process ?? "");
+        const payload = new Uint8Array(message.payload);
+        target.handler?.(from, { kind: message.kind, payload }, source.facts.process ?? "");
+        // The bytes were only lent. Whoever has kept some goes wrong now.
+        payload.fill(0xee);
       });
     });
   }

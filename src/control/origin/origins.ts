@@ -22,6 +22,8 @@ type OriginState = {
 
 const nothing: LostPermits = { permits: 0, until: longAgo };
 
+const noKeys: readonly KeyAddress[] = [];
+
 export class Origins {
   readonly #random: Random;
   readonly #states = new Map<NamespaceId, OriginState>();
@@ -103,7 +105,8 @@ export class Origins {
   }
 
   /** The keys whose turn has come. */
-  *admit(now: Instant): Iterable<KeyAddress> {
-    for (const { origin } of this.#states.values()) yield* origin.admit(now);
+  admit(now: Instant): readonly KeyAddress[] {
+    if (this.#states.size === 0) return noKeys;
+    return [...this.#states.values()].flatMap(({ origin }) => [...origin.admit(now)]);
   }
 }

@@ -5,6 +5,7 @@ import type { Socket } from "node:net";
 import { status } from "@grpc/grpc-js";
 import { writeAllAtOnce } from "../../stream/descriptor.js";
 import type { FrameStream } from "../../stream/frame-stream.js";
+import { takeOver } from "../../stream/lent-bytes.js";
 import { decodeOpening } from "../../stream/packets.js";
 import { type Patience, SocketStream } from "../../stream/socket-stream.js";
 import type { Caller, DoorGuard } from "../security/guard.js";
@@ -41,6 +42,11 @@ export class FrameDoor {
   }
 
   accept(socket: Socket): void {
+    // Node.js is not done with the socket before the read of its first bytes has returned.
+    process.nextTick(() => this.#serve(takeOver(socket) ?? socket));
+  }
+
+  #serve(socket: Socket): void {
     const stream = new SocketStream(socket, patience, openingBytesMax, writeAllAtOnce);
     const late = setTimeout(() => stream.destroy(), openingMsMax);
     this.#streams.set(stream, false);

@@ -7,7 +7,7 @@ import type { ShardRow } from "../../driver/shard-row.js";
 import { cache } from "../../gen/messages.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { DataReply, DataRequest, GetReply } from "../../model/data-request.js";
-import type { ShardId } from "../../model/ids.js";
+import type { Sequence, ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { ShardMap } from "../../model/shard-map.js";
 import { type TraceContext, traceContextBytes } from "../../model/trace-context.js";
@@ -28,7 +28,7 @@ import { errorEnding, errorMessage } from "./error-status.js";
 import { isLoadInRange, plainLoad, RepeatedText } from "./frame-fields.js";
 import { HeldLeases } from "./held-leases.js";
 import { OutgoingFrames } from "./outgoing-frames.js";
-import { PlainOperations } from "./plain-operations.js";
+import { HeldSet, PlainOperations } from "./plain-operations.js";
 import { batchResult } from "./reply-translation.js";
 import { keyField, namespaceName } from "./request-fields.js";
 import { batchItem } from "./request-translation.js";
@@ -133,6 +133,7 @@ export class RequestStream {
       this.#stream.pause();
       this.#rest();
     } else this.#read();
+    this.#reader.keepRest();
   }
 
   /**
@@ -154,7 +155,7 @@ export class RequestStream {
         } else if (key === 0x10) this.#plain.takesHints = reader.varint() !== 0;
         else if (key === 0x1a) {
           const end = reader.end(limit);
-          this.#hear(reader.buffer.subarray(reader.at, end));
+          this.#hear(reader.copy(reader.at, end));
           reader.at = end;
         } else reader.skip(key, limit);
         isSpent = taken % operationsPerLook === 0 && this.#share.isSpent;
@@ -190,7 +191,7 @@ export class RequestStream {
   }
 
   /** The client's near cache has answered reads of a hot key. A malformed report is dropped. */
-  #hear(bytes: Buffer): void {
+  #hear(bytes: Uint8Array): void {
     try {
       const { namespace, key, reads } = cache.v1.NearReads.decode(bytes);
       const refusal = this.#context.guard.mayDo(this.#caller, "read", namespace);
@@ -213,7 +214,7 @@ export class RequestStream {
       if (field === operationField.set && this.#set(tag)) return;
       this.#plain.end();
       if (field === operationField.cancel) this.#cancel(operation.cancelled);
-      else this.#other(tag, this.#reader.buffer.subarray(start, end));
+      else this.#other(tag, Buffer.from(this.#reader.buffer.subarray(start, end)));
     } catch (error) {
       this.#plain.end();
       const refusal = reported(this.#context, path, error);
@@ -272,19 +273,27 @@ export class RequestStream {
 
   #awaitCopies(tag: number, row: ShardRow, { sets }: PlainRoute): void {
     const { item, now } = this.#backend.plain;
-    const { epoch } = this.#item;
-    const open: Open = { tag, answered: false, at: this.#open.length };
-    this.#open.push(open);
-    const respond = (executed: Executed): void => {
-      sets?.add(this.#context.clock.now() - now, executed.ok ? undefined : executed.error.code);
-      if (open.answered) return;
-      this.#close(open);
-      if (executed.ok) this.#answer(tag, executed, epoch);
-      else this.#refuse(tag, withShard(executed.error, this.#backend.map(), row.shard));
-    };
-    const deadline = answerBy(this.#operation.deadlineMs || limits.defaultDeadlineMs, now);
-    row.awaitCopies(item, { deadline, now, respond });
+    const set = new HeldSet(tag, row, sets, now, this.#answerHeld);
+    set.at = this.#open.push(set) - 1;
+    row.awaitCopies(
+      item,
+      answerBy(this.#operation.deadlineMs || limits.defaultDeadlineMs, now),
+      set,
+    );
   }
+
+  readonly #answerHeld = (set: HeldSet, outcome: Sequence | CacheError): void => {
+    const { tag, row } = set;
+    const isStored = typeof outcome === "number";
+    set.meter?.add(this.#context.clock.now() - set.since, isStored ? undefined : outcome.code);
+    if (set.answered) return;
+    this.#close(set);
+    if (isStored) {
+      const achieved = row.replica.achieved(outcome);
+      writeStored(this.#out.results, tag, resultStatus.stored, outcome, achieved);
+      this.#leave();
+    } else this.#refuse(tag, withShard(outcome, this.#backend.map(), row.shard));
+  };
 
   /**
    * Executes an operation that needs the generated code. @throws {CacheError} when it is refused

@@ -2,42 +2,28 @@
 // a GET. All connections read into one buffer, and a reply goes straight to the system. Only what
 // the system does not take at once waits in the socket. Hot path: bench:resp.
 
-import { Socket, type SocketConstructorOpts } from "node:net";
-import { type HandleOwner, idleDescriptor, writeAtOnce } from "../../stream/descriptor.js";
+import type { Socket } from "node:net";
+import { idleDescriptor, writeAtOnce } from "../../stream/descriptor.js";
+import { lentEvent } from "../../stream/frame-stream.js";
+import { takeOver } from "../../stream/lent-bytes.js";
 import type { Wire } from "./wire.js";
 
-const arrived = Buffer.allocUnsafeSlow(64 * 1024);
-
-/**
- * Takes over a connection that nothing was read from, since Node.js offers `onread` only to sockets
- * that it did not accept. Where that cannot be done, the connection stays as it is.
- */
+/** Takes over a connection that nothing was read from. Where that cannot be done, it stays. */
 export function direct(accepted: Socket): Wire {
   const descriptor = idleDescriptor(accepted);
-  const owner = accepted as HandleOwner;
-  const handle = owner._handle;
-  if (descriptor < 0 || !handle || !("useUserBuffer" in handle)) return accepted.resume();
-  owner._handle = null;
-  accepted.destroy();
-  return new DirectSocket(handle, descriptor);
+  const socket = descriptor < 0 ? undefined : takeOver(accepted, true);
+  return socket === undefined ? accepted.resume() : new DirectSocket(socket, descriptor);
 }
 
 class DirectSocket implements Wire {
   readonly #socket: Socket;
   readonly #descriptor: number;
-  #lend: (bytes: Buffer, length: number) => void = () => undefined;
   /** Whether the socket has anything to do that a reply must not overtake. */
   #isBusy = false;
   destroyed = false;
 
-  constructor(handle: object, descriptor: number) {
+  constructor(socket: Socket, descriptor: number) {
     this.#descriptor = descriptor;
-    const callback = (length: number): boolean => {
-      this.#lend(arrived, length);
-      return true;
-    };
-    const options = { handle, allowHalfOpen: true, onread: { buffer: arrived, callback } };
-    const socket = new Socket(options as SocketConstructorOpts);
     this.#socket = socket;
     // A client that goes away in the middle is no error of ours.
     socket.on("error", () => undefined);
@@ -57,7 +43,7 @@ class DirectSocket implements Wire {
   }
 
   borrow(listener: (bytes: Buffer, length: number) => void): void {
-    this.#lend = listener;
+    this.#socket.on(lentEvent, listener);
     this.#socket.resume();
   }
 

@@ -1,0 +1,35 @@
+// A node's sockets read into one buffer and lend it to their listeners. Node.js would allocate
+// memory for each read, and collect the whole heap after every 64 MB of that. Hot path: bench:sdk.
+
+import { Socket, type SocketConstructorOpts } from "node:net";
+import { lentEvent } from "./frame-stream.js";
+
+/** Other runtimes buffer behind the socket's back. */
+export const isNode = !("bun" in process.versions || "deno" in process.versions);
+
+/** What Node.js keeps of a connection. Windows has no descriptors for sockets. */
+export type HandleOwner = { _handle?: { readonly fd?: number } | null };
+
+const arrived = Buffer.allocUnsafeSlow(256 * 1024);
+
+/**
+ * Takes over a connection, since Node.js offers `onread` only to sockets that it did not accept.
+ * What has been read already still comes as "data". undefined = it has to stay as it is.
+ */
+export function takeOver(accepted: Socket, allowHalfOpen = false): Socket | undefined {
+  const owner = accepted as HandleOwner;
+  const handle = owner._handle;
+  const isPlain = isNode && !("encrypted" in accepted) && accepted.writableLength === 0;
+  if (!isPlain || !accepted.writable || !handle || !("useUserBuffer" in handle)) return undefined;
+  const first: unknown = accepted.readableLength > 0 ? accepted.read() : undefined;
+  owner._handle = null;
+  accepted.destroy();
+  const callback = (length: number): boolean => {
+    socket.emit(lentEvent, arrived, length);
+    return true;
+  };
+  const options = { handle, allowHalfOpen, onread: { buffer: arrived, callback } };
+  const socket: Socket = new Socket(options as SocketConstructorOpts);
+  if (first instanceof Buffer) socket.unshift(first);
+  return socket;
+}
