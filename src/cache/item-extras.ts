@@ -76,7 +76,11 @@ export function decodeExtras(bytes: Uint8Array, at: number): Extras {
   const back = reader.varint();
   const tags: string[] = [];
   for (let i = 0; i < count; i++) tags.push(reader.string());
-  return { epoch, back, tags, kept: keptFields.read(reader) };
+  const kept = keptFields.read(reader);
+  if (kept.pages === undefined) return { epoch, back, tags, kept };
+  // A step's record names the pages, and is logged after it has changed these very bytes.
+  const pages = { id: kept.pages.id.slice(), footprint: kept.pages.footprint };
+  return { epoch, back, tags, kept: { ...kept, pages } };
 }
 
 export function chargeIn(bytes: Uint8Array, at: number): number {

@@ -79,6 +79,21 @@ describe("pages", () => {
     }
   });
 
+  it("keep their id in a record that makes their item longer where it lies", () => {
+    const shard = shardWith();
+    fill(shard, "{k}a", 4);
+    const name = { namespace: namespaceId(7), key: utf8("{k}a") };
+    for (let longer = 0; longer < 8; longer++) {
+      const item = shard.store.copyOf(name);
+      if (item?.pages === undefined) throw new Error("the item has no pages");
+      const id = [...item.pages.id];
+      const value = new Uint8Array(item.value.length + 1);
+      const stamp = sequence(shard.last);
+      shard.log({ ...item, kind: "set", value, stamp, dedupe: undefined });
+      expect([...item.pages.id]).toEqual(id);
+    }
+  });
+
   it("are never met by a new item under the same key", () => {
     const shard = shardWith();
     fill(shard, "{k}a", 10);
