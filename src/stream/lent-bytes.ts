@@ -21,7 +21,7 @@ export function takeOver(accepted: Socket, allowHalfOpen = false): Socket | unde
   const handle = owner._handle;
   const isPlain = isNode && !("encrypted" in accepted) && accepted.writableLength === 0;
   if (!isPlain || !accepted.writable || !handle || !("useUserBuffer" in handle)) return undefined;
-  const first: unknown = accepted.readableLength > 0 ? accepted.read() : undefined;
+  const first: unknown = accepted.readableLength > 0 && accepted.read(accepted.readableLength);
   owner._handle = null;
   accepted.destroy();
   const callback = (length: number): boolean => {
