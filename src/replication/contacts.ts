@@ -54,7 +54,8 @@ export class Contacts {
     if (silentSince !== undefined && now - silentSince > everyMs) return false;
     // Copies whose own turn has come join the heartbeat that leaves just now.
     if (askedAt === now) return now - sentAt < ownMs;
-    return isSameBeat(askedAt, now, contactMs);
+    // Beside a busy shard, there may be no heartbeat to join.
+    return isSameBeat(askedAt, now, contactMs) && now - sentAt < ownMs + contactMs;
   }
 
   /** Whether a process has owed an answer for longer than `everyMs`. */

@@ -41,6 +41,13 @@ describe("a copy at rest", () => {
     expect(contacts.mayRest(other, instant(4000), instant(9000), everyMs)).toBe(false);
   });
 
+  it("gets one a second later by itself, if records have taken the place of heartbeats", () => {
+    const contacts = askedAt(9490);
+    contacts.heard(other);
+    expect(contacts.mayRest(other, instant(3501), instant(9500), everyMs)).toBe(true);
+    expect(contacts.mayRest(other, instant(3500), instant(9500), everyMs)).toBe(false);
+  });
+
   it("does not rest because an earlier process of the node answered", () => {
     const contacts = askedAt(1000);
     contacts.heard(other);
