@@ -1,7 +1,7 @@
 // Nodes that join get their share by themselves, once, and not against operators.
 import { expect, it } from "vitest";
 import type { Command } from "../../src/control/commands/command.js";
-import { copiesOf, type Shard } from "../../src/model/shard-map.js";
+import { copiesOf, expectationOf, type Shard } from "../../src/model/shard-map.js";
 import { World, type WorldOptions } from "./coordinator-world.js";
 
 const longMs = 120_000;
@@ -86,6 +86,40 @@ it("splits nothing for nodes that join while auto_split is off", () => {
   for (const name of ["n4", "n5", "n6"]) world.start(name);
   settle(world);
   expect([world.state.shards.length, copiesOn(world, "n6") > 3]).toEqual([16, true]);
+});
+
+it("gives the share without the splits that an operator has cancelled", () => {
+  const world = cluster({ shards: 16 });
+  for (const name of ["n4", "n5"]) world.start(name);
+  world.run(longMs, () => world.state.underWay.size > 0);
+  for (const { id } of [...world.state.underWay.values()]) {
+    world.commit({ kind: "cancel-operation", id, reason: "not now" });
+  }
+  settle(world);
+  expect(world.state.shards.length).toBeLessThan(32);
+  expect(copiesOn(world, "n5")).toBeGreaterThan(3);
+});
+
+it("waits for no split of a shard whose copy finds no room", () => {
+  const world = cluster({ nodes: 4, shards: 16 });
+  world.catchesUp = false;
+  const [shard, by] = [world.shard(0), world.shard(0).primary];
+  if (by === undefined) throw new Error("nobody leads shard 0");
+  const shrink = {
+    kind: "change-in-sync",
+    expect: expectationOf(shard),
+    by,
+    inSync: [by],
+  } as const;
+  expect(world.commit(shrink).ok).toBe(true);
+  const items = [{ expect: expectationOf(world.shard(0)), join: [], drop: shard.backups }];
+  expect(world.commit({ kind: "change-copies", items }).ok).toBe(true);
+  world.run(40_000);
+  expect(world.shard(0).joining).toHaveLength(1);
+  world.start("n5");
+  const isGiven = () => world.proposed.some(({ command }) => command.kind === "begin-moves");
+  world.run(longMs, isGiven);
+  expect([isGiven(), world.state.shards.length]).toEqual([true, 61]);
 });
 
 it("gives nothing to a node that does not stay up", () => {

@@ -37,8 +37,16 @@ export class Newcomers {
     if (isBusy || book.isTopicBusy(topic)) return;
     const isDue = waiting.every((one) => time.hasCome(after(since(one), restMs)));
     if (!isDue || !isQuiet(cluster, book)) return;
-    if (!splitFew(cluster, book)) give(waiting, cluster, book);
+    if (wasSplitGivenUp(waiting, cluster) || !splitFew(cluster, book)) give(waiting, cluster, book);
   }
+}
+
+/** Whether a split was cancelled or has failed since they joined. No other is begun for them. */
+function wasSplitGivenUp(newcomers: readonly RosterEntry[], { state }: LeaderView): boolean {
+  const joinedAt = Math.min(...newcomers.map(({ member }) => member.incarnation));
+  return [...state.operations.values()].some(({ kind, phase, endedAt }) => {
+    return kind === "split" && phase === "aborted" && (endedAt ?? 0) > joinedAt;
+  });
 }
 
 /**
@@ -51,7 +59,10 @@ function splitFew({ state, roster }: LeaderView, book: ProposalBook): boolean {
   const wanted = firstShardsFor(nodes);
   const areFew = shards.length >= firstShardsFor(1) && shards.length < wanted;
   if (!settings.autoSplit || !areFew) return false;
-  const wide = shards.filter(({ slots }) => slots.hi - slots.lo + 1 >= (2 * slotCount) / wanted);
+  // A split would wait for a joining copy, which may in turn wait for the newcomers' memory.
+  const wide = shards.filter(({ slots, joining }) => {
+    return joining.length === 0 && slots.hi - slots.lo + 1 >= (2 * slotCount) / wanted;
+  });
   const reason = `${shards.length} shards cannot fill ${nodes} nodes evenly`;
   for (const { id, slots } of wide) {
     const at = slot(Math.ceil((slots.lo + slots.hi + 1) / 2));
