@@ -1,10 +1,11 @@
 // Facts for operators that the control state does not hold in one place.
 import { expect, it } from "vitest";
-import type { ControlState } from "../../src/control/state/control-state.js";
+import { type ControlState, initialControlState } from "../../src/control/state/control-state.js";
 import { cache } from "../../src/gen/messages.js";
 import { defaultNamespaceConfig } from "../../src/model/namespace-config.js";
 import { configFromMessage, configToMessage } from "../../src/model/namespace-schema.js";
 import { lossMessages } from "../../src/server/grpc/admin-messages.js";
+import { operationMessages } from "../../src/server/grpc/operation-messages.js";
 
 it("gives a loss the time of its failover, while the history remembers that", () => {
   const loss = { fromEpoch: 7, clean: false, keptThrough: 0, lostCount: "unknown" };
@@ -33,4 +34,16 @@ it("has a field for every setting of a namespace", () => {
   const older = { ...configToMessage(config), trustedOutage: undefined };
   const answered = NamespaceConfig.decode(NamespaceConfig.encode(older as never).finish());
   expect(configFromMessage(answered)).toEqual({ ok: true, config: defaultNamespaceConfig });
+});
+
+it.each([
+  [true, "NOT_FOUND"],
+  [false, "NO_LEADER"],
+])("denies an operation only by a state that a leader has confirmed (%s)", (confirmed, code) => {
+  const [request, asOf] = [
+    { ids: [1], ended: false },
+    { confirmed, leaderlessMs: 0 },
+  ];
+  const list = () => operationMessages(request, initialControlState, new Map(), asOf);
+  expect(list).toThrow(expect.objectContaining({ code }));
 });

@@ -9,6 +9,7 @@ import {
 } from "../../control/state/operation.js";
 import type { cache } from "../../gen/messages.js";
 import type { ShardId } from "../../model/ids.js";
+import { refusalAsOf, type StateAge } from "../../service/admin/control-reader.js";
 import { type RebalancePlan, stepOf } from "../../service/admin/resharding.js";
 import type { ShardReport } from "../../service/admin/transfer-report.js";
 import { refusal } from "./request-fields.js";
@@ -16,15 +17,20 @@ import { refusal } from "./request-fields.js";
 type Reports = ReadonlyMap<ShardId, ShardReport>;
 type Progress = cache.v1.OperationProgress.$Properties;
 
-/** The requested operations by id. @throws {CacheError} NOT_FOUND naming the missing id */
+/**
+ * The requested operations by id.
+ * @throws {CacheError} NOT_FOUND naming the missing id; NO_LEADER if the state may be behind
+ */
 export function operationMessages(
   { ids, ended }: Pick<cache.v1.ListOperationsRequest, "ids" | "ended">,
   state: ControlState,
   reports: Reports,
+  asOf: StateAge = { confirmed: true, leaderlessMs: 0 },
 ): cache.v1.Operation.$Properties[] {
   const all = [...state.operations.values()];
   for (const id of ids) {
-    if (!state.operations.has(id)) throw refusal(`no operation ${id} is known`, "NOT_FOUND");
+    if (state.operations.has(id)) continue;
+    throw refusalAsOf(refusal(`no operation ${id} is known`, "NOT_FOUND"), asOf);
   }
   const isWanted = (one: OperationRecord): boolean => {
     if (ids.length === 0) return ended || isUnderWay(one);

@@ -58,7 +58,7 @@ export function reshardingHandlers(
     >(context, (request, deadline, reply) => {
       resharding.reports(deadline, (state, reports, asOf) => {
         answerWith(reply, () => ({
-          operations: operationMessages(request, state, reports),
+          operations: operationMessages(request, state, reports, asOf),
           asOf: asOfMessage(asOf, self),
         }));
       });
