@@ -178,7 +178,7 @@ export class Primary {
     if (now - this.#tendedAt >= tendMs) this.#tendInSync(now);
   }
 
-  /** Instead of a tick, while nothing is under way and nothing is due: this process runs. */
+  /** This process ran at `now`, ticked or not. So a rest between ticks is not taken for a pause. */
   rest(now: Instant): void {
     this.#tickedAt = later(this.#tickedAt, now);
   }
