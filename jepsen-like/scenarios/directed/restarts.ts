@@ -222,7 +222,7 @@ const lateRegistration: Directed = {
     const own = incarnation();
     // The leader logs none in the place of a process that it has heard within a lease.
     stage.cut([node], stage.others(node));
-    stage.runFor(1.1 * stage.fullLeaseMs);
+    stage.runFor(1.4 * stage.fullLeaseMs);
     // Until it is registered again, the disk has time for the next part.
     const again = stage.hold({ from: node, kind: "call" });
     late.flush();
