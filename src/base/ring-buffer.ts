@@ -1,5 +1,8 @@
 // A growable double-ended queue on a ring, with push and shift in constant time.
 
+/** A queue that has been longer gives its memory back. */
+const keptMax = 4096;
+
 /** A queue whose elements can also be read by position. */
 export class RingBuffer<T> {
   #slots: (T | undefined)[] = new Array(16);
@@ -11,7 +14,7 @@ export class RingBuffer<T> {
   }
 
   push(value: T): void {
-    if (this.#length === this.#slots.length) this.#grow();
+    if (this.#length === this.#slots.length) this.#resize(2 * this.#length);
     this.#slots[(this.#head + this.#length) & (this.#slots.length - 1)] = value;
     this.#length++;
   }
@@ -23,6 +26,8 @@ export class RingBuffer<T> {
     this.#slots[this.#head] = undefined;
     this.#head = (this.#head + 1) & (this.#slots.length - 1);
     this.#length--;
+    const { length } = this.#slots;
+    if (length > keptMax && this.#length < length / 4) this.#resize(length / 2);
     return value;
   }
 
@@ -42,6 +47,11 @@ export class RingBuffer<T> {
     return this.#slots[(this.#head + index) & (this.#slots.length - 1)];
   }
 
+  /** Replaces the element at a position that it has. */
+  set(index: number, value: T): void {
+    this.#slots[(this.#head + index) & (this.#slots.length - 1)] = value;
+  }
+
   clear(): void {
     this.#slots = new Array(16);
     this.#head = 0;
@@ -54,12 +64,12 @@ export class RingBuffer<T> {
     }
   }
 
-  #grow(): void {
-    const grown: (T | undefined)[] = new Array(this.#slots.length * 2);
+  #resize(slots: number): void {
+    const resized: (T | undefined)[] = new Array(slots);
     for (let i = 0; i < this.#length; i++) {
-      grown[i] = this.#slots[(this.#head + i) & (this.#slots.length - 1)];
+      resized[i] = this.#slots[(this.#head + i) & (this.#slots.length - 1)];
     }
-    this.#slots = grown;
+    this.#slots = resized;
     this.#head = 0;
   }
 }

@@ -32,19 +32,12 @@ const writeConcerns = {
   insync: cache.v1.WriteConcern.INSYNC,
 } as const satisfies Record<WriteConcern, cache.v1.WriteConcern>;
 
-/** The last short text, since one call often asks several times for the slot of its key. */
-let lastKey = "";
-let lastSlot = 0 as Slot;
-
 /** The slot of a key. @throws {CacheError} as {@link keyBytes} does */
 export function slotOfKey(key: Key): Slot {
   // One UTF-16 unit is at most three bytes of UTF-8.
   const isShort = typeof key === "string" && key.length <= limits.keyBytesMax / 3;
   if (!isShort || key.length === 0) return slotOf(keyBytes(key));
-  if (key === lastKey) return lastSlot;
-  lastSlot = slotOfAscii(key) ?? slotOf(keyBytes(key));
-  lastKey = key;
-  return lastSlot;
+  return slotOfAscii(key) ?? slotOf(keyBytes(key));
 }
 
 /** Copies a key of bytes, so that the caller may reuse its buffer. */

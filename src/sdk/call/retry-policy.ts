@@ -31,7 +31,7 @@ export function backoffDelay(attempt: number, options: BackoffOptions): number {
  * not taken for a dead one.
  */
 export function tryTimeout(attempt: number, baseMs: number): number {
-  return baseMs * Math.min(4, 1.5 ** Math.min(attempt - 1, 8));
+  return attempt === 1 ? baseMs : baseMs * Math.min(4, 1.5 ** Math.min(attempt - 1, 8));
 }
 
 export type RetryQuestion = {
