@@ -72,7 +72,7 @@ export class NamespaceTable {
 
   /** The present config with this id. */
   view(id: NamespaceId): ResolvedNamespace | undefined {
-    const used = this.#used.get(id);
+    const used = this.#recent?.id === id ? this.#recent : this.#used.get(id);
     if (used === undefined) return this.#idle.get(id)?.view;
     return used.droppedAt === 0 ? used.settings : undefined;
   }
