@@ -21,6 +21,8 @@ const overheadBytes = 64;
 
 /** The most items in one chunk, except for further ones at the last hash: well below 1 ms. */
 const itemsMax = 512;
+/** Items that are taken from the index at once: a chunk of large ones needs few. */
+const itemsPerLook = 64;
 
 const everything: HeldRange = { to: walkEnd, isHeld: () => false };
 
@@ -48,7 +50,7 @@ export function walkFrom(
   /** The last hash of the chunk, once it is full. */
   let last: number | undefined;
   for (let to = from; to < end && last === undefined; ) {
-    to = state.range(to, range);
+    to = state.range(to, range, itemsPerLook);
     for (const item of range) {
       const hash = state.items.computeHash(item);
       if ((last !== undefined && hash !== last) || hash >= end) break;

@@ -49,6 +49,8 @@ export class HashIndex {
   #run = 0;
   #runFrom = 0;
   #runTo = 0;
+  /** Items that have come in long runs. All others are spread over all hashes. */
+  #inRuns = 0;
 
   constructor(items: IndexedItems) {
     this.#items = items;
@@ -172,6 +174,7 @@ export class HashIndex {
     this.#depths.fill(0);
     this.#depths[0] = 1;
     this.#size = 0;
+    this.#inRuns = 0;
     this.#due = neverDue;
     this.#dueFrom = 0;
   }
@@ -215,7 +218,9 @@ export class HashIndex {
     }
     this.#runTo = half;
     if (++this.#run < runMin) return;
-    const expected = (this.#run * (hashes / 2)) / (half - this.#runFrom + 1);
+    this.#inRuns += this.#run === runMin ? runMin : 1;
+    const spread = Math.max(0, this.#size - this.#inRuns);
+    const expected = spread + (this.#run * (hashes / 2)) / (half - this.#runFrom + 1);
     for (let segment = this.#segmentOf(hash); ; segment = this.#segmentOf(hash)) {
       const depth = this.#segments.table.depth(segment);
       if (this.#segments.reserve(segment, expected / (1 << depth))) return;
