@@ -20,6 +20,7 @@ import { restartMutants } from "./catalogue-restarts.js";
 import { serviceMutants } from "./catalogue-service.js";
 import { splitMutants } from "./catalogue-splits.js";
 import { stepMutants } from "./catalogue-steps.js";
+import { streamMutants } from "./catalogue-stream.js";
 import { upgradeMutants } from "./catalogue-upgrades.js";
 import { writeBehindMutants } from "./catalogue-write-behind.js";
 import type { Mutant } from "./mutant.js";
@@ -31,6 +32,7 @@ export const catalogue: readonly Mutant[] = [
   ...leaseMutants,
   ...leaseChangeMutants,
   ...replicationMutants,
+  ...streamMutants,
   ...failoverMutants,
   ...moveMutants,
   ...splitMutants,

@@ -51,6 +51,7 @@ import type { CatchUpPacer } from "../replication/catch-up-pacer.js";
 import type { Contacts } from "../replication/contacts.js";
 import type { LogMemory } from "../replication/log-memory.js";
 import type { ReplicationMessage } from "../replication/message.js";
+import type { Send } from "../replication/ready.js";
 import { type MergedCopy, Replica } from "../replication/replica.js";
 import type { RestoredCopy } from "../replication/sealed-copy.js";
 import { ConfigLog, type LatestNews } from "./config-records.js";
@@ -81,6 +82,7 @@ export type ShardDriverOptions = {
   readonly restored?: { readonly copy: RestoredCopy; readonly now: Instant } | undefined;
   /** Whether items count after an outage of any length. */
   readonly trustsOutages: boolean;
+  readonly send: Send;
   /** Limits the catch-up traffic of all copies that this process feeds. */
   readonly pacer: CatchUpPacer;
   /** What all copies that this process feeds tell of their nodes. */
@@ -147,6 +149,7 @@ export class ShardDriver {
       self: options.self,
       store: options.store,
       settings: { inSyncTimeoutMs: options.settings.inSyncTimeoutMs },
+      send: options.send,
       pacer: options.pacer,
       contacts: options.contacts,
       logMemory: options.logMemory,
@@ -365,11 +368,10 @@ export class ShardDriver {
     return this.mayServe() ? position : undefined;
   }
 
-  /** Handles a peer's replication message. */
+  /** Handles a peer's replication message. The caller carries out its effects. */
   receive(from: Member, message: ReplicationMessage, now: Instant): void {
     if (sameMember(from, this.#record?.primary)) this.#heardAt = now;
     this.replica.receive(from, message, now);
-    this.#options.dirty(this);
   }
 
   /** Handles deadlines, and evicts items beyond a shrunken budget. */

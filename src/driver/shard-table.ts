@@ -14,7 +14,6 @@ import {
   type NamespaceRecord,
 } from "../control/state/control-state.js";
 import type { Epoch, MapVersion, NodeId, ShardId } from "../model/ids.js";
-import type { PlainItem } from "../model/plain-item.js";
 import {
   copiesOf,
   hasMember,
@@ -34,15 +33,14 @@ import type { Metrics } from "../ports/metrics.js";
 import type { PeerTransport } from "../ports/peer-transport.js";
 import type { Timers } from "../ports/timers.js";
 import { CatchUpPacer } from "../replication/catch-up-pacer.js";
-import { decodeFrame } from "../replication/codec.js";
 import { Contacts, contactMs } from "../replication/contacts.js";
 import { LogMemory } from "../replication/log-memory.js";
-import type { ReplicationMessage } from "../replication/message.js";
 import type { ReplicaEvent, ReplicaReady } from "../replication/ready.js";
 import type { RestoredCopy } from "../replication/sealed-copy.js";
 import { Allowances } from "./allowances.js";
 import { type NamespaceNews, namespaceNews } from "./config-records.js";
 import type { HotKeys } from "./hot-keys/hot-keys.js";
+import { IncomingFrames } from "./incoming-frames.js";
 import { join, joiningsOf } from "./merged-copies.js";
 import { PairFrames } from "./pair-frames.js";
 import { Reclaimer } from "./reclaimer.js";
@@ -110,7 +108,7 @@ export class ShardTable {
   /** When to drop copies that the map no longer assigns to this process. */
   readonly #dropAt = new Map<ShardId, Instant>();
   readonly #frames: PairFrames;
-  readonly #plainItems: PlainItem[] = [];
+  readonly #incoming: IncomingFrames;
   readonly #allowances = new Allowances();
   /** Whether some shards may only fill a part of their shares. */
   #areLimited = false;
@@ -142,6 +140,14 @@ export class ShardTable {
   constructor(options: ShardTableOptions) {
     this.#options = options;
     this.#frames = new PairFrames(options.self, options.transport, this.#allowances);
+    this.#incoming = new IncomingFrames({
+      self: options.self.incarnation,
+      drivers: this.#drivers,
+      frames: this.#frames,
+      allowances: this.#allowances,
+      drain: this.#drain,
+      drainSoon: (driver) => this.#dirty.add(driver),
+    });
     this.#events = new ShardEvents(options.logger);
     this.#logMemory = new LogMemory(options.memoryBytes);
     this.#reclaimer = new Reclaimer({
@@ -182,6 +188,7 @@ export class ShardTable {
     this.#losses = next.losses;
     // Before the map, since it affects what a new primary writes.
     this.#options.engine.speak(next.clusterVersion);
+    this.#frames.speak(next.clusterVersion);
     if (next.settings !== before.settings) {
       for (const driver of this.#drivers.values()) driver.changeSettings(next.settings);
     }
@@ -278,32 +285,8 @@ export class ShardTable {
 
   /** Handles a "replication" message. @throws {DecodeError} when it is malformed */
   receive(from: NodeId, payload: Uint8Array, now: Instant): void {
-    const frame = decodeFrame(payload, this.#plainItems);
-    // The message is for an earlier process of this node (I15).
-    if (frame.to !== this.#options.self.incarnation) return;
-    const member: Member = { node: from, incarnation: frame.from };
-    // ⚑ memory-of-copies
-    this.#allowances.learn(from, frame.allowance);
-    for (const message of frame.messages) {
-      const driver = this.#drivers.get(message.shard);
-      if (driver === undefined) continue;
-      driver.receive(member, message, now);
-    }
-    this.#acknowledge(frame.messages);
+    this.#incoming.receive(from, payload, now);
     this.#options.wake();
-  }
-
-  /**
-   * Callers wait for acknowledgements. So these leave at once, and what they release does, too: the
-   * end of the turn would add little to them.
-   */
-  #acknowledge(received: readonly ReplicationMessage[]): void {
-    for (const { kind, shard } of received) {
-      const driver = this.#drivers.get(shard);
-      if (kind === "ack") driver?.settleReplies();
-      else if (driver?.replica.isAckAwaited) this.#drain(driver);
-    }
-    this.#frames.send();
   }
 
   /** @param lateMs how late this tick is */
@@ -313,6 +296,7 @@ export class ShardTable {
     if (areAllDue || !this.isAtRest) this.#tickCopies(now, lateMs, areAllDue);
     else this.#quietTicks++;
     this.#tickedAt = now;
+    this.#frames.answerAll();
     this.#options.origins.tick(now);
     if (this.#options.origins.hasNews()) this.#options.onNews();
     if (this.#ticks++ % ticksPerAllowance === 0) this.#allow();
@@ -570,6 +554,7 @@ export class ShardTable {
       trustsOutages,
       settings: state.settings,
       metrics,
+      send: this.#frames.add,
       pacer: this.#pacer,
       contacts: this.#contacts,
       logMemory: this.#logMemory,
@@ -619,7 +604,6 @@ export class ShardTable {
 
   #carryOut(driver: ShardDriver, ready: ReplicaReady): void {
     const { self, submit, clock, metrics } = this.#options;
-    for (const { to, message } of ready.messages) this.#frames.add(to, message);
     // ⚑ drop-after-entry
     if (ready.released !== undefined) this.#options.onNews();
     for (const { expect, inSync } of ready.proposals) {

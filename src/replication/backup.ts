@@ -10,15 +10,16 @@ import { TablesAssembly } from "./catch-up.js";
 import { owned } from "./codec.js";
 import { assertSameRecord, assertUnderEpoch } from "./invariants.js";
 import { lostChanges } from "./lost-changes.js";
-import type {
-  Append,
-  Changes,
-  Chunk,
-  MessageHead,
-  Relay,
-  ReplicationMessage,
-  StreamRecord,
-  Tables,
+import {
+  type Append,
+  type Changes,
+  type Chunk,
+  lastOf,
+  type MessageHead,
+  type Relay,
+  type ReplicationMessage,
+  type StreamRecord,
+  type Tables,
 } from "./message.js";
 import type { Outbox } from "./outbox.js";
 import type { FullReason, ReplicaStatus } from "./ready.js";
@@ -173,7 +174,17 @@ export class Backup {
     if (!this.#rewind.tick(now)) this.#resume(now);
   }
 
-  /** Puts the acknowledgement that is due into the outbox. */
+  /** Withdraws the acknowledgement that is due, if it says just that the copy has this append. */
+  yieldAck(append: Append): boolean {
+    const copy = this.#copy;
+    if (!this.#ackDue || this.staged || !copy.complete) return false;
+    if (append.round !== this.#rounds.round || lastOf(append) !== copy.last) return false;
+    if (!this.#ackWaits) this.#unackedBytes = 0;
+    this.#ackDue = false;
+    return true;
+  }
+
+  /** Sends the acknowledgement that is due. */
   pump(): void {
     if (!this.isAckAwaited) return;
     this.#ackDue = false;

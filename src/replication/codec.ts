@@ -7,7 +7,13 @@ import { epoch, type Incarnation, incarnation, shardId, shardTime } from "../mod
 import { limits } from "../model/limits.js";
 import type { PlainItem } from "../model/plain-item.js";
 import { streamSequence } from "../model/sequence.js";
-import { type ReplicationMessage, rareMessage, type StreamRecord, walkCursor } from "./message.js";
+import {
+  type Answer,
+  type ReplicationMessage,
+  rareMessage,
+  type StreamRecord,
+  walkCursor,
+} from "./message.js";
 import { PlainReader } from "./plain-record.js";
 import { RecordRun } from "./replication-log.js";
 import { decodeStreamRecord, encodeStreamRecord } from "./stream-record.js";
@@ -19,12 +25,19 @@ export type ReplicationFrame = {
   readonly to: Incarnation;
   /** The fraction of their shares that shards may fill, by the sender's memory; 0 to 1. */
   readonly allowance: number;
+  /** Its place in the sender's stream to that process; 0 = each copy answers for itself. */
+  readonly number?: number | undefined;
+  /** To frames that went the other way. */
+  readonly answer?: Answer | undefined;
   readonly messages: readonly ReplicationMessage[];
 };
 
+type FrameHead = Omit<ReplicationFrame, "messages">;
+
 const appendCode = 0;
 const ackCode = 1;
-const formatVersion = 3;
+/** A frame without number and answer has the format of the earlier releases. */
+const format = { plain: 3, numbered: 4 };
 /** The allowance is sent in these units, rounded down. */
 const allowanceParts = 1000;
 /** Room for the bytes before a frame's first message, which are written last. */
@@ -44,28 +57,36 @@ export class FrameEncoder {
   }
 
   add(message: ReplicationMessage): void {
-    if (this.#messages++ === 0) this.#writer.open(this.#room, 0).raw(headRoom);
+    if (this.#messages++ === 0) this.#begin();
     encodeMessage(this.#writer, message);
   }
 
-  /** Ends a frame that has a message. Its bytes are valid until the next one begins. */
-  finish({ from, to, allowance }: Omit<ReplicationFrame, "messages">): Uint8Array {
+  /** Ends the frame. Its bytes are valid until the next one begins. */
+  finish({ from, to, allowance, number = 0, answer }: FrameHead): Uint8Array {
     const writer = this.#writer;
+    if (this.#messages === 0) this.#begin();
+    const isNumbered = number !== 0 || answer !== undefined;
+    if (isNumbered) encodeAnswer(writer.varint(number), answer);
     const hasGrown = !writer.isIn(this.#room);
     const frame = writer.finish();
     if (hasGrown && frame.buffer.byteLength <= roomBytes.most) {
       this.#room = new Uint8Array(frame.buffer);
     }
-    writer.open(frame, 0).u8(formatVersion).varint(from).varint(to);
+    writer.open(frame, 0).u8(isNumbered ? format.numbered : format.plain);
+    writer.varint(from).varint(to);
     writer.varint(Math.floor(allowance * allowanceParts)).varint(this.#messages);
     this.#messages = 0;
     const start = headRoom.length - writer.length;
     writer.open(this.#room, 0);
     return frame.copyWithin(start, 0, headRoom.length - start).subarray(start);
   }
+
+  #begin(): void {
+    this.#writer.open(this.#room, 0).raw(headRoom);
+  }
 }
 
-/** One frame in memory of its own. It must have a message. */
+/** One frame in memory of its own. */
 export function encodeFrame({ messages, ...head }: ReplicationFrame): Uint8Array {
   const encoder = new FrameEncoder();
   for (const message of messages) encoder.add(message);
@@ -92,16 +113,34 @@ export function decodeFrame(payload: Uint8Array, items: PlainItem[] = []): Repli
   const reader = new Reader(bytes);
   const plain = new PlainReader(bytes, view, items);
   const version = reader.u8();
-  if (version !== formatVersion) throw new DecodeError(`frame format ${version}`);
+  const isNumbered = version === format.numbered;
+  if (!isNumbered && version !== format.plain) throw new DecodeError(`frame format ${version}`);
   const from = incarnation(reader.varint());
   const to = incarnation(reader.varint());
   const parts = reader.varint();
   if (parts === 0 || parts > allowanceParts)
     throw new DecodeError(`allowance of ${parts} thousandths`);
   const messages = reader.list(() => decodeMessage(reader, plain));
+  const number = isNumbered ? reader.varint() : 0;
+  const answer = isNumbered ? decodeAnswer(reader) : undefined;
   reader.end();
-  return { from, to, allowance: parts / allowanceParts, messages };
+  return { from, to, allowance: parts / allowanceParts, number, answer, messages };
 }
+
+function encodeAnswer(writer: Writer, answer: Answer | undefined): void {
+  writer.varint(answer?.first ?? 0);
+  if (answer === undefined) return;
+  writer.varint(answer.last - answer.first).list(answer.exceptions, writePlace);
+}
+
+function decodeAnswer(reader: Reader): Answer | undefined {
+  const first = reader.varint();
+  if (first === 0) return undefined;
+  return { first, last: first + reader.varint(), exceptions: reader.list(readPlace) };
+}
+
+const writePlace = (writer: Writer, place: number): void => void writer.varint(place);
+const readPlace = (reader: Reader): number => reader.varint();
 
 function encodeMessage(writer: Writer, message: ReplicationMessage): void {
   if (message.kind === "append") {
@@ -151,11 +190,14 @@ function decodeMessage(reader: Reader, plain: PlainReader): ReplicationMessage {
 }
 
 function decodeRecords(reader: Reader, plain: PlainReader): StreamRecord[] {
-  const records: StreamRecord[] = [];
-  for (let left = reader.varint(); left > 0; left--) {
+  const count = reader.varint();
+  if (count > reader.remaining) throw new DecodeError(`${count} records in too few bytes`);
+  // An array that grows would take room for sixteen, and most appends have two or three.
+  const records = new Array<StreamRecord>(count);
+  for (let at = 0; at < count; at++) {
     const item = plain.read(reader.offset);
     if (item !== undefined) reader.skipTo(item.recordEnd);
-    records.push(item ?? decodeStreamRecord(reader));
+    records[at] = item ?? decodeStreamRecord(reader);
   }
   return records;
 }

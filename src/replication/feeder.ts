@@ -188,7 +188,7 @@ export class Feeder {
     this.#isAckAwaited = true;
   }
 
-  /** Puts everything that the copies may be sent now into the outbox. */
+  /** Sends everything that the copies may be sent now. */
   pump(now: Instant): void {
     const isAckAwaited = this.#isAckAwaited;
     this.#isAckAwaited = false;

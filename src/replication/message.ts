@@ -32,7 +32,9 @@ export type StreamRecord = {
 };
 
 /** Records in the order of the stream. The primary's stay bytes; see replication-log.ts. */
-export type StreamRecords = Iterable<StreamRecord> & { readonly length: number };
+export type StreamRecords =
+  | readonly StreamRecord[]
+  | (Iterable<StreamRecord> & { readonly length: number; readonly last: Sequence });
 
 export const messageHead = struct({
   shard: within<ShardId>(0, limits.shardsMax - 1),
@@ -59,7 +61,21 @@ export type Append = MessageHead & {
   readonly time: ShardTime;
 };
 
-/** Copy → primary: what the copy has, cumulative; answers every append and chunk. */
+/** The sequence at which a copy stands after the message. */
+export function lastOf({ records, previous }: Append): Sequence {
+  if (records.length === 0) return previous;
+  return "last" in records ? records.last : (records[records.length - 1]?.sequence ?? previous);
+}
+
+/** Process → process: the acks of all appends in these frames, both included. */
+export type Answer = {
+  readonly first: number;
+  readonly last: number;
+  /** The appends of the last frame that it does not acknowledge, by their place among those. */
+  readonly exceptions: readonly number[];
+};
+
+/** Copy → primary: what the copy has, cumulative; for all that no {@link Answer} stands for. */
 export type Ack = MessageHead & {
   readonly kind: "ack";
   readonly sequence: Sequence;

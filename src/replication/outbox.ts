@@ -1,48 +1,40 @@
-// Collects the effects of a replica until the driver drains them.
+// The effects of a replica: messages go to the driver at once, all else waits until it drains them.
 
-import type { Sequence } from "../model/ids.js";
 import type { Member } from "../model/shard-map.js";
 import type { ReplicationMessage } from "./message.js";
 import type {
   Dropped,
   InSyncProposal,
   LossReport,
-  Outgoing,
   Release,
   ReplicaEvent,
   ReplicaReady,
+  Send,
 } from "./ready.js";
 
 /** Reports of one kind that wait for the driver; later ones are dropped. */
 const reportsMax = 1024;
 
-/** The rare effects, apart from messages. */
-class Reports {
+class Reports implements ReplicaReady {
   proposals: InSyncProposal[] = [];
+  released: Release | undefined = undefined;
   readonly lossReports: LossReport[] = [];
   readonly events: ReplicaEvent[] = [];
   readonly dropped: Dropped[] = [];
 }
 
-/** Shared by all outboxes without reports. */
-const nothing: Pick<ReplicaReady, keyof Reports> = new Reports();
-
-/** The effects of one replica, in order. */
 export class Outbox {
-  #messages: Outgoing[] = [];
+  readonly send: Send;
   /** Created when there is something to report. */
   #reports: Reports | undefined;
-  #released: Release | undefined;
-  #ackedSeen = -1;
 
-  /** Whether nothing was added since the last drain. */
-  get isEmpty(): boolean {
-    const isQuiet = this.#released === undefined && this.#reports === undefined;
-    return isQuiet && this.#messages.length === 0;
+  constructor(send: Send) {
+    this.send = send;
   }
 
-  send(to: Member, message: ReplicationMessage): void {
-    this.#messages.push({ to, message });
+  /** Whether nothing was reported since the last drain. */
+  get isEmpty(): boolean {
+    return this.#reports === undefined;
   }
 
   propose(proposal: InSyncProposal): void {
@@ -50,7 +42,7 @@ export class Outbox {
   }
 
   release(release: Release): void {
-    this.#released = release;
+    this.#report().released = release;
   }
 
   reportLoss(report: LossReport): void {
@@ -67,24 +59,18 @@ export class Outbox {
     if (dropped.length < reportsMax) dropped.push({ from, kind: message.kind, reason });
   }
 
-  /** Discards proposals and messages of an epoch that is over. */
+  /** Discards the proposals and the release of an epoch that is over. */
   abandon(): void {
-    this.#messages = [];
-    this.#released = undefined;
-    if (this.#reports !== undefined) this.#reports.proposals = [];
+    if (this.#reports === undefined) return;
+    this.#reports.proposals = [];
+    this.#reports.released = undefined;
   }
 
   /** Everything since the last drain; undefined = nothing. */
-  drain(acked: Sequence): ReplicaReady | undefined {
-    const messages = this.#messages;
-    const released = this.#released;
-    const { proposals, lossReports, events, dropped } = this.#reports ?? nothing;
-    if (this.isEmpty && acked === this.#ackedSeen) return undefined;
-    if (messages.length > 0) this.#messages = [];
-    this.#released = undefined;
+  drain(): ReplicaReady | undefined {
+    const reports = this.#reports;
     this.#reports = undefined;
-    this.#ackedSeen = acked;
-    return { messages, proposals, acked, released, lossReports, events, dropped };
+    return reports;
   }
 
   #report(): Reports {

@@ -324,7 +324,7 @@ export class Primary {
     if (!answered) this.#outbox.drop(from, fetch, "released");
   }
 
-  /** Puts everything that the copies may be sent now into the outbox. */
+  /** Sends everything that the copies may be sent now. */
   pump(now: Instant): void {
     // Plain sets leave this for the end of their turn.
     if (this.#acked < this.#copy.last && this.#inSync.isAlone) this.#count();

@@ -1,4 +1,4 @@
-// The results that a replica gives its driver: messages, proposals, acknowledgements and events,
+// The results that a replica gives its driver: messages, and the proposals and events that are
 // drained together, and the order in which to act on them.
 
 import type { Epoch, Sequence, ShardId } from "../model/ids.js";
@@ -8,7 +8,8 @@ import type { ReplicationMessage } from "./message.js";
 /** This copy's role by the control state's last record. */
 export type ReplicaRole = "primary" | "backup" | "joining" | "follower" | "none";
 
-export type Outgoing = { readonly to: Member; readonly message: ReplicationMessage };
+/** Sends messages in order. It keeps none of their bytes, and calls no replica. */
+export type Send = (to: Member, message: ReplicationMessage) => void;
 
 /** The in-sync set that the primary wants; becomes a ChangeInSync command. */
 export type InSyncProposal = {
@@ -78,18 +79,14 @@ export type Dropped = {
 /**
  * The effects since the last call. The driver
  *
- * 1. sends `messages`, in this order for each receiver;
- * 2. checks its lease, then answers or fails the requests that wait for `acked`;
- * 3. puts `released`, if present, into every heartbeat until the shard's epoch changes;
- * 4. sends `proposals` and `lossReports` to the control plane (the replica repeats lost proposals,
+ * 1. checks its lease, then answers or fails the requests that wait for {@link Replica.acked};
+ * 2. puts `released`, if present, into every heartbeat until the shard's epoch changes;
+ * 3. sends `proposals` and `lossReports` to the control plane (the replica repeats lost proposals,
  *    but the driver must retry a loss report until it is applied);
- * 5. counts `events` and `dropped`.
+ * 4. counts `events` and `dropped`.
  */
 export type ReplicaReady = {
-  readonly messages: readonly Outgoing[];
   readonly proposals: readonly InSyncProposal[];
-  /** See {@link Replica.acked}; the driver compares it with the last value. */
-  readonly acked: Sequence;
   /** Present once, when the release is complete. */
   readonly released: Release | undefined;
   readonly lossReports: readonly LossReport[];

@@ -23,7 +23,7 @@ import { Contacts } from "./contacts.js";
 import { Fence } from "./fencing.js";
 import { isLost, lostRanges, sharedWithReader } from "./lineage.js";
 import { LogMemory } from "./log-memory.js";
-import type { ReplicationMessage } from "./message.js";
+import type { Append, ReplicationMessage } from "./message.js";
 import { Outbox } from "./outbox.js";
 import { Primary } from "./primary.js";
 import type {
@@ -32,6 +32,7 @@ import type {
   ReplicaReady,
   ReplicaRole,
   ReplicaStatus,
+  Send,
 } from "./ready.js";
 import type { RecordWindow } from "./replication-log.js";
 import { partsOf, type RestoredCopy, restoreInto } from "./sealed-copy.js";
@@ -48,6 +49,7 @@ export type ReplicaOptions = {
   /** Empty at first; from then on only this replica changes it. */
   readonly store: ShardStore;
   readonly settings: ReplicationSettings;
+  readonly send: Send;
   /** After a split: the replica of the old shard. `store` already has its part. */
   readonly origin?: Replica | undefined;
   /** After a merge: the shard's time now. `store` already has the contents of the parts. */
@@ -75,7 +77,7 @@ export class Replica {
   readonly #self: Member;
   readonly #copy: ShardCopy;
   readonly #fence = new Fence();
-  readonly #outbox = new Outbox();
+  readonly #outbox: Outbox;
   readonly #rounds: RoundCounter = { round: 0 };
   readonly #pacer: CatchUpPacer;
   readonly #contacts: Contacts;
@@ -90,6 +92,7 @@ export class Replica {
   constructor(options: ReplicaOptions) {
     this.#shardId = options.shard;
     this.#self = options.self;
+    this.#outbox = new Outbox(options.send);
     this.#settings = resolveSettings(options.settings);
     this.#pacer = options.pacer ?? new CatchUpPacer(unlimited);
     this.#contacts = options.contacts ?? new Contacts();
@@ -232,11 +235,21 @@ export class Replica {
     return this.#backup?.isAckAwaited === true;
   }
 
-  /** The work to do now; undefined = none. Its messages are valid until the copy changes. */
+  /**
+   * At a backup that has just received this append: leaves its ack to the answer for the frame.
+   * False = that would say something else, or go elsewhere, so it must name the append.
+   */
+  yieldAck(from: Member, append: Append): boolean {
+    const isPrimarys = append.epoch === this.#fence.epoch && sameMember(this.#shard?.primary, from);
+    // ⚑ answer-stands-for-an-ack
+    return isPrimarys && this.#backup?.yieldAck(append) === true;
+  }
+
+  /** Sends what is due, and returns the other work to do now; undefined = none. */
   ready(): ReplicaReady | undefined {
     if (this.#now !== undefined) this.#primary?.pump(this.#now);
     this.#backup?.pump();
-    return this.#outbox.drain(this.acked());
+    return this.#outbox.drain();
   }
 
   role(): ReplicaRole {

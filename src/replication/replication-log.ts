@@ -12,7 +12,7 @@ import type { DataRecord } from "../model/data-record.js";
 import type { Sequence, ShardTime } from "../model/ids.js";
 import { PlainItem } from "../model/plain-item.js";
 import { type LogMemory, pieceMax } from "./log-memory.js";
-import type { StreamRecord, StreamRecords } from "./message.js";
+import type { StreamRecord } from "./message.js";
 import { roomForPlain, writePlain } from "./plain-record.js";
 import { decodeStreamRecord, encodeStreamRecord, roomFor } from "./stream-record.js";
 
@@ -65,7 +65,7 @@ export class StreamEntry implements StreamRecord {
 }
 
 /** Records that lie side by side in the log, valid until it changes. Messages carry them so. */
-export class RecordRun implements StreamRecords {
+export class RecordRun {
   readonly view: DataView;
   readonly start: number;
   end: number;

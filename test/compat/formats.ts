@@ -100,7 +100,8 @@ function withoutBytes(frame: ReplicationFrame): ReplicationFrame {
   const messages = frame.messages.map((message) =>
     message.kind === "append" ? { ...message, records: [...message.records].map(bare) } : message,
   );
-  return { ...frame, messages };
+  const { from, to, allowance } = frame;
+  return { from, to, allowance, messages };
 }
 
 const replication: Format = {

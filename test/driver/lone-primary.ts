@@ -86,6 +86,7 @@ export function shard(
 /** The driver of shard 0 on a node that has nothing else. */
 export function loneDriver(parts: Partial<ShardDriverOptions>): ShardDriver {
   return new ShardDriver({
+    send: () => undefined,
     shard: shardId(0),
     self,
     store: createCacheEngine().open(shardId(0)),

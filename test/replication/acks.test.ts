@@ -1,6 +1,7 @@
 // When a copy acknowledges: at once what somebody may wait for, and the rest with its next tick.
 import { expect, it } from "vitest";
 import { instant } from "../../src/base/time.js";
+import type { Append } from "../../src/replication/message.js";
 import { World } from "./world.js";
 
 /** A primary and a backup that gets its messages at once, but ticks only when the test says so. */
@@ -70,4 +71,22 @@ it("acknowledges large amounts at once, since the primary sends only so much ahe
   const { world, primary, exchange } = pair();
   primary.set("a", "x".repeat(100_000), world.instant);
   expect(exchange()).toBe(1);
+});
+
+it("leaves an ack to the answer for a frame only if that says the same to the same primary", () => {
+  const { world, primary, backup } = pair();
+  const appendOf = (key: string) => {
+    primary.delete(key, world.instant);
+    return primary.drain()?.messages.at(-1)?.message as Append;
+  };
+  const [earlier, append] = [appendOf("a"), appendOf("b")];
+  const { replica } = backup;
+  for (const one of [earlier, append]) replica.receive(primary.member, one, world.instant);
+  expect(replica.yieldAck(backup.member, append)).toBe(false);
+  for (const other of [{ epoch: append.epoch - 1 }, { round: append.round + 1 }, earlier]) {
+    expect(replica.yieldAck(primary.member, { ...append, ...other } as Append)).toBe(false);
+  }
+  expect(replica.yieldAck(primary.member, append)).toBe(true);
+  expect(replica.yieldAck(primary.member, append)).toBe(false);
+  expect(backup.drain()).toBeUndefined();
 });

@@ -123,7 +123,24 @@ describe("a message", () => {
 
 describe("a frame", () => {
   it("carries many messages in order, and the processes at both ends", () => {
-    expect(decodeFrame(encodeFrame({ ...ends, messages }))).toEqual({ ...ends, messages });
+    expect(decodeFrame(encodeFrame({ ...ends, messages }))).toEqual({
+      ...ends,
+      number: 0,
+      messages,
+    });
+  });
+
+  it("may have a number, an answer, or nothing but that", () => {
+    const answer = { first: 7, last: 2 ** 40, exceptions: [0, 300] };
+    for (const frame of [
+      { ...ends, number: 2 ** 33, messages },
+      { ...ends, number: 3, answer, messages },
+      { ...ends, number: 0, answer, messages: [] },
+    ]) {
+      const bytes = encodeFrame(frame);
+      expect(decodeFrame(bytes)).toEqual(frame);
+      expect(() => decodeFrame(bytes.subarray(0, -1))).toThrow(DecodeError);
+    }
   });
 
   it("is written where the last one was, whether that was larger or smaller", () => {

@@ -9,13 +9,20 @@ import { defaultNamespaceConfig } from "../../src/model/namespace-config.js";
 import { ordinalOf } from "../../src/model/sequence.js";
 import { type Member, type Shard, sameMember } from "../../src/model/shard-map.js";
 import type { ItemCopy, MutationRequest, ShardStore } from "../../src/model/shard-store.js";
+import { owned } from "../../src/replication/codec.js";
 import type { LogMemory } from "../../src/replication/log-memory.js";
-import type { ReplicaReady } from "../../src/replication/ready.js";
+import type { ReplicationMessage } from "../../src/replication/message.js";
+import type { ReplicaReady, Send } from "../../src/replication/ready.js";
 import { Replica, type ReplicationSettings } from "../../src/replication/replica.js";
 import { engineOptions, type Journal } from "./journal.js";
 import { theShard } from "./world.js";
 
 export const theNamespace = namespaceId(7);
+
+type Drained = {
+  ready: ReplicaReady | undefined;
+  messages: { to: Member; message: ReplicationMessage }[];
+};
 
 /** A process that holds a copy. */
 export class CopyNode {
@@ -24,6 +31,7 @@ export class CopyNode {
   readonly store: ShardStore;
   readonly replica: Replica;
   readonly #journal: Journal;
+  readonly #messages: Drained["messages"] = [];
 
   /** @param logMemory what its log may hold */
   constructor(
@@ -36,7 +44,8 @@ export class CopyNode {
     this.#journal = journal;
     this.store = observed(this.engine.open(theShard), journal);
     const { store } = this;
-    this.replica = new Replica({ shard: theShard, self: member, store, settings, logMemory });
+    const send: Send = (to, message) => this.#messages.push({ to, message: owned(message) });
+    this.replica = new Replica({ shard: theShard, self: member, store, settings, logMemory, send });
   }
 
   /** Tells the replica the shard's record. */
@@ -53,8 +62,10 @@ export class CopyNode {
     }
   }
 
-  drain(): ReplicaReady | undefined {
-    return this.replica.ready();
+  drain(): Drained | undefined {
+    const ready = this.replica.ready();
+    const messages = this.#messages.splice(0);
+    return ready === undefined && messages.length === 0 ? undefined : { ready, messages };
   }
 
   /** Logs the config of the namespace that all tests use. */

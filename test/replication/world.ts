@@ -210,8 +210,9 @@ export class World {
   /** Takes what every replica has ready. */
   carryOut(): void {
     for (const node of this.nodes.values()) {
-      for (let ready = node.drain(); ready !== undefined; ready = node.drain()) {
-        this.#take(node, ready);
+      for (let work = node.drain(); work !== undefined; work = node.drain()) {
+        if (work.ready !== undefined) this.#take(node, work.ready);
+        for (const { to, message } of work.messages) this.#send(node.member, to, message);
       }
     }
   }
@@ -245,7 +246,6 @@ export class World {
       this.proposals.push(proposal);
       if (this.committing && !this.deaf.has(node.member.node)) this.tryCommit(proposal);
     }
-    for (const { to, message } of ready.messages) this.#send(node.member, to, message);
   }
 
   /** The control state's rule for a ChangeInSync: compare and set. */

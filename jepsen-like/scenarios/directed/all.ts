@@ -32,6 +32,7 @@ import { removalScenarios } from "./removals.js";
 import { copyScenarios } from "./replication-copies.js";
 import { inSyncScenarios } from "./replication-in-sync.js";
 import { rewindScenarios } from "./replication-rewind.js";
+import { streamScenarios } from "./replication-stream.js";
 import { unackedScenarios } from "./replication-unacked.js";
 import { restartScenarios } from "./restarts.js";
 import { serviceScenarios } from "./service-requests.js";
@@ -49,6 +50,7 @@ export const directedScenarios: readonly Directed[] = [
   ...leaseChangeScenarios,
   ...inSyncScenarios,
   ...unackedScenarios,
+  ...streamScenarios,
   ...rewindScenarios,
   ...copyScenarios,
   ...failoverScenarios,

@@ -3,11 +3,12 @@
 
 import type { LeaseMessage } from "../../../src/control/lease/message.js";
 import { decodeLeaseMessage } from "../../../src/control/lease/message.js";
+import { walkEnd } from "../../../src/model/shard-store.js";
 import type { PeerMessageKind } from "../../../src/ports/peer-transport.js";
 import { decodeMessage } from "../../../src/raft/codec.js";
 import type { RaftMessage } from "../../../src/raft/message.js";
-import { decodeFrame, encodeFrame } from "../../../src/replication/codec.js";
-import type { ReplicationMessage } from "../../../src/replication/message.js";
+import { decodeFrame, encodeFrame, type ReplicationFrame } from "../../../src/replication/codec.js";
+import { type Append, lastOf, type ReplicationMessage } from "../../../src/replication/message.js";
 import type { Sent, SimNetwork } from "../../world/sim/sim-network.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 
@@ -20,7 +21,7 @@ export type Match = {
   readonly raft?: (message: RaftMessage) => boolean;
   /** Matches lease messages. */
   readonly lease?: (message: LeaseMessage) => boolean;
-  /** Matches frames that contain such a replication message. */
+  /** Matches frames that contain such a replication message, or an answer that stands for one. */
   readonly replication?: (message: ReplicationMessage) => boolean;
 };
 
@@ -46,6 +47,9 @@ type Action = "drop" | "strip" | "hold" | "watch";
 export class Wire {
   readonly #network: SimNetwork;
   readonly #rules: { match: Match; action: Action; seen: number; held: Sent[] }[] = [];
+
+  /** The appends of numbered frames, by both processes and the number. */
+  readonly #appends = new Map<string, readonly Append[]>();
 
   constructor(network: SimNetwork) {
     this.#network = network;
@@ -91,29 +95,58 @@ export class Wire {
   }
 
   #take(sent: Sent): boolean {
+    const { kind, payload } = sent.message;
+    const messages = kind === "replication" ? this.#messagesIn(decodeFrame(payload)) : [];
     for (const rule of this.#rules) {
-      if (!fits(rule.match, sent)) continue;
+      if (!fits(rule.match, sent, messages)) continue;
       rule.seen++;
       if (rule.action === "watch") continue;
       if (rule.action === "hold") rule.held.push(sent);
       if (rule.action === "strip") {
-        for (const rest of restOf(sent, rule.match)) this.#network.deliver(rest);
+        for (const rest of restOf(sent, rule.match, messages)) this.#network.deliver(rest);
       }
       return true;
     }
     return false;
   }
+
+  /** The frame's messages, after the acks that its answer stands for. */
+  #messagesIn({ from, to, number, answer, messages }: ReplicationFrame): ReplicationMessage[] {
+    const appends = messages.filter((message) => message.kind === "append");
+    if (number) this.#appends.set(`${from} ${to} ${number}`, appends);
+    if (answer === undefined) return [...messages];
+    const acks: ReplicationMessage[] = [];
+    for (let frame = answer.first; frame <= answer.last; frame++) {
+      for (const [place, append] of (this.#appends.get(`${to} ${from} ${frame}`) ?? []).entries()) {
+        if (frame === answer.last && answer.exceptions.includes(place)) continue;
+        const { shard, epoch, round } = append;
+        const sequence = lastOf(append);
+        const ack = { shard, epoch, round, sequence, staged: sequence, cursor: walkEnd };
+        acks.push({ kind: "ack", ...ack });
+      }
+    }
+    return [...acks, ...messages];
+  }
 }
 
-/** The frame of replication messages without those that match. */
-function restOf(sent: Sent, { replication: fitting }: Match): readonly Sent[] {
-  const frame = decodeFrame(sent.message.payload);
-  const messages = frame.messages.filter((message) => fitting?.(message) !== true);
+/** The frame without the messages that match. It has no number, since it is another one now. */
+function restOf(
+  sent: Sent,
+  { replication: fitting }: Match,
+  all: readonly ReplicationMessage[],
+): readonly Sent[] {
+  const { from, to, allowance } = decodeFrame(sent.message.payload);
+  const messages = all.filter((message) => fitting?.(message) !== true);
   if (messages.length === 0) return [];
-  return [{ ...sent, message: { ...sent.message, payload: encodeFrame({ ...frame, messages }) } }];
+  const payload = encodeFrame({ from, to, allowance, messages });
+  return [{ ...sent, message: { ...sent.message, payload } }];
 }
 
-function fits(match: Match, { from, to, message }: Sent): boolean {
+function fits(
+  match: Match,
+  { from, to, message }: Sent,
+  replication: readonly ReplicationMessage[],
+): boolean {
   const { kind, payload } = message;
   if (match.from !== undefined && match.from.id !== from) return false;
   if (match.to !== undefined && match.to.id !== to) return false;
@@ -124,6 +157,5 @@ function fits(match: Match, { from, to, message }: Sent): boolean {
   if (match.lease !== undefined) {
     if (kind !== "lease" || !match.lease(decodeLeaseMessage(payload))) return false;
   }
-  if (match.replication === undefined) return true;
-  return kind === "replication" && decodeFrame(payload).messages.some(match.replication);
+  return match.replication === undefined || replication.some(match.replication);
 }

@@ -1,0 +1,77 @@
+// Mutants of the stream between two processes (PROTOCOL §5): what the answer to a frame counts for.
+
+import { alwaysFalse, alwaysTrue, dropped, replaced, valued, without } from "./change.js";
+import type { Mutant } from "./mutant.js";
+
+const test = "test/driver/pair-frames.test.ts";
+
+export const streamMutants: readonly Mutant[] = [
+  {
+    name: "stream-answer-spans-a-gap",
+    rule: "§5 stream: one answer stands for consecutive frames only",
+    at: "answer-spans-no-gap",
+    change: without(1, { of: 2 }),
+    scenarios: ["stream-lost-frame"],
+    seedsMax: 5,
+  },
+  {
+    name: "stream-answer-forgets-exceptions",
+    rule: "§5 stream: a frame with exceptions is the last of its answer",
+    at: "answer-spans-no-gap",
+    change: without(2, { of: 2 }),
+    test,
+  },
+  {
+    name: "stream-unanswered-frames-count",
+    rule: "§5 stream: frames before the first one of an answer count for nothing",
+    at: "unanswered-frames-count-for-nothing",
+    change: dropped,
+    scenarios: ["stream-lost-frame"],
+    seedsMax: 5,
+  },
+  {
+    name: "stream-answer-counts-later-frames",
+    rule: "§5 stream: an answer counts for what its frames had, not for what was sent since",
+    at: "answer-ends-at-its-frame",
+    change: without(2, { of: 2 }),
+    scenarios: ["stream-late-answer"],
+    seedsMax: 5,
+  },
+  {
+    name: "stream-exceptions-count",
+    rule: "§5 stream: the appends that an answer names are not acknowledged",
+    at: "exceptions-are-not-acked",
+    change: alwaysFalse,
+    scenarios: ["stream-exception"],
+    seedsMax: 5,
+  },
+  {
+    name: "stream-answer-names-nothing",
+    rule: "§5 stream: an answer names every append that was not applied",
+    at: "answer-names-what-was-not-applied",
+    change: alwaysTrue,
+    scenarios: ["stream-exception"],
+    seedsMax: 5,
+  },
+  {
+    name: "stream-answer-takes-any-ack",
+    rule: "§5 stream: an answer stands only for an ack to the same primary, at the same epoch",
+    at: "answer-stands-for-an-ack",
+    change: without(1, { of: 2 }),
+    test: "test/replication/acks.test.ts",
+  },
+  {
+    name: "stream-ledger-of-any-process",
+    rule: "§5 stream: the answers of one process count only for the frames to that process",
+    at: "ledger-is-of-one-process",
+    change: valued("latest !== undefined"),
+    test,
+  },
+  {
+    name: "stream-numbered-too-early",
+    rule: "§5 stream: frames have numbers once every node understands them",
+    at: "frames-are-numbered-once-all-understand",
+    change: replaced("numberedSince", "0"),
+    test,
+  },
+];

@@ -1,0 +1,111 @@
+// The stream of frames from one process to another (PROTOCOL §5). Frames are numbered, and one
+// answer acknowledges all appends of consecutive frames. It only stands for the acks that their
+// copies would have sent, so whatever is lost is repaired by shard, as if those had been lost.
+// Hot path: bench:sdk.
+
+import { NumberQueue } from "../base/number-queue.js";
+import type { Epoch, Sequence, ShardId } from "../model/ids.js";
+import { walkEnd } from "../model/shard-store.js";
+import { type Ack, type Answer, type Append, lastOf } from "./message.js";
+
+/** The numbers of an entry: frame, shard, epoch, round and sequence. */
+const entryLength = 5;
+/** Appends that a ledger remembers. Heartbeats ask again for what it has forgotten. */
+const entriesMax = 32_768;
+const noExceptions: readonly number[] = [];
+
+/** The sender's side: which appends the unanswered frames had. */
+export class Ledger {
+  readonly #entries = new NumberQueue();
+  /** The number of the frame that is being written. */
+  #frame = 1;
+  #hasEntry = false;
+
+  /** Enters an append of the frame that is being written. */
+  enter(append: Append): void {
+    const entries = this.#entries;
+    entries.push(this.#frame);
+    entries.push(append.shard);
+    entries.push(append.epoch);
+    entries.push(append.round);
+    entries.push(lastOf(append));
+    this.#hasEntry = true;
+  }
+
+  /** Ends that frame and returns its number; 0 = it has no append, and needs none. */
+  endFrame(): number {
+    if (!this.#hasEntry) return 0;
+    this.#hasEntry = false;
+    const entries = this.#entries;
+    // Whole frames, since exceptions count from their first append.
+    while (entries.length > entriesMax * entryLength) this.#forgetBefore(entries.at(0) + 1);
+    return this.#frame++;
+  }
+
+  /** Hands out the acks that an answer stands for, oldest first. */
+  redeem({ first, last, exceptions }: Answer, take: (ack: Ack) => void): void {
+    if (last >= this.#frame) return;
+    // ⚑ unanswered-frames-count-for-nothing
+    this.#forgetBefore(first);
+    const entries = this.#entries;
+    let place = 0;
+    let excepted = 0;
+    // ⚑ answer-ends-at-its-frame
+    while (entries.length > 0 && entries.at(0) <= last) {
+      const isExcepted = entries.at(0) === last && exceptions[excepted] === place++;
+      const ack = this.#takeAck();
+      // ⚑ exceptions-are-not-acked
+      if (isExcepted) excepted++;
+      else take(ack);
+    }
+  }
+
+  #takeAck(): Ack {
+    const entries = this.#entries;
+    const shard = (entries.at(1) | 0) as ShardId;
+    const epoch = entries.at(2) as Epoch;
+    const round = entries.at(3) | 0;
+    const sequence = entries.at(4) as Sequence;
+    entries.drop(entryLength);
+    return { kind: "ack", shard, epoch, round, sequence, staged: sequence, cursor: walkEnd };
+  }
+
+  #forgetBefore(frame: number): void {
+    const entries = this.#entries;
+    while (entries.length > 0 && entries.at(0) < frame) entries.drop(entryLength);
+  }
+}
+
+/** The receiver's side: the consecutive frames that it has not answered yet. */
+export class OwedAnswer {
+  /** 0 = it owes none. */
+  #first = 0;
+  #last = 0;
+  #exceptions = noExceptions;
+
+  get isOwed(): boolean {
+    return this.#first !== 0;
+  }
+
+  /** Whether one answer can stand for this frame, too. If not, the owed one must leave first. */
+  extendsTo(frame: number): boolean {
+    if (!this.isOwed) return true;
+    // ⚑ answer-spans-no-gap
+    return frame === this.#last + 1 && this.#exceptions.length === 0;
+  }
+
+  /** Adds a frame that it {@link extendsTo}. @param exceptions in ascending order */
+  add(frame: number, exceptions = noExceptions): void {
+    if (!this.isOwed) this.#first = frame;
+    this.#last = frame;
+    this.#exceptions = exceptions;
+  }
+
+  /** undefined = none is owed. */
+  take(): Answer | undefined {
+    if (!this.isOwed) return undefined;
+    const answer = { first: this.#first, last: this.#last, exceptions: this.#exceptions };
+    this.#first = 0;
+    return answer;
+  }
+}
