@@ -45,6 +45,7 @@ function questionOf(step: RelayedStep): RelayQuestion {
   const rest = { kind: "commands", version, key, watched, written, isRead: step.isRead } as const;
   if (work.kind === "commands") return { ...rest, commands: work.commands };
   if (work.kind === "mixed") throw new Error("unreachable: scripts are relayed one by one");
+  if (work.kind === "pipeline") throw new Error("unreachable: commands are relayed one by one");
   if (work.kind === "part") return { ...rest, commands: [work.command] };
   if (work.kind === "copies") return { ...rest, commands: [] };
   const { source, keys, args, isRead } = work;

@@ -4,6 +4,7 @@
 import { emptyBytes } from "../../base/bytes.js";
 import type { Action } from "../../model/access.js";
 import { CacheError } from "../../model/cache-error.js";
+import type { Slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { ReadMode } from "../../model/namespace-config.js";
 import type { Logger } from "../../ports/logger.js";
@@ -35,6 +36,7 @@ import { plainReply, plainRequest } from "./plain.js";
 import { type Followed, nothingFollowed } from "./pubsub.js";
 import type { QuickAnswers } from "./quick-answers.js";
 import { type Due, RepliesDue } from "./replies-due.js";
+import { type Pipelined, type PipelineHost, pipelinedMax, runInOrder } from "./slot-pipeline.js";
 import { knowsOwnChanges, type Tracker } from "./tracking.js";
 import { Waits } from "./waiting.js";
 import { callerOn, hasRoomForMore, takeLeave, type Visitor, type Wire } from "./wire.js";
@@ -73,6 +75,8 @@ const owedBytesMax = 8 * 1024 * 1024;
 const overtakenMax = 256;
 /** Requests between two looks at the clock. */
 const requestsPerLook = 8;
+/** Commands that change the database or the protocol, which a request of several turns reads. */
+const switches = new Set(["select", "hello", "reset"]);
 
 export class Connection implements Client, Holder {
   readonly id: number;
@@ -112,6 +116,10 @@ export class Connection implements Client, Holder {
   #followed: Followed | undefined;
   readonly #due = new RepliesDue();
   readonly #busy = new BusySlots();
+  /** Commands for other nodes that begin when reading pauses, so that they can travel together. */
+  #gathered: Map<Slot, Pipelined[]> | undefined;
+  /** Slots that have commands with a place for their reply that have yet to begin. */
+  #pipelines = 0;
   /** The request that is being begun, until it has a reply or a place for one. */
   #call: Call | undefined;
   /** Bytes that this node's own shards have answered since reading began. */
@@ -307,6 +315,7 @@ export class Connection implements Client, Holder {
       this.#answer(errorReply(`ERR Protocol error: ${error.message}`));
       this.#isEnding = true;
     }
+    this.#beginGathered();
     if (this.#isStopped) this.#parser.own();
     else this.#parser.rest();
     if (this.#hasSentAll) this.#endIfDone();
@@ -462,7 +471,8 @@ export class Connection implements Client, Holder {
 
   /** Runs a command of this node. False = earlier requests have to end first. */
   #serve(command: Extract<Command, { serve: unknown }>, words: Words): boolean {
-    if (this.#isOrdered && !this.#busy.isEmpty && command.group !== "connection") return false;
+    this.#beginGathered();
+    if (this.#isOrdered && !this.#busy.isEmpty && !this.#mayOvertake(command)) return false;
     let reply: Reply | undefined | Promise<Reply>;
     try {
       reply = command.serve(this, words);
@@ -490,12 +500,89 @@ export class Connection implements Client, Holder {
     return true;
   }
 
+  /** Whether a command of this node may run while earlier ones on items are under way. */
+  #mayOvertake({ group, name }: Command): boolean {
+    return group === "connection" && this.#pipelines === 0 && !switches.has(name);
+  }
+
   /** Runs a command on items. False = earlier requests of its slots have to end first. */
   #run(command: ItemCommand, words: Words): boolean {
     const keys = keysOf(command, words);
     const slots = keys.map(this.services.data.options.slots.slotsOf(this.namespace));
+    const far = this.#slotToGather(slots);
+    if (far === undefined && slots.some((slot) => this.#gathered?.has(slot))) this.#beginGathered();
     const isWrite = command.writes === true;
     if (this.#isOrdered && slots.some((slot) => this.#busy.holdsUp(slot, isWrite))) return false;
+    if (far === undefined) {
+      this.#start(command, words, slots);
+      return true;
+    }
+    this.#gathered ??= new Map();
+    const pipeline = this.#gathered.get(far) ?? [];
+    this.#gathered.set(far, pipeline);
+    pipeline.push({ command, words, slots, due: this.#open() });
+    if (pipeline.length === pipelinedMax) this.#beginGathered();
+    return true;
+  }
+
+  /** The slot of all these keys, if their command is to travel with others of that slot. */
+  #slotToGather(slots: readonly Slot[]): Slot | undefined {
+    const [first] = slots;
+    if (first === undefined || this.kind !== "proxy" || !this.#isOrdered) return undefined;
+    const { servesHere, imports } = this.services.data.options;
+    if (this.#gathered?.has(first) !== true && servesHere(first)) return undefined;
+    // What a client keeps is noted command by command, as they begin.
+    if (this.tracker !== undefined || this.isImporter) return undefined;
+    if (this.#opensDatabase() || imports.relays(this.namespace)) return undefined;
+    return slots.every((slot) => slot === first) ? first : undefined;
+  }
+
+  #beginGathered(): void {
+    const gathered = this.#gathered;
+    if (gathered === undefined) return;
+    this.#gathered = undefined;
+    for (const [slot, pipeline] of gathered) {
+      const hasWrite = pipeline.some(({ command }) => command.writes === true);
+      if (hasWrite && pipeline.length > 1) this.#beginPipeline(slot, pipeline);
+      else for (const one of pipeline) this.#start(one.command, one.words, one.slots, one.due);
+    }
+  }
+
+  #beginPipeline(slot: Slot, pipeline: readonly Pipelined[]): void {
+    const host: PipelineHost = {
+      client: this,
+      runAlone: ({ command, words, slots, due }) =>
+        new Promise((resolve) => this.#start(command, words, slots, due, resolve)),
+      answer: (due, reply) => this.#complete(due, reply),
+      isGone: () => this.#socket.destroyed,
+    };
+    this.#busy.add(slot, true, 1);
+    this.#pipelines++;
+    runInOrder(pipeline, host)
+      .catch((error: unknown) => {
+        // Nobody can tell which of its commands have run.
+        failureReply(error, this.lastCommand, this.#options.logger);
+        this.#socket.destroy();
+      })
+      .finally(() => {
+        this.#busy.add(slot, true, -1);
+        this.#pipelines--;
+        this.#wake();
+      });
+  }
+
+  /**
+   * Begins a command on items that nothing holds up.
+   * @param due the place of its reply; absent = it is the present request
+   */
+  #start(
+    command: ItemCommand,
+    words: Words,
+    slots: readonly Slot[],
+    due?: Due,
+    ended?: () => void,
+  ): void {
+    const isWrite = command.writes === true;
     const { servesHere, writesInWait, imports } = this.services.data.options;
     // A request of many slots takes several turns, even if all of them are here, and so does the
     // first one of a database, and one that the old server of an import answers.
@@ -507,6 +594,7 @@ export class Connection implements Client, Holder {
     const free = (): void => {
       isOver = true;
       for (const slot of held) this.#busy.add(slot, isWrite, -1);
+      ended?.();
     };
     const before = writesInWait();
     // A write that waits for room has not taken effect: nothing that follows may overtake it.
@@ -522,17 +610,15 @@ export class Connection implements Client, Holder {
     const isKept = this.tracker !== undefined && (!isWrite || knowsOwnChanges(this.tracker));
     const isAnnounced = isWrite && this.services.databases.announcesCommands(this.namespace);
     const needsStep = isKept || isAnnounced || isRelayed || this.isImporter;
-    if (!needsStep && slots.length === 1 && this.#runPlainly(command, words, free)) {
-      holdOthers();
-      return true;
+    if (needsStep || slots.length !== 1 || !this.#runPlainly(command, words, free, due)) {
+      this.#await(this.services.data.run(this, command, words), free, due);
     }
-    this.#await(this.services.data.run(this, command, words), free);
     holdOthers();
-    return true;
   }
 
   /** Runs a command that may wait. False = earlier requests have to end first. */
   #runWaiting(command: ItemCommand, words: Words): boolean {
+    this.#beginGathered();
     if (!this.#busy.isEmpty) return false;
     let ms: number | undefined;
     try {
@@ -557,14 +643,16 @@ export class Connection implements Client, Holder {
   }
 
   /** Runs a command that needs no step. False = it needs one. */
-  #runPlainly(command: ItemCommand, words: Words, free: () => void): boolean {
+  #runPlainly(command: ItemCommand, words: Words, free: () => void, place?: Due): boolean {
     const { data } = this.services;
     let request: ReturnType<typeof plainRequest>;
     try {
       request = plainRequest(command.name, words, this.namespace, Date.now);
     } catch (error) {
       free();
-      this.#answer(failureReply(error, this.lastCommand, this.#options.logger));
+      const failure = failureReply(error, command.name, this.#options.logger);
+      if (place === undefined) this.#answer(failure);
+      else this.#complete(place, failure);
       return true;
     }
     if (request === undefined) return false;
@@ -572,12 +660,13 @@ export class Connection implements Client, Holder {
     const moved = data.redirection(this, words[1] ?? emptyBytes, readMode !== "linearizable");
     if (moved !== undefined) {
       free();
-      this.#answer(moved);
+      if (place === undefined) this.#answer(moved);
+      else this.#complete(place, moved);
       return true;
     }
     const changed = command.writes === true ? keysOf(command, words) : undefined;
     const { namespace } = request;
-    let due: Due | undefined;
+    let due = place;
     let early: Reply | undefined;
     if (request.kind === "get") request = { ...request, readMode };
     data.execute(request, this.past, (executed) => {

@@ -29,6 +29,7 @@ import { keysOf, malformed } from "./command.js";
 import { itemCommand } from "./item-commands.js";
 import { Items, type SeenKey } from "./items.js";
 import { eventsOf, type KeyEvent } from "./key-events.js";
+import { runPipeline } from "./pipeline-step.js";
 import { ScriptBudget } from "./scripts/budget.js";
 import { runScript } from "./scripts/run-script.js";
 import { headOf } from "./scripts/shebang.js";
@@ -73,6 +74,8 @@ const stepCall = struct({
     mixed: struct({ commands: list(words), scripts: list(struct({ source: bytes, sha: text() })) }),
     /** Does nothing, once the copies have all earlier writes. Since cluster version 3. */
     copies: struct({}),
+    /** Commands of which only the first ones may run and get replies. Since cluster version 3. */
+    pipeline: struct({ commands: list(words) }),
   }),
   /** What stands before the keys of stored items, where all are in one slot; empty = nothing. */
   tag: laterBytes,
@@ -167,7 +170,8 @@ export function redisSteps(wall: () => number, refusal: Refusal): StepProgram {
     let elsewhere: Uint8Array | undefined;
     try {
       const budget = () => new ScriptBudget(longMs);
-      if (!isAborted) replies = repliesOf({ items, messages, events, refusal }, work, budget);
+      const step = { items, messages, events, refusal, version };
+      if (!isAborted) replies = repliesOf(step, work, budget);
     } catch (error) {
       if (!(error instanceof ElsewhereError)) throw error;
       elsewhere = error.key;
@@ -190,6 +194,7 @@ type Step = {
   readonly messages: Message[];
   readonly events: KeyEvent[];
   readonly refusal: Refusal;
+  readonly version: RespVersion;
 };
 
 function repliesOf(step: Step, work: StepCall["work"], budget: () => ScriptBudget): Reply[] {
@@ -214,6 +219,8 @@ function repliesOf(step: Step, work: StepCall["work"], budget: () => ScriptBudge
     case "copies":
       items.awaitCopies();
       return [];
+    case "pipeline":
+      return runPipeline(step, work.commands, (one) => run(step, one));
   }
 }
 

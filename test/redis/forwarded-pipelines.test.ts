@@ -1,0 +1,203 @@
+// Pipelines at the proxy port of a node that does not lead their keys: they take few round trips,
+// and do what their commands do one by one.
+import type { Redis } from "ioredis";
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
+import { fromUtf8, utf8 } from "../../src/base/bytes.js";
+import { Random } from "../../src/base/random.js";
+import { limits } from "../../src/model/limits.js";
+import { slotOf } from "../../src/model/slot.js";
+import { type CacheClient, connect } from "../../src/sdk/index.js";
+import { decodeResult, encodeCall, redisSteps } from "../../src/server/redis/steps.js";
+import { LoneShard } from "../cache/lone-shard.js";
+import { eventually } from "../eventually.js";
+import { type OneDoor, startOneDoor } from "./one-door.js";
+
+type Line = readonly string[];
+
+const times = <T>(length: number, one: (at: number) => T): T[] =>
+  Array.from({ length }, (_, at) => one(at));
+
+/** The replies as text, errors included. */
+async function pipelined(redis: Redis, lines: readonly Line[]): Promise<string[]> {
+  const pipeline = redis.pipeline();
+  for (const [name = "", ...rest] of lines) pipeline.call(name, ...rest);
+  return ((await pipeline.exec()) ?? []).map(([error, reply]) => `${error?.message ?? reply}`);
+}
+
+describe("at a node that forwards", () => {
+  let owner: OneDoor;
+  let other: OneDoor;
+  let client: CacheClient;
+
+  beforeAll(async () => {
+    owner = await startOneDoor();
+    client = await connect({ endpoints: [owner.endpoint] });
+    await client.admin.setCluster({ auto_balance: "off" });
+    await client.admin.setNamespace("default", { max_item_bytes: "20kb" });
+    await owner.client({ db: 1 }).set("opens", "the database");
+    other = await startOneDoor({ id: "n2", join: owner.endpoint });
+    await eventually(() => {
+      for (const { inSync } of other.running.node.state.shards) expect(inSync).toHaveLength(2);
+    });
+  });
+  afterEach(() => void vi.restoreAllMocks());
+  afterAll(async () => {
+    await client[Symbol.asyncDispose]();
+    await other[Symbol.asyncDispose]();
+    await owner[Symbol.asyncDispose]();
+  });
+
+  /** Counts forwards, and lets the answers of some get lost after they have taken effect. */
+  function watchForwards(isLost: (forward: number) => boolean = () => false) {
+    const { calls } = other.running.node;
+    const call = calls.call.bind(calls);
+    const seen = { sent: 0, open: 0, mostOpen: 0 };
+    vi.spyOn(calls, "call").mockImplementation((question, done) => {
+      if (!question.method.startsWith("data")) return call(question, done);
+      const number = ++seen.sent;
+      seen.mostOpen = Math.max(seen.mostOpen, ++seen.open);
+      call(question, (outcome) => {
+        seen.open--;
+        done(isLost(number) ? { kind: "timed-out" } : outcome);
+      });
+    });
+    return seen;
+  }
+
+  it("the writes of one slot travel together, one request at a time", async () => {
+    const seen = watchForwards();
+    const lines = times(500, (at) => ["SET", `{together}${at % 50}`, `${at}`]);
+    expect(await pipelined(other.client(), lines)).toEqual(times(500, () => "OK"));
+    expect(seen.sent).toBeGreaterThan(0);
+    expect(seen.sent).toBeLessThan(25);
+    expect(seen.mostOpen).toBe(1);
+    expect(await owner.client().get("{together}49")).toBe("499");
+  });
+
+  it("a second command on a key does not hold up those on other keys", async () => {
+    const seen = watchForwards();
+    const lines = times(100, (at) => [
+      ["RPUSH", `pair:${at}`, "v"],
+      ["LPOP", `pair:${at}`],
+    ]).flat();
+    expect(await pipelined(other.client(), lines)).toEqual(times(100, () => ["1", "v"]).flat());
+    expect(seen.mostOpen).toBeGreaterThan(50);
+  });
+
+  it.each([1, 2, 3, 4])(
+    "replies are those of one command after the other, seed %i",
+    async (seed) => {
+      const random = new Random(seed);
+      const pick = <T>(from: readonly T[]): T =>
+        from[Math.floor(random.float() * from.length)] as T;
+      const key = () => `{${pick(["a", "a", "b"])}}${pick([1, 2, 3])}`;
+      const usual = (at: number): Line =>
+        pick([
+          ["SET", key(), `${at}`],
+          ["SET", key(), `${at}`, pick(["NX", "XX", "GET", "nonsense"])],
+          ["SET", key(), pick(["9007199254740999", "x".repeat(3000)])],
+          [
+            pick(["GET", "GET", "INCR", "INCR", "DEL", "TYPE", "LPOP", "HGETALL", "PERSIST"]),
+            key(),
+          ],
+          [pick(["RPUSH", "APPEND", "SADD"]), key(), `${at}`],
+          ["HSET", key(), `${at % 3}`, "v"],
+          ["EXPIRE", key(), pick(["0", "1000"])],
+        ]);
+      const rare = (at: number): Line[] =>
+        pick([
+          [["SET", "{a}large", "x".repeat(30_000)]],
+          [["GET", ""]],
+          [["MGET", key(), key()]],
+          [["MSET", key(), `${at}`, key(), "0"]],
+          [["SELECT", pick(["0", "1"])]],
+          [["PING"]],
+          [["MULTI"], ["INCR", key()], ["GET", key()], ["EXEC"]],
+          [["EVAL", "return redis.call('TYPE', KEYS[1])", "1", key()]],
+          [["BLPOP", key(), "0.001"]],
+        ]);
+      const lines = times(600, (at) => (random.chance(0.05) ? rare(at) : [usual(at)])).flat();
+      const near = owner.client();
+      await near.flushall();
+      const expected: string[] = [];
+      for (const line of lines) expected.push(...(await pipelined(near, [line])));
+      await near.flushall();
+      expect(await pipelined(other.client(), lines)).toEqual(expected);
+    },
+  );
+
+  it("a command that takes two requests stays in its database when SELECT follows", async () => {
+    await owner.client().set("large", "9007199254740999");
+    await pipelined(other.client(), [
+      ["INCR", "large"],
+      ["SELECT", "1"],
+    ]);
+    expect(await owner.client().get("large")).toBe("9007199254741000");
+    expect(await owner.client({ db: 1 }).get("large")).toBeNull();
+  });
+
+  it("all take effect once and in order when answers are lost and the primary changes", async () => {
+    const slot = slotOf(utf8("moving"));
+    const shard = owner.running.node.map().slotTable[slot] ?? 0;
+    const redis = other.client();
+    await redis.set("{moving}text", "x".repeat(1500));
+    watchForwards((forward) => forward % 5 === 0);
+    let pushed = 0;
+    for (const to of ["n2", "n1", "n2", "n1"]) {
+      await eventually(() => client.admin.failover({ shard, to }));
+      do {
+        const numbers = times(200, () => `${++pushed}`);
+        const lines = numbers.flatMap((number, at) => [
+          ["RPUSH", "moving", number],
+          ...(at % 20 === 0 ? [["GET", "{moving}text"]] : []),
+        ]);
+        const replies = await pipelined(redis, lines);
+        expect(replies.filter((reply) => !reply.startsWith("xxx"))).toEqual(numbers);
+      } while (other.running.node.state.shards[shard]?.primary?.node !== to);
+    }
+    expect(await redis.lrange("moving", "0", "-1")).toEqual(times(pushed, (at) => `${at + 1}`));
+  });
+});
+
+describe("a pipeline's step", () => {
+  const steps = redisSteps(
+    () => 0,
+    (name) => `ERR ${name}`,
+  );
+
+  function run(shard: LoneShard, ...lines: readonly string[]) {
+    const commands = lines.map((line) => line.split(" ").map(utf8));
+    const work = { kind: "pipeline", commands } as const;
+    const call = encodeCall({ version: 2, watched: [], isKept: false, work }, 3);
+    const rest = { isRead: false, writeConcern: undefined, identity: undefined } as const;
+    const sent = shard.send({ kind: "step", namespace: "n", key: utf8("{k}"), call, ...rest });
+    if (sent.kind !== "apply" || sent.step === undefined) throw new Error("nothing was written");
+    const { result } = sent.step;
+    const replies = decodeResult(result).replies.map((reply) => fromUtf8(reply).trim());
+    return { replies, insync: sent.insync, bytes: result.length };
+  }
+
+  it("does not hide a delete, which must reach the copies, behind a later write", () => {
+    const shard = new LoneShard({ steps });
+    run(shard, "SET k old");
+    expect(run(shard, "DEL k", "SET k new")).toMatchObject({ replies: [":1"], insync: true });
+  });
+
+  it("does not let an overwrite pass for a first write", () => {
+    const { replies } = run(new LoneShard({ steps }), "SET k 1", "EXPIRE k 9", "TTL k", "SET k 2");
+    expect(replies).toEqual(["+OK", ":1", ":9"]);
+  });
+
+  it("ends where somebody may wait for the first element", () => {
+    const shard = new LoneShard({ steps });
+    expect(run(shard, "LPUSH k a", "LLEN k").replies).toEqual([":1"]);
+    expect(run(shard, "LPUSH k b", "LLEN k").replies).toEqual([":2", ":2"]);
+  });
+
+  it("has a result that is short enough to be remembered", () => {
+    const shard = new LoneShard({ steps });
+    expect(run(shard, `SET k ${"x".repeat(5000)}`, "GET k").replies).toEqual(["+OK"]);
+    const { bytes } = run(shard, "SET k v", ...times(127, () => "LPUSH k wrong"));
+    expect(bytes).toBeLessThanOrEqual(limits.stepResultBytesMax);
+  });
+});
