@@ -5,7 +5,7 @@ import { Random } from "../../../src/base/random.js";
 import type { ControlState } from "../../../src/control/state/control-state.js";
 import type { NodeDriver } from "../../../src/driver/node.js";
 import type { CompactionPolicy } from "../../../src/driver/raft-driver.js";
-import { epoch, type NodeId, nodeId, type ShardId, type StoreId } from "../../../src/model/ids.js";
+import { type NodeId, nodeId, type ShardId, type StoreId } from "../../../src/model/ids.js";
 import { limits } from "../../../src/model/limits.js";
 import type { Settings } from "../../../src/model/settings.js";
 import {
@@ -386,12 +386,6 @@ export class SimCluster {
       onFatal: (at, reason) => {
         throw new Violation("I5", `${at} stopped: ${reason}`);
       },
-      onTimeUnknown: () => {
-        for (const { id: shard, epoch: last } of this.control.newest.shards) {
-          this.#startedEmpty(shard, last);
-          this.#distrusted.push({ shard, toEpoch: epoch(last + 1), keptThrough: 0 });
-        }
-      },
     };
   }
 
@@ -443,6 +437,10 @@ export class SimCluster {
         if (record.kind === "epoch" && this.ledger.record(life, sequence) === undefined) {
           this.#epochBegins(of(), shard);
         }
+        const isDistrust = record.kind === "distrust" && record.namespaces.length > 0;
+        if (isDistrust && this.ledger.record(life, sequence) === undefined) {
+          this.#distrusts(of(), shard);
+        }
         this.ledger.applied(life, sequence, record, recordHash(record));
       },
       dropped: (of, shard) => this.#checkDrop(of(), shard),
@@ -472,6 +470,18 @@ export class SimCluster {
     const staleAt = stale?.index ?? 0;
     const began = { coldAt, staleAt, inherited, parent, idSince, mergedThrough: merge?.last };
     this.ledger.epochBegan({ shard, epoch, ordinal, beginning, ...began });
+  }
+
+  /** A primary makes all items stale. That is forgiven if it cannot tell how long they rested. */
+  #distrusts(driver: NodeDriver | undefined, shard: ShardId): void {
+    const toEpoch = driver?.shard(shard)?.record?.epoch;
+    if (driver === undefined || toEpoch === undefined) return;
+    if (this.nodes.get(driver.self)?.keptTime.isUnknown !== true) return;
+    // One that is handed the shard by a living primary comes after no outage.
+    const { history } = driver.state;
+    if (history.some(({ kind, index }) => kind === "hand-over" && index === toEpoch)) return;
+    this.#startedEmpty(shard, toEpoch);
+    this.#distrusted.push({ shard, toEpoch, keptThrough: 0 });
   }
 
   /** I14: data is dropped only after the entry that removes the copy was applied here. */

@@ -22,6 +22,7 @@ import { PlainRequests } from "../../../src/service/plain-requests.js";
 import { RequestMeter } from "../../../src/service/traffic/request-meter.js";
 import { demand } from "../../invariants/violation.js";
 import type { Facts } from "./facts.js";
+import { KeptTime } from "./kept-time.js";
 import type { TappedDriver } from "./record-tap.js";
 import type { Scheduler } from "./scheduler.js";
 import { SimClock } from "./sim-clock.js";
@@ -93,11 +94,6 @@ export type SimNodeOptions = {
   /** Lets checkers observe an engine's calls. */
   readonly tap: (engine: CacheEngine, of: TappedDriver) => CacheEngine;
   readonly onFatal: (node: NodeId, reason: string) => void;
-  /**
-   * The wall clock went back while no process ran, so nobody can tell how long that was. Kept items
-   * are then over or stale.
-   */
-  readonly onTimeUnknown: () => void;
   /** Whether the cluster has removed this node, so that its process ends by itself. */
   readonly isRemoved: () => boolean;
   /** Whether a store has a vote in the control plane. */
@@ -138,6 +134,7 @@ export class SimNode {
   /** The store with which this machine began; a new cluster knows the machine by it. */
   readonly storeId: StoreId;
   readonly logger: SimLogger;
+  readonly keptTime = new KeptTime();
   /** The release of the next process here: operators may install another one. */
   release: PeerFacts = thisRelease;
   /** The address of the next process here: machines may get another one. */
@@ -159,8 +156,6 @@ export class SimNode {
   #wallOffset: number;
   #setBackAt = Number.NEGATIVE_INFINITY;
   #sleptUntil = Number.NEGATIVE_INFINITY;
-  /** The wall time at which a process here began to write down its copies. */
-  #sealedAt = Number.NEGATIVE_INFINITY;
   readonly #onEnd: (() => void)[] = [];
 
   constructor(options: SimNodeOptions) {
@@ -231,7 +226,6 @@ export class SimNode {
       wallOffset: this.#wallOffset,
     });
     this.logger.note(`boot ${this.#boots}`);
-    if (clock.wall() < this.#sealedAt) this.#options.onTimeUnknown();
     process.run("signal", () => {
       const of = (): NodeDriver | undefined => running?.driver;
       const served = { requests: 0 };
@@ -294,7 +288,6 @@ export class SimNode {
 
   /** The process writes down what its copies hold, and ends. */
   #seal(running: RunningNode): void {
-    this.#sealedAt = running.clock.wall();
     running.driver.seal(after(running.clock.now(), sealMs), (kept) => {
       this.#options.facts.copiesKept += kept;
       running.driver.stop();
@@ -567,7 +560,7 @@ export class SimNode {
         timers,
         transport: network.connect(id, process, { address, facts, end }),
         logStore: disk.open(process),
-        checkpoints: disk.checkpoints(process),
+        checkpoints: this.keptTime.watch(disk.checkpoints(process), clock, of),
         logger: this.logger,
         metrics,
         identity: new SimIdentity(random.fork()),

@@ -1,0 +1,39 @@
+// Whether a machine can tell how old its kept copies are. The world decides that by the machine's
+// wall clock, so that no checker depends on what the node concludes.
+
+import type { NodeDriver } from "../../../src/driver/node.js";
+import type { Checkpoints } from "../../../src/ports/checkpoints.js";
+import type { TappedDriver } from "./record-tap.js";
+import type { SimClock } from "./sim-clock.js";
+
+/** The wall clock of one machine, at the moments when its processes write and read their copies. */
+export class KeptTime {
+  #writtenAt = Number.NEGATIVE_INFINITY;
+  #isUnknown = false;
+
+  /** Whether copies were read here at a wall time before the one at which they were written. */
+  get isUnknown(): boolean {
+    return this.#isUnknown;
+  }
+
+  /** The same port, watched. */
+  watch(port: Checkpoints, clock: SimClock, of: TappedDriver): Checkpoints {
+    return {
+      ...port,
+      read: (take, done) => {
+        this.#isUnknown ||= clock.wall() < this.#writtenAt;
+        port.read(take, done);
+      },
+      write: (parts, done) => {
+        this.#writtenAt = clock.wall();
+        // A copy that no primary has gone on with takes its outage along to the next process.
+        this.#isUnknown &&= hasOutage(of());
+        port.write(parts, done);
+      },
+    };
+  }
+}
+
+function hasOutage(driver: NodeDriver | undefined): boolean {
+  return [...(driver?.copies() ?? [])].some(({ replica }) => replica.outageMs !== undefined);
+}

@@ -1,0 +1,114 @@
+// A node whose wall clock is behind that of its kept copies counts the outage as endless. The
+// checkers forgive the stale items of the shards that it then leads first, and nothing else.
+import { expect, it } from "vitest";
+import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js";
+import { stopAll } from "../../jepsen-like/scenarios/directed/restarts.js";
+import { Stage } from "../../jepsen-like/scenarios/directed/stage.js";
+import type { SimNode } from "../../jepsen-like/world/sim/sim-node.js";
+
+const shards = [0, 1, 2];
+const mortal = { namespace: "mortal" };
+
+/** A cluster with a value in every shard. */
+function filled(): Stage {
+  const stage = new Stage({ seed: 1, knobs: directedKnobs(1) });
+  stage.boot();
+  for (const shard of shards) {
+    const key = stage.keyIn(shard);
+    stage.set(key);
+    stage.ask({ key, action: { f: "set", value: stage.value(), ttlMs: 600_000 }, ...mortal });
+  }
+  return stage;
+}
+
+/** The shards whose value is missed once the cluster is whole. */
+function missed(stage: Stage): number[] {
+  stage.eventually("a whole cluster", () => stage.isWhole());
+  for (const shard of shards) stage.get(stage.keyIn(shard), mortal);
+  return shards.filter((shard) => stage.get(stage.keyIn(shard)) === undefined);
+}
+
+/** Lets a client miss a value of the shard that was just acknowledged, or one from before. */
+function forgeLoss(stage: Stage, shard: number, when: "before" | "after"): void {
+  const key = stage.keyIn(shard);
+  if (when === "after") stage.set(key);
+  stage.runFor(10);
+  const read = stage.ask({ key, action: { f: "get" } });
+  Object.assign(read, { answer: { ...read.answer, value: undefined, version: 0 } });
+}
+
+function restartAll(stage: Stage, node: SimNode, jump: "before its start" | "after its start") {
+  stopAll(stage);
+  stage.runFor(1000);
+  if (jump === "before its start") node.jumpWall(-15_000);
+  stage.cluster.bootAll();
+  if (jump === "after its start") node.jumpWall(-15_000);
+}
+
+it.each(["before its start", "after its start"] as const)(
+  "forgives the shard of a primary whose clock was set back %s",
+  (jump) => {
+    const stage = filled();
+    restartAll(stage, stage.primary(1), jump);
+    expect(missed(stage)).toEqual([1]);
+    stage.finish();
+  },
+);
+
+it.each([
+  { shard: 0, when: "before" },
+  { shard: 1, when: "after" },
+] as const)("finds a loss in shard $shard of a value from $when the restart", ({ shard, when }) => {
+  const stage = filled();
+  restartAll(stage, stage.primary(1), "before its start");
+  stage.eventually("a whole cluster", () => stage.isWhole());
+  if (when === "after") expect(missed(stage)).toEqual([1]);
+  forgeLoss(stage, shard, when);
+  expect(() => stage.finish()).toThrow(/no order explains/);
+});
+
+/** The primary of shard 1 restarts alone, and is handed the shard again. */
+function restartOne(stage: Stage, meanwhile: (node: SimNode) => void): void {
+  const node = stage.primary(1);
+  node.terminate();
+  stage.until("its end", () => node.running === undefined);
+  meanwhile(node);
+  node.boot();
+  stage.eventually("a whole cluster", () => stage.isWhole());
+  stage.runFor(1000);
+  stage.handOver(1, node);
+  stage.until("it leads", () => stage.serves(node, 1));
+}
+
+it("forgives nothing if the others went on meanwhile, also once that node leads", () => {
+  const stage = filled();
+  restartOne(stage, (node) => node.jumpWall(-15_000));
+  forgeLoss(stage, 1, "before");
+  expect(() => stage.finish()).toThrow(/no order explains/);
+});
+
+it("keeps the items of a written shard when one node alone had its clock set back", () => {
+  const stage = filled();
+  restartOne(stage, (node) => {
+    node.jumpWall(-15_000);
+    stage.set(stage.keyIn(1, "other"), { at: stage.others(node) });
+  });
+  expect(missed(stage)).toEqual([]);
+  stage.finish();
+});
+
+// A copy forgets its outage only with a record, and a shard that is only read has none.
+it.fails("keeps the items of an unwritten shard when one node was away for long", () => {
+  const stage = filled();
+  restartOne(stage, () => stage.runFor(70_000));
+  expect(missed(stage)).toEqual([]);
+});
+
+it("does not forgive stale items for a clock that was not set back", () => {
+  const stage = filled();
+  stopAll(stage);
+  stage.primary(1).jumpWall(120_000);
+  stage.cluster.bootAll();
+  expect(missed(stage)).toEqual([1]);
+  expect(() => stage.finish()).toThrow(/no order explains/);
+});
