@@ -1,6 +1,7 @@
 // Epochs, incarnations and rounds: what is refused, what waits, and what must never count.
 import { describe, expect, it } from "vitest";
 import { epoch, incarnation, sequence } from "../../src/model/ids.js";
+import { decodeFrame, encodeFrame } from "../../src/replication/codec.js";
 import { contactMs } from "../../src/replication/contacts.js";
 import type { Ack, ReplicationMessage, Tables } from "../../src/replication/message.js";
 import { World } from "./world.js";
@@ -49,6 +50,41 @@ describe("a message of another epoch", () => {
     // The waiting message asks the copy to resume at once.
     world.run(20);
     expect(world.node("n2").valueOf("a")).toBe("1");
+  });
+
+  it("is held as a copy, since its bytes are only lent", () => {
+    const begun = (isDeaf: boolean): World => {
+      const world = new World(1).formed("n1", "n2");
+      if (isDeaf) world.deaf.add("n2");
+      world.install("n1");
+      world.primary.set("a", "lent", world.instant);
+      return world;
+    };
+    // Records go only to a copy that has resumed in their epoch, so an equal world supplies them.
+    const ahead = begun(false);
+    const frames: Uint8Array[] = [];
+    ahead.onSend = (from, to, message) => {
+      if (message.kind !== "append" || message.records.length === 0) return true;
+      const ends = { from: from.incarnation, to: to.incarnation };
+      frames.push(encodeFrame({ ...ends, allowance: 1, messages: [message] }).slice());
+      return true;
+    };
+    ahead.run(50);
+
+    const world = begun(true);
+    world.cutLink("n1", "n2");
+    world.clearFlights();
+    const copy = world.node("n2");
+    for (const lent of frames) {
+      for (const message of decodeFrame(lent).messages) {
+        copy.replica.receive(world.primary.member, message, world.instant);
+      }
+      lent.fill(0xee);
+    }
+    expect(copy.valueOf("a")).toBeUndefined();
+    world.deaf.clear();
+    world.tellAll();
+    expect(copy.valueOf("a")).toBe("lent");
   });
 
   it("keeps only a few that wait", () => {
