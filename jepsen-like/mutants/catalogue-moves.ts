@@ -132,6 +132,21 @@ export const moveMutants: readonly Mutant[] = [
     test: "test/control/newcomers.test.ts",
   },
   {
+    name: "few-shards-stay-few",
+    rule: "§7 the 16 shards of a small cluster become 64 before a fifth node gets its share",
+    at: "few-shards-are-split-first",
+    change: dropped,
+    scenarios: ["newcomers-split-few-shards"],
+    seedsMax: 2,
+  },
+  {
+    name: "chosen-shards-are-split",
+    rule: "§7 shards whose number an operator chose are not split for newcomers",
+    at: "chosen-shards-stay",
+    change: dropped,
+    test: "test/control/newcomers.test.ts",
+  },
+  {
     name: "share-is-given-for-ever",
     rule: "§7 what operators move after a node got its share stays",
     at: "share-is-given-once",

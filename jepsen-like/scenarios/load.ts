@@ -20,6 +20,8 @@ export type LoadOptions = {
   readonly cluster: SimCluster;
   readonly workload: MixedWorkload;
   readonly clients: number;
+  /** The id of the first of them; default: 1. Equal ids would share their requests' outcomes. */
+  readonly firstClient?: number;
   /** Longest pause between two operations of a client, true milliseconds. */
   readonly thinkMsMax: number;
   readonly operators: number;
@@ -55,7 +57,7 @@ export class Load {
 
   constructor(options: LoadOptions) {
     const { cluster, workload, clients, thinkMsMax, operators, watchers } = options;
-    const { nearCaches, loaders } = options;
+    const { nearCaches, loaders, firstClient = 1 } = options;
     this.workload = workload;
     this.#cluster = cluster;
     this.#random = cluster.random.fork();
@@ -75,7 +77,7 @@ export class Load {
         facts,
       });
     };
-    for (let id = 1; id <= clients; id++) this.#clients.push(client(id));
+    for (let at = 0; at < clients; at++) this.#clients.push(client(firstClient + at));
     for (let id = 0; id < callers; id++) this.#callers.push(client(firstCaller + id));
     this.#addOperators(operators);
     this.#addWatchers(watchers);

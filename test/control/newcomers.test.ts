@@ -79,6 +79,13 @@ it.each([
   expect(most).toBeLessThanOrEqual(Math.ceil((1.15 * 2 * expected) / count));
 });
 
+it.each([17, 24, 31])("leaves the %i shards that an operator chose as they are", (shards) => {
+  const world = cluster({ shards });
+  for (const name of ["n4", "n5"]) world.start(name);
+  settle(world);
+  expect([world.state.shards.length, copiesOn(world, "n5") > 3]).toEqual([shards, true]);
+});
+
 it("splits nothing for nodes that join while auto_split is off", () => {
   const world = cluster({ shards: 16 });
   const change = { leaseMs: undefined, copies: undefined, autoUpgrade: undefined };

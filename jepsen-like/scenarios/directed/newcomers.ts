@@ -2,6 +2,8 @@
 
 import { copiesOf } from "../../../src/model/shard-map.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
+import { Load } from "../load.js";
+import { linearizableNamespaces, MixedWorkload, workloadNamespaces } from "../workload.js";
 import type { Directed } from "./directed.js";
 import { comeBack, remove } from "./removals.js";
 import type { Stage } from "./stage.js";
@@ -66,4 +68,59 @@ const diesOnTheWay: Directed = {
   },
 };
 
-export const newcomerScenarios: readonly Directed[] = [getsItsShare, diesOnTheWay];
+/** Clients that write and read the keys that no failover may lose. */
+function loadOn({ cluster }: Stage): Load {
+  const weights = workloadNamespaces.map(({ name }) => +linearizableNamespaces.includes(name));
+  const workload = new MixedWorkload({ keys: 24, weights });
+  const others = { operators: 0, watchers: 0, nearCaches: 0, loaders: 0 };
+  // The stage's own clients count from 1.
+  const clients = { clients: 3, firstClient: 1000, thinkMsMax: 150 };
+  return new Load({ cluster, workload, ...clients, ...others });
+}
+
+/** The next leader finds shards of two widths, and splits that have only begun. */
+const splitsFew: Directed = {
+  name: "newcomers-split-few-shards",
+  rule: "§7 the 16 shards of a small cluster become 64 before a fifth node gets its share",
+  knobs: { shards: 16 },
+  script(stage) {
+    const { control } = stage.cluster;
+    stage.until("version 3", () => control.newest.clusterVersion >= 3);
+    const keys = control.newest.shards.map(({ id }) => stage.keyIn(id));
+    const values = keys.map((key) => stage.set(key));
+    const newcomers = [stage.cluster.grow(), stage.cluster.grow()];
+    const load = loadOn(stage);
+    load.start();
+
+    const count = () => control.newest.shards.length;
+    const given = () => newcomers.map((node) => copiesOn(stage, node));
+    const isGiven = () => given().some((copies) => copies > 0);
+    // The seed chooses the moment, in the first round of splits or in the second.
+    const killAt = stage.cluster.random.between(17, 60);
+    stage.eventually("splits or moves", () => count() >= killAt || isGiven(), withinMs);
+    stage.demand(!isGiven(), "I22", `newcomers get their share of ${count()} shards`);
+    stage.assume(count() < 64, "splits are still to come");
+    const leader = stage.leader();
+    stage.kill(leader);
+    leader.boot();
+
+    const isSettled = (): boolean => {
+      const { nodes, underWay } = control.newest;
+      return underWay.size === 0 && [...nodes.values()].every((one) => one.isNewcomer !== true);
+    };
+    stage.eventually("their shares", isSettled, 2 * withinMs);
+    load.stop();
+    stage.eventually("the clients' answers", () => load.busy() === undefined);
+    const widths = new Set(control.newest.shards.map(({ slots }) => slots.hi - slots.lo + 1));
+    stage.demand(count() === 64 && widths.size === 1, "I22", `it ends with ${count()} shards`);
+    // A fifth of 192 copies, to within a tenth.
+    const isFair = given().every((copies) => copies >= 34);
+    stage.demand(isFair, "I22", `the newcomers have ${given().join(" and ")} copies`);
+    keys.forEach((key, at) => {
+      const value = stage.get(key);
+      stage.demand(value === values[at], "I10", `${key} is ${value} after the splits`);
+    });
+  },
+};
+
+export const newcomerScenarios: readonly Directed[] = [getsItsShare, diesOnTheWay, splitsFew];

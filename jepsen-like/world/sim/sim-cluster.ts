@@ -212,6 +212,13 @@ export class SimCluster {
     return this.#copiesCompared;
   }
 
+  /** Starts one more machine, under a name that the cluster has never heard. */
+  grow(): SimNode {
+    const node = this.#addNode(this.nodes.size + 1);
+    node.boot();
+    return node;
+  }
+
   bootAll(): void {
     for (const node of this.nodes.values()) node.boot();
   }
@@ -351,11 +358,12 @@ export class SimCluster {
     return false;
   }
 
-  #addNode(number: number): void {
+  #addNode(number: number): SimNode {
     const id = nodeId(`n${number}`);
     const node = new SimNode(this.#optionsOf(id));
     if (this.knobs.release !== undefined) node.release = this.knobs.release;
     this.nodes.set(id, node);
+    return node;
   }
 
   #optionsOf(id: NodeId): ConstructorParameters<typeof SimNode>[0] {

@@ -5,8 +5,10 @@
 import { after, type Duration, type Instant } from "../../base/time.js";
 import { firstShardsFor } from "../../model/first-shards.js";
 import { type Incarnation, slot } from "../../model/ids.js";
+import type { Shard } from "../../model/shard-map.js";
 import { slotCount } from "../../model/slot.js";
 import { holdsItems } from "../state/registry.js";
+import { slotRanges } from "../state/shard-map-view.js";
 import type { ProposalBook } from "./proposals.js";
 import { planShares } from "./rebalance.js";
 import { isQuiet } from "./returned-nodes.js";
@@ -37,7 +39,9 @@ export class Newcomers {
     if (isBusy || book.isTopicBusy(topic)) return;
     const isDue = waiting.every((one) => time.hasCome(after(since(one), restMs)));
     if (!isDue || !isQuiet(cluster, book)) return;
-    if (wasSplitGivenUp(waiting, cluster) || !splitFew(cluster, book)) give(waiting, cluster, book);
+    // ⚑ few-shards-are-split-first
+    if (!wasSplitGivenUp(waiting, cluster) && splitFew(cluster, book)) return;
+    give(waiting, cluster, book);
   }
 }
 
@@ -51,14 +55,15 @@ function wasSplitGivenUp(newcomers: readonly RosterEntry[], { state }: LeaderVie
 
 /**
  * Halves the shards of a cluster that began small, until it has as many as it would begin with now.
- * False = it has enough, or somebody chose to have fewer than any cluster gets by itself.
+ * False = it has enough, or somebody chose their number.
  */
 function splitFew({ state, roster }: LeaderView, book: ProposalBook): boolean {
   const { shards, settings } = state;
   const nodes = roster.active.filter(({ record }) => holdsItems(record)).length;
   const wanted = firstShardsFor(nodes);
-  const areFew = shards.length >= firstShardsFor(1) && shards.length < wanted;
-  if (!settings.autoSplit || !areFew) return false;
+  if (!settings.autoSplit || shards.length >= wanted) return false;
+  // ⚑ chosen-shards-stay
+  if (!mayHaveBegunSmall(shards)) return false;
   // A split would wait for a joining copy, which may in turn wait for the newcomers' memory.
   const wide = shards.filter(({ slots, joining }) => {
     return joining.length === 0 && slots.hi - slots.lo + 1 >= (2 * slotCount) / wanted;
@@ -69,6 +74,15 @@ function splitFew({ state, roster }: LeaderView, book: ProposalBook): boolean {
     book.propose({ kind: "begin-split", shard: id, at, reason }, { shards: [id], nodes: [] });
   }
   return wide.length > 0;
+}
+
+/**
+ * Whether the shards may stem from those that a small cluster gets by itself: splits keep every
+ * boundary. The state does not say who chose their number, so a chosen 16 or 32 passes for it.
+ */
+function mayHaveBegunSmall(shards: readonly Shard[]): boolean {
+  const boundaries = new Set(shards.map(({ slots }) => slots.lo));
+  return slotRanges(firstShardsFor(1)).every(({ lo }) => boundaries.has(lo));
 }
 
 /** One round: a shard moves one copy in each, so a cluster that more than doubles needs several. */
