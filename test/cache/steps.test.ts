@@ -6,6 +6,7 @@ import type { DataRecord } from "../../src/model/data-record.js";
 import type { StepRequest } from "../../src/model/data-request.js";
 import { namespaceId, sequence, shardTime } from "../../src/model/ids.js";
 import type { Evaluation } from "../../src/model/shard-store.js";
+import type { StepProgram } from "../../src/model/step.js";
 import { type LoneOptions, LoneShard } from "./lone-shard.js";
 import { identityOf, setRequest } from "./requests.js";
 
@@ -31,6 +32,18 @@ describe("a step", () => {
     expect(shard.last).toBe(before + 1);
     expect(shard.read("{k}a")?.value).toBe("2");
     expect(shard.read("{k}b")).toMatchObject({ value: "1", version: shard.last });
+  });
+
+  it("waits for the copies when it deletes an item, even if it sets the key again", () => {
+    const steps: StepProgram = (key, items) => {
+      items.delete(key);
+      items.set(key, utf8("new"), { ttl: "none", tags: [] });
+      return key;
+    };
+    const shard = shardWith({ steps });
+    const renew = step("{k}a", { writeConcern: "async" });
+    expect(shard.send(renew)).toMatchObject({ kind: "apply", insync: false });
+    expect(shard.send(renew)).toMatchObject({ kind: "apply", insync: true });
   });
 
   it("has no effect when its program fails, or when it may only read", () => {

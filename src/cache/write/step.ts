@@ -110,6 +110,8 @@ type Draft = {
   /** The fields that a modified value keeps. */
   kept: RareFields & { readonly stamp: Sequence };
   change: GroupChange["kind"] | undefined;
+  /** Whether the step has deleted what was there, even if it has set another value since. */
+  hasDeleted?: boolean;
   /** The pages of its present value, once they were asked for. */
   pages?: DraftPages | undefined;
 };
@@ -210,6 +212,7 @@ class StepView implements StepItems {
     draft.item = undefined;
     draft.pages = undefined;
     draft.change = "delete";
+    draft.hasDeleted = draft.target.live !== none;
     return existed;
   }
 
@@ -236,10 +239,10 @@ class StepView implements StepItems {
 
   /** Whether the step is answered only when all in-sync copies have it. */
   needsCopies(): boolean {
-    return [...this.#drafts.values()].some(({ change, target }) => {
+    return [...this.#drafts.values()].some(({ change, target, hasDeleted = false }) => {
       if (change === undefined) return false;
       const replaces = change === "set" && target.live !== none;
-      return change === "delete" || this.#decision.isInsync(replaces);
+      return change === "delete" || hasDeleted || this.#decision.isInsync(replaces);
     });
   }
 
