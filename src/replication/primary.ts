@@ -250,9 +250,21 @@ export class Primary {
     progress.answeredAt = now;
     // ⚑ lost-changes-are-named
     if (this.#mustNameLost(progress, resume)) return;
-    if (this.#feeder.goOn(progress, resume)) this.#considerCandidate(progress);
-    else this.#catchUpInFull(progress, resume, now);
+    if (this.#feeder.goOn(progress, resume)) {
+      this.#considerCandidate(progress);
+      if (resume.round === 1) this.#endOutage(now);
+    } else this.#catchUpInFull(progress, resume, now);
     this.#count();
+  }
+
+  /**
+   * A copy that a new process has read from the disk fears an outage of the whole cluster until it
+   * gets a record, and a shard that is only read has none. A primary that fears one itself is about
+   * to log that.
+   */
+  #endOutage(now: Instant): void {
+    if (this.#releasing !== undefined || this.#copy.outageMs !== undefined) return;
+    this.append([{ kind: "time", now: this.#copy.clock.now(now) }], now);
   }
 
   /**

@@ -97,8 +97,7 @@ it("keeps the items of a written shard when one node alone had its clock set bac
   stage.finish();
 });
 
-// A copy forgets its outage only with a record, and a shard that is only read has none.
-it.fails("keeps the items of an unwritten shard when one node was away for long", () => {
+it("keeps the items of an unwritten shard when one node was away for long", () => {
   const stage = filled();
   restartOne(stage, () => stage.runFor(70_000));
   expect(missed(stage)).toEqual([]);
