@@ -16,7 +16,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { createRequire } from "node:module";
-import { dirname, join, relative, resolve, sep } from "node:path";
+import { dirname, isAbsolute, join, relative, resolve, sep } from "node:path";
 import { fileURLToPath } from "node:url";
 
 const root = resolve(dirname(fileURLToPath(import.meta.url)), "..");
@@ -135,6 +135,28 @@ function bundlePage(target) {
 }
 
 /**
+ * Joins the modules of a node into its `program.js`. V8 takes a constant of the same file for
+ * constant, but loads and checks an import at every use. esbuild would make variables of them all.
+ */
+async function bundleNode(target) {
+  const file = join(target, "src/server/program.js");
+  if (!existsSync(file)) return;
+  const { build } = await import("rolldown");
+  const load = (id) => {
+    if (!existsSync(`${id}.map`)) return null;
+    return { code: readFileSync(id, "utf8"), map: readFileSync(`${id}.map`, "utf8") };
+  };
+  await build({
+    input: file,
+    platform: "node",
+    tsconfig: false,
+    external: (id) => !id.startsWith(".") && !isAbsolute(id),
+    plugins: [{ name: "maps-of-tsc", load }],
+    output: { file, sourcemap: true, sourcemapExcludeSources: true, comments: false },
+  });
+}
+
+/**
  * tsc emits only what it compiled; generated JavaScript and other assets are copied as they are.
  */
 function copyAssets(target) {
@@ -183,7 +205,7 @@ function publish(built, stamp) {
   throw new Error("dist/ was replaced by others a hundred times");
 }
 
-function main() {
+async function main() {
   const compiler = findCompiler();
   if (compiler === undefined) {
     if (existsSync(dist)) return;
@@ -198,6 +220,7 @@ function main() {
     compile(compiler, built);
     copyAssets(built);
     bundlePage(built);
+    await bundleNode(built);
     makeExecutable(built);
     writeFileSync(join(built, ".stamp"), stamp);
     publish(built, stamp);
@@ -209,7 +232,7 @@ function main() {
 }
 
 try {
-  main();
+  await main();
 } catch (error) {
   console.error(`prepare: ${error.message}`);
   process.exitCode = 1;

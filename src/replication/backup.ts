@@ -170,6 +170,7 @@ export class Backup {
   tick(now: Instant): void {
     const { retryMs } = this.#settings();
     this.#ackWaits = false;
+    this.#unackedBytes = 0;
     if (this.#resumedAt !== undefined && now - this.#resumedAt >= retryMs) this.#sendResume(now);
     if (!this.#rewind.tick(now)) this.#resume(now);
   }

@@ -7,6 +7,7 @@ const [, , word] = process.argv;
 /** A file may say `processes`, too. */
 const maySaySeveral = (flag: string): boolean => /^--(?:processes|config)(?:=|$)/.test(flag);
 if (word === "dev") await import("./local-cluster.js");
+else if (word === "cert") await import("./cert-program.js");
 else if (word === "origin") await import("./origin-program.js");
 else if (word === "purge") await import("./purge-program.js");
 else if (word === "controller") await import("./controller-program.js");

@@ -7,6 +7,7 @@ import { CacheError } from "../model/cache-error.js";
 import { DataDirectoryError } from "../platform/data-directory-error.js";
 import { formatStore } from "../platform/level-log-store.js";
 import { onEndSignal } from "./end-signals.js";
+import { inlineWidely } from "./engine-flags.js";
 import { exitCodeOfStart, helpText, parseFlags, UsageError } from "./flags.js";
 import { AddressInUseError } from "./free-ports.js";
 import { joined } from "./join-cluster.js";
@@ -47,12 +48,6 @@ function main(): void {
 }
 
 async function run(words: readonly string[]): Promise<void> {
-  if (words[0] === "cert") {
-    // Nodes need none of this, so it is loaded only here.
-    const { runCertificates } = await import("./certificates/program.js");
-    process.stdout.write(await runCertificates(words.slice(1)));
-    return;
-  }
   const flags = parseFlags(words, nodeFlags);
   if (flags.has("help")) {
     process.stdout.write(helpText("holdfast: runs one node of a Holdfast cluster.", nodeFlags));
@@ -98,7 +93,10 @@ async function run(words: readonly string[]): Promise<void> {
   };
   const running = await startNode(config, ended, () => readNodeFields(flags, process.cwd()));
   greet(config);
-  if (running.node.lostVotes.includes(config.id)) {
+  const { node } = running;
+  // What becomes hot while items are written stays so. The code of a move runs for seconds.
+  node.onTick(() => inlineWidely(!node.areCopiesAtRest && node.state.underWay.size === 0));
+  if (node.lostVotes.includes(config.id)) {
     const why = "--voters names another data directory, or the one that voted is lost";
     say(`${config.id} has no vote: ${why}; \`cachectl status\` tells the cure`);
   }

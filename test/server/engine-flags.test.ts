@@ -4,7 +4,10 @@ import { spawnSync } from "node:child_process";
 import { expect, it } from "vitest";
 
 it("are all known to this engine", () => {
-  const flags = ["--import", "tsx", "src/server/engine-flags.ts"];
+  const program = `const { inlineWidely } = await import("./src/server/engine-flags.ts");
+    inlineWidely(true);
+    inlineWidely(false);`;
+  const flags = ["--import", "tsx", "--input-type=module", "--eval", program];
   const { status, stderr } = spawnSync(process.execPath, flags, { encoding: "utf8" });
   expect({ status, stderr }).toEqual({ status: 0, stderr: "" });
 });

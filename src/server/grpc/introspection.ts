@@ -50,10 +50,8 @@ export class HealthService {
   }
 }
 
-/** The folder `proto`, next to `src` in the sources and in the build. */
+/** The package's folder `proto`. An image has only the copy in the build. */
 function protoRoot(): string {
-  const here = dirname(fileURLToPath(import.meta.url));
-  const root = join(here, "..", "..", "..", "proto");
-  if (existsSync(root)) return root;
-  return join(here, "..", "..", "..", "..", "proto");
+  const home = dirname(fileURLToPath(import.meta.resolve("holdfast/package.json")));
+  return existsSync(join(home, "proto")) ? join(home, "proto") : join(home, "dist", "proto");
 }
