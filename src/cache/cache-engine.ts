@@ -88,6 +88,7 @@ export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine
     past: () => past.all(),
     bytesUsed: () => memory.bytes,
     bytesHeld: () => memory.heldBytes,
+    segmentsHeld: () => memory.segments.count - 1,
     allowance(isRoomAwaited) {
       allowance = nextAllowance(allowance, { memory, stores, isRoomAwaited });
       return allowance;

@@ -5,6 +5,7 @@ import { assert } from "../base/assert.js";
 import type { NamespaceId, Sequence } from "../model/ids.js";
 import { CurveSamplers } from "./curve/curve-samplers.js";
 import type { HashIndex } from "./index/hash-index.js";
+import { SegmentTable } from "./index/segment-table.js";
 import type { ItemContent } from "./item-extras.js";
 import { ItemLayout, ownersMax } from "./item-layout.js";
 import { Arena, type ArenaOptions } from "./memory/arena.js";
@@ -69,6 +70,8 @@ const end = 2 ** 32;
 
 export class NodeMemory {
   readonly layout: ItemLayout;
+  /** The index of all items here. */
+  readonly segments = new SegmentTable();
   /** The configs of the shards' namespaces. */
   readonly views = new SharedViews();
   /** Σ footprint of the items in all open stores. */
@@ -274,7 +277,7 @@ export class NodeMemory {
   }
 
   #freeSome(remains: Remains): void {
-    const next = remains.index.range(remains.at, this.#range);
+    const next = remains.index.drop(remains.at, this.#range);
     for (const item of this.#range) this.layout.free(item);
     this.#range.length = 0;
     remains.at = next;

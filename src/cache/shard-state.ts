@@ -92,7 +92,7 @@ export class ShardState {
     this.memory = memory;
     this.rules = rules;
     this.items = memory.layout;
-    this.index = new HashIndex(this.items);
+    this.index = new HashIndex(this.items, this.memory.segments);
     this.keyStamps = new KeyStamps(limits.keyStampBuckets);
     this.tags = new TagStamps(memory.tags);
     this.namespaces = new NamespaceTable(this);
@@ -500,7 +500,7 @@ export class ShardState {
   clear(): void {
     for (const namespace of this.namespaces.values()) this.memory.bytes -= namespace.bytes;
     this.memory.bury(this.index, [...this.#byOwner.keys()]);
-    this.index = new HashIndex(this.items);
+    this.index = new HashIndex(this.items, this.memory.segments);
     this.namespaces.clear();
     this.#byOwner.clear();
     this.pages.clear();

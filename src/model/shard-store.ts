@@ -438,6 +438,8 @@ export type CacheEngine = {
   bytesUsed(): number;
   /** Bytes that the process holds for items, free room included. */
   bytesHeld(): number;
+  /** Segments of the index that shards own, for checkers. */
+  segmentsHeld(): number;
   /** Whether a common budget is exceeded, or a write waits for room there. */
   readonly isCrowded: boolean;
   /** {@link ShardStore.overflow} has no more to evict in any shard here. */

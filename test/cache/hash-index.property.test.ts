@@ -21,10 +21,8 @@ type Spread = "all" | "near" | "one";
 /** An index, its items by handle, and a walk that goes on between other operations. */
 class World {
   readonly rows = new Map<Handle, Row>();
-  readonly index = new HashIndex({
-    computeHash: (item) => this.row(item).hash,
-    endsAt: (item) => this.row(item).expiresAt,
-  });
+  readonly table: SegmentTable;
+  readonly index: HashIndex;
   readonly #random: Random;
   #next = 1;
   now = 0;
@@ -32,7 +30,11 @@ class World {
   /** Items that were there since the walk began, by their first handle, and how often seen. */
   #staying = new Map<Handle, { times: number }>();
 
-  constructor(seed: number) {
+  constructor(seed: number, table = new SegmentTable()) {
+    const computeHash = (item: Handle) => this.row(item).hash;
+    const endsAt = (item: Handle) => this.row(item).expiresAt;
+    this.table = table;
+    this.index = new HashIndex({ computeHash, endsAt }, table);
     this.#random = new Random(seed);
   }
 
@@ -196,6 +198,28 @@ describe("the index of hashes", () => {
     );
   });
 
+  it("keeps shards apart that share its pages, and frees one without passing the other", () => {
+    const steps = fc.array(fc.tuple(fc.boolean(), step), { maxLength: 20, size: "max" });
+    fc.assert(
+      fc.property(fc.nat(), steps, (seed, all) => {
+        const staying = new World(seed);
+        const dropped = new World(seed + 1, staying.table);
+        for (const [isDropped, one] of all) one(isDropped ? dropped : staying);
+        dropped.check();
+        const out: Handle[] = [];
+        for (let from = 0; from < hashes; staying.add(20, "all", 0)) {
+          from = dropped.index.drop(from, out);
+          for (const item of out) expect(dropped.rows.delete(item)).toBe(true);
+        }
+        expect(dropped.rows.size).toBe(0);
+        staying.check();
+        for (const item of staying.some(100)) staying.remove(item);
+        expect(staying.table.count).toBe(1);
+      }),
+      { numRuns: 8 },
+    );
+  });
+
   it("walks in steps of the size that is asked for", () => {
     const world = new World(3);
     world.add(20_000, "all", 0);
@@ -223,7 +247,9 @@ describe("the index of hashes", () => {
   it("takes items in the order of their hashes without passing those before them", () => {
     const random = new Random(3);
     const sorted = Uint32Array.from({ length: 50_000 }, () => random.float() * hashes).sort();
-    const index = new HashIndex({ computeHash: (item) => sorted[item - 1] ?? 0, endsAt: () => 0 });
+    const table = new SegmentTable();
+    const items = { computeHash: (item: Handle) => sorted[item - 1] ?? 0, endsAt: () => 0 };
+    const index = new HashIndex(items, table);
     const { regionOf } = SegmentTable.prototype;
     let pagesSeen = 0;
     SegmentTable.prototype.regionOf = function counted(...args) {
@@ -236,14 +262,14 @@ describe("the index of hashes", () => {
       SegmentTable.prototype.regionOf = regionOf;
     }
     expect(pagesSeen / sorted.length).toBeLessThan(1.5);
-    expect(index.tableBytes).toBeLessThan(sorted.length * 11);
+    expect(table.bytes).toBeLessThan(sorted.length * 11);
     index.checkInvariants();
   });
 
   it("finds items that expire together in bounded steps and gives their slots back", () => {
     const world = new World(2);
     world.add(50_000, "all", 0);
-    const bytes = world.index.tableBytes;
+    const bytes = world.table.bytes;
     for (const item of world.rows.keys()) world.touch(item, 60_000);
     world.now = 60_000;
     const limits = { max: 500, slotsMax: 4000 };
@@ -254,7 +280,7 @@ describe("the index of hashes", () => {
       expect(++calls).toBeLessThan(150);
     }
     expect(bytes).toBeLessThan(50_000 * 11);
-    expect(world.index.tableBytes).toBeLessThan(bytes / 20);
+    expect(world.table.bytes).toBeLessThan(bytes / 20);
     world.check();
   });
 });

@@ -1,11 +1,13 @@
-// The index of a shard's items by hash. A directory points to segments that grow, split and
-// merge one at a time, so no call takes long, however many items there are. Source: Fagin et al.,
-// "Extendible Hashing" (1979). Hot path: bench:engine.
+// A shard's part of the node's index. Its directory points to segments that grow, split and merge
+// one at a time, so no call takes long, however many items there are. No segment has items of two
+// shards, so a walk or a drop passes no others. Source: Fagin et al., "Extendible Hashing" (1979).
+// Hot path: bench:engine.
 
 import { assert } from "../../base/assert.js";
 import { type Handle, none } from "../order/item-access.js";
 import { dueUnit, dueUnitMs, neverDue } from "./due-column.js";
 import type { IndexedItems } from "./indexed-items.js";
+import type { SegmentTable } from "./segment-table.js";
 import { IndexSegments } from "./segments.js";
 import { pageSlots } from "./slot-pages.js";
 
@@ -30,7 +32,9 @@ function widthAt(depth: number): number {
 /** Finds items by the hash of their names. Several items may share a hash. */
 export class HashIndex {
   readonly #items: IndexedItems;
-  #segments: IndexSegments;
+  readonly #table: SegmentTable;
+  readonly #segments: IndexSegments;
+  #segmentCount = 1;
   /** Segments by the first `#bits` bits of a hash. Shallower ones appear several times. */
   #directory = new Uint32Array(2);
   #bits = 1;
@@ -52,19 +56,15 @@ export class HashIndex {
   /** Items that have come in long runs. All others are spread over all hashes. */
   #inRuns = 0;
 
-  constructor(items: IndexedItems) {
+  constructor(items: IndexedItems, table: SegmentTable) {
     this.#items = items;
-    this.#segments = new IndexSegments(items);
-    this.clear();
+    this.#table = table;
+    this.#segments = new IndexSegments(items, table);
+    this.#beginEmpty();
   }
 
   get size(): number {
     return this.#size;
-  }
-
-  /** The memory that it uses, in bytes. */
-  get tableBytes(): number {
-    return this.#segments.table.bytes + this.#directory.byteLength;
   }
 
   /**
@@ -72,7 +72,7 @@ export class HashIndex {
    * {@link HashIndex.next} returns the others.
    */
   seek(hash: number): Handle {
-    const { table } = this.#segments;
+    const table = this.#table;
     const segment = this.#segmentOf(hash);
     const tag = table.tagOf(segment, hash);
     this.#sought = hash | 0;
@@ -82,18 +82,19 @@ export class HashIndex {
   /** The next item after the one that `seek` or `next` found. Nothing may change in between. */
   next(): Handle {
     const segment = this.#segmentOf(this.#sought);
-    const tag = this.#segments.table.tagOf(segment, this.#sought);
+    const tag = this.#table.tagOf(segment, this.#sought);
     return this.#match(segment, tag, this.#slot + 1);
   }
 
   /** Adds an item that is not in the index. `expiresAt` is shard time in ms, 0 = never. */
   add(hash: number, item: Handle, expiresAt: number): void {
+    if (this.#size === 0) this.#directory.fill(this.#segments.create(0));
     this.#noteOrder(hash);
     let segment = this.#segmentOf(hash);
     while (this.#segments.isFull(segment) && this.#split(segment, hash)) {
       segment = this.#segmentOf(hash);
     }
-    const { table } = this.#segments;
+    const table = this.#table;
     this.#segments.add(segment, table.tagOf(segment, hash), item, expiresAt);
     this.#due = Math.min(this.#due, table.dues[table.row(segment)]!);
     this.#size++;
@@ -101,22 +102,22 @@ export class HashIndex {
 
   /** Removes an item that is in the index. */
   remove(hash: number, item: Handle): void {
-    const { table } = this.#segments;
+    const table = this.#table;
     const segment = this.#segmentOf(hash);
     this.#segments.remove(segment, table.tagOf(segment, hash), item);
-    this.#size--;
-    if (table.sizes[table.row(segment)]! < mergedSize / 2) this.#merge(segment, hash);
+    if (--this.#size === 0) this.#giveUpSegments();
+    else if (table.sizes[table.row(segment)]! < mergedSize / 2) this.#merge(segment, hash);
   }
 
   /** The item has moved in memory. */
   moved(hash: number, from: Handle, to: Handle): void {
     const segment = this.#segmentOf(hash);
-    this.#segments.replace(segment, this.#segments.table.tagOf(segment, hash), from, to);
+    this.#segments.replace(segment, this.#table.tagOf(segment, hash), from, to);
   }
 
   /** The item has a new expiry: shard time in ms, 0 = never. */
   expiresAt(hash: number, item: Handle, expiresAt: number): void {
-    const { table } = this.#segments;
+    const table = this.#table;
     const segment = this.#segmentOf(hash);
     this.#segments.expiresAt(segment, table.tagOf(segment, hash), item, expiresAt);
     this.#due = Math.min(this.#due, table.dues[table.row(segment)]!);
@@ -167,13 +168,36 @@ export class HashIndex {
     return this.#matches.length;
   }
 
-  clear(): void {
-    this.#segments = new IndexSegments(this.#items);
-    this.#directory = new Uint32Array(2).fill(this.#segments.create(0));
+  /**
+   * One step of emptying an index that is no longer used: fills `out` with the items of the segment
+   * that begins at `from`, and frees that. Returns where the next one begins, or 2³².
+   */
+  drop(from: number, out: Handle[]): number {
+    const segment = this.#segmentOf(from);
+    const to = this.range(from, out);
+    if (segment !== this.#table.empty) this.#table.delete(segment);
+    return to;
+  }
+
+  #giveUpSegments(): void {
+    for (let from = 0; from < hashes; ) {
+      const segment = this.#segmentOf(from);
+      from = this.#endOf(segment, from);
+      this.#table.delete(segment);
+    }
+    this.#beginEmpty();
+  }
+
+  #beginEmpty(): void {
+    if (this.#bits > 1) this.#directory = new Uint32Array(2);
+    this.#directory.fill(this.#table.empty);
     this.#bits = 1;
+    this.#segmentCount = 1;
     this.#depths.fill(0);
     this.#depths[0] = 1;
-    this.#size = 0;
+    this.#run = 0;
+    this.#runFrom = 0;
+    this.#runTo = 0;
     this.#inRuns = 0;
     this.#due = neverDue;
     this.#dueFrom = 0;
@@ -181,7 +205,7 @@ export class HashIndex {
 
   /** @throws {AssertionError} when an item would not be found, or a count is wrong */
   checkInvariants(): void {
-    const { table } = this.#segments;
+    const table = this.#table;
     let size = 0;
     let segments = 0;
     for (let from = 0; from < hashes; ) {
@@ -198,7 +222,7 @@ export class HashIndex {
       from = end;
     }
     assert(size === this.#size, () => `the index counts ${this.#size} items and holds ${size}`);
-    assert(segments === table.count, "every segment is in the directory");
+    assert(segments === this.#segmentCount, "every segment is in the directory");
   }
 
   #segmentOf(hash: number): number {
@@ -222,7 +246,7 @@ export class HashIndex {
     const spread = Math.max(0, this.#size - this.#inRuns);
     const expected = spread + (this.#run * (hashes / 2)) / (half - this.#runFrom + 1);
     for (let segment = this.#segmentOf(hash); ; segment = this.#segmentOf(hash)) {
-      const depth = this.#segments.table.depth(segment);
+      const depth = this.#table.depth(segment);
       if (this.#segments.reserve(segment, expected / (1 << depth))) return;
       if (depth >= expectedBitsMax) return;
       this.#halve(segment, hash);
@@ -230,7 +254,7 @@ export class HashIndex {
   }
 
   #match(segment: number, tag: number, from: number): Handle {
-    const { table } = this.#segments;
+    const table = this.#table;
     for (let slot = from; ; ) {
       const region = table.regionOf(segment, slot);
       let at = table.wordOf(segment, slot);
@@ -250,14 +274,18 @@ export class HashIndex {
 
   /** Goes through all segments, at most once, and fills `#found` with up to `max` expired items. */
   #findDue(now: number, unit: number, max: number, slotsMax: number): void {
-    const { table } = this.#segments;
+    const table = this.#table;
     const matches = this.#matches;
     matches.length = 0;
     let slots = slotsMax;
     let due = neverDue;
     let from = this.#dueFrom;
     // If the first segment was begun in the middle, it is searched again at the end.
-    for (let i = 0; i < table.count || (i === table.count && matches.length === 0); i++) {
+    for (
+      let i = 0;
+      i < this.#segmentCount || (i === this.#segmentCount && matches.length === 0);
+      i++
+    ) {
       const segment = this.#segmentOf(from);
       const row = table.row(segment);
       const end = this.#endOf(segment, from);
@@ -283,16 +311,16 @@ export class HashIndex {
 
   /** Splits a segment, unless the directory would become too large for so few segments. */
   #split(segment: number, hash: number): boolean {
-    const { table } = this.#segments;
+    const table = this.#table;
     const depth = table.depth(segment);
-    const most = 32 - Math.clz32(table.count) + unevenBits;
+    const most = 32 - Math.clz32(this.#segmentCount) + unevenBits;
     if (depth >= Math.min(most, bitsMax)) return false;
     this.#halve(segment, hash);
     return true;
   }
 
   #halve(segment: number, hash: number): void {
-    const depth = this.#segments.table.depth(segment);
+    const depth = this.#table.depth(segment);
     if (depth === this.#bits) {
       const old = this.#directory;
       this.#directory = new Uint32Array(2 * old.length).map((_, i) => old[i >>> 1]!);
@@ -300,6 +328,7 @@ export class HashIndex {
     }
     const end = this.#endOf(segment, hash);
     const right = this.#segments.split(segment);
+    this.#segmentCount++;
     this.#depths[depth]!--;
     this.#depths[depth + 1]! += 2;
     this.#put(right, end - widthAt(depth + 1));
@@ -307,7 +336,7 @@ export class HashIndex {
 
   /** Merges a segment with its neighbour if both are small. */
   #merge(segment: number, hash: number): void {
-    const { table } = this.#segments;
+    const table = this.#table;
     const depth = table.depth(segment);
     if (depth === 0) return;
     const width = widthAt(depth);
@@ -318,6 +347,7 @@ export class HashIndex {
     if (table.depth(other) !== depth || size > mergedSize) return;
     const left = isLeft ? segment : other;
     this.#segments.merge(left, isLeft ? other : segment);
+    this.#segmentCount--;
     this.#depths[depth]! -= 2;
     this.#depths[depth - 1]!++;
     this.#put(left, isLeft ? from : from - width);
@@ -330,19 +360,19 @@ export class HashIndex {
   /** Enters a segment whose range begins at `from` into the directory. */
   #put(segment: number, from: number): void {
     const first = from >>> (32 - this.#bits);
-    const entries = 2 ** (this.#bits - this.#segments.table.depth(segment));
+    const entries = 2 ** (this.#bits - this.#table.depth(segment));
     this.#directory.fill(segment, first, first + entries);
   }
 
   /** The first hash with a tag, in the segment that contains `hash`. */
   #hashOf(segment: number, hash: number, tag: number): number {
-    const width = widthAt(this.#segments.table.depth(segment));
+    const width = widthAt(this.#table.depth(segment));
     return Math.floor(hash / width) * width + Math.ceil((tag * width) / 0x1_0000);
   }
 
   /** The first hash after the range of the segment that contains `hash`. */
   #endOf(segment: number, hash: number): number {
-    const width = widthAt(this.#segments.table.depth(segment));
+    const width = widthAt(this.#table.depth(segment));
     return (Math.floor(hash / width) + 1) * width;
   }
 }

@@ -1,5 +1,5 @@
-// The segments of an index by number: the depth, pages and other data of each.
-// Hot path: bench:engine.
+// The index of a node: the segments of all its shards by number, with the depth, pages and other
+// data of each. Hot path: bench:engine.
 
 import { none } from "../order/item-access.js";
 import { neverDue } from "./due-column.js";
@@ -33,6 +33,12 @@ export class SegmentTable {
   #end = 0;
   count = 0;
   readonly pages = new IndexPages();
+  /** Stands for the segments of all shards without items, so that those own nothing here. */
+  readonly empty = this.create(0);
+
+  constructor() {
+    this.fill(this.empty, 1, 0, 0);
+  }
 
   get bytes(): number {
     const rows = this.sizes.length;

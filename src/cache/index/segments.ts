@@ -6,7 +6,7 @@ import { assert } from "../../base/assert.js";
 import { type Handle, none } from "../order/item-access.js";
 import { columnMax, columnOf, driftMax, dueUnit, neverDue } from "./due-column.js";
 import type { IndexedItems } from "./indexed-items.js";
-import { moving, SegmentTable } from "./segment-table.js";
+import { moving, type SegmentTable } from "./segment-table.js";
 import { pageSlots } from "./slot-pages.js";
 
 /** The load at which a segment gets another page. */
@@ -24,14 +24,15 @@ function pagesFor(items: number): number {
   return Math.max(1, Math.ceil(items / (pageSlots * loadMost)));
 }
 
-/** All segments. A slot has two words: tag and stored expiry, then the item. */
+/** The segments of one shard. A slot has two words: tag and stored expiry, then the item. */
 export class IndexSegments {
-  readonly table = new SegmentTable();
+  readonly table: SegmentTable;
   /** The last known time, in units. */
   now = 0;
   readonly #items: IndexedItems;
 
-  constructor(items: IndexedItems) {
+  constructor(items: IndexedItems, table: SegmentTable) {
+    this.table = table;
     this.#items = items;
   }
 

@@ -85,6 +85,7 @@ export class Episode {
     for (const { engine } of this.#nodes) {
       while (engine.tidy());
       same("bytes used without a shard", engine.bytesUsed(), 0);
+      same("segments of the index without a shard", engine.segmentsHeld(), 0);
       check("memory is given back", engine.bytesHeld() <= sparePages * this.#swarm.pageBytes);
     }
   }
