@@ -18,23 +18,10 @@ const flags = [
   // between requests. Concurrent marking would occupy every processor of a small machine for 50 ms.
   "--heap-growing-percent=100",
   "--no-concurrent-marking",
+  // A write passes many small functions. Never change these later: V8 compiles in other threads,
+  // and ends the process when a limit changes under them.
+  "--max-inlined-bytecode-size=700",
+  "--max-inlined-bytecode-size-cumulative=2000",
 ];
 
 for (const flag of flags) setFlagsFromString(flag);
-
-/** How much of its callees a compiled function takes in: as V8 has it, and three times as much. */
-const inlining = {
-  usual: ["--max-inlined-bytecode-size=460", "--max-inlined-bytecode-size-cumulative=920"],
-  wide: ["--max-inlined-bytecode-size=1000", "--max-inlined-bytecode-size-cumulative=3000"],
-};
-let isWide = false;
-
-/**
- * For what is compiled from now on. A write passes many small functions, and takes a sixth less time
- * if they are joined. But compiling takes twice as long, which code that runs once never pays back.
- */
-export function inlineWidely(isWanted: boolean): void {
-  if (isWanted === isWide) return;
-  isWide = isWanted;
-  for (const flag of isWide ? inlining.wide : inlining.usual) setFlagsFromString(flag);
-}

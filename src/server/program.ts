@@ -7,7 +7,6 @@ import { CacheError } from "../model/cache-error.js";
 import { DataDirectoryError } from "../platform/data-directory-error.js";
 import { formatStore } from "../platform/level-log-store.js";
 import { onEndSignal } from "./end-signals.js";
-import { inlineWidely } from "./engine-flags.js";
 import { exitCodeOfStart, helpText, parseFlags, UsageError } from "./flags.js";
 import { AddressInUseError } from "./free-ports.js";
 import { joined } from "./join-cluster.js";
@@ -93,10 +92,7 @@ async function run(words: readonly string[]): Promise<void> {
   };
   const running = await startNode(config, ended, () => readNodeFields(flags, process.cwd()));
   greet(config);
-  const { node } = running;
-  // What becomes hot while items are written stays so. The code of a move runs for seconds.
-  node.onTick(() => inlineWidely(!node.areCopiesAtRest && node.state.underWay.size === 0));
-  if (node.lostVotes.includes(config.id)) {
+  if (running.node.lostVotes.includes(config.id)) {
     const why = "--voters names another data directory, or the one that voted is lost";
     say(`${config.id} has no vote: ${why}; \`cachectl status\` tells the cure`);
   }

@@ -4,10 +4,7 @@ import { spawnSync } from "node:child_process";
 import { expect, it } from "vitest";
 
 it("are all known to this engine", () => {
-  const program = `const { inlineWidely } = await import("./src/server/engine-flags.ts");
-    inlineWidely(true);
-    inlineWidely(false);`;
-  const flags = ["--import", "tsx", "--input-type=module", "--eval", program];
+  const flags = ["--import", "tsx", "src/server/engine-flags.ts"];
   const { status, stderr } = spawnSync(process.execPath, flags, { encoding: "utf8" });
   expect({ status, stderr }).toEqual({ status: 0, stderr: "" });
 });

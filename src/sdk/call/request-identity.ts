@@ -11,8 +11,8 @@ export class IdentitySource {
   #last = 0;
   #ackedUpTo = 0;
   /**
-   * Whether each number above `ackedUpTo` is concluded, in order. Answers overtake each other all the
-   * time, and a Set would be rebuilt again and again.
+   * Whether each number above `ackedUpTo` is concluded, in order. Answers overtake each other all
+   * the time, and a Set would be rebuilt again and again.
    */
   readonly #areConcluded = new RingBuffer<boolean>();
   #pending = 0;
