@@ -1,5 +1,6 @@
 // The argument checks of a namespace's client, and its memory between calls: the near cache,
 // and what a session has seen.
+import { createRequire } from "node:module";
 import { inspect } from "node:util";
 import { expect, it, vi } from "vitest";
 import { sequence, slot } from "../../src/model/ids.js";
@@ -45,6 +46,9 @@ it("takes no text for a list, nor a word for options", async () => {
 it("warns once of options that it ignores, and of seconds given as milliseconds", async () => {
   // Another test of this process may have been warned already.
   vi.resetModules();
+  // Later files load the interpreter of scripts anew, and Lua would keep the limits of the old one.
+  const { cache } = createRequire(import.meta.url);
+  for (const file of Object.keys(cache)) if (file.includes("fengari")) delete cache[file];
   const fresh = await import("../../src/sdk/index.js");
   const testing = await import("../../src/sdk/testing.js");
   const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
