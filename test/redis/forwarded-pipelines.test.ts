@@ -1,5 +1,6 @@
 // Pipelines at the proxy port of a node that does not lead their keys: they take few round trips,
 // and do what their commands do one by one.
+import { setTimeout as delay } from "node:timers/promises";
 import type { Redis } from "ioredis";
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
@@ -81,7 +82,30 @@ describe("at a node that forwards", () => {
       ["LPOP", `pair:${at}`],
     ]).flat();
     expect(await pipelined(other.client(), lines)).toEqual(times(100, () => ["1", "v"]).flat());
-    expect(seen.mostOpen).toBeGreaterThan(50);
+    // One at a time would give 1 or 2. On a busy machine, reading pauses after some dozen.
+    expect(seen.mostOpen).toBeGreaterThan(2);
+  });
+
+  it("stops while the client takes no replies, and goes on afterwards", async () => {
+    const [near, far] = [owner.client(), other.client()];
+    const value = "x".repeat(16_000);
+    await near.set("{slow}value", value);
+    await far.ping();
+    far.stream.pause();
+    const reads = times(100, () => "{slow}value");
+    const lines = times(40, () => [
+      ["INCR", "{slow}count"],
+      ["MGET", ...reads],
+    ]).flat();
+    const replies = pipelined(far, lines);
+    await eventually(async () => {
+      const count = await near.get("{slow}count");
+      await delay(500);
+      expect([count === null, await near.get("{slow}count")]).toEqual([false, count]);
+    });
+    expect(Number(await near.get("{slow}count"))).toBeLessThan(18);
+    far.stream.resume();
+    expect((await replies).filter((_, at) => at % 2 === 0)).toEqual(times(40, (at) => `${at + 1}`));
   });
 
   it.each([1, 2, 3, 4])(

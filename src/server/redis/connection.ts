@@ -1,10 +1,8 @@
 // One connection: reads requests, runs them in order, and writes the replies in order. Requests of
 // one turn are answered together. Hot path: bench:resp.
 
-import { emptyBytes } from "../../base/bytes.js";
 import type { Action } from "../../model/access.js";
 import { CacheError } from "../../model/cache-error.js";
-import type { Slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { ReadMode } from "../../model/namespace-config.js";
 import type { Logger } from "../../ports/logger.js";
@@ -16,7 +14,6 @@ import type { ClientBound, ClientBounds } from "../client-bounds.js";
 import type { Caller, DoorGuard } from "../security/guard.js";
 import type { TurnShare } from "../turn-share.js";
 import { failureReply, notSignedIn, refusalByBound, refusalOf } from "./admission.js";
-import { BusySlots } from "./busy-slots.js";
 import {
   actionOf,
   type Client,
@@ -28,16 +25,15 @@ import {
   type WatchedKey,
 } from "./client.js";
 import type { ClientMemory, Holder } from "./client-memory.js";
-import { type ItemCommand, keysOf } from "./command.js";
+import type { ItemCommand } from "./command.js";
 import type { CommandIndex } from "./command-index.js";
 import { type Call, callName } from "./command-stats.js";
-import { errorOf, slotsAtOnce } from "./data.js";
-import { plainReply, plainRequest } from "./plain.js";
+import { errorOf } from "./data.js";
+import { ItemRuns } from "./item-runs.js";
 import { type Followed, nothingFollowed } from "./pubsub.js";
 import type { QuickAnswers } from "./quick-answers.js";
 import { type Due, RepliesDue } from "./replies-due.js";
-import { type Pipelined, type PipelineHost, pipelinedMax, runInOrder } from "./slot-pipeline.js";
-import { knowsOwnChanges, type Tracker } from "./tracking.js";
+import type { Tracker } from "./tracking.js";
 import { Waits } from "./waiting.js";
 import { callerOn, hasRoomForMore, takeLeave, type Visitor, type Wire } from "./wire.js";
 import type { Words } from "./words.js";
@@ -75,8 +71,6 @@ const owedBytesMax = 8 * 1024 * 1024;
 const overtakenMax = 256;
 /** Requests between two looks at the clock. */
 const requestsPerLook = 8;
-/** Commands that change the database or the protocol, which a request of several turns reads. */
-const switches = new Set(["select", "hello", "reset"]);
 
 export class Connection implements Client, Holder {
   readonly id: number;
@@ -115,11 +109,8 @@ export class Connection implements Client, Holder {
   readonly #parser = new RequestParser();
   #followed: Followed | undefined;
   readonly #due = new RepliesDue();
-  readonly #busy = new BusySlots();
-  /** Commands for other nodes that begin when reading pauses, so that they can travel together. */
-  #gathered: Map<Slot, Pipelined[]> | undefined;
-  /** Slots that have commands with a place for their reply that have yet to begin. */
-  #pipelines = 0;
+  /** Made for the first command on items that has no quick answer. */
+  #runs: ItemRuns | undefined;
   /** The request that is being begun, until it has a reply or a place for one. */
   #call: Call | undefined;
   /** Bytes that this node's own shards have answered since reading began. */
@@ -266,6 +257,7 @@ export class Connection implements Client, Holder {
     this.waits.end("silence");
     this.#due.clear();
     this.#late.length = 0;
+    this.#runs?.goOn();
     this.#options.memory.note(this, 0);
     this.services.pubsub.leaveAll(this);
     if (this.tracker !== undefined) this.services.tracking.end(this.tracker);
@@ -315,7 +307,7 @@ export class Connection implements Client, Holder {
       this.#answer(errorReply(`ERR Protocol error: ${error.message}`));
       this.#isEnding = true;
     }
-    this.#beginGathered();
+    this.#runs?.beginGathered();
     if (this.#isStopped) this.#parser.own();
     else this.#parser.rest();
     if (this.#hasSentAll) this.#endIfDone();
@@ -471,8 +463,8 @@ export class Connection implements Client, Holder {
 
   /** Runs a command of this node. False = earlier requests have to end first. */
   #serve(command: Extract<Command, { serve: unknown }>, words: Words): boolean {
-    this.#beginGathered();
-    if (this.#isOrdered && !this.#busy.isEmpty && !this.#mayOvertake(command)) return false;
+    this.#runs?.beginGathered();
+    if (this.#runs?.holdsUp(command)) return false;
     let reply: Reply | undefined | Promise<Reply>;
     try {
       reply = command.serve(this, words);
@@ -500,126 +492,30 @@ export class Connection implements Client, Holder {
     return true;
   }
 
-  /** Whether a command of this node may run while earlier ones on items are under way. */
-  #mayOvertake({ group, name }: Command): boolean {
-    return group === "connection" && this.#pipelines === 0 && !switches.has(name);
-  }
-
   /** Runs a command on items. False = earlier requests of its slots have to end first. */
   #run(command: ItemCommand, words: Words): boolean {
-    const keys = keysOf(command, words);
-    const slots = keys.map(this.services.data.options.slots.slotsOf(this.namespace));
-    const far = this.#slotToGather(slots);
-    if (far === undefined && slots.some((slot) => this.#gathered?.has(slot))) this.#beginGathered();
-    const isWrite = command.writes === true;
-    if (this.#isOrdered && slots.some((slot) => this.#busy.holdsUp(slot, isWrite))) return false;
-    if (far === undefined) {
-      this.#start(command, words, slots);
-      return true;
-    }
-    this.#gathered ??= new Map();
-    const pipeline = this.#gathered.get(far) ?? [];
-    this.#gathered.set(far, pipeline);
-    pipeline.push({ command, words, slots, due: this.#open() });
-    if (pipeline.length === pipelinedMax) this.#beginGathered();
-    return true;
-  }
-
-  /** The slot of all these keys, if their command is to travel with others of that slot. */
-  #slotToGather(slots: readonly Slot[]): Slot | undefined {
-    const [first] = slots;
-    if (first === undefined || this.kind !== "proxy" || !this.#isOrdered) return undefined;
-    const { servesHere, imports } = this.services.data.options;
-    if (this.#gathered?.has(first) !== true && servesHere(first)) return undefined;
-    // What a client keeps is noted command by command, as they begin.
-    if (this.tracker !== undefined || this.isImporter) return undefined;
-    if (this.#opensDatabase() || imports.relays(this.namespace)) return undefined;
-    return slots.every((slot) => slot === first) ? first : undefined;
-  }
-
-  #beginGathered(): void {
-    const gathered = this.#gathered;
-    if (gathered === undefined) return;
-    this.#gathered = undefined;
-    for (const [slot, pipeline] of gathered) {
-      const hasWrite = pipeline.some(({ command }) => command.writes === true);
-      if (hasWrite && pipeline.length > 1) this.#beginPipeline(slot, pipeline);
-      else for (const one of pipeline) this.#start(one.command, one.words, one.slots, one.due);
-    }
-  }
-
-  #beginPipeline(slot: Slot, pipeline: readonly Pipelined[]): void {
-    const host: PipelineHost = {
-      client: this,
-      runAlone: ({ command, words, slots, due }) =>
-        new Promise((resolve) => this.#start(command, words, slots, due, resolve)),
-      answer: (due, reply) => this.#complete(due, reply),
+    this.#runs ??= new ItemRuns(this, {
+      isOrdered: this.#isOrdered,
+      logger: this.#options.logger,
+      open: () => this.#open(),
+      answer: (reply) => this.#answer(reply),
+      complete: (due, reply) => this.#complete(due, reply),
+      await: (reply, done, due) => this.#await(reply, done, due),
+      tellOwn: (keys, due) => this.#tellOwn(keys, due),
+      // The oldest one always has room, since all later replies wait for it.
+      hasRoomFor: (due) =>
+        !this.#isFull && (this.#due.isFirst(due) || this.#due.bytes <= owedBytesMax),
       isGone: () => this.#socket.destroyed,
-    };
-    this.#busy.add(slot, true, 1);
-    this.#pipelines++;
-    runInOrder(pipeline, host)
-      .catch((error: unknown) => {
-        // Nobody can tell which of its commands have run.
-        failureReply(error, this.lastCommand, this.#options.logger);
-        this.#socket.destroy();
-      })
-      .finally(() => {
-        this.#busy.add(slot, true, -1);
-        this.#pipelines--;
-        this.#wake();
-      });
-  }
-
-  /**
-   * Begins a command on items that nothing holds up.
-   * @param due the place of its reply; absent = it is the present request
-   */
-  #start(
-    command: ItemCommand,
-    words: Words,
-    slots: readonly Slot[],
-    due?: Due,
-    ended?: () => void,
-  ): void {
-    const isWrite = command.writes === true;
-    const { servesHere, writesInWait, imports } = this.services.data.options;
-    // A request of many slots takes several turns, even if all of them are here, and so does the
-    // first one of a database, and one that the old server of an import answers.
-    const isRelayed = imports.relays(this.namespace);
-    const isLong = slots.length > slotsAtOnce || this.#opensDatabase() || isRelayed;
-    const held = isLong ? [...new Set(slots)] : slots.filter((slot) => !servesHere(slot));
-    for (const slot of held) this.#busy.add(slot, isWrite, 1);
-    let isOver = false;
-    const free = (): void => {
-      isOver = true;
-      for (const slot of held) this.#busy.add(slot, isWrite, -1);
-      ended?.();
-    };
-    const before = writesInWait();
-    // A write that waits for room has not taken effect: nothing that follows may overtake it.
-    const holdOthers = (): void => {
-      if (isOver || writesInWait() === before) return;
-      for (const slot of new Set(slots)) {
-        if (held.includes(slot)) continue;
-        held.push(slot);
-        this.#busy.add(slot, isWrite, 1);
-      }
-    };
-    // Only a step tells what a client needs that keeps values.
-    const isKept = this.tracker !== undefined && (!isWrite || knowsOwnChanges(this.tracker));
-    const isAnnounced = isWrite && this.services.databases.announcesCommands(this.namespace);
-    const needsStep = isKept || isAnnounced || isRelayed || this.isImporter;
-    if (needsStep || slots.length !== 1 || !this.#runPlainly(command, words, free, due)) {
-      this.#await(this.services.data.run(this, command, words), free, due);
-    }
-    holdOthers();
+      destroy: () => this.#socket.destroy(),
+      wake: () => this.#wake(),
+    });
+    return this.#runs.run(command, words);
   }
 
   /** Runs a command that may wait. False = earlier requests have to end first. */
   #runWaiting(command: ItemCommand, words: Words): boolean {
-    this.#beginGathered();
-    if (!this.#busy.isEmpty) return false;
+    this.#runs?.beginGathered();
+    if (this.#runs?.isBusy) return false;
     let ms: number | undefined;
     try {
       ms = command.waitMs?.(words);
@@ -634,56 +530,6 @@ export class Connection implements Client, Holder {
     this.#await(this.waits.run(this.services.data, this, asked), () => {
       this.#isBlocked = false;
     });
-    return true;
-  }
-
-  /** Whether the next item is the first one of its database, whose namespace is made for it. */
-  #opensDatabase(): boolean {
-    return this.database > 0 && this.services.databases.isUnused(this.namespace);
-  }
-
-  /** Runs a command that needs no step. False = it needs one. */
-  #runPlainly(command: ItemCommand, words: Words, free: () => void, place?: Due): boolean {
-    const { data } = this.services;
-    let request: ReturnType<typeof plainRequest>;
-    try {
-      request = plainRequest(command.name, words, this.namespace, Date.now);
-    } catch (error) {
-      free();
-      const failure = failureReply(error, command.name, this.#options.logger);
-      if (place === undefined) this.#answer(failure);
-      else this.#complete(place, failure);
-      return true;
-    }
-    if (request === undefined) return false;
-    const readMode = request.kind === "get" ? this.readMode : "linearizable";
-    const moved = data.redirection(this, words[1] ?? emptyBytes, readMode !== "linearizable");
-    if (moved !== undefined) {
-      free();
-      if (place === undefined) this.#answer(moved);
-      else this.#complete(place, moved);
-      return true;
-    }
-    const changed = command.writes === true ? keysOf(command, words) : undefined;
-    const { namespace } = request;
-    let due = place;
-    let early: Reply | undefined;
-    if (request.kind === "get") request = { ...request, readMode };
-    data.execute(request, this.past, (executed) => {
-      const reply = plainReply(executed);
-      if (reply === undefined) {
-        due ??= this.#open();
-        this.#await(data.run(this, command, words), free, due);
-        return;
-      }
-      free();
-      if (changed !== undefined) this.written.noteResult(namespace, executed);
-      this.#tellOwn(changed, due);
-      if (due === undefined) early = reply;
-      else this.#complete(due, reply);
-    });
-    if (early !== undefined) this.#answer(early);
-    else due ??= this.#open();
     return true;
   }
 
@@ -782,5 +628,6 @@ export class Connection implements Client, Holder {
     let held = this.#parser.heldBytes + this.#due.bytes + this.#socket.writableLength + this.#kept;
     for (const chunk of this.#late) held += chunk.length;
     memory.note(this, held);
+    this.#runs?.goOn();
   }
 }

@@ -31,6 +31,11 @@ export class RepliesDue {
     return this.#bytes;
   }
 
+  /** Whether no earlier request is still running, nor its reply waiting to be written. */
+  isFirst(due: Due): boolean {
+    return this.#all[0] === due;
+  }
+
   /** Keeps a place for the reply to a request of so many bytes. */
   open(bytes: number, isUnwanted: boolean, version: RespVersion): Due {
     const due: Due = { reply: undefined, bytes, isUnwanted, version, call: undefined };

@@ -27,6 +27,8 @@ export type PipelineHost = {
   /** Runs a command and answers it. */
   runAlone(one: Pipelined): Promise<void>;
   answer(due: Due, reply: Reply): void;
+  /** Settles when the client has taken enough of its replies; undefined = it has. */
+  roomFor(due: Due): Promise<void> | undefined;
   /** What has not begun when the client is gone must not meet what it sends after its return. */
   isGone(): boolean;
 };
@@ -60,7 +62,10 @@ export async function runInOrder(all: readonly Pipelined[], host: PipelineHost):
   let aloneUntil = 0;
   /** Steps that end early are not sent much more than they take. */
   let most = stepCommandsMax;
-  for (let at = 0; at < all.length && !host.isGone(); ) {
+  for (let at = 0, next = all[0]; next !== undefined; next = all[at]) {
+    const room = host.roomFor(next.due);
+    if (room !== undefined) await room;
+    if (host.isGone()) return;
     const shared = at < aloneUntil ? [] : nextStep(all.slice(at, at + most), client);
     const [first] = shared;
     if (first === undefined || shared.length === 1) {
