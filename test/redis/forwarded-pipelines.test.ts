@@ -76,14 +76,23 @@ describe("at a node that forwards", () => {
   });
 
   it("a second command on a key does not hold up those on other keys", async () => {
-    const seen = watchForwards();
+    // No forward leaves before many wait, so that the machine's speed does not matter.
+    const { calls } = other.running.node;
+    const call = calls.call.bind(calls);
+    const held: Parameters<typeof call>[] = [];
+    const holding = vi.spyOn(calls, "call").mockImplementation((question, done) => {
+      if (question.method.startsWith("data")) held.push([question, done]);
+      else call(question, done);
+    });
     const lines = times(100, (at) => [
       ["RPUSH", `pair:${at}`, "v"],
       ["LPOP", `pair:${at}`],
     ]).flat();
-    expect(await pipelined(other.client(), lines)).toEqual(times(100, () => ["1", "v"]).flat());
-    // One at a time would give 1 or 2. On a busy machine, reading pauses after some dozen.
-    expect(seen.mostOpen).toBeGreaterThan(2);
+    const replies = pipelined(other.client(), lines);
+    await eventually(() => expect(held.length).toBeGreaterThan(50));
+    holding.mockRestore();
+    for (const [question, done] of held) call(question, done);
+    expect(await replies).toEqual(times(100, () => ["1", "v"]).flat());
   });
 
   it("stops while the client takes no replies, and goes on afterwards", async () => {
