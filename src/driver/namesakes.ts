@@ -92,7 +92,7 @@ export class Namesakes {
   /** Whether this node itself reached that process, at an address that it looked at. */
   isReached(node: NodeId, process: string): boolean {
     const facts = this.#options.node.ports.transport.factsOf(node);
-    return facts !== undefined && (facts.process ?? "") === process;
+    return facts?.address !== undefined && (facts.process ?? "") === process;
   }
 
   /**

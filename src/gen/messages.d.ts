@@ -15434,7 +15434,7 @@ export namespace cache {
             /** The node that the sender wants to reach; any other node refuses. */
             to: string;
 
-            /** PeerHello lane. */
+            /** Releases without `two_way` open a connection for each lane. Others say CONTROL, and send both. */
             lane: cache.v1.PeerHello.Lane;
 
             /** The cluster versions that the sender supports, both included; absent = version 1 only. */
@@ -15457,6 +15457,9 @@ export namespace cache {
 
             /** A random name of the sender's process: two of them may claim to be the same node. */
             process: string;
+
+            /** The sender knows the fields of PeerFrame from `listens` on. They are used only if both do. */
+            twoWay: boolean;
 
             /**
              * Creates a new PeerHello instance using the specified properties.
@@ -15499,7 +15502,7 @@ export namespace cache {
                 /** The node that the sender wants to reach; any other node refuses. */
                 to?: (string|null)|undefined;
 
-                /** PeerHello lane */
+                /** Releases without `two_way` open a connection for each lane. Others say CONTROL, and send both. */
                 lane?: (cache.v1.PeerHello.Lane|null)|undefined;
 
                 /** The cluster versions that the sender supports, both included; absent = version 1 only. */
@@ -15522,6 +15525,9 @@ export namespace cache {
 
                 /** A random name of the sender's process: two of them may claim to be the same node. */
                 process?: (string|null)|undefined;
+
+                /** The sender knows the fields of PeerFrame from `listens` on. They are used only if both do. */
+                twoWay?: (boolean|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -15659,7 +15665,7 @@ export namespace cache {
             /** PeerFrame hello. */
             hello?: (cache.v1.PeerHello|null)|undefined;
 
-            /** In order; everything from one turn of the sender's event loop for this peer and lane. */
+            /** In order; everything from one turn of the sender's event loop for this peer. */
             messages: cache.v1.PeerMessage[];
 
             /**
@@ -15667,6 +15673,30 @@ export namespace cache {
              * regions, in clusters of version 2.
              */
             compressed: Uint8Array;
+
+            /** From the caller: it has accepted the other side's process, and takes its messages here. */
+            listens: boolean;
+
+            /**
+             * From the caller: it goes on with the connection that the other side opened. That side ends
+             * this one, so that each knows that everything has arrived.
+             */
+            retires: boolean;
+
+            /**
+             * The bytes of frames that have arrived since the hello or the last receipt. It is sent as soon
+             * as they are 128 KiB or more.
+             */
+            receipt: number;
+
+            /**
+             * Instead of messages: the next part of an encoded PeerFrame of `whole_bytes`. Other frames may
+             * come between the parts, but no parts of another.
+             */
+            part: Uint8Array;
+
+            /** PeerFrame wholeBytes. */
+            wholeBytes: number;
 
             /**
              * Creates a new PeerFrame instance using the specified properties.
@@ -15703,7 +15733,7 @@ export namespace cache {
                 /** PeerFrame hello */
                 hello?: (cache.v1.PeerHello.$Properties|null)|undefined;
 
-                /** In order; everything from one turn of the sender's event loop for this peer and lane. */
+                /** In order; everything from one turn of the sender's event loop for this peer. */
                 messages?: (cache.v1.PeerMessage.$Properties[]|null)|undefined;
 
                 /**
@@ -15711,6 +15741,30 @@ export namespace cache {
                  * regions, in clusters of version 2.
                  */
                 compressed?: (Uint8Array|null)|undefined;
+
+                /** From the caller: it has accepted the other side's process, and takes its messages here. */
+                listens?: (boolean|null)|undefined;
+
+                /**
+                 * From the caller: it goes on with the connection that the other side opened. That side ends
+                 * this one, so that each knows that everything has arrived.
+                 */
+                retires?: (boolean|null)|undefined;
+
+                /**
+                 * The bytes of frames that have arrived since the hello or the last receipt. It is sent as soon
+                 * as they are 128 KiB or more.
+                 */
+                receipt?: (number|null)|undefined;
+
+                /**
+                 * Instead of messages: the next part of an encoded PeerFrame of `whole_bytes`. Other frames may
+                 * come between the parts, but no parts of another.
+                 */
+                part?: (Uint8Array|null)|undefined;
+
+                /** PeerFrame wholeBytes */
+                wholeBytes?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -22330,6 +22330,7 @@ export const cache = $root.cache = (() => {
             PeerHello.prototype.clusterId = "";
             PeerHello.prototype.address = "";
             PeerHello.prototype.process = "";
+            PeerHello.prototype.twoWay = false;
 
             PeerHello.create = function(properties) {
                 return new PeerHello(properties);
@@ -22362,6 +22363,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(74).string(message.address);
                 if (message.process != null && $Object.hasOwnProperty.call(message, "process") && message.process !== "")
                     writer.uint32(82).string(message.process);
+                if (message.twoWay != null && $Object.hasOwnProperty.call(message, "twoWay") && message.twoWay !== false)
+                    writer.uint32(88).bool(message.twoWay);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -22483,6 +22486,15 @@ export const cache = $root.cache = (() => {
                                 message.process = value;
                             else
                                 delete message.process;
+                            continue;
+                        }
+                    case 11: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.twoWay = value;
+                            else
+                                delete message.twoWay;
                             continue;
                         }
                     }
@@ -22635,6 +22647,11 @@ export const cache = $root.cache = (() => {
             PeerFrame.prototype.hello = null;
             PeerFrame.prototype.messages = $util.emptyArray;
             PeerFrame.prototype.compressed = $util.newBuffer([]);
+            PeerFrame.prototype.listens = false;
+            PeerFrame.prototype.retires = false;
+            PeerFrame.prototype.receipt = 0;
+            PeerFrame.prototype.part = $util.newBuffer([]);
+            PeerFrame.prototype.wholeBytes = 0;
 
             PeerFrame.create = function(properties) {
                 return new PeerFrame(properties);
@@ -22654,6 +22671,16 @@ export const cache = $root.cache = (() => {
                         $root.cache.v1.PeerMessage.encode(message.messages[i], writer.uint32(18).fork(), _depth + 1).ldelim();
                 if (message.compressed != null && $Object.hasOwnProperty.call(message, "compressed") && message.compressed.length)
                     writer.uint32(26).bytes(message.compressed);
+                if (message.listens != null && $Object.hasOwnProperty.call(message, "listens") && message.listens !== false)
+                    writer.uint32(32).bool(message.listens);
+                if (message.retires != null && $Object.hasOwnProperty.call(message, "retires") && message.retires !== false)
+                    writer.uint32(40).bool(message.retires);
+                if (message.receipt != null && $Object.hasOwnProperty.call(message, "receipt") && message.receipt !== 0)
+                    writer.uint32(48).uint32(message.receipt);
+                if (message.part != null && $Object.hasOwnProperty.call(message, "part") && message.part.length)
+                    writer.uint32(58).bytes(message.part);
+                if (message.wholeBytes != null && $Object.hasOwnProperty.call(message, "wholeBytes") && message.wholeBytes !== 0)
+                    writer.uint32(64).uint32(message.wholeBytes);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -22708,6 +22735,51 @@ export const cache = $root.cache = (() => {
                                 message.compressed = value;
                             else
                                 delete message.compressed;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.listens = value;
+                            else
+                                delete message.listens;
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.retires = value;
+                            else
+                                delete message.retires;
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.receipt = value;
+                            else
+                                delete message.receipt;
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.bytes()).length)
+                                message.part = value;
+                            else
+                                delete message.part;
+                            continue;
+                        }
+                    case 8: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.wholeBytes = value;
+                            else
+                                delete message.wholeBytes;
                             continue;
                         }
                     }

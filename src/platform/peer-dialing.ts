@@ -1,4 +1,4 @@
-// Opens the stream of one link to a peer: on a socket, or by gRPC to a node of an earlier release.
+// Opens the stream to a peer: on a socket, or by gRPC to a node of an earlier release.
 
 import { Client } from "@grpc/grpc-js";
 import { peerServiceDefinition } from "../gen/services.js";
@@ -6,11 +6,10 @@ import { writeAllAtOnce } from "../stream/descriptor.js";
 import { DialedStream, type DialSecurity } from "../stream/dialed-stream.js";
 import type { FrameStream } from "../stream/frame-stream.js";
 import { channelCredentials, openCall } from "../stream/grpc-stream.js";
+import { connectLending } from "../stream/lent-bytes.js";
 import { directly, targetOf } from "../wire/dialing.js";
+import { peerFrameBytesMax } from "./peer-connection.js";
 import { tlsChannelOptions } from "./peer-credentials.js";
-
-/** A peer answers with its hello and nothing else. */
-const answerBytesMax = 64 * 1024;
 
 const channelOptions = {
   ...directly,
@@ -54,8 +53,9 @@ export function dialPeer(
     address,
     tls,
     path,
-    frameBytesMax: answerBytesMax,
+    frameBytesMax: peerFrameBytesMax,
     fallBack,
     direct: writeAllAtOnce,
+    connect: connectLending,
   });
 }

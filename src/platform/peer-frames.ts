@@ -1,11 +1,10 @@
-// The bytes of PeerService's frames, and their kinds and lanes in the words of the port.
+// The bytes of PeerService's frames, and their kinds in the words of the port.
 
 import { cache } from "../gen/messages.js";
-import type { PeerLane, PeerMessage, PeerMessageKind } from "../ports/peer-transport.js";
+import type { PeerMessage, PeerMessageKind } from "../ports/peer-transport.js";
 import type { FrameWriter } from "../wire/frame-writer.js";
 
 const { Kind } = cache.v1.PeerMessage;
-const { Lane } = cache.v1.PeerHello;
 
 export function encodePeerFrame(frame: cache.v1.PeerFrame.$Properties): Buffer {
   const { buffer, byteOffset, length } = cache.v1.PeerFrame.encode(frame).finish();
@@ -18,6 +17,12 @@ export function writePeerMessage(to: FrameWriter, { kind, payload }: PeerMessage
   to.uint(0x08, kindNumbers[kind]);
   if (payload.length > 0) to.bytes(0x12, payload);
   to.end(start, payload.length + 4);
+}
+
+/** Makes a PeerFrame of one part of a larger one, as the generated code would. */
+export function writePart(to: FrameWriter, part: Uint8Array, wholeBytes: number): void {
+  to.bytes(0x3a, part);
+  to.uint(0x40, wholeBytes);
 }
 
 /** undefined = the bytes are malformed. */
@@ -37,11 +42,6 @@ const kindNumbers: Readonly<Record<PeerMessageKind, cache.v1.PeerMessage.Kind>> 
   answer: Kind.ANSWER,
 };
 
-export const laneNumbers: Readonly<Record<PeerLane, cache.v1.PeerHello.Lane>> = {
-  control: Lane.CONTROL,
-  bulk: Lane.BULK,
-};
-
 const kinds = new Map<number, PeerMessageKind>(
   Object.entries(kindNumbers).map(([kind, number]) => [number, kind as PeerMessageKind]),
 );
@@ -49,9 +49,4 @@ const kinds = new Map<number, PeerMessageKind>(
 /** The kind of a number, or undefined for one that only newer nodes know. */
 export function kindOf(number: number): PeerMessageKind | undefined {
   return kinds.get(number);
-}
-
-export function laneOf(number: number | undefined): PeerLane | undefined {
-  const [lane] = Object.entries(laneNumbers).find(([, laneNumber]) => laneNumber === number) ?? [];
-  return lane as PeerLane | undefined;
 }

@@ -2,11 +2,10 @@
 // which one its cluster has. Neither talks to a node that would misread it.
 
 import { firstReleaseVersions } from "../compat/first-release.js";
-import type { cache } from "../gen/messages.js";
+import { cache } from "../gen/messages.js";
 import { type ClusterVersion, type SpokenVersions, speaks } from "../model/cluster-version.js";
 import { type ClusterId, clusterId, isSuccessor, type NodeId } from "../model/ids.js";
-import type { PeerFacts, PeerLane } from "../ports/peer-transport.js";
-import { laneNumbers } from "./peer-frames.js";
+import type { PeerFacts } from "../ports/peer-transport.js";
 
 /** A node's facts about itself and its cluster. */
 export type HelloFacts = PeerFacts & {
@@ -39,19 +38,20 @@ export class Greeter {
   }
 
   /** The first message to a peer. */
-  to(peer: NodeId, lane: PeerLane): cache.v1.PeerHello.$Properties {
+  to(peer: NodeId): cache.v1.PeerHello.$Properties {
     const { versions, holdsVersion } = this.#facts;
     return {
       protocol: this.#version,
       from: this.#self,
       to: peer,
-      lane: laneNumbers[lane],
+      lane: cache.v1.PeerHello.Lane.CONTROL,
       oldestVersion: versions.oldest,
       newestVersion: versions.newest,
       holdsVersion,
       clusterId: this.cluster,
       address: this.#address,
       process: this.#facts.process ?? "",
+      twoWay: true,
     };
   }
 

@@ -1,6 +1,5 @@
-// Implements the port `PeerTransport` with streams of PeerFrames. Each peer gets two outgoing
-// streams, so that small messages do not wait behind large transfers. Peers open their own streams
-// to this node.
+// Implements the port `PeerTransport` with streams of PeerFrames: one connection for each pair of
+// nodes, used in both directions (ADR 39). Here processes are received; a link sends to each peer.
 
 import { status } from "@grpc/grpc-js";
 import type { cache } from "../gen/messages.js";
@@ -20,9 +19,15 @@ import type {
 import type { DialSecurity } from "../stream/dialed-stream.js";
 import type { FrameStream } from "../stream/frame-stream.js";
 import { messagesOf } from "./frame-compression.js";
+import {
+  awaitHello,
+  type ConnectionEvents,
+  type ConnectionOptions,
+  PeerConnection,
+} from "./peer-connection.js";
 import { securityFor } from "./peer-credentials.js";
-import { decodePeerFrame, encodePeerFrame, kindOf, laneOf } from "./peer-frames.js";
-import { factsOf, Greeter, type HelloFacts } from "./peer-hello.js";
+import { encodePeerFrame, kindOf } from "./peer-frames.js";
+import { factsOf, Greeter } from "./peer-hello.js";
 import { PeerLink } from "./peer-link.js";
 import type { TlsMaterial } from "./tls-material.js";
 
@@ -49,19 +54,14 @@ export type PeerTls = {
   readonly plainToo: boolean;
 };
 
-type Peer = Readonly<Record<PeerLane, PeerLink>>;
-type Incoming = { readonly stream: FrameStream; readonly guest: Guest; readonly facts: HelloFacts };
 type Handler = (from: NodeId, message: PeerMessage, process: string) => void;
-
-/** The control lane's share of a peer's queue. Bulk gets the rest. */
-const controlShare = 1 / 8;
 
 /** The network of one node. It connects to a peer once the peer's address is set. */
 export class TcpPeerTransport implements PeerTransport {
   readonly #options: TcpPeerTransportOptions;
-  readonly #peers = new Map<NodeId, Peer>();
-  /** Streams opened by peers, by process and lane. A newer stream replaces the older one. */
-  readonly #incoming = new Map<string, Incoming>();
+  readonly #links = new Map<NodeId, PeerLink>();
+  /** All connections whose hellos are through, whichever side opened them. */
+  readonly #connections = new Set<PeerConnection>();
   /** Nodes in other regions. */
   readonly #far = new Set<NodeId>();
   readonly #facts: PeerFacts;
@@ -79,7 +79,7 @@ export class TcpPeerTransport implements PeerTransport {
   }
 
   send(to: NodeId, lane: PeerLane, message: PeerMessage): boolean {
-    return this.#peers.get(to)?.[lane].send(message) ?? false;
+    return this.#links.get(to)?.send(lane, message) ?? false;
   }
 
   onMessage(handler: Handler): void {
@@ -96,33 +96,24 @@ export class TcpPeerTransport implements PeerTransport {
 
   setAddress(node: NodeId, ...addresses: readonly string[]): void {
     if (this.#closed || node === this.#options.self) return;
-    const present = this.#peers.get(node);
-    if (present === undefined) {
-      const control = this.#link(node, addresses, "control");
-      this.#peers.set(node, { control, bulk: this.#link(node, addresses, "bulk") });
-      return;
-    }
-    present.control.look(addresses);
-    present.bulk.look(addresses);
+    const link = this.#links.get(node);
+    if (link === undefined) this.#links.set(node, this.#link(node, addresses));
+    else link.look(addresses);
   }
 
   setFar(node: NodeId, isFar: boolean): void {
     if (isFar) this.#far.add(node);
     else this.#far.delete(node);
-    const links = this.#peers.get(node);
-    if (links === undefined) return;
-    links.control.isFar = isFar;
-    links.bulk.isFar = isFar;
+    const link = this.#links.get(node);
+    if (link !== undefined) link.isFar = isFar;
   }
 
   sentBytesTo(node: NodeId): number {
-    const links = this.#peers.get(node);
-    return links === undefined ? 0 : links.control.sentBytes + links.bulk.sentBytes;
+    return this.#links.get(node)?.sentBytes ?? 0;
   }
 
   factsOf(node: NodeId): PeerFacts | undefined {
-    if (node === this.#options.self) return this.#facts;
-    return this.#peers.get(node)?.control.facts;
+    return node === this.#options.self ? this.#facts : this.#links.get(node)?.facts;
   }
 
   setVersion(version: ClusterVersion): void {
@@ -141,98 +132,81 @@ export class TcpPeerTransport implements PeerTransport {
 
   /** Disconnects peers that this node must no longer talk to. */
   #judge(): void {
-    for (const { control, bulk } of this.#peers.values()) {
-      control.judge();
-      bulk.judge();
-    }
-    for (const [name, { stream, guest, facts }] of this.#incoming) {
-      const obstacle = this.#hello.obstacle(guest.node, facts);
-      if (obstacle === undefined) continue;
-      this.#incoming.delete(name);
-      refuse(stream, obstacle);
+    for (const connection of [...this.#connections]) {
+      const details = this.#hello.obstacle(connection.guest.node, connection.facts);
+      if (details !== undefined) connection.end({ code: status.FAILED_PRECONDITION, details });
     }
   }
 
   /** Brings the metrics of sent frames up to date. Call it before they are read. */
   measure(): void {
-    for (const { control, bulk } of this.#peers.values()) {
-      control.measure();
-      bulk.measure();
-    }
+    for (const link of this.#links.values()) link.measure();
   }
 
-  /** Whether both lanes to the peer are open. For tests and status. */
+  /** Whether messages to the peer can leave. For tests and status. */
   isConnected(node: NodeId): boolean {
-    const links = this.#peers.get(node);
-    return links?.control.isOpen === true && links.bulk.isOpen;
+    return this.#links.get(node)?.facts !== undefined;
   }
 
   /** @param proven the node that the caller's certificate names; undefined = none was asked for */
   accept(stream: FrameStream, proven?: NodeId): void {
-    let incoming: Incoming | undefined;
-    let name = "";
-    let isFirst = true;
-    const forget = (): void => {
-      if (this.#incoming.get(name) === incoming) this.#incoming.delete(name);
-    };
-    const take = (frame: cache.v1.PeerFrame): void => {
-      if (isFirst) {
-        isFirst = false;
-        incoming = this.#greet(stream, frame.hello, proven);
-        if (incoming === undefined) return;
-        const { node, process } = incoming.guest;
-        name = `${node} ${process} ${frame.hello?.lane}`;
-        this.#replaceIncoming(name, incoming);
-        this.#hurryTo(node);
-      } else if (incoming !== undefined && this.#incoming.get(name) === incoming) {
-        this.#receive(incoming.guest, frame);
-      }
-    };
-    stream.listen({
-      frame: (bytes) => {
-        const frame = decodePeerFrame(bytes);
-        if (frame !== undefined) take(frame);
-        else {
-          isFirst = false;
-          forget();
-          refuse(stream, "a frame does not decode", status.INVALID_ARGUMENT);
-        }
-      },
-      finished: () => {
-        forget();
-        stream.end();
-      },
-      closed: forget,
-    });
+    awaitHello(stream, (hello) => this.#greet(stream, hello, proven));
   }
 
   /** Ends all connections. Nothing is sent or received afterwards. */
   close(): void {
     this.#closed = true;
-    for (const { control, bulk } of this.#peers.values()) {
-      control.close();
-      bulk.close();
-    }
-    this.#peers.clear();
-    for (const { stream } of this.#incoming.values()) stream.end();
-    this.#incoming.clear();
+    const links = [...this.#links.values()];
+    this.#links.clear();
+    for (const link of links) link.close();
+    for (const connection of [...this.#connections]) connection.end();
   }
 
-  #link(peer: NodeId, addresses: readonly string[], lane: PeerLane): PeerLink {
-    const { logger, metrics } = this.#options;
-    const bytes = this.#options.queueBytesMax ?? limits.peerQueueBytesMax;
-    return new PeerLink({
-      isFar: this.#far.has(peer),
+  #link(peer: NodeId, addresses: readonly string[]): PeerLink {
+    const { self, tls, logger, metrics, queueBytesMax = limits.peerQueueBytesMax } = this.#options;
+    const link = new PeerLink({
       hello: this.#hello,
       peer,
-      lane,
       addresses,
+      hasTls: tls !== undefined,
       security: (failures) => this.#securityFor(peer, failures / addresses.length),
-      queueBytesMax: Math.floor(bytes * (lane === "control" ? controlShare : 1 - controlShare)),
-      isHeard: () => [...this.#incoming.values()].some(({ guest }) => guest.node === peer),
+      open: (options) => this.#open(options),
+      receive: (connection) => this.#receiveDialed(connection),
+      yields: peer < self,
+      offers: () => {
+        return this.#heardOn(peer).filter((one) => {
+          return !one.isDialed && one.isListenedTo && !one.isRetiring;
+        });
+      },
+      queueBytesMax,
+      isHeard: () => this.#heardOn(peer).length > 0,
       onReception: (reception) => this.#hearReception?.(peer, reception),
       logger,
       metrics,
+    });
+    link.isFar = this.#far.has(peer);
+    return link;
+  }
+
+  readonly #events: ConnectionEvents = {
+    received: ({ guest }, frame) => this.#receive(guest, frame),
+    opened: (connection) => this.#links.get(connection.guest.node)?.opened(connection),
+    ended: (connection, ending) => {
+      this.#connections.delete(connection);
+      this.#links.get(connection.guest.node)?.ended(connection, ending);
+    },
+  };
+
+  #open(options: Omit<ConnectionOptions, "events">): PeerConnection {
+    const connection = new PeerConnection({ ...options, events: this.#events });
+    this.#connections.add(connection);
+    return connection;
+  }
+
+  /** The connections on which messages of processes with this name are taken. */
+  #heardOn(node: NodeId): readonly PeerConnection[] {
+    return [...this.#connections].filter(({ guest, reception }) => {
+      return guest.node === node && reception !== undefined;
     });
   }
 
@@ -246,65 +220,57 @@ export class TcpPeerTransport implements PeerTransport {
   /** Answers a peer's hello, or refuses the stream. */
   #greet(
     stream: FrameStream,
-    hello: cache.v1.PeerHello | null | undefined,
+    hello: cache.v1.PeerHello | undefined,
     proven: NodeId | undefined,
-  ): Incoming | undefined {
+  ): PeerConnection | undefined {
     const trouble = this.#troubleOf(hello, proven);
-    const lane = laneOf(hello?.lane);
-    if (trouble !== undefined || !hello || !isNodeId(hello.from) || lane === undefined) {
+    if (trouble !== undefined || !hello || !isNodeId(hello.from)) {
       // A closing node will return. Any other problem stays until somebody fixes it.
       const code = this.#closed ? status.UNAVAILABLE : status.FAILED_PRECONDITION;
-      refuse(stream, trouble ?? "no valid hello", code);
+      stream.end({ code, details: trouble ?? "no valid hello" });
       return undefined;
     }
-    const guest = { node: hello.from, process: hello.process, address: hello.address };
-    const reception = this.#receiveGuest(guest, this.#othersLike(guest));
+    const { from: peer, process, address, lane } = hello;
+    const reception = this.#meet({ node: peer, process, address });
     if (typeof reception === "object") {
-      refuse(stream, reception.refusal, status.ALREADY_EXISTS);
+      stream.end({ code: status.ALREADY_EXISTS, details: reception.refusal });
       return undefined;
     }
     if (reception === "later") {
-      refuse(stream, `another process may be ${guest.node}`, status.ABORTED);
+      stream.end({ code: status.ABORTED, details: `another process may be ${peer}` });
       return undefined;
     }
-    if (reception === "welcome") this.#dismissOthers(guest);
-    stream.write(encodePeerFrame({ hello: this.#hello.to(guest.node, lane) }), () => undefined);
-    return { stream, guest, facts: factsOf(hello) };
-  }
-
-  /** Connected processes that call themselves by the guest's name, each of them once. */
-  #othersLike({ node, process }: Guest): readonly Guest[] {
-    const others = new Map<string, Guest>();
-    for (const { guest } of this.#incoming.values()) {
-      if (guest.node === node && guest.process !== process) others.set(guest.process, guest);
+    stream.write(encodePeerFrame({ hello: this.#hello.to(peer) }), () => undefined);
+    // A process dials again only when it has lost its connection.
+    for (const older of this.#heardOn(peer)) {
+      if (!older.isDialed && older.guest.process === process && older.lane === lane) older.end();
     }
-    return [...others.values()];
+    // A node with TLS sends nothing to a caller that has not proved who it is.
+    const isFit = this.#options.tls === undefined || proven !== undefined;
+    const connection = this.#open({ stream, peer, hello, isDialed: false, isFit });
+    connection.reception = reception;
+    // A returning peer asks questions at once, and the answers must not wait for a backoff.
+    this.#links.get(peer)?.hurry();
+    return connection;
   }
 
-  #dismissOthers({ node, process }: Guest): void {
-    for (const [name, { stream, guest }] of this.#incoming) {
-      if (guest.node !== node || guest.process === process) continue;
-      this.#incoming.delete(name);
-      stream.end();
-    }
+  #receiveDialed(connection: PeerConnection): Reception {
+    const reception = this.#meet(connection.guest);
+    if (reception === "welcome" || reception === "beside") connection.reception = reception;
+    return reception;
   }
 
-  /** A returning peer asks questions at once, and the answers must not wait for a backoff. */
-  #hurryTo(peer: NodeId): void {
-    const links = this.#peers.get(peer);
-    links?.control.hurry();
-    links?.bulk.hurry();
-  }
-
-  /** The newest stream of a sender and lane replaces older ones. */
-  #replaceIncoming(name: string, incoming: Incoming): void {
-    const older = this.#incoming.get(name);
-    this.#incoming.set(name, incoming);
-    older?.stream.end();
+  /** Asks the host how a process is received. One that is welcome displaces its namesakes. */
+  #meet(guest: Guest): Reception {
+    const others = this.#heardOn(guest.node).filter((one) => one.guest.process !== guest.process);
+    const processes = new Map(others.map((one) => [one.guest.process, one.guest]));
+    const reception = this.#receiveGuest(guest, [...processes.values()]);
+    if (reception === "welcome") for (const other of others) other.end();
+    return reception;
   }
 
   #troubleOf(
-    hello: cache.v1.PeerHello | null | undefined,
+    hello: cache.v1.PeerHello | undefined,
     proven: NodeId | undefined,
   ): string | undefined {
     const { self } = this.#options;
@@ -315,9 +281,7 @@ export class TcpPeerTransport implements PeerTransport {
     if (proven !== undefined && hello.from !== proven) {
       return `the sender calls itself ${hello.from}, but its certificate names ${proven}`;
     }
-    const obstacle = this.#hello.obstacle(hello.from, factsOf(hello));
-    if (obstacle !== undefined) return obstacle;
-    return laneOf(hello.lane) === undefined ? `unknown lane ${hello.lane}` : undefined;
+    return this.#hello.obstacle(hello.from, factsOf(hello));
   }
 
   #messagesOf(from: NodeId, frame: cache.v1.PeerFrame): readonly cache.v1.PeerMessage[] {
@@ -335,9 +299,7 @@ export class TcpPeerTransport implements PeerTransport {
 
   #receive({ node: from, process }: Guest, frame: cache.v1.PeerFrame): void {
     if (this.#closed) return;
-    const links = this.#peers.get(from);
-    links?.control.heard();
-    links?.bulk.heard();
+    this.#links.get(from)?.heard();
     for (const { kind, payload } of this.#messagesOf(from, frame)) {
       const peerKind = kindOf(kind);
       if (peerKind === undefined) {
@@ -347,8 +309,4 @@ export class TcpPeerTransport implements PeerTransport {
       this.#handler?.(from, { kind: peerKind, payload }, process);
     }
   }
-}
-
-function refuse(stream: FrameStream, details: string, code = status.FAILED_PRECONDITION): void {
-  stream.end({ code, details });
 }

@@ -23,7 +23,7 @@ export type PeerFacts = {
   readonly holdsVersion: boolean;
   /** The random name of the process; absent = an earlier release. */
   readonly process?: string;
-  /** The address at which this node reached it. */
+  /** The address at which this node reached it; absent = only it has reached this node. */
   readonly address?: string;
 };
 
@@ -61,7 +61,7 @@ export type PeerTransport = {
   /** Bytes sent to a node so far, as they crossed the network. */
   sentBytesTo?(node: NodeId): number;
   /**
-   * Sets the host, who receives every process that connects here. `others` are the connected
+   * Sets the host, who receives every process that is to be heard here. `others` are the connected
    * processes of the same name. Call it once; without a host, all are welcome.
    */
   onMeeting(receive: (guest: Guest, others: readonly Guest[]) => Reception): void;

@@ -34,6 +34,8 @@ export type DialOptions = Opening & {
   readonly fallBack: (wasConnected: boolean) => FrameStream | undefined;
   /** See {@link SocketStream}. */
   readonly direct?: DirectWrite;
+  /** Makes a connection without TLS. Default: `net.connect`. */
+  readonly connect?: (target: { host: string; port: number }, connected: () => void) => Socket;
   /** Called when a node has accepted the stream on the socket. */
   readonly onAccepted?: () => void;
   /** Called when an accepted socket is lost without an ending. */
@@ -138,7 +140,8 @@ export class DialedStream implements FrameStream {
   }
 }
 
-function dial({ address, tls }: DialOptions, connected: () => void): Socket {
+function dial(options: DialOptions, connected: () => void): Socket {
+  const { address, tls } = options;
   const colon = address.lastIndexOf(":");
   const host = address.slice(0, colon).replace(/^\[|\]$/g, "");
   const target = { host, port: Number(address.slice(colon + 1)) };
@@ -146,7 +149,7 @@ function dial({ address, tls }: DialOptions, connected: () => void): Socket {
   const servername = isIP(host) === 0 ? host : "holdfast";
   const socket =
     tls === undefined
-      ? connect(target, connected)
+      ? (options.connect ?? connect)(target, connected)
       : connectSecurely({ ...target, ...tls, servername }, connected);
   return socket.setNoDelay(true);
 }

@@ -1,7 +1,7 @@
 // A node's sockets read into one buffer and lend it to their listeners. Node.js would allocate
 // memory for each read, and collect the whole heap after every 64 MB of that. Hot path: bench:sdk.
 
-import { Socket, type SocketConstructorOpts } from "node:net";
+import { connect, type OnReadOpts, Socket, type SocketConstructorOpts } from "node:net";
 import { lentEvent } from "./frame-stream.js";
 
 /** Other runtimes buffer behind the socket's back. */
@@ -11,6 +11,16 @@ export const isNode = !("bun" in process.versions || "deno" in process.versions)
 export type HandleOwner = { _handle?: { readonly fd?: number } | null };
 
 const arrived = Buffer.allocUnsafeSlow(256 * 1024);
+
+/** Opens a connection that lends what it reads. */
+export function connectLending(
+  target: { host: string; port: number },
+  connected: () => void,
+): Socket {
+  if (!isNode) return connect(target, connected);
+  const socket: Socket = connect({ ...target, onread: lending(() => socket) }, connected);
+  return socket;
+}
 
 /**
  * Takes over a connection, since Node.js offers `onread` only to sockets that it did not accept.
@@ -24,12 +34,16 @@ export function takeOver(accepted: Socket, allowHalfOpen = false): Socket | unde
   const first: unknown = accepted.readableLength > 0 && accepted.read(accepted.readableLength);
   owner._handle = null;
   accepted.destroy();
-  const callback = (length: number): boolean => {
-    socket.emit(lentEvent, arrived, length);
-    return true;
-  };
-  const options = { handle, allowHalfOpen, onread: { buffer: arrived, callback } };
+  const options = { handle, allowHalfOpen, onread: lending(() => socket) };
   const socket: Socket = new Socket(options as SocketConstructorOpts);
   if (first instanceof Buffer) socket.unshift(first);
   return socket;
+}
+
+function lending(socket: () => Socket): OnReadOpts {
+  const callback = (length: number): boolean => {
+    socket().emit(lentEvent, arrived, length);
+    return true;
+  };
+  return { buffer: arrived, callback };
 }

@@ -18,7 +18,7 @@ function greeter(self: NodeId, oldest: number, newest: number, version = oldest)
 }
 
 const heard = (from: Greeter, to: NodeId) =>
-  factsOf(cache.v1.PeerHello.decode(cache.v1.PeerHello.encode(from.to(to, "control")).finish()));
+  factsOf(cache.v1.PeerHello.decode(cache.v1.PeerHello.encode(from.to(to)).finish()));
 
 /** The message of commit 646d712. */
 const firstHello = cache.v1.PeerHello.create({ protocol: 1, from: "n2", to: "n1", lane: 1 });
@@ -30,10 +30,10 @@ describe("a node of the first release", () => {
 
   it("hears its own protocol number until the version is raised", () => {
     const own = greeter(n1, 1, 2);
-    expect(own.to(n2, "bulk").protocol).toBe(1);
+    expect(own.to(n2).protocol).toBe(1);
     expect(own.obstacle(n2, factsOf(firstHello))).toBeUndefined();
     own.version = 2;
-    expect(own.to(n2, "bulk").protocol).toBe(2);
+    expect(own.to(n2).protocol).toBe(2);
     expect(own.obstacle(n2, factsOf(firstHello))).toBe(
       "the cluster has version 2, but the release on n2 speaks only 1: start another release on it",
     );

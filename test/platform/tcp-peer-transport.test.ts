@@ -1,6 +1,6 @@
 // Two nodes' transports on loopback: what is sent arrives in order, a restarted peer is found
 // again, and a peer that does not read costs bounded memory.
-import { randomBytes } from "node:crypto";
+import { randomBytes, randomUUID } from "node:crypto";
 import { connect as connectHttp2 } from "node:http2";
 import {
   connect as connectTcp,
@@ -11,7 +11,9 @@ import {
 import { setTimeout as delay } from "node:timers/promises";
 import { Server, ServerCredentials, type ServerDuplexStream } from "@grpc/grpc-js";
 import { afterEach, expect, it, vi } from "vitest";
+import { LinkProxy } from "../../jepsen-like/world/live/link-proxy.js";
 import { peerServiceDefinition } from "../../src/gen/services.js";
+import { spokenVersions } from "../../src/model/cluster-version.js";
 import { type ClusterId, type NodeId, nodeId } from "../../src/model/ids.js";
 import { openWindow } from "../../src/platform/peer-window.js";
 import {
@@ -24,7 +26,7 @@ import type { PeerMessage } from "../../src/ports/peer-transport.js";
 import { FrameDoor } from "../../src/server/grpc/frame-door.js";
 import { SharedPort } from "../../src/server/grpc/shared-port.js";
 import { openGuard } from "../../src/server/security/guard.js";
-import type { FrameStream } from "../../src/stream/frame-stream.js";
+import type { Ending, FrameStream } from "../../src/stream/frame-stream.js";
 import { acceptCall, withFrames } from "../../src/stream/grpc-stream.js";
 import { eventually } from "../eventually.js";
 
@@ -49,6 +51,8 @@ type Node = {
   readonly metrics: DropMetrics;
   readonly received: { from: NodeId; message: PeerMessage }[];
   readonly port: number;
+  /** The connections that others have opened to it. */
+  readonly accepted: Set<FrameStream>;
   stop(): void;
 };
 
@@ -110,6 +114,7 @@ async function startNode(
     address: `${self}.example:7401`,
     logger: silent,
     metrics,
+    facts: { versions: spokenVersions, holdsVersion: false, process: randomUUID() },
     ...more,
   });
   const received: Node["received"] = [];
@@ -117,14 +122,33 @@ async function startNode(
     received.push({ from, message: { kind, payload: Buffer.from(payload) } });
   });
   const open = carrier === "socket" ? socketDoor : grpcDoor;
-  const door = await open((stream) => transport.accept(stream), port);
+  const accepted = new Set<FrameStream>();
+  const door = await open((stream) => transport.accept(counted(stream, accepted)), port);
   const stop = (): void => {
     transport.close();
     door.close();
   };
-  const node = { transport, metrics, received, port: door.port, stop };
+  const node = { transport, metrics, received, port: door.port, accepted, stop };
   running.push(node);
   return node;
+}
+
+/** The same stream, which is in the set while it is open. */
+function counted(stream: FrameStream, open: Set<FrameStream>): FrameStream {
+  open.add(stream);
+  return {
+    listen: (listener) => {
+      const closed = (ending: Ending): void => {
+        open.delete(stream);
+        listener.closed(ending);
+      };
+      stream.listen({ ...listener, closed });
+    },
+    write: (frame, taken) => stream.write(frame, taken),
+    pause: () => stream.pause(),
+    resume: () => stream.resume(),
+    end: (ending) => stream.end(ending),
+  };
 }
 
 /** Listens on loopback, and returns the port. */
@@ -141,6 +165,127 @@ function connect(a: Node, b: Node): void {
   a.transport.setAddress(n2, `127.0.0.1:${b.port}`);
   b.transport.setAddress(n1, `127.0.0.1:${a.port}`);
 }
+
+/** Waits until both have reached each other, and only the connection that n1 opened is left. */
+function settled(a: Node, b: Node): Promise<void> {
+  return eventually(() => {
+    expect(a.transport.factsOf(n2)?.address).toBeDefined();
+    expect(b.transport.factsOf(n1)?.address).toBeDefined();
+    expect([a.accepted.size, b.accepted.size]).toEqual([0, 1]);
+  });
+}
+
+it.each(["n1", "n2", "both"])(
+  "settles on one connection without losing or reordering a message (%s first)",
+  async (first) => {
+    const a = await startNode(n1);
+    const b = await startNode(n2);
+    const nowhere = "127.0.0.1:1";
+    if (first !== "both") {
+      a.transport.setAddress(n2, first === "n1" ? `127.0.0.1:${b.port}` : nowhere);
+      b.transport.setAddress(n1, first === "n2" ? `127.0.0.1:${a.port}` : nowhere);
+      await eventually(() => {
+        expect([a.transport.isConnected(n2), b.transport.isConnected(n1)]).toEqual([true, true]);
+      });
+    }
+    connect(a, b);
+    const sent: string[] = [];
+    const sending = setInterval(() => {
+      const body = String(sent.length);
+      sent.push(body);
+      // Some need parts.
+      const payload = Buffer.from(body.padEnd(sent.length % 8 === 0 ? 600_000 : 10));
+      a.transport.send(n2, "bulk", { kind: "replication", payload });
+      b.transport.send(n1, "bulk", { kind: "replication", payload });
+    }, 1);
+    try {
+      await settled(a, b);
+    } finally {
+      clearInterval(sending);
+    }
+    await eventually(() => {
+      for (const { received } of [a, b]) {
+        expect(received.map(({ message }) => text(message).trim())).toEqual(sent);
+      }
+    });
+  },
+);
+
+it("talks both ways where only one side can dial, but does not count the other as reached", async () => {
+  const a = await startNode(n1);
+  const b = await startNode(n2);
+  a.transport.setAddress(n2, "127.0.0.1:1");
+  b.transport.setAddress(n1, `127.0.0.1:${a.port}`);
+  await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
+  a.transport.send(n2, "control", raft("to the caller"));
+  b.transport.send(n1, "control", raft("from the caller"));
+  await eventually(() => expect([a.received.length, b.received.length]).toEqual([1, 1]));
+  expect(a.transport.factsOf(n2)?.address).toBeUndefined();
+});
+
+it("sends nothing to a caller that may be a stranger with the peer's name", async () => {
+  const a = await startNode(n1);
+  const stranger = await startNode(n2);
+  a.transport.onMeeting(() => "beside");
+  a.transport.setAddress(n2, "127.0.0.1:1");
+  stranger.transport.setAddress(n1, `127.0.0.1:${a.port}`);
+  stranger.transport.send(n1, "control", raft("it is me"));
+  await eventually(() => expect(a.received).toHaveLength(1));
+  expect(a.transport.isConnected(n2)).toBe(false);
+});
+
+it("hears a process that it has dialed only once its host has received that", async () => {
+  const a = await startNode(n1);
+  const b = await startNode(n2);
+  let meetings = 0;
+  a.transport.onMeeting(() => (++meetings < 4 ? "later" : "welcome"));
+  a.transport.setAddress(n2, `127.0.0.1:${b.port}`);
+  b.transport.setAddress(n1, "127.0.0.1:1");
+  await eventually(() => {
+    b.transport.send(n1, "control", raft(String(meetings)));
+    expect(a.received.length).toBeGreaterThan(0);
+  });
+  expect(a.received.map(({ message }) => text(message))).not.toContain("3");
+  expect(meetings).toBe(4);
+});
+
+it("lets a control message pass megabytes of bulk on a slow line", async () => {
+  const a = await startNode(n1);
+  const b = await startNode(n2);
+  const probe = createServer();
+  const port = await listening(probe);
+  await new Promise((resolve) => probe.close(resolve));
+  const line = await LinkProxy.listen(port, b.port);
+  running.push({ stop: () => line.close() });
+  line.setShape({ kind: "throttle", bytesPerSecond: 2_000_000 });
+  a.transport.setAddress(n2, `127.0.0.1:${port}`);
+  await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
+  const kib = 1024;
+  for (const size of [100, 3000, 100]) {
+    a.transport.send(n2, "bulk", { kind: "replication", payload: new Uint8Array(size * kib) });
+  }
+  await eventually(() => expect(b.received).toHaveLength(1));
+  a.transport.send(n2, "control", raft("urgent"));
+  await eventually(() => expect(b.received).toHaveLength(4));
+  const sizes = b.received.map(({ message }) => message.payload.length);
+  expect(sizes).toEqual([100 * kib, "urgent".length, 3000 * kib, 100 * kib]);
+});
+
+it("finds a connection that only the other side has lost, and settles on one again", async () => {
+  const a = await startNode(n1);
+  const b = await startNode(n2);
+  const proxy = await stuckableProxy(b.port);
+  a.transport.setAddress(n2, `127.0.0.1:${proxy.port}`);
+  b.transport.setAddress(n1, `127.0.0.1:${a.port}`);
+  await settled(a, b);
+  proxy.stuck = true;
+  await eventually(() => {
+    b.transport.send(n1, "control", raft("is anybody there?"));
+    expect(a.received.length).toBeGreaterThan(0);
+  });
+  proxy.stuck = false;
+  await settled(a, b);
+});
 
 it.each(carriers)(
   "delivers both ways, in order within a lane, with kind and sender (%s)",
@@ -251,7 +396,7 @@ it("finds a peer again that restarts on the same address, whichever release it r
     port = b.port;
     connect(a, b);
     await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
-    expect(used.slice(-2)).toEqual([carrier, carrier]);
+    await eventually(() => expect(used.at(-1)).toBe(carrier));
     a.transport.send(n2, "control", raft("hello again"));
     await eventually(() => expect(b.received.length).toBe(1));
     b.stop();
@@ -305,7 +450,7 @@ it("leaves nothing behind of its attempts to reach a peer that was not there yet
   const port = await listening(later);
   await new Promise((resolve) => later.close(resolve));
   a.transport.setAddress(n2, `127.0.0.1:${port}`);
-  // Several attempts on each lane.
+  // Several attempts.
   await delay(2000);
   await listening(later, port);
   await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
@@ -314,7 +459,7 @@ it("leaves nothing behind of its attempts to reach a peer that was not there yet
   const connections = open.size;
   for (const socket of open) socket.destroy();
   later.close();
-  expect(connections).toBe(2);
+  expect(connections).toBe(1);
 });
 
 it("follows a peer to a new address", async () => {
@@ -323,6 +468,8 @@ it("follows a peer to a new address", async () => {
   connect(a, b);
   await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
   const moved = await startNode(n2);
+  // The process that was left still dials.
+  a.transport.onMeeting(() => "beside");
   a.transport.setAddress(n2, `127.0.0.1:${moved.port}`);
   await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
   a.transport.send(n2, "control", raft("there"));
@@ -492,7 +639,7 @@ it("leaves a connection on which the peer has long not answered, but not one tha
   const proxy = await stuckableProxy(b.port);
   a.transport.setAddress(n2, `127.0.0.1:${proxy.port}`);
   b.transport.setAddress(n1, `127.0.0.1:${a.port}`);
-  await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
+  await settled(a, b);
   vi.useFakeTimers({ toFake: ["performance"] });
   try {
     const talk = async (from: Node, to: Node, name: NodeId) => {

@@ -114,8 +114,8 @@ async function oneWay(
   const { network } = context.cluster;
   const cut = someCut(context);
   for (const other of othersThan(context, [node.id])) {
-    if (direction === "out") network.setLink(node.id, other, cut);
-    else network.setLink(other, node.id, cut);
+    if (direction === "out") network.cutOneWay(node.id, other, cut);
+    else network.cutOneWay(other, node.id, cut);
   }
   return installed(context, {
     whom: `${direction} of ${node.id} by ${cut.kind}`,

@@ -13,6 +13,8 @@ export type LinkShape =
   | { readonly kind: "blackhole" }
   /** Answers pass, but nothing that the opening side sends. */
   | { readonly kind: "half-open" }
+  /** The reverse: what the opening side sends passes, but no answers. */
+  | { readonly kind: "unanswered" }
   | { readonly kind: "delay"; readonly delayMs: number }
   | { readonly kind: "throttle"; readonly bytesPerSecond: number };
 
@@ -119,7 +121,7 @@ type PipeShape = { readonly held: boolean; readonly delayMs: number; readonly ms
 
 function shapeOf(shape: LinkShape, outward: boolean): PipeShape {
   return {
-    held: shape.kind === "blackhole" || (shape.kind === "half-open" && outward),
+    held: shape.kind === "blackhole" || shape.kind === (outward ? "half-open" : "unanswered"),
     delayMs: shape.kind === "delay" ? shape.delayMs : 0,
     msPerByte: shape.kind === "throttle" ? 1000 / shape.bytesPerSecond : 0,
   };

@@ -41,21 +41,27 @@ export class LiveNetwork implements Disposable {
     return `127.0.0.1:${this.#ports.clientLink(this.#nodes.indexOf(node))}`;
   }
 
-  /** Changes the link that `from` opened to `to`; messages from `to` have their own link. */
-  setLink(from: string, to: string, shape: LinkShape): void {
-    const link = this.#links.get(nameOf(from, to));
-    if (link === undefined) throw new Error(`there is no link from ${from} to ${to}`);
-    link.setShape(shape);
+  /** Stops what `from` sends to `to`, also on a connection that `to` has opened. */
+  cutOneWay(from: string, to: string, cut: LinkShape): void {
+    this.#setLink(from, to, cut);
+    this.#setLink(to, from, { kind: "unanswered" });
   }
 
   /** Changes both links between two nodes. */
   setPair(one: string, other: string, shape: LinkShape): void {
-    this.setLink(one, other, shape);
-    this.setLink(other, one, shape);
+    this.#setLink(one, other, shape);
+    this.#setLink(other, one, shape);
   }
 
   setClientLink(to: string, shape: LinkShape): void {
-    this.setLink("clients", to, shape);
+    this.#setLink("clients", to, shape);
+  }
+
+  /** Changes the connections that `from` opens to `to`. */
+  #setLink(from: string, to: string, shape: LinkShape): void {
+    const link = this.#links.get(nameOf(from, to));
+    if (link === undefined) throw new Error(`there is no link from ${from} to ${to}`);
+    link.setShape(shape);
   }
 
   heal(): void {
