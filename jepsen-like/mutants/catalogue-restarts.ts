@@ -95,7 +95,7 @@ export const restartMutants: readonly Mutant[] = [
     name: "sealed-without-the-dead",
     rule: "§12 a copy keeps what an invalidation killed until that can not be undone",
     at: "sealed-with-the-dead",
-    change: replaced("walkAll", "walk"),
+    change: replaced("walkAll(at, partBytes, room)", "walk(at, partBytes)"),
     test: "test/replication/sealed-copy.test.ts",
   },
   {

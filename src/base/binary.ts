@@ -151,6 +151,17 @@ export class Writer {
     return this.varint(value.length).raw(value);
   }
 
+  /** As {@link bytes}, of a part of an array. */
+  part(from: Uint8Array, start: number, length: number): this {
+    this.varint(length).#room(length);
+    const bytes = this.#bytes;
+    const at = this.#length;
+    if (length > shortMax) bytes.set(from.subarray(start, start + length), at);
+    else for (let i = 0; i < length; i++) bytes[at + i] = from[start + i]!;
+    this.#length += length;
+    return this;
+  }
+
   /** The bytes without their length. */
   raw(value: Uint8Array): this {
     const { length } = value;

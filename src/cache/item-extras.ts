@@ -11,11 +11,8 @@ import type { Sequence } from "../model/ids.js";
 import type { ItemCopy } from "../model/shard-store.js";
 import { footprintOf } from "./footprint.js";
 
-/** The fields of an item in another copy. */
-export type ItemFields = Omit<ItemCopy, "namespace" | "key" | "frequency">;
-
-/** The same without the time, which an item does not have itself (write-times.ts). */
-export type StoredFields = Omit<ItemFields, "writtenAt">;
+/** The fields that an item has itself. Its time follows from its version (write-times.ts). */
+export type StoredFields = Omit<ItemCopy, "namespace" | "key" | "frequency" | "writtenAt">;
 
 /** The same without the version, which an item gets from its record's place. */
 export type ItemContent = Omit<StoredFields, "version">;

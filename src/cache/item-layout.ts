@@ -14,8 +14,10 @@
 // for a large item, whose contents are elsewhere. The time of writing follows from the version
 // (write-times.ts).
 
+import type { Writer } from "../base/binary.js";
 import { copyRange, rangesEqual, viewOf } from "../base/byte-ranges.js";
 import { hashRange } from "../base/hash.js";
+import type { RareFields } from "../model/data-record.js";
 import type { Sequence, ShardTime } from "../model/ids.js";
 import type { PlainItem } from "../model/plain-item.js";
 import type { ReadResult } from "../model/shard-store.js";
@@ -495,12 +497,25 @@ export class ItemLayout implements ItemAccess {
     return this.source.slice(this.start, this.start + this.length);
   }
 
+  /** Writes key and value, each after its length. */
+  writeContents(item: Handle, writer: Writer): void {
+    this.#locateKey(item);
+    writer.part(this.source, this.start, this.length);
+    this.locate(item);
+    writer.part(this.source, this.start, this.length);
+  }
+
+  rare(item: Handle): RareFields {
+    const { tags, kept } = this.#extras(item);
+    return { expiresAt: this.expiresAt(item), tags, insync: this.insync(item), ...kept };
+  }
+
   /** The contents in the form for another copy. The value is valid until any item changes. */
   fields(item: Handle): StoredFields {
     const { tags, kept } = this.#extras(item);
     this.locate(item);
     const { source, start, length } = this;
-    // A walk makes one for every item. Spreading objects would take a fifth of its time.
+    // Steps make one for every item, and spreading objects is slow.
     return {
       value: source.subarray(start, start + length),
       version: this.version(item),

@@ -7,6 +7,7 @@ import { hash32 } from "../base/hash.js";
 import { TagFloors } from "../compat/tag-floors.js";
 import type { PagesOf } from "../model/data-record.js";
 import type { NamespaceId, Sequence, ShardTime } from "../model/ids.js";
+import type { ItemCursor } from "../model/item-run.js";
 import { isPageKey } from "../model/page-key.js";
 import type { PlainItem } from "../model/plain-item.js";
 import { type RemovalCause, walkEnd } from "../model/shard-store.js";
@@ -15,7 +16,7 @@ import { DedupeTable } from "./dedupe.js";
 import { DirtyItems } from "./dirty-items.js";
 import { Expirations, neverFresh } from "./expirations.js";
 import { HashIndex } from "./index/hash-index.js";
-import type { ItemContent, ItemFields } from "./item-extras.js";
+import type { ItemContent } from "./item-extras.js";
 import type { ItemLayout } from "./item-layout.js";
 import type { CacheLimits, CacheRules } from "./limits.js";
 import { LoadLeases } from "./load-leases.js";
@@ -256,8 +257,9 @@ export class ShardState {
    * Writes an item of another copy, with its frequency there. Copies like {@link put}. @throws
    * {OutOfMemory}
    */
-  seed(namespace: Namespace, key: Uint8Array, fields: ItemFields, frequency: number): void {
-    const { version, writtenAt } = fields;
+  seed(namespace: Namespace, { item: plain, rare, writtenAt, frequency }: ItemCursor): void {
+    const { key, sequence: version } = plain;
+    const fields = rare === undefined ? plain : { value: plain.value, stamp: plain.stamp, ...rare };
     this.#timesOf(version, key).note(version, writtenAt);
     const hash = hash32(key, namespace.seed);
     const present = this.find(namespace, key, hash);

@@ -1,6 +1,7 @@
 // One shard's store, which implements the engine's interface with the other files here.
 
 import { assert } from "../base/assert.js";
+import { Reader } from "../base/binary.js";
 import { hash32 } from "../base/hash.js";
 import type {
   ConfigRecord,
@@ -10,6 +11,7 @@ import type {
   SetRecord,
 } from "../model/data-record.js";
 import type { NamespaceId, Sequence, ShardId, ShardTime, Slot } from "../model/ids.js";
+import { ItemCursor, type ItemRun } from "../model/item-run.js";
 import type { SampledItem, Steps } from "../model/item-sample.js";
 import type { NamespaceStats } from "../model/namespace-stats.js";
 import { isPageKey } from "../model/page-key.js";
@@ -27,6 +29,7 @@ import {
   type KeyQuery,
   type LoadRight,
   type MutationRequest,
+  type PickedItems,
   type ReadResult,
   type ResolvedNamespace,
   type SampleWish,
@@ -54,7 +57,7 @@ import { isRefreshDue, refreshLoadsMax, staleness } from "./stale.js";
 import { Sweeper } from "./sweeper.js";
 import { encodeTables, loadTables } from "./tables-codec.js";
 import { WaitingItems } from "./waiting-items.js";
-import { copiesAt, copyOf, hottestOf, keysFrom, namesFrom, walkFrom } from "./walk.js";
+import { copyOf, hottestOf, keysFrom, namesFrom, pick, walkFrom } from "./walk.js";
 import { evaluate } from "./write/evaluate.js";
 
 export type ShardStoreOptions = {
@@ -302,16 +305,16 @@ export class CacheShardStore implements ShardStore {
     return hottestOf(this.#state, max);
   }
 
-  copiesAt(hash: number): readonly ItemCopy[] {
-    return copiesAt(this.#state, hash);
+  pick(hashes: readonly number[], maxBytes: number, room?: Uint8Array): PickedItems {
+    return pick(this.#state, hashes, maxBytes, room);
   }
 
-  walk(from: number, maxBytes: number, other?: HeldRange): WalkChunk {
-    return walkFrom(this.#state, from, maxBytes, other);
+  walk(from: number, maxBytes: number, other?: HeldRange, room?: Uint8Array): WalkChunk {
+    return walkFrom(this.#state, from, maxBytes, other, room);
   }
 
-  walkAll(from: number, maxBytes: number): WalkChunk {
-    return walkFrom(this.#state, from, maxBytes, undefined, true);
+  walkAll(from: number, maxBytes: number, room?: Uint8Array): WalkChunk {
+    return walkFrom(this.#state, from, maxBytes, undefined, room, true);
   }
 
   get comparesItems(): boolean {
@@ -379,16 +382,20 @@ export class CacheShardStore implements ShardStore {
   copyOf(name: KeyName): ItemCopy | undefined {
     const item = this.#find(name);
     if (item === none || this.#state.isDead(this.#state.ownerOf(item), item)) return undefined;
-    const copy = copyOf(this.#state, item);
-    return { ...copy, value: copy.value.slice() };
+    return copyOf(this.#state, item);
   }
 
-  seed(item: ItemCopy): void {
-    this.#state.seed(this.#namespaceOf(item), item.key, item, item.frequency);
+  seed({ length, bytes }: ItemRun): void {
+    const cursor = new ItemCursor(new Reader(bytes), bytes);
+    for (let left = length; left > 0; left--) {
+      cursor.next();
+      this.#state.seed(this.#namespaceOf(cursor.item.namespace), cursor);
+    }
   }
 
   install(item: ItemCopy): void {
-    this.#state.put(this.#namespaceOf(item), item.key, item, item.version, item.writtenAt);
+    const namespace = this.#namespaceOf(item.namespace);
+    this.#state.put(namespace, item.key, item, item.version, item.writtenAt);
   }
 
   remove(name: KeyName): void {
@@ -534,7 +541,7 @@ export class CacheShardStore implements ShardStore {
     }
   }
 
-  #namespaceOf({ namespace: id }: ItemCopy): Namespace {
+  #namespaceOf(id: NamespaceId): Namespace {
     const namespace = this.#state.namespace(id);
     assert(namespace !== undefined, () => `an installed item's namespace runs here: ${id}`);
     return namespace;

@@ -1,23 +1,24 @@
 // A walk over a shard's items in the order of hashes. It can be continued at any time, and is
-// correct under concurrent writes, because a hash never changes.
+// correct under concurrent writes, because a hash never changes. Hot path: bench:reshard.
 
+import { Writer } from "../base/binary.js";
+import { expiryBit, insyncBit, rareFields } from "../model/data-record.js";
 import { matchesGlob } from "../model/glob.js";
 import type { Sequence, ShardTime } from "../model/ids.js";
+import { ItemRun, itemWeight } from "../model/item-run.js";
 import type {
   HeldRange,
   ItemCopy,
   KeptItem,
   KeyPage,
   KeyQuery,
+  PickedItems,
   WalkChunk,
 } from "../model/shard-store.js";
 import { walkEnd } from "../model/shard-store.js";
 import type { Namespace } from "./namespace.js";
 import type { Handle } from "./order/item-access.js";
 import type { ShardState } from "./shard-state.js";
-
-/** The bytes that an item counts for in a chunk, besides key and value. */
-const overheadBytes = 64;
 
 /** The most items in one chunk, except for further ones at the last hash: well below 1 ms. */
 const itemsMax = 512;
@@ -28,6 +29,41 @@ const everything: HeldRange = { to: walkEnd, isHeld: () => false };
 
 /** The most dead items that one chunk skips, since each must be checked. */
 const deadMax = 1024;
+
+/** Writes items from where they lie into a run. */
+class RunWriter {
+  readonly #state: ShardState;
+  readonly #maxBytes: number;
+  readonly #writer: Writer;
+  #length = 0;
+  isFull = false;
+
+  constructor(state: ShardState, maxBytes: number, room: Uint8Array | undefined) {
+    this.#state = state;
+    this.#maxBytes = maxBytes;
+    this.#writer = new Writer(room);
+  }
+
+  add(namespace: Namespace, item: Handle): void {
+    const state = this.#state;
+    const writer = this.#writer;
+    const { items } = state;
+    items.writeContents(item, writer.varint(namespace.id));
+    writer.varint(items.version(item)).varint(items.stamp(item)).f64(state.writtenAt(item));
+    writer.u8(frequencyOf(state, namespace, item));
+    const expiresAt = items.expiresAt(item);
+    const bits = items.insync(item) ? insyncBit : 0;
+    if (items.hasExtras(item)) rareFields.write(writer, items.rare(item));
+    else if (expiresAt === 0) writer.u8(bits);
+    else writer.u8(bits | expiryBit).f64(expiresAt);
+    const length = ++this.#length;
+    this.isFull = length >= itemsMax || writer.length + length * itemWeight >= this.#maxBytes;
+  }
+
+  finish(): ItemRun {
+    return new ItemRun(this.#length, this.#writer.finish());
+  }
+}
 
 /**
  * The live items from hash `from` on, until about `maxBytes` are reached. Has at least one
@@ -40,12 +76,12 @@ export function walkFrom(
   from: number,
   maxBytes: number,
   { to: end, isHeld }: HeldRange = everything,
+  room?: Uint8Array,
   withDead = false,
 ): WalkChunk {
-  const copies: ItemCopy[] = [];
+  const run = new RunWriter(state, maxBytes, room);
   const skipped: number[] = [];
   const range: Handle[] = [];
-  let bytes = 0;
   let dead = 0;
   /** The last hash of the chunk, once it is full. */
   let last: number | undefined;
@@ -55,22 +91,38 @@ export function walkFrom(
       const hash = state.items.computeHash(item);
       if ((last !== undefined && hash !== last) || hash >= end) break;
       const namespace = state.ownerOf(item);
-      if (withDead ? namespace.droppedAt !== 0 : state.isDead(namespace, item)) {
-        if (++dead >= deadMax) last = hash;
-        continue;
-      }
-      if (isHeld(hash, state.items.version(item), state.items.expiresAt(item))) {
+      if (withDead ? namespace.droppedAt !== 0 : state.isDead(namespace, item)) dead++;
+      else if (isHeld(hash, state.items.version(item), state.items.expiresAt(item))) {
         skipped.push(hash);
-        continue;
-      }
-      const copy = copyOf(state, item);
-      copies.push(copy);
-      bytes += copy.key.length + copy.value.length + overheadBytes;
-      if (bytes >= maxBytes || copies.length >= itemsMax) last = hash;
+      } else run.add(namespace, item);
+      if (run.isFull || dead >= deadMax) last = hash;
     }
   }
   const to = last === undefined ? end : last + 1;
-  return { items: copies, skipped, to, done: to >= walkEnd };
+  return { items: run.finish(), skipped, to, done: to >= walkEnd };
+}
+
+/** The live items at these hashes, until about `maxBytes` are reached. */
+export function pick(
+  state: ShardState,
+  hashes: readonly number[],
+  maxBytes: number,
+  room?: Uint8Array,
+): PickedItems {
+  const run = new RunWriter(state, maxBytes, room);
+  const range: Handle[] = [];
+  let taken = 0;
+  for (const hash of hashes) {
+    state.range(hash, range, 1);
+    for (const item of range) {
+      if (state.items.computeHash(item) !== hash) continue;
+      const namespace = state.ownerOf(item);
+      if (!state.isDead(namespace, item)) run.add(namespace, item);
+    }
+    taken++;
+    if (run.isFull) break;
+  }
+  return { items: run.finish(), taken };
 }
 
 /** Items from a hash on, by their version and expiry. Two keys at one hash are left out. */
@@ -132,40 +184,24 @@ function startsWith(key: Uint8Array, prefix: Uint8Array): boolean {
   return key.length >= prefix.length && prefix.every((byte, at) => key[at] === byte);
 }
 
+function frequencyOf(state: ShardState, namespace: Namespace, item: Handle): number {
+  return state.isPage(namespace, item) ? 0 : namespace.order.frequency(item);
+}
+
+/** An item in memory of its own. */
 export function copyOf(state: ShardState, item: Handle): ItemCopy {
   const namespace = state.ownerOf(item);
   const { items } = state;
-  const frequency = state.isPage(namespace, item) ? 0 : namespace.order.frequency(item);
-  const key = items.key(item);
-  const writtenAt = state.writtenAt(item);
-  const fields = items.fields(item);
   return {
     namespace: namespace.id,
-    key,
-    value: fields.value,
-    version: fields.version,
-    stamp: fields.stamp,
-    writtenAt,
-    frequency,
-    expiresAt: fields.expiresAt,
-    tags: fields.tags,
-    graceMs: fields.graceMs,
-    sourceVersion: fields.sourceVersion,
-    insync: fields.insync,
-    pages: fields.pages,
+    key: items.key(item),
+    value: items.value(item),
+    version: items.version(item),
+    stamp: items.stamp(item),
+    writtenAt: state.writtenAt(item),
+    frequency: frequencyOf(state, namespace, item),
+    ...items.rare(item),
   };
-}
-
-/** The live items at a hash. Two keys rarely share one. */
-export function copiesAt(state: ShardState, hash: number): ItemCopy[] {
-  const handles: Handle[] = [];
-  state.range(hash, handles, 1);
-  const copies: ItemCopy[] = [];
-  for (const item of handles) {
-    const isThere = state.items.computeHash(item) === hash;
-    if (isThere && !state.isDead(state.ownerOf(item), item)) copies.push(copyOf(state, item));
-  }
-  return copies;
 }
 
 /**

@@ -1,7 +1,6 @@
 // The records of a shard's stream. They are physical and idempotent: they say what a copy must do,
 // not what a client requested (PROTOCOL §5). Only records change or remove items, on every copy.
 
-import { DecodeError } from "../base/binary.js";
 import { InternedTexts } from "../base/bytes.js";
 import {
   bits8,
@@ -130,9 +129,8 @@ export const namespaceSettings = struct({
 
 export const keyName = struct({ namespace, key: itemKey });
 
-const noTags = rareFields.usual.tags;
-
-const itemCopyFields = joined(
+/** One item, as catch-up and rewind transfer it. Walks do so by hand; see item-run.ts. */
+export const itemCopy = joined(
   struct({
     namespace,
     key: itemKey,
@@ -145,55 +143,6 @@ const itemCopyFields = joined(
   }),
   rareFields,
 );
-
-/**
- * One item, as catch-up and rewind transfer it. By hand, since a node reads and writes millions at
- * once: name new rare fields here, too.
- */
-export const itemCopy: Shape<ValueOf<typeof itemCopyFields>> = {
-  ...itemCopyFields,
-  write(writer, item) {
-    writer.varint(item.namespace).bytes(item.key).bytes(item.value);
-    writer.varint(item.version).varint(item.stamp);
-    writer.f64(item.writtenAt).u8(item.frequency);
-    const { expiresAt, insync } = item;
-    if (item.tags.length > 0 || hasKeptFields(item)) rareFields.write(writer, item);
-    else if (expiresAt === 0) writer.u8(insync ? insyncBit : 0);
-    else writer.u8(insync ? insyncBit | expiryBit : expiryBit).f64(expiresAt);
-  },
-  read(reader) {
-    const id = reader.varint() as NamespaceId;
-    const key = reader.bytes();
-    const value = reader.bytes();
-    const version = reader.varint() as Sequence;
-    const loadStamp = reader.varint() as Sequence;
-    const writtenAt = reader.f64() as ShardTime;
-    const frequency = reader.u8();
-    const bits = ((reader.next ?? 0) & ~(expiryBit | insyncBit)) === 0 ? reader.u8() : 0xff;
-    const rare = bits === 0xff ? rareFields.read(reader) : undefined;
-    const expiresAt = rare?.expiresAt ?? ((bits & expiryBit ? reader.f64() : 0) as ShardTime);
-    const hasKey = key.length > 0 && key.length <= limits.keyBytesMax;
-    const hasTimes = Number.isFinite(writtenAt) && Number.isFinite(expiresAt);
-    if (!hasKey || !hasTimes || value.length > limits.valueBytesMax) {
-      throw new DecodeError("an item's key, value or time is out of range");
-    }
-    return {
-      namespace: id,
-      key,
-      value,
-      version,
-      stamp: loadStamp,
-      writtenAt,
-      frequency,
-      expiresAt,
-      tags: rare?.tags ?? noTags,
-      graceMs: rare?.graceMs ?? 0,
-      sourceVersion: rare?.sourceVersion ?? 0,
-      insync: rare?.insync ?? (bits & insyncBit) !== 0,
-      pages: rare?.pages,
-    };
-  },
-};
 
 /** One change of a group, in the group's namespace. */
 const change = union({

@@ -19,6 +19,7 @@ import type {
   TouchRequest,
 } from "./data-request.js";
 import type { NamespaceId, Sequence, ShardId, ShardTime, Slot } from "./ids.js";
+import type { ItemRun } from "./item-run.js";
 import type { SampledItem, SampleQuota, Steps } from "./item-sample.js";
 import type { CurveCounts } from "./miss-curve.js";
 import type { NamespaceConfig } from "./namespace-config.js";
@@ -183,10 +184,12 @@ export type KeptItem = {
   readonly expiresAt: ShardTime;
 };
 
+/** The items at the first `taken` of some hashes. Two keys rarely share one. */
+export type PickedItems = { readonly items: ItemRun; readonly taken: number };
+
 /** A part of a walk over all items, in the order of their hashes. */
 export type WalkChunk = {
-  /** Their values stay where they lie: they are valid until an item of the node changes. */
-  readonly items: readonly ItemCopy[];
+  readonly items: ItemRun;
   /** Hashes of the items that another copy has. */
   readonly skipped: readonly number[];
   /** The chunk has every item with a hash below this one, from where it began. */
@@ -312,15 +315,16 @@ export type ShardStore = {
    * copy needs these most. Some may be gone.
    */
   hottest(max: number): readonly number[];
-  /** The items at a hash, valid like those of a {@link WalkChunk}. Two keys rarely share one. */
-  copiesAt(hash: number): readonly ItemCopy[];
+  /** The items at these hashes, until about `maxBytes` are reached. `room` as in {@link walk}. */
+  pick(hashes: readonly number[], maxBytes: number, room?: Uint8Array): PickedItems;
   /**
    * The items from hash `from` on, whole hashes, until about `maxBytes` are reached. Items
    * that another copy has are only named.
+   * @param room memory for the items, as long as it suffices; default: their own
    */
-  walk(from: number, maxBytes: number, other?: HeldRange): WalkChunk;
+  walk(from: number, maxBytes: number, other?: HeldRange, room?: Uint8Array): WalkChunk;
   /** As {@link walk}, with dead items that are not freed yet: a rewind may revive them. */
-  walkAll(from: number, maxBytes: number): WalkChunk;
+  walkAll(from: number, maxBytes: number, room?: Uint8Array): WalkChunk;
   /** The keys of live items from hash `from` on. Never splits a hash. */
   keys(namespace: NamespaceId, from: number, query: KeyQuery, now: ShardTime): KeyPage;
   /**
@@ -331,10 +335,10 @@ export type ShardStore = {
   /** The present item under each name, or undefined. */
   copyOf(name: KeyName): ItemCopy | undefined;
   /**
-   * Writes an item of a walk and keeps its version, stamp and expiry. If there is no room, earlier
-   * ones are evicted first. @throws {Error} when memory runs out
+   * Writes the items of a walk and keeps their versions, stamps and expiries. If there is no room,
+   * later ones are evicted first. @throws {Error} when memory runs out
    */
-  seed(item: ItemCopy): void;
+  seed(items: ItemRun): void;
   /** The same for an item that was fetched by its name, because it changed recently. */
   install(item: ItemCopy): void;
   /** Removes an item without a record. Only for items that are missing in another copy. */

@@ -305,7 +305,7 @@ export class Backup {
     }
     const kept = message.kind === "changes" ? message.kept : [];
     const install = () => {
-      for (const item of message.items) copy.store.seed(item);
+      copy.store.seed(message.items);
       return kept.every((hash) => copy.store.takeBack(hash));
     };
     let isWhole = false;

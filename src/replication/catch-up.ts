@@ -3,7 +3,8 @@
 
 import type { Instant } from "../base/time.js";
 import type { Sequence, ShardTime } from "../model/ids.js";
-import { type HeldRange, type ItemCopy, type WalkChunk, walkEnd } from "../model/shard-store.js";
+import { limits } from "../model/limits.js";
+import { type HeldRange, type WalkChunk, walkEnd } from "../model/shard-store.js";
 import type { CatchUpPacer } from "./catch-up-pacer.js";
 import type { MessageHead, Tables } from "./message.js";
 import type { Outbox } from "./outbox.js";
@@ -13,8 +14,8 @@ import type { ShardCopy } from "./shard-copy.js";
 /** Walk chunks in flight to one copy: two keep it busy while it installs one. */
 const chunksInFlightMax = 2;
 
-/** Bytes that an item costs in a chunk beside its key and value. */
-const itemOverhead = 64;
+/** The memory of every chunk: a message is encoded before `send` returns (ADR 37). */
+const room = new Uint8Array(2 * limits.catchUpChunkBytes);
 
 /** Bytes of tables that a copy accepts: far above what the limits of their parts allow. */
 const tablesBytesMax = 1024 * 1024 * 1024;
@@ -70,17 +71,15 @@ export function sendChunks(progress: CopyProgress, context: CatchUpContext): voi
     const chunk =
       progress.hottest.length > 0
         ? takeHottest(progress, copy, chunkBytes)
-        : copy.store.walk(from, chunkBytes, other ?? sentAhead(progress));
+        : copy.store.walk(from, chunkBytes, other ?? sentAhead(progress), room);
     const { items, skipped: kept, to } = chunk;
     const part = { ...head, at: copy.last, from, to, time, items };
     if (other === undefined) outbox.send(progress.member, { kind: "chunk", ...part });
     else outbox.send(progress.member, { kind: "changes", ...part, kept });
     progress.noteChunkSent(to);
-    let bytes = 0;
-    for (const { key, value } of items) bytes += key.length + value.length + itemOverhead;
-    pacer.spend(bytes);
+    pacer.spend(items.weight);
     progress.itemsWalked += items.length + (other === undefined ? 0 : kept.length);
-    progress.bytesWalked += bytes;
+    progress.bytesWalked += items.weight;
   }
 }
 
@@ -100,24 +99,10 @@ function takeHottest(
   chunkBytes: number,
 ): Pick<WalkChunk, "items" | "skipped" | "to"> {
   const { walkSent: from, sentAhead, hottest } = progress;
-  const items: ItemCopy[] = [];
-  let bytes = 0;
-  const take = (hash: number): void => {
-    if (sentAhead.has(hash | 0)) return;
-    sentAhead.add(hash | 0);
-    for (const item of copy.store.copiesAt(hash)) {
-      items.push(item);
-      bytes += item.key.length + item.value.length + itemOverhead;
-    }
-  };
-  take(from);
-  let taken = 0;
-  for (const hash of hottest) {
-    if (bytes >= chunkBytes) break;
-    take(hash);
-    taken++;
-  }
-  progress.hottest = hottest.slice(taken);
+  const hashes = [from].concat(hottest);
+  const { items, taken } = copy.store.pick(hashes, chunkBytes, room);
+  for (const hash of hashes.slice(0, taken)) sentAhead.add(hash | 0);
+  progress.hottest = hashes.slice(taken);
   // ⚑ ahead-of-one-position
   return { items, skipped: [], to: from + 1 };
 }

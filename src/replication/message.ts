@@ -16,6 +16,7 @@ import {
 } from "../base/shape.js";
 import { type DataRecord, dataRecord, itemCopy, keyName } from "../model/data-record.js";
 import type { Epoch, Sequence, ShardId, ShardTime } from "../model/ids.js";
+import { itemRun } from "../model/item-run.js";
 import { limits } from "../model/limits.js";
 import { streamSequence } from "../model/sequence.js";
 import { member } from "../model/shard-map.js";
@@ -154,7 +155,7 @@ export const rareMessage = union(
       from: walkCursor,
       to: walkCursor,
       time,
-      items: list(itemCopy),
+      items: itemRun,
     }),
     /** Copy → primary: its items at hashes [from, to) from before the catch-up. */
     kept: struct({
@@ -176,7 +177,7 @@ export const rareMessage = union(
       from: walkCursor,
       to: walkCursor,
       time,
-      items: list(itemCopy),
+      items: itemRun,
       /** Hashes of the items that the copy keeps. */
       kept: list(bits32),
     }),

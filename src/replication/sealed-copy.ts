@@ -15,8 +15,8 @@ import {
   type ValueOf,
 } from "../base/shape.js";
 import type { Instant } from "../base/time.js";
-import { itemCopy } from "../model/data-record.js";
 import type { Epoch, Sequence, ShardId, ShardTime } from "../model/ids.js";
+import { itemRun } from "../model/item-run.js";
 import { noSequence, streamSequence } from "../model/sequence.js";
 import { type ShardStore, walkEnd } from "../model/shard-store.js";
 import { lineage as lineageShape } from "./lineage.js";
@@ -41,7 +41,7 @@ const part = message(
   union({
     copy: head,
     tables: struct({ bytes }),
-    items: struct({ items: list(itemCopy) }),
+    items: struct({ items: itemRun }),
     /** The newest records, without which any difference to another copy costs all items. */
     records: struct({
       /** The sequence before the first. */
@@ -87,10 +87,11 @@ export function* partsOf(shard: ShardId, copy: ShardCopy, now: Instant): Generat
   for (let at = 0; at < tables.length; at += partBytes) {
     yield part.encode({ kind: "tables", bytes: tables.subarray(at, at + partBytes) });
   }
+  const room = new Uint8Array(partRoom);
   let items = 0;
   for (let at = 0; at < walkEnd; ) {
     // ⚑ sealed-with-the-dead
-    const chunk = store.walkAll(at, partBytes);
+    const chunk = store.walkAll(at, partBytes, room);
     items += chunk.items.length;
     yield part.encode({ kind: "items", items: chunk.items }, partRoom);
     at = chunk.to;
@@ -175,7 +176,7 @@ export class CopyReader {
         return;
       case "items":
         this.#importTables(store);
-        for (const one of next.items) store.seed(one);
+        store.seed(next.items);
         this.#items += next.items.length;
         return;
       case "records":

@@ -185,7 +185,7 @@ describe("a dirty item", () => {
     shop.log({ kind: "fence", namespace: id });
     const copy = new Shop();
     copy.store.importTables(shop.store.exportTables());
-    for (const item of shop.store.walk(0, 1_000_000).items) copy.store.seed(item);
+    copy.store.seed(shop.store.walk(0, 1_000_000).items);
     expect(copy.dirtyKeys()).toBe(shop.dirtyKeys());
     expect(copy.digest()).toBe(shop.digest());
     const upper = { lo: slot(8192), hi: slot(16_383) };

@@ -8,6 +8,7 @@ import { createCacheEngine } from "../../src/cache/cache-engine.js";
 import type { DataRecord } from "../../src/model/data-record.js";
 import { itemCopy } from "../../src/model/data-record.js";
 import { epoch, sequence, shardId, shardTime } from "../../src/model/ids.js";
+import { ItemRun } from "../../src/model/item-run.js";
 import {
   type ItemCopy,
   type KeyName,
@@ -31,7 +32,10 @@ function sent(item: ItemCopy): ItemCopy {
 
 /** All items of a store, but for how often they were requested there. */
 function itemsOf(store: ShardStore): ItemCopy[] {
-  return store.walk(0, Number.MAX_SAFE_INTEGER).items.map((item) => ({ ...item, frequency: 0 }));
+  return Array.from(store.walk(0, Number.MAX_SAFE_INTEGER).items, (item) => ({
+    ...item,
+    frequency: 0,
+  }));
 }
 
 class Joiner {
@@ -50,8 +54,9 @@ class Joiner {
     for (const item of chunk.items) {
       const at = this.store.hashOf(item);
       expect(at >= this.hash && at < chunk.to, "items of a chunk lie within it").toBe(true);
-      this.store.seed(sent(item));
+      expect(item).toEqual(world.primary.copyOf(item));
     }
+    this.store.seed(chunk.items);
     this.hash = chunk.to;
     this.store.checkInvariants();
   }
@@ -131,7 +136,7 @@ describe("a walk", () => {
     let steps = 0;
     for (let from = 0; from < walkEnd; steps++) {
       const chunk = store.walk(from, Number.MAX_SAFE_INTEGER);
-      expect(chunk.items).toEqual([]);
+      expect(chunk.items).toHaveLength(0);
       expect(chunk.to).toBeGreaterThan(from);
       from = chunk.to;
     }
@@ -139,7 +144,7 @@ describe("a walk", () => {
   });
 
   it("of an empty store is one empty chunk", () => {
-    const nothing = { items: [], skipped: [], to: walkEnd };
+    const nothing = { items: ItemRun.of([]), skipped: [], to: walkEnd };
     expect(emptyStore().walk(0, 100)).toEqual({ ...nothing, done: true });
     expect(emptyStore().walk(walkEnd, 100)).toEqual({ ...nothing, done: true });
   });

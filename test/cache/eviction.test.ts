@@ -280,15 +280,18 @@ describe("a change of config", () => {
 });
 
 describe("a copy that was filled by a walk", () => {
+  const itemsAt = (store: LoneShard["store"], hashes: readonly number[]) => {
+    const { items, taken } = store.pick(hashes, 1e9);
+    expect(taken).toBe(hashes.length);
+    return items;
+  };
   const copyInto = (from: LoneShard, eviction: EvictionPolicy, hottest = 1000) => {
     const copy = shard(eviction, 100);
     copy.store.importTables(from.store.exportTables());
     copy.last = from.last;
     copy.now = from.now;
-    for (const hash of from.store.hottest(hottest)) {
-      for (const item of from.store.copiesAt(hash)) copy.store.seed(item);
-    }
-    for (const item of from.store.walk(0, 1e9).items) copy.store.seed(item);
+    copy.store.seed(itemsAt(from.store, from.store.hottest(hottest)));
+    copy.store.seed(from.store.walk(0, 1e9).items);
     copy.store.checkInvariants();
     return copy;
   };
@@ -325,7 +328,7 @@ describe("a copy that was filled by a walk", () => {
       }
       const used = Array.from({ length: 500 }, (_, i) => `k${i * 37}`);
       for (let round = 0; round < 5; round++) for (const key of used) original.read(key);
-      const first = original.store.hottest(500).flatMap((at) => original.store.copiesAt(at));
+      const first = [...itemsAt(original.store, original.store.hottest(500))];
       expect(first.map(({ key }) => fromUtf8(key)).sort()).toEqual(used.sort());
     },
   );

@@ -123,7 +123,7 @@ describe("a store that is split", () => {
         for (const store of halves.stores) store.checkInvariants();
         const items = (one: Halves) =>
           one.stores
-            .flatMap((store) => store.walk(0, Number.MAX_SAFE_INTEGER).items)
+            .flatMap((store) => [...store.walk(0, Number.MAX_SAFE_INTEGER).items])
             .map(({ key, version, expiresAt }) => `${key} ${version} ${expiresAt}`)
             .sort();
         expect(items(halves)).toEqual(items(whole));

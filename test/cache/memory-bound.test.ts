@@ -124,7 +124,7 @@ describe("an engine with a bound", () => {
     fill(lone, 2000, 700);
     const other = lone.engine.open(shardId(9));
     other.importTables(lone.store.exportTables());
-    for (const item of lone.store.walk(0, mib).items) other.seed(item);
+    other.seed(lone.store.walk(0, mib).items);
     fill(lone, 5000, 700);
     const shared = lone.engine.allowance(false);
     const usedThen = lone.store.stats()[0]?.bytes ?? 0;

@@ -203,7 +203,7 @@ it("keeps the pages of live items, and frees those of dead ones", () => {
   store.sweep(sequence(last), 1000);
   expect([notes, shards.step(lower, `notes ${lower}`)]).toEqual(["0,1,2", "0,1,2"]);
   const { items } = store.walkAll(0, Number.POSITIVE_INFINITY);
-  expect(items.filter(({ key }) => slotOf(key) >= middle)).toEqual([]);
+  expect([...items].filter(({ key }) => slotOf(key) >= middle)).toEqual([]);
 });
 
 const anyStep = fc.record({

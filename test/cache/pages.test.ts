@@ -1,9 +1,11 @@
 // Pages: the rest of a large value, which lives and dies with its item.
+
 import { describe, expect, it } from "vitest";
 import { simSteps } from "../../jepsen-like/world/sim/sim-steps.js";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import type { StepRequest } from "../../src/model/data-request.js";
 import { namespaceId, sequence, shardId, shardTime, slot } from "../../src/model/ids.js";
+import { ItemRun } from "../../src/model/item-run.js";
 import { isPageKey } from "../../src/model/page-key.js";
 import { type ItemCopy, walkEnd } from "../../src/model/shard-store.js";
 import { slotOfText } from "../../src/model/slot.js";
@@ -26,7 +28,7 @@ function run(shard: LoneShard, words: string): string {
 }
 
 function everything(shard: LoneShard): readonly ItemCopy[] {
-  return shard.store.walkAll(0, Number.POSITIVE_INFINITY).items;
+  return [...shard.store.walkAll(0, Number.POSITIVE_INFINITY).items];
 }
 
 const pagesIn = (shard: LoneShard) => everything(shard).filter(({ key }) => isPageKey(key));
@@ -122,13 +124,13 @@ describe("pages", () => {
     copy.last = shard.last;
     // The pages come first. Meanwhile, one item is removed and the other one changed.
     const pages = items.filter(({ key }) => isPageKey(key));
-    for (const item of pages) copy.store.seed(item);
+    copy.store.seed(ItemRun.of(pages));
     const at = sequence(shard.last);
     copy.store.sweep(at, 1000);
     run(shard, "note more {k}a");
     shard.send(deleteRequest("{k}gone"));
     for (const { record } of shard.records.slice(-2)) copy.log(record);
-    for (const item of everything(shard)) if (!isPageKey(item.key)) copy.store.seed(item);
+    copy.store.seed(ItemRun.of(everything(shard).filter(({ key }) => !isPageKey(key))));
     copy.store.complete(sequence(copy.last));
     expect(copy.store.digest(shardTime(copy.now))).toBe(shard.store.digest(shardTime(shard.now)));
     copy.store.sweep(sequence(copy.last), 1000);
@@ -154,7 +156,7 @@ describe("pages", () => {
     const isHeld = (hash: number, version: number) => kept.get(hash) === version;
     for (let from = 0; from < walkEnd; ) {
       const chunk = shard.store.walk(from, 100, { to: walkEnd, isHeld });
-      for (const item of chunk.items) copy.store.seed(item);
+      copy.store.seed(chunk.items);
       for (const hash of chunk.skipped) expect(copy.store.takeBack(hash)).toBe(true);
       copy.store.sweep(sequence(copy.last), 1000);
       from = chunk.to;
@@ -214,7 +216,7 @@ describe("pages", () => {
       store.checkInvariants();
     }
     for (const [key, all] of notes) expect(act("notes", key), key).toBe(all.join(","));
-    const pages = stores.flatMap((store) => store.walkAll(0, Number.POSITIVE_INFINITY).items);
+    const pages = stores.flatMap((store) => [...store.walkAll(0, Number.POSITIVE_INFINITY).items]);
     const needed = [...notes.values()].reduce((sum, { length }) => sum + Math.ceil(length / 3), 0);
     expect(pages.filter(({ key }) => isPageKey(key))).toHaveLength(needed);
   });

@@ -109,7 +109,7 @@ describe("table exports", () => {
     const copy = new LoneShard();
     copy.store.clear();
     copy.store.importTables(lone.store.exportTables());
-    for (const item of lone.store.walk(0, 1e9).items) copy.store.seed(item);
+    copy.store.seed(lone.store.walk(0, 1e9).items);
     copy.store.checkInvariants();
     expect(copy.store.digest(shardTime(lone.now))).toBe(lone.digest());
     expect(copy.store.resolve("other")).toEqual(lone.store.resolve("other"));

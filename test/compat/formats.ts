@@ -1,5 +1,6 @@
 // Everything that nodes send to each other or store, by name, with the code that writes and reads
 // it today. Values are plain data: what a release wrote must be what today's code makes of them.
+
 import { Reader, Writer } from "../../src/base/binary.js";
 import { createCacheEngine } from "../../src/cache/cache-engine.js";
 import {
@@ -20,6 +21,7 @@ import { cache } from "../../src/gen/messages.js";
 import type { ClusterVersion } from "../../src/model/cluster-version.js";
 import { decodeDataRecord, encodeDataRecord } from "../../src/model/data-record-codec.js";
 import { shardId } from "../../src/model/ids.js";
+import { ItemRun } from "../../src/model/item-run.js";
 import { namespaceConfig } from "../../src/model/namespace-config.js";
 import { SessionToken } from "../../src/model/session-token.js";
 import { decodeMessage, encodeMessage } from "../../src/raft/codec.js";
@@ -104,9 +106,19 @@ function withoutBytes(frame: ReplicationFrame): ReplicationFrame {
   return { from, to, allowance, messages };
 }
 
+/** Samples have the items of a walk as a list. */
+function withItems(frame: ReplicationFrame, as: (items: ItemRun) => unknown): ReplicationFrame {
+  const messages = frame.messages.map((one) =>
+    one.kind === "chunk" || one.kind === "changes"
+      ? { ...one, items: as(one.items) as ItemRun }
+      : one,
+  );
+  return { ...frame, messages };
+}
+
 const replication: Format = {
-  encode: encodeFrame,
-  decode: (bytes) => withoutBytes(decodeFrame(bytes)),
+  encode: (frame: ReplicationFrame) => encodeFrame(withItems(frame, (all) => ItemRun.of([...all]))),
+  decode: (bytes) => withItems(withoutBytes(decodeFrame(bytes)), (items) => [...items]),
 };
 
 /** The tables of a shard: `encode` makes them by applying records, or hands out what was read. */

@@ -4,15 +4,18 @@ import "./fixed-seed.js";
 import { describe, expect, it } from "vitest";
 import { DecodeError, Reader, Writer } from "../../src/base/binary.js";
 import { utf8 } from "../../src/base/bytes.js";
+import { list } from "../../src/base/shape.js";
 import {
   dataRecord,
   hasKeptFields,
   itemCopy,
   keptFields,
+  rareFields,
   type SetRecord,
 } from "../../src/model/data-record.js";
 import { decodeDataRecord, encodeDataRecord } from "../../src/model/data-record-codec.js";
 import { namespaceId, sequence, shardTime } from "../../src/model/ids.js";
+import { ItemCursor, ItemRun, itemRun } from "../../src/model/item-run.js";
 import { limits } from "../../src/model/limits.js";
 import { namespaceConfig } from "../../src/model/namespace-config.js";
 import { anyConfig, anyItemCopy, anyRecord } from "./samples.js";
@@ -82,6 +85,44 @@ describe("codecs", () => {
     );
   });
 
+  it("read a run of items by hand as a list of them is described", () => {
+    fc.assert(
+      fc.property(fc.array(anyItemCopy(), { maxLength: 5 }), (items) => {
+        const bytes = bytesOf(list(itemCopy).write, items);
+        expect(bytesOf(itemRun.write, ItemRun.of(items))).toEqual(bytes);
+        const run = decoded(itemRun.read, bytes);
+        const cursor = new ItemCursor(new Reader(run.bytes), run.bytes);
+        for (const expected of items) {
+          cursor.next();
+          const { item, writtenAt, frequency, rare = rareFields.of(item) } = cursor;
+          const { namespace, key, value, sequence: version, stamp } = item;
+          const read = { namespace, key, value, version, stamp, writtenAt, frequency, ...rare };
+          expect(read).toEqual(expected);
+        }
+      }),
+    );
+  });
+
+  it("refuse a damaged run of items exactly if its description does", () => {
+    const isRead = (read: (reader: Reader) => unknown, bytes: Uint8Array): boolean => {
+      try {
+        return decoded(read, bytes) !== undefined;
+      } catch (error) {
+        expect(error).toBeInstanceOf(DecodeError);
+        return false;
+      }
+    };
+    const items = fc.array(anyItemCopy(), { maxLength: 3 });
+    fc.assert(
+      fc.property(items, fc.nat(), fc.nat(255), (all, at, byte) => {
+        const bytes = bytesOf(itemRun.write, ItemRun.of(all));
+        bytes[at % bytes.length] = byte;
+        expect(isRead(itemRun.read, bytes)).toBe(isRead(list(itemCopy).read, bytes));
+      }),
+      { numRuns: 1000 },
+    );
+  });
+
   it("know every field that only some items keep", () => {
     const { usual } = keptFields;
     expect(hasKeptFields(usual)).toBe(false);
@@ -106,7 +147,7 @@ describe("codecs", () => {
   });
 
   it("throw nothing but DecodeError on random and on damaged bytes", () => {
-    const attempts = [decodeDataRecord, itemCopy.read, namespaceConfig.read];
+    const attempts = [decodeDataRecord, itemCopy.read, itemRun.read, namespaceConfig.read];
     const damaged = fc.tuple(anyRecord(), fc.nat(), fc.nat(255)).map(([record, at, byte]) => {
       const bytes = bytesOf(encodeDataRecord, record);
       bytes[at % bytes.length] = byte;

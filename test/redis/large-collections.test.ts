@@ -28,7 +28,7 @@ function run(shard: LoneShard, ...words: readonly string[]): string {
 }
 
 const pagesIn = ({ store }: LoneShard) =>
-  store.walkAll(0, Number.POSITIVE_INFINITY).items.filter(({ key }) => isPageKey(key)).length;
+  [...store.walkAll(0, Number.POSITIVE_INFINITY).items].filter(({ key }) => isPageKey(key)).length;
 
 const members = Array.from({ length: 500 }, (_, at) => `member:${at}`);
 

@@ -1,9 +1,11 @@
 // The wire form of replication messages: what goes in comes out, and garbage is told from it.
+
 import { describe, expect, it } from "vitest";
 import { DecodeError } from "../../src/base/binary.js";
 import { utf8 } from "../../src/base/bytes.js";
 import { Random } from "../../src/base/random.js";
 import { epoch, incarnation, sequence, shardId, shardTime } from "../../src/model/ids.js";
+import { ItemRun } from "../../src/model/item-run.js";
 import { decodeFrame, encodeFrame, FrameEncoder, owned } from "../../src/replication/codec.js";
 import type { ReplicationMessage, StreamRecord } from "../../src/replication/message.js";
 import { bytesOfRecord } from "../../src/replication/stream-record.js";
@@ -85,7 +87,15 @@ const messages: readonly ReplicationMessage[] = [
     total: 5,
     bytes: utf8("abc"),
   },
-  { kind: "chunk", ...head, at, from: 0, to: 2 ** 32, time: shardTime(1), items: [item] },
+  {
+    kind: "chunk",
+    ...head,
+    at,
+    from: 0,
+    to: 2 ** 32,
+    time: shardTime(1),
+    items: ItemRun.of([item]),
+  },
 ];
 
 describe("a message", () => {
@@ -146,7 +156,7 @@ describe("a frame", () => {
   it("is written where the last one was, whether that was larger or smaller", () => {
     const encoder = new FrameEncoder();
     const buffers = [10, 5000, 10, 5000, 2_000_000, 10].map((bytes) => {
-      const items = [{ ...item, value: new Uint8Array(bytes).fill(7) }];
+      const items = ItemRun.of([{ ...item, value: new Uint8Array(bytes).fill(7) }]);
       const sent = [...messages, { ...messages[7], kind: "chunk", items } as ReplicationMessage];
       for (const message of sent) encoder.add(message);
       const frame = encoder.finish(ends);

@@ -91,11 +91,9 @@ export class Copies {
     if (joining === undefined) {
       const store = this.#spare.engine.open(this.#shard);
       store.importTables(new Uint8Array(this.primary.exportTables()));
-      for (const hash of this.primary.hottest(this.#random.between(0, 50))) {
-        for (const item of this.primary.copiesAt(hash)) {
-          this.#spare.follow(() => store.seed(itemOverTheWire(item)));
-        }
-      }
+      const hottest = this.primary.hottest(this.#random.between(0, 50));
+      const { items } = this.primary.pick(hottest, Number.POSITIVE_INFINITY);
+      this.#spare.follow(() => store.seed(items));
       this.#joining = { node: this.#spare, store, hash: 0 };
     } else if (joining.hash < walkEnd) {
       this.#walk(joining);
@@ -161,8 +159,8 @@ export class Copies {
     for (const item of chunk.items) {
       const at = joining.store.hashOf(item);
       check("items of a chunk lie within it", at >= joining.hash && at < chunk.to);
-      joining.node.follow(() => joining.store.seed(itemOverTheWire(item)));
     }
+    joining.node.follow(() => joining.store.seed(chunk.items));
     joining.hash = chunk.to;
     if (chunk.done && this.#random.chance(0.1)) this.compare();
   }

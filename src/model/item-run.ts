@@ -1,0 +1,105 @@
+// Items on their way to another copy or into a file. They stay bytes from one store to the other,
+// since an object for each would cost more than copying it. The bytes are those of a list of
+// `itemCopy`; a test compares them. Hot path: bench:reshard.
+
+import { DecodeError, Reader, Writer } from "../base/binary.js";
+import { viewOf } from "../base/byte-ranges.js";
+import type { Shape, ValueOf } from "../base/shape.js";
+import { expiryBit, insyncBit, itemCopy, type RareFields, rareFields } from "./data-record.js";
+import type { NamespaceId, Sequence, ShardTime } from "./ids.js";
+import { limits } from "./limits.js";
+import { PlainItem } from "./plain-item.js";
+
+type ItemCopy = ValueOf<typeof itemCopy>;
+
+/** What storing an item costs besides its bytes, so that small ones do not count as nothing. */
+export const itemWeight = 40;
+
+/** Encoded items, one after the other. */
+export class ItemRun implements Iterable<ItemCopy> {
+  readonly length: number;
+  readonly bytes: Uint8Array;
+
+  /** @param bytes that a store has written, or {@link itemRun} has checked */
+  constructor(length: number, bytes: Uint8Array) {
+    this.length = length;
+    this.bytes = bytes;
+  }
+
+  static of(items: readonly ItemCopy[]): ItemRun {
+    const writer = new Writer();
+    for (const item of items) itemCopy.write(writer, item);
+    return new ItemRun(items.length, writer.finish());
+  }
+
+  /** The bytes that it counts for in the size of a chunk and in the pace of a catch-up. */
+  get weight(): number {
+    return this.bytes.length + this.length * itemWeight;
+  }
+
+  /** Keys and values are views of the bytes. */
+  *[Symbol.iterator](): Iterator<ItemCopy> {
+    const reader = new Reader(this.bytes);
+    for (let left = this.length; left > 0; left--) yield itemCopy.read(reader);
+  }
+}
+
+/** Stands at one item of a run after the other. */
+export class ItemCursor {
+  /** Its `sequence` is the item's version. The same kind of object as a set, for the same code. */
+  readonly item = new PlainItem();
+  writtenAt = 0 as ShardTime;
+  frequency = 0;
+  /** All rare fields, if the item has one that `item` has no place for. */
+  rare: RareFields | undefined = undefined;
+  readonly #reader: Reader;
+  readonly #view: DataView;
+
+  /** @param bytes those of the reader, or none if nobody asks for keys and values */
+  constructor(reader: Reader, bytes?: Uint8Array) {
+    this.#reader = reader;
+    this.#view = bytes === undefined ? this.item.view : viewOf(bytes);
+  }
+
+  /** @throws {DecodeError} when the next bytes are no item */
+  next(): void {
+    const reader = this.#reader;
+    const { item } = this;
+    item.namespace = reader.varint() as NamespaceId;
+    const keyLength = reader.varint();
+    const keyAt = reader.offset;
+    reader.skipTo(keyAt + keyLength);
+    item.point(this.#view, keyAt, reader.offset);
+    const valueLength = reader.varint();
+    item.valueAt = reader.offset;
+    reader.skipTo(item.valueAt + valueLength);
+    item.valueEnd = reader.offset;
+    item.sequence = reader.varint() as Sequence;
+    item.stamp = reader.varint() as Sequence;
+    this.writtenAt = reader.f64() as ShardTime;
+    this.frequency = reader.u8();
+    if (((reader.next ?? 0) & ~(expiryBit | insyncBit)) === 0) {
+      const bits = reader.u8();
+      item.expiresAt = ((bits & expiryBit) === 0 ? 0 : reader.f64()) as ShardTime;
+      item.insync = (bits & insyncBit) !== 0;
+      this.rare = undefined;
+    } else this.rare = rareFields.read(reader);
+    const hasKey = keyLength > 0 && keyLength <= limits.keyBytesMax;
+    const hasTimes = Number.isFinite(this.writtenAt) && Number.isFinite(item.expiresAt);
+    if (!hasKey || !hasTimes || valueLength > limits.valueBytesMax) {
+      throw new DecodeError("an item's key, value or time is out of range");
+    }
+  }
+}
+
+/** A run in a message. Reading checks every item, and returns a view of the message. */
+export const itemRun: Shape<ItemRun> = {
+  write: (writer, { length, bytes }) => writer.varint(length).raw(bytes),
+  read(reader) {
+    const length = reader.varint();
+    const start = reader.offset;
+    const cursor = new ItemCursor(reader);
+    for (let left = length; left > 0; left--) cursor.next();
+    return new ItemRun(length, reader.since(start));
+  },
+};
