@@ -489,7 +489,12 @@ const redisStep = redisSteps(Date.now, refusedInScripts);
 /** Pages must be small: each size class may leave one half empty. */
 function memoryFor(bytesMax: number): ArenaOptions {
   const pageBytes = 2 ** Math.floor(Math.log2(bytesMax / pagesMin));
-  return { bytesMax, pageBytes: Math.min(pageBytesMax, Math.max(pageBytesMin, pageBytes)) };
+  return {
+    bytesMax,
+    pageBytes: Math.min(pageBytesMax, Math.max(pageBytesMin, pageBytes)),
+    // Smaller regions may come from memory that the system's allocator has to clear.
+    isStocked: pageBytes >= pageBytesMax,
+  };
 }
 
 function dataNode(node: NodeDriver): DataNode {

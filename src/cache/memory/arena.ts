@@ -5,7 +5,7 @@ import { assert } from "../../base/assert.js";
 import { type Handle, none } from "../order/item-access.js";
 import { Compactor, type Moved } from "./compactor.js";
 import { type AllocateBuffer, allocateBuffer, HeldMemory } from "./held-memory.js";
-import { Regions } from "./regions.js";
+import { Regions, regionPagesMax } from "./regions.js";
 import { classFor, slotBytesMaxOf, slotBytesMin } from "./size-class.js";
 import { SlotPages } from "./slot-pages.js";
 
@@ -19,6 +19,8 @@ export type ArenaOptions = {
   readonly pageBytes?: number;
   /** Allocates zeroed memory; undefined = there is none. Default: from the system. */
   readonly allocate?: AllocateBuffer;
+  /** Whether it takes the addresses for its limit at once, as a node does. Default: false. */
+  readonly isStocked?: boolean;
 };
 
 const pageBytesMin = 1024;
@@ -48,6 +50,7 @@ export class Arena {
     const bitWords = pageBytes / slotBytesMin / 32;
     const bytesMax = options.bytesMax ?? Number.POSITIVE_INFINITY;
     this.#memory = new HeldMemory(bytesMax, options.allocate ?? allocateBuffer);
+    if (options.isStocked) this.#memory.stockUp(regionPagesMax * pageBytes);
     this.#regions = new Regions(this.#memory, pageBytes, bitWords);
     this.#pages = new SlotPages(this.#regions, pageBytes, bitWords);
     this.#compactor = new Compactor(this.#regions, this.#pages);

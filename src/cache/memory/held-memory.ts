@@ -3,10 +3,16 @@
 /** Allocates a buffer; undefined = there is no memory. */
 export type AllocateBuffer = (bytes: number) => ArrayBuffer | undefined;
 
+/** A larger stock would delay the start: V8 stops for a collection after each GiB or two. */
+const stockBytesMax = 4 * 1024 ** 3;
+
 /** Counts the bytes held and never grows them beyond the limit. */
 export class HeldMemory {
   readonly #bytesMax: number;
   readonly #allocate: AllocateBuffer;
+  /** Buffers of the largest regions that nothing has touched yet, and their size. */
+  readonly #stock: ArrayBuffer[] = [];
+  #stockedBytes = 0;
   #bytes = 0;
   #aside = 0;
 
@@ -44,18 +50,36 @@ export class HeldMemory {
     this.#bytes -= bytes;
   }
 
+  /**
+   * Allocates buffers of this size for the whole limit, which takes addresses but no memory. V8
+   * collects the whole heap after every 64 MB of new buffers, and would do so all through a move.
+   */
+  stockUp(bytes: number): void {
+    this.#stockedBytes = bytes;
+    const count = Math.floor(Math.min(this.#bytesMax, stockBytesMax) / bytes);
+    while (this.#stock.length < count && this.#restock());
+  }
+
   /** A zeroed buffer. Its memory counts once it is used. */
   buffer(bytes: number): ArrayBuffer | undefined {
-    return this.#allocate(bytes);
+    return (bytes === this.#stockedBytes ? this.#stock.pop() : undefined) ?? this.#allocate(bytes);
   }
-}
 
-/**
- * Frees a buffer's memory soon, which would otherwise wait minutes for a full garbage collection:
- * the transfer makes it young garbage, which the next small collection frees.
- */
-export function giveBack(buffer: ArrayBufferLike): void {
-  if (buffer instanceof ArrayBuffer) structuredClone(buffer, { transfer: [buffer] });
+  /**
+   * Frees a buffer's memory soon, which would otherwise wait minutes for a full garbage collection:
+   * the transfer makes it young garbage, which the next small collection frees.
+   */
+  giveBack(buffer: ArrayBufferLike): void {
+    // V8 counts its 64 MB from the least that there ever was, so the successor comes first.
+    if (buffer.byteLength === this.#stockedBytes) this.#restock();
+    if (buffer instanceof ArrayBuffer) structuredClone(buffer, { transfer: [buffer] });
+  }
+
+  #restock(): boolean {
+    const buffer = this.#allocate(this.#stockedBytes);
+    if (buffer !== undefined) this.#stock.push(buffer);
+    return buffer !== undefined;
+  }
 }
 
 export function allocateBuffer(bytes: number): ArrayBuffer | undefined {

@@ -3,7 +3,7 @@
 // ones.
 
 import { assert } from "../../base/assert.js";
-import { giveBack, type HeldMemory } from "./held-memory.js";
+import type { HeldMemory } from "./held-memory.js";
 
 /** Pages of the largest region. A page's number is its region × this + its index in the region. */
 export const regionPagesMax = 128;
@@ -214,7 +214,7 @@ export class Regions {
     this.#touched -= touched;
     this.#memory.release(touched * this.#pageBytes);
     this.#regions[number] = undefined;
-    giveBack(this.words[number]!.buffer);
+    this.#memory.giveBack(this.words[number]!.buffer);
     this.words[number] = new Uint32Array(gone);
     this.bytes[number] = new Uint8Array(gone);
     this.views[number] = new DataView(gone);

@@ -24,6 +24,43 @@ function compacted(arena: Arena, slots: readonly number[]): number[] {
   return moved;
 }
 
+describe("an arena with a stock", () => {
+  const regionBytes = 128 * pageBytes;
+  const stocked = (buffersMax: number) => {
+    const regions: ArrayBuffer[] = [];
+    const allocate = (bytes: number) => {
+      if (bytes < regionBytes) return new ArrayBuffer(bytes);
+      if (regions.length === buffersMax) return undefined;
+      regions.push(new ArrayBuffer(bytes));
+      return regions.at(-1);
+    };
+    const arena = new Arena({ pageBytes, bytesMax: 4 * regionBytes, allocate, isStocked: true });
+    return { arena, regions };
+  };
+
+  it("allocates no large region while it fills, and replaces those that it gives back", () => {
+    const { arena, regions } = stocked(100);
+    expect([regions.length, arena.heldBytes]).toEqual([4, 0]);
+    for (let round = 0; round < 3; round++) {
+      const before = regions.length;
+      const slots = allocateMany(arena, 256, (4 * regionBytes) / 256);
+      expect(slots).not.toContain(0);
+      expect(regions).toHaveLength(before);
+      for (const slot of slots) arena.free(slot);
+      compacted(arena, []);
+      arena.checkInvariants();
+      expect(regions.length).toBeGreaterThan(before);
+      expect(regions.filter(({ byteLength }) => byteLength > 0)).toHaveLength(4);
+    }
+  });
+
+  it("works with as much as the system gives", () => {
+    const { arena } = stocked(1);
+    expect(allocateMany(arena, 256, (2 * regionBytes) / 256)).not.toContain(0);
+    expect(arena.allocate(256)).toBe(0);
+  });
+});
+
 describe("an arena", () => {
   it("wastes at most 4 % of a page whatever the size of its slots", () => {
     const { slotBytesMax } = new Arena();
