@@ -1,6 +1,9 @@
 // A program in any language that has nothing but the .proto files, or nothing but a port and server
 // reflection: every working call of CacheService at every node, health, and the schema itself.
+import { spawnSync } from "node:child_process";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
+import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import {
   type Client,
@@ -12,7 +15,7 @@ import {
   type ServiceError,
 } from "@grpc/grpc-js";
 import { loadFileDescriptorSetFromBuffer, loadSync, type Options } from "@grpc/proto-loader";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { home } from "../house/scratch.js";
 import { RealCluster } from "./real-cluster.js";
 
@@ -175,6 +178,19 @@ describe("a program that has only an address", () => {
     expect(stored).toMatchObject({ status: "STORED" });
     const hit = await call(stub, "Get", item);
     expect(hit).toMatchObject({ status: "HIT", value: Buffer.from("seen") });
+  });
+
+  it.skipIf(spawnSync("protoc", ["--version"]).status !== 0).each([
+    ["cache.v1.AdminService", "cache.v1.InvalidateResponse"],
+    ["grpc.health.v1.Health", "grpc.health.v1.HealthListResponse"],
+  ])("gets descriptors of %s that protoc accepts, maps included", async (service, message) => {
+    const files = await descriptorsOf(cluster.addressOf("n1"), service);
+    const folder = mkdtempSync(join(tmpdir(), "holdfast-reflection-"));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    writeFileSync(join(folder, "set"), descriptorSet(files));
+    const words = [`--descriptor_set_in=${join(folder, "set")}`, `--encode=${message}`];
+    const { status, stderr } = spawnSync("protoc", words, { input: "", encoding: "utf8" });
+    expect({ status, stderr }).toEqual({ status: 0, stderr: "" });
   });
 
   it.each(ids)("learns from %s that it is well", async (id) => {

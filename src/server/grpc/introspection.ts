@@ -4,9 +4,10 @@ import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Server } from "@grpc/grpc-js";
-import { loadSync } from "@grpc/proto-loader";
+import { type EnumTypeDefinition as Described, loadSync } from "@grpc/proto-loader";
 import { ReflectionService } from "@grpc/reflection";
 import { HealthImplementation, protoPath as healthProto } from "grpc-health-check";
+import descriptor, { type IDescriptorProto } from "protobufjs/ext/descriptor.js";
 
 /** The part of a server that takes services. */
 type Services = Pick<Server, "addService">;
@@ -27,8 +28,32 @@ export function addReflection(server: Services): void {
   const files = [...protoFiles, healthProto];
   const loaded = loadSync(files, { keepCase: true, longs: String, includeDirs });
   // Every message carries the descriptions of all files, and each would be decoded anew.
-  const [first] = Object.entries(loaded).filter(([, one]) => "fileDescriptorProtos" in one);
-  new ReflectionService(Object.fromEntries(first ? [first] : [])).addToServer(server as Server);
+  const first = Object.values(loaded).find((one) => "fileDescriptorProtos" in one) as Described;
+  const all = { ...first, fileDescriptorProtos: first.fileDescriptorProtos.map(withEntryNames) };
+  new ReflectionService({ all }).addToServer(server as Server);
+}
+
+/**
+ * protobufjs calls the entries of a map `applied_ms` "Applied_ms". protoc and grpcurl refuse the
+ * whole file unless that is "AppliedMsEntry".
+ */
+function withEntryNames(encoded: Buffer): Buffer {
+  const file = descriptor.FileDescriptorProto.decode(encoded) as {
+    messageType?: IDescriptorProto[];
+  };
+  for (const message of file.messageType ?? []) nameEntries(message);
+  return Buffer.from(descriptor.FileDescriptorProto.encode(file).finish());
+}
+
+function nameEntries({ field: fields = [], nestedType = [] }: IDescriptorProto): void {
+  for (const nested of nestedType) {
+    nameEntries(nested);
+    const field = fields.find(({ typeName }) => typeName === nested.name);
+    if (nested.options?.mapEntry !== true || field?.name === undefined) continue;
+    const words = field.name.split("_").map((word) => word.charAt(0).toUpperCase() + word.slice(1));
+    nested.name = `${words.join("")}Entry`;
+    field.typeName = nested.name;
+  }
 }
 
 type ServingStatus = "SERVING" | "NOT_SERVING";
