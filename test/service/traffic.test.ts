@@ -85,3 +85,20 @@ it("adds up what nodes report, each closed slot once and the present ones anew",
   ]);
   expect(traffic.since(0, () => false).at(-1)?.all.requests).toBe(0);
 });
+
+it("counts the items of a dead node once after its failover, and keeps its requests", () => {
+  const traffic = new ClusterTraffic();
+  const report = (node: NodeId, items: number) => {
+    const counts = { failures: 0, failureCode: "", hits: 0, misses: 0, items, bytes: 10 * items };
+    const rows = [{ namespace: "a", latencies: [20, 1], ...counts }];
+    traffic.take(node, { present: 8, slots: [{ at: 8, rows }] });
+  };
+  const seen = () => traffic.since(0, () => true).map(({ all }) => [all.requests, all.bytes]);
+  report(n1, 5);
+  report(n2, 5);
+  traffic.countItemsOf(new Set([n1, n2]));
+  expect(seen()).toEqual([[2, 100]]);
+  report(n1, 10);
+  traffic.countItemsOf(new Set([n1]));
+  expect(seen()).toEqual([[2, 100]]);
+});

@@ -104,9 +104,10 @@ export class ClusterWatch {
     const own = history.since(traffic.wantedOf(node.self));
     traffic.take(node.self, own);
     traffic.forget(own.present - slotsMax);
-    const { nodes, clusterVersion } = node.state;
+    const { nodes, shards, clusterVersion } = node.state;
     if (clusterVersion < neededVersion) return;
     const { method, answer } = trafficCallOf(clusterVersion);
+    traffic.countItemsOf(new Set(shards.map(({ primary }) => primary?.node)));
     for (const { id, state } of nodes.values()) {
       if (id === node.self || state === "GONE") continue;
       const question = {

@@ -48,6 +48,14 @@ export class ClusterTraffic {
     }
   }
 
+  /** Only primaries count items. A dead one's last report has those that its heirs report now. */
+  countItemsOf(primaries: ReadonlySet<NodeId | undefined>): void {
+    for (const [node, { at, rows }] of this.#present) {
+      if (primaries.has(node)) continue;
+      this.#present.set(node, { at, rows: rows.map((row) => ({ ...row, items: 0, bytes: 0 })) });
+    }
+  }
+
   /** Forgets slots before this one. */
   forget(before: number): void {
     for (const at of this.#over.keys()) if (at < before) this.#over.delete(at);
