@@ -101,6 +101,11 @@ export class PairFrames {
     }
   }
 
+  /** The node was removed. Its process is no copy any more, so its acks would not count. */
+  forget(node: NodeId): void {
+    this.#pairs.delete(node);
+  }
+
   /** An earlier process of a node gets a pair that is not kept: its answers count for nothing. */
   #pairWith(other: Member): Pair {
     const latest = this.#pairs.get(other.node);

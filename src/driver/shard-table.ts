@@ -202,6 +202,16 @@ export class ShardTable {
       }
     }
     if (next.namespaces !== before.namespaces) this.#noteNamespaces(before.namespaces);
+    if (next.nodes !== before.nodes) this.#forgetRemoved(next);
+  }
+
+  #forgetRemoved({ nodes }: ControlState): void {
+    for (const { id, state } of nodes.values()) {
+      if (state !== "GONE") continue;
+      this.#frames.forget(id);
+      this.#contacts.forget(id);
+      this.#allowances.learn(id, 1);
+    }
   }
 
   /**

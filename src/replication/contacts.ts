@@ -37,6 +37,11 @@ export class Contacts {
     if (contact !== undefined) contact.silentSince = undefined;
   }
 
+  /** The node was removed: it owes nothing any more. */
+  forget(node: NodeId): void {
+    this.#contacts.delete(node);
+  }
+
   /**
    * Whether a copy to which nothing was sent since `sentAt` may go on resting: others on its node
    * were asked lately, and answered.

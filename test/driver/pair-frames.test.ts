@@ -57,6 +57,17 @@ describe("an answer", () => {
     expect(acksOf(receiver, answer)).toEqual([]);
   });
 
+  it("finds no ledger once its node was removed", () => {
+    const { frames, sent, acksOf } = framesOf(sender);
+    const other = process("n3", 1);
+    for (const to of [receiver, other]) frames.add(to, heartbeat(0, 5));
+    sent();
+    frames.forget(receiver.node);
+    const answer = { first: 1, last: 1, exceptions: [] };
+    expect(acksOf(receiver, answer)).toEqual([]);
+    expect(acksOf(other, answer)).toHaveLength(1);
+  });
+
   it("counts for nothing if its frame has not left, or went to another process", () => {
     const { frames, sent, acksOf } = framesOf(sender);
     const answer = { first: 1, last: 1, exceptions: [] };

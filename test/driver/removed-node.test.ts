@@ -1,0 +1,41 @@
+// What the others keep of a node that was removed from the cluster, in the simulated world.
+import { expect, it, onTestFinished, vi } from "vitest";
+import { missingForLiveness } from "../../jepsen-like/invariants/liveness.js";
+import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js";
+import { SimCluster } from "../../jepsen-like/world/sim/sim-cluster.js";
+import { after } from "../../src/base/time.js";
+import { PairFrames } from "../../src/driver/pair-frames.js";
+import { Contacts } from "../../src/replication/contacts.js";
+
+it("keeps no ledger for a dead node that was removed, and waits for no answer of it", () => {
+  const knobs = { ...directedKnobs(5), shards: 6 };
+  const cluster = new SimCluster({ seed: 5, knobs, isInsync: () => false });
+  cluster.network.calm = true;
+  cluster.bootAll();
+  cluster.runFor(8000);
+  expect(missingForLiveness(cluster)).toBeUndefined();
+  const leader = cluster.leader();
+  const dead = [...cluster.nodes.values()].find((node) => node !== leader);
+  const running = leader?.running;
+  if (dead === undefined || running === undefined) throw new Error("no leader, or no other node");
+  dead.kill();
+  cluster.runFor(8000);
+
+  const forget = vi.spyOn(PairFrames.prototype, "forget");
+  const isAnswerOwed = vi.spyOn(Contacts.prototype, "isAnswerOwed");
+  onTestFinished(() => void vi.restoreAllMocks());
+  const { incarnation } = running.driver.state.nodes.get(dead.id) ?? expect.fail("no record");
+  const node = { node: dead.id, incarnation };
+  const change = { state: "GONE", resting: false, reason: "it is dead" } as const;
+  running.process.run("client", () => {
+    const terms = { requestId: "", basisIndex: 0, deadline: after(running.clock.now(), 2000) };
+    running.admin.change({ kind: "set-node-state", node, ...change }, terms, () => undefined);
+  });
+  cluster.runFor(3000);
+  expect(running.driver.state.nodes.get(dead.id)?.state).toBe("GONE");
+  expect(new Set(forget.mock.calls.flat())).toEqual(new Set([dead.id]));
+  expect(new Set(forget.mock.contexts).size).toBe(2);
+  isAnswerOwed.mockClear();
+  cluster.runFor(3000);
+  expect(new Set(isAnswerOwed.mock.results.map(({ value }) => value))).toEqual(new Set([false]));
+});
