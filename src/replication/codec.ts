@@ -86,13 +86,6 @@ export class FrameEncoder {
   }
 }
 
-/** One frame in memory of its own. */
-export function encodeFrame({ messages, ...head }: ReplicationFrame): Uint8Array {
-  const encoder = new FrameEncoder();
-  for (const message of messages) encoder.add(message);
-  return encoder.finish(head);
-}
-
 /** The same message in memory of its own, for those who keep it beyond the call that brought it. */
 export function owned<Message extends ReplicationMessage>(message: Message): Message {
   const writer = new Writer();

@@ -1,6 +1,7 @@
 // Everything that nodes send to each other or store, by name, with the code that writes and reads
 // it today. Values are plain data: what a release wrote must be what today's code makes of them.
 
+import { encodeFrame } from "../../jepsen-like/world/encode-frame.js";
 import { Reader, Writer } from "../../src/base/binary.js";
 import { createCacheEngine } from "../../src/cache/cache-engine.js";
 import {
@@ -34,7 +35,7 @@ import {
   encodeHardState,
   encodeSnapshot,
 } from "../../src/raft/record-codec.js";
-import { decodeFrame, encodeFrame, type ReplicationFrame } from "../../src/replication/codec.js";
+import { decodeFrame, type ReplicationFrame } from "../../src/replication/codec.js";
 import type { StreamRecord } from "../../src/replication/message.js";
 import { bytesOfRecord, decodeStreamRecord } from "../../src/replication/stream-record.js";
 import { readIndexAnswer } from "../../src/service/admin/control-reader.js";

@@ -1,12 +1,13 @@
 // The wire form of replication messages: what goes in comes out, and garbage is told from it.
 
 import { describe, expect, it } from "vitest";
+import { encodeFrame } from "../../jepsen-like/world/encode-frame.js";
 import { DecodeError } from "../../src/base/binary.js";
 import { utf8 } from "../../src/base/bytes.js";
 import { Random } from "../../src/base/random.js";
 import { epoch, incarnation, sequence, shardId, shardTime } from "../../src/model/ids.js";
 import { ItemRun } from "../../src/model/item-run.js";
-import { decodeFrame, encodeFrame, FrameEncoder, owned } from "../../src/replication/codec.js";
+import { decodeFrame, FrameEncoder, owned } from "../../src/replication/codec.js";
 import type { ReplicationMessage, StreamRecord } from "../../src/replication/message.js";
 import { bytesOfRecord } from "../../src/replication/stream-record.js";
 import { theNamespace } from "./copy-node.js";

@@ -1,7 +1,9 @@
 // Epochs, incarnations and rounds: what is refused, what waits, and what must never count.
+
 import { describe, expect, it } from "vitest";
+import { encodeFrame } from "../../jepsen-like/world/encode-frame.js";
 import { epoch, incarnation, sequence } from "../../src/model/ids.js";
-import { decodeFrame, encodeFrame } from "../../src/replication/codec.js";
+import { decodeFrame } from "../../src/replication/codec.js";
 import { contactMs } from "../../src/replication/contacts.js";
 import type { Ack, ReplicationMessage, Tables } from "../../src/replication/message.js";
 import { World } from "./world.js";

@@ -1,5 +1,6 @@
 // A small deterministic world for one shard: real replicas over real stores, a network that loses,
 // repeats and reorders, and a control state that installs primaries and in-sync sets.
+import { encodeFrame } from "../../jepsen-like/world/encode-frame.js";
 import { Random } from "../../src/base/random.js";
 import { type Instant, instant } from "../../src/base/time.js";
 import { configVersion, epoch, incarnation, nodeId, shardId, slot } from "../../src/model/ids.js";
@@ -12,7 +13,7 @@ import {
   sameMember,
   withoutMember,
 } from "../../src/model/shard-map.js";
-import { decodeFrame, encodeFrame } from "../../src/replication/codec.js";
+import { decodeFrame } from "../../src/replication/codec.js";
 import { LogMemory } from "../../src/replication/log-memory.js";
 import type { ReplicationMessage } from "../../src/replication/message.js";
 import type {

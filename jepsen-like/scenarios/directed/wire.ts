@@ -7,8 +7,9 @@ import { walkEnd } from "../../../src/model/shard-store.js";
 import type { PeerMessageKind } from "../../../src/ports/peer-transport.js";
 import { decodeMessage } from "../../../src/raft/codec.js";
 import type { RaftMessage } from "../../../src/raft/message.js";
-import { decodeFrame, encodeFrame, type ReplicationFrame } from "../../../src/replication/codec.js";
+import { decodeFrame, type ReplicationFrame } from "../../../src/replication/codec.js";
 import { type Append, lastOf, type ReplicationMessage } from "../../../src/replication/message.js";
+import { encodeFrame } from "../../world/encode-frame.js";
 import type { Sent, SimNetwork } from "../../world/sim/sim-network.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 

@@ -1,0 +1,11 @@
+// Encodes a whole frame at once, for tests and scenarios that make or change one. Nodes write
+// theirs message by message.
+
+import { FrameEncoder, type ReplicationFrame } from "../../src/replication/codec.js";
+
+/** One frame in memory of its own. */
+export function encodeFrame({ messages, ...head }: ReplicationFrame): Uint8Array {
+  const encoder = new FrameEncoder();
+  for (const message of messages) encoder.add(message);
+  return encoder.finish(head);
+}
