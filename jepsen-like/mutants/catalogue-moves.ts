@@ -14,6 +14,22 @@ import type { Mutant } from "./mutant.js";
 
 export const moveMutants: readonly Mutant[] = [
   {
+    name: "released-shard-gives-items",
+    rule: "§C2 from its release on, no write evicts a shard's items",
+    at: "released-gives-no-items",
+    change: valued("true"),
+    scenarios: ["eviction-in-hand-over"],
+    seedsMax: 5,
+  },
+  {
+    name: "any-copy-gives-items",
+    rule: "§C2 items that a former primary has left in the node's order are passed over",
+    at: "only-a-primary-gives-items",
+    change: valued("true"),
+    scenarios: ["eviction-in-hand-over"],
+    seedsMax: 5,
+  },
+  {
     name: "copy-on-its-way-is-superfluous",
     rule: "§7 a joining copy of a move stays although there are enough copies",
     at: "target-is-wanted",

@@ -86,14 +86,7 @@ export const writeBehindMutants: readonly Mutant[] = [
     name: "dirty-item-is-evicted",
     rule: "PROTOCOL §14 a dirty item is not evicted",
     at: "dirty-is-not-evicted",
-    change: dropped,
-    test: items,
-  },
-  {
-    name: "dirty-item-shrinks-away",
-    rule: "PROTOCOL §14 a dirty item outlives a smaller share",
-    at: "dirty-outlives-its-share",
-    change: dropped,
+    change: valued("false"),
     test: items,
   },
   {

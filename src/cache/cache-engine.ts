@@ -10,6 +10,7 @@ import { type CacheLimits, type CacheRules, defaultCacheLimits } from "./limits.
 import type { ArenaOptions } from "./memory/arena.js";
 import { NodeMemory } from "./node-memory.js";
 import { PastCounts } from "./past-counts.js";
+import type { Holder } from "./shard-state.js";
 import { CacheShardStore } from "./shard-store.js";
 import type { WaitingItems } from "./waiting-items.js";
 
@@ -38,13 +39,14 @@ export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine
   const { steps } = options;
   const stores = new Map<ShardId, CacheShardStore>();
   const rules: CacheRules = { clusterVersion: spokenVersions.newest };
+  const holders: (Holder | undefined)[] = [];
   const past = new PastCounts();
   /** The items of split and merged stores that have yet to move, oldest first. */
   const waiting: WaitingItems[] = [];
   let allowance = 1;
   const open = (shard: ShardId): CacheShardStore => {
     assert(!stores.has(shard), () => `shard ${shard} has no store yet`);
-    const store = new CacheShardStore({ shard, limits, memory, rules, past, steps });
+    const store = new CacheShardStore({ shard, limits, memory, rules, holders, past, steps });
     stores.set(shard, store);
     memory.copies = stores.size;
     return store;

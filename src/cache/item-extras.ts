@@ -29,7 +29,7 @@ export type Extras = {
 
 const half = 0x1_0000_0000;
 /** From this value on, the stamp's distance does not fit the header. */
-export const backMax = 2 ** 6 - 1;
+export const backMax = 2 ** 5 - 1;
 
 const tagsOffset = 4;
 const survivedOffset = 5;

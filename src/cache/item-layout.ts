@@ -6,7 +6,7 @@
 //   0 colder   1 hotter                        the policy's neighbours
 //   2 version, low half                        3 expires, low half
 //   4 owner 18 | key length 7 | expires high 7
-//   5 value length 9 | epoch 6 | stamp back 6 | read 1 | policy's mark 8 | two flags
+//   5 value length 9 | epoch 6 | stamp back 5 | shared 1 | read 1 | policy's mark 8 | two flags
 //
 // "epoch" is a code for the version's high half (epoch-codes.ts), and "stamp back" the difference
 // from the stamp to the version. If one of them does not fit, the extras have both. A key length of
@@ -51,7 +51,8 @@ import {
 import { ItemRoom } from "./item-room.js";
 import { LargeItems } from "./large-items.js";
 import type { Arena } from "./memory/arena.js";
-import { type Handle, type ItemAccess, none } from "./order/item-access.js";
+import { type Handle, none } from "./order/item-access.js";
+import type { SharedItems } from "./order/shard-order.js";
 import { headerBytes, Pieces } from "./pieces.js";
 
 /** A handle consists of a region and an offset in units of 8 bytes; see {@link Arena}. */
@@ -71,7 +72,8 @@ export const ownersMax = 2 ** (32 - ownerShift) - 1;
 const valueShift = 23;
 const epochShift = 17;
 const epochMask = 2 ** 6 - 1;
-const backShift = 11;
+const backShift = 12;
+const sharedBit = 1 << 11;
 const readBit = 1 << 10;
 const markShift = 2;
 const markMask = 0xff << markShift;
@@ -86,7 +88,7 @@ const timeMax = 2 ** 39 - 1;
 
 const noBytes = new Uint8Array(0);
 
-export class ItemLayout implements ItemAccess {
+export class ItemLayout implements SharedItems {
   readonly #arena: Arena;
   readonly #words: readonly Uint32Array[];
   readonly #bytes: readonly Uint8Array[];
@@ -222,6 +224,7 @@ export class ItemLayout implements ItemAccess {
     this.setColder(to, this.colder(from));
     this.setHotter(to, this.hotter(from));
     this.setMark(to, this.mark(from));
+    this.setShared(to, this.isShared(from));
   }
 
   /** A slot was copied elsewhere. Returns whether it is an item's, whose owner must be told. */
@@ -348,6 +351,16 @@ export class ItemLayout implements ItemAccess {
     const words = this.#words[item >>> regionShift]!;
     const at = ((item & slotMask) << 1) + 5;
     words[at] = (words[at]! & ~markMask) | (mark << markShift);
+  }
+
+  isShared(item: Handle): boolean {
+    return (this.#word(item, 5) & sharedBit) !== 0;
+  }
+
+  setShared(item: Handle, isShared: boolean): void {
+    const words = this.#words[item >>> regionShift]!;
+    const at = ((item & slotMask) << 1) + 5;
+    words[at] = isShared ? words[at]! | sharedBit : words[at]! & ~sharedBit;
   }
 
   /** Whether this copy has answered a read of the item since it was written. */
@@ -556,7 +569,7 @@ export class ItemLayout implements ItemAccess {
     words[at + 3] = expires;
     words[at + 4] = (words[at + 4]! & ~expiresMask) | Math.floor(expires / half);
     words[at + 5] =
-      (words[at + 5]! & ((shortValueMax << valueShift) | markMask)) |
+      (words[at + 5]! & ((shortValueMax << valueShift) | sharedBit | markMask)) |
       (epoch << epochShift) |
       (back << backShift) |
       (fields.insync ? insyncBit : 0) |

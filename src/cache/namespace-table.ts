@@ -41,6 +41,8 @@ export class NamespaceTable {
   #allowance = 1;
   /** Whether they use the node's common budgets. */
   #isCommon = false;
+  /** Whether their items go to the node's orders. */
+  #leads = false;
   /** The last of `#used` that was asked for. Most requests are for the same one. */
   #recent: Namespace | undefined = undefined;
 
@@ -147,6 +149,7 @@ export class NamespaceTable {
   /** Adds a used namespace, replacing what has the same id. */
   add(namespace: Namespace): void {
     namespace.allow(this.#allowance);
+    namespace.lead(this.#leads);
     namespace.counts.invalidations = this.#idle.get(namespace.id)?.invalidations ?? 0;
     if (this.#isCommon) namespace.moveTo(this.#budgets().of(namespace.id));
     this.#forgetIdle(namespace.id);
@@ -164,6 +167,13 @@ export class NamespaceTable {
       if (!isCommon) this.#leaveBudget(used);
       else if (used.droppedAt === 0) used.moveTo(this.#budgets().of(used.id));
     }
+  }
+
+  /** Lets their items go to the orders of the node's shards, or to orders of their own. */
+  shareOrders(leads: boolean): void {
+    if (leads === this.#leads) return;
+    this.#leads = leads;
+    for (const used of this.#used.values()) used.lead(leads);
   }
 
   /** A used namespace is dropped. Its items stay until they are freed. */

@@ -21,7 +21,7 @@ import { seedOf } from "./key-hash.js";
 import { LargeSizes } from "./large-sizes.js";
 import type { NodeMemory } from "./node-memory.js";
 import { type Handle, none } from "./order/item-access.js";
-import { LiveOrder } from "./order/live-order.js";
+import { ShardOrder } from "./order/shard-order.js";
 import { type Amount, Budget, shardBytesMax, shareOf } from "./shared-budget.js";
 import { type SoftMark, SoftStamps } from "./soft-stamps.js";
 import { InvalidationStamps } from "./stamps.js";
@@ -35,6 +35,9 @@ const sampledItemsMin = 128;
 const roomyPart = 1 / 4;
 const sampledPolicies: ReadonlySet<EvictionPolicy> = new Set(["adaptive", "none"]);
 
+/** A shard that ranks its items alone ends that below this part of its maximum. */
+const alonePart = 1 / 2;
+
 /** The part of a CONFIG record that a namespace keeps. */
 export type NamespaceSettings = ValueOf<typeof namespaceSettings>;
 
@@ -47,7 +50,7 @@ export class Namespace {
   readonly seed: number;
   readonly stamps: InvalidationStamps;
   readonly soft = new SoftStamps();
-  readonly order: LiveOrder;
+  readonly order: ShardOrder;
   /** The number that marks its items in the node's memory; 0 until it has some. */
   owner = 0;
   /** The same for the pages of its items. */
@@ -60,6 +63,9 @@ export class Namespace {
   /** A policy that was chosen by name is followed exactly. */
   #maySample: boolean;
   #chance = 0;
+  #leads = false;
+  /** See {@link rankAlone}. */
+  #isAlone = false;
   /**
    * The record that dropped it, or 0. A dropped namespace is invisible. Its items are freed like
    * invalidated ones, since a copy may have to undo the record and keep them.
@@ -94,7 +100,8 @@ export class Namespace {
     this.#items = memory.layout;
     this.#memory = memory;
     this.#maySample = sampledPolicies.has(settings.config.eviction);
-    this.order = new LiveOrder(this.#items, settings.config.eviction, () => memory.trialsOf(id));
+    this.order = new ShardOrder(this.#items, settings.config.eviction);
+    this.order.configure(settings.version, settings.config.eviction);
     this.budget = new Budget(id, false);
     this.share = shareOf(this.#settings, 1);
     this.bytesMax = shardBytesMax(this.share, 1);
@@ -116,9 +123,7 @@ export class Namespace {
 
   /** Applies a newer config. A change of policy keeps the items and their order. */
   configure(settings: NamespaceSettings): void {
-    if (settings.config.eviction !== this.#settings.config.eviction) {
-      this.order.switchTo(settings.config.eviction);
-    }
+    this.order.configure(settings.version, settings.config.eviction);
     this.#settings = this.#memory.views.shared({ id: this.id, ...settings });
     this.#maySample = sampledPolicies.has(settings.config.eviction);
     this.allow(this.allowance);
@@ -142,6 +147,31 @@ export class Namespace {
     this.budget = budget;
     budget.count(this.share, 1);
     this.#countHeld(this.items, this.bytes);
+    this.#tellOrder();
+  }
+
+  /** Says whether its copy leads, so that its items may be in the node's order. */
+  lead(leads: boolean): void {
+    this.#leads = leads;
+    this.#isAlone &&= leads;
+    this.#tellOrder();
+  }
+
+  /**
+   * Ranks its items by themselves, since it has the most that one shard may. In the node's order,
+   * each write would have to pass the colder items of all others.
+   */
+  rankAlone(): void {
+    if (this.#isAlone) return;
+    this.#isAlone = true;
+    this.#tellOrder();
+  }
+
+  #tellOrder(): void {
+    const { order } = this;
+    const shares = this.#leads && !this.#isAlone;
+    if (order.shares && !shares && order.shared > 0) this.#memory.withdrawAll(this.owner);
+    order.setRole(shares, this.budget.isCommon);
   }
 
   /** Counts items that have come, or left. */
@@ -149,6 +179,9 @@ export class Namespace {
     this.items += items;
     this.bytes += bytes;
     this.#countHeld(items, bytes);
+    if (!this.#isAlone || this.bytes > this.bytesMax * alonePart) return;
+    this.#isAlone = false;
+    this.#tellOrder();
   }
 
   #countHeld(items: number, bytes: number): void {
@@ -327,18 +360,10 @@ export class Namespace {
 
   /** @throws {AssertionError} when order or counts are wrong; `items` are those of the index */
   checkInvariants(items: readonly Handle[]): void {
-    this.order.checkInvariants();
-    const seen = new Set<Handle>();
-    this.order.visit((item) => {
-      seen.add(item);
-      return true;
-    });
-    assert(seen.size === items.length, "the policy orders as many items as the table holds");
-    assert(this.order.size === items.length, "the policy counts its items");
+    this.order.checkInvariants(items);
     assert(this.items === items.length, "the namespace counts its items");
     let bytes = 0;
     for (const item of items) {
-      assert(seen.has(item), "every item is in its policy's order");
       assert(this.#items.owner(item) === this.owner, "an item knows its namespace");
       bytes += this.#items.bytes(item);
     }

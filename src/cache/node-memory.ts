@@ -9,9 +9,9 @@ import { SegmentTable } from "./index/segment-table.js";
 import type { ItemContent } from "./item-extras.js";
 import { ItemLayout, ownersMax } from "./item-layout.js";
 import { Arena, type ArenaOptions } from "./memory/arena.js";
-import type { EvictionOrder } from "./order/eviction-order.js";
 import { type Handle, none } from "./order/item-access.js";
-import { RuleTrials } from "./order/rule-trials.js";
+import { NodeOrder } from "./order/node-order.js";
+import type { ShardOrder } from "./order/shard-order.js";
 import { CommonBudgets } from "./shared-budget.js";
 import { SharedViews } from "./shared-views.js";
 import { TagNames } from "./tags/tag-names.js";
@@ -24,8 +24,8 @@ class OutOfMemory extends Error {
 /** The index and order to update when an item moves in memory. */
 export type Owner = {
   readonly index: HashIndex;
-  /** undefined for pages, and once the store is dropped, since its order is no longer needed. */
-  order: EvictionOrder | undefined;
+  /** undefined for pages. */
+  readonly order: ShardOrder | undefined;
   readonly namespace: NamespaceId;
 };
 
@@ -90,10 +90,9 @@ export class NodeMemory {
   readonly #owners: (Owner | undefined)[] = [undefined];
   readonly #vacant: number[] = [];
   readonly #remains: Remains[] = [];
-  /** For each namespace, the eviction trials that its shards here share. */
-  readonly #trials = new Map<NamespaceId, RuleTrials>();
-  /** The number of shards that have items of each namespace. */
-  readonly #members = new Map<NamespaceId, number>();
+  readonly #orders = new Map<NamespaceId, NodeOrder>();
+  /** The indexes of copies whose items leave the node's orders, and how far each has come. */
+  readonly #leaving = new Map<HashIndex, number>();
   readonly #range: Handle[] = [];
   readonly #moved = (from: Handle, to: Handle) => {
     if (!this.layout.moved(from, to)) return;
@@ -144,14 +143,20 @@ export class NodeMemory {
     return this.#bytesMax;
   }
 
-  /** The eviction trials that all shards of a namespace on this node share. */
-  trialsOf(namespace: NamespaceId): RuleTrials {
-    let trials = this.#trials.get(namespace);
-    if (trials === undefined) {
-      trials = new RuleTrials(this.#members.get(namespace));
-      this.#trials.set(namespace, trials);
-    }
-    return trials;
+  /** The order of the shards that the node leads; undefined = no copy here has had an item. */
+  orderOf(namespace: NamespaceId): NodeOrder | undefined {
+    return this.#orders.get(namespace);
+  }
+
+  /** Takes an item out of the node's order. */
+  withdraw(item: Handle): void {
+    this.#owners[this.layout.owner(item)]?.order?.withdraw(item);
+  }
+
+  /** The same, gradually, for all items of an owner that no longer shares the order. */
+  withdrawAll(owner: number): void {
+    const index = this.#owners[owner]?.index;
+    if (index !== undefined) this.#leaving.set(index, 0);
   }
 
   /**
@@ -163,7 +168,7 @@ export class NodeMemory {
     const number = this.#vacant.pop() ?? this.#owners.length;
     if (number > ownersMax) throw new OutOfMemory(`${ownersMax} namespaces of shards have items`);
     this.#owners[number] = owner;
-    if (owner.order !== undefined) this.#changeMembers(owner.namespace, 1);
+    owner.order?.attach(this.#useOrder(owner.namespace), number);
     this.layout.seedOwner(number, seed);
     return number;
   }
@@ -171,7 +176,10 @@ export class NodeMemory {
   /** Removes an owner without items. */
   removeOwner(number: number): void {
     const owner = this.#owners[number];
-    if (owner?.order !== undefined) this.#changeMembers(owner.namespace, -1);
+    if (owner?.order !== undefined) {
+      owner.order.bury();
+      if (--owner.order.node.users === 0) this.#orders.delete(owner.namespace);
+    }
     this.#owners[number] = undefined;
     this.#vacant.push(number);
   }
@@ -221,22 +229,20 @@ export class NodeMemory {
 
   /** Takes over all items of a dropped store. {@link tidy} frees them later. */
   bury(index: HashIndex, owners: readonly number[]): void {
-    for (const number of owners) {
-      const owner = this.#owners[number];
-      if (owner?.order === undefined) continue;
-      this.#changeMembers(owner.namespace, -1);
-      owner.order = undefined;
-    }
+    for (const number of owners) this.#owners[number]?.order?.bury();
+    this.#leaving.delete(index);
     if (index.size > 0) this.#remains.push({ index, owners, at: 0 });
     else for (const number of owners) this.removeOwner(number);
   }
 
   /**
-   * One maintenance step, well below a millisecond: frees items of dropped stores, then compacts
-   * memory so that it can be returned. False = nothing to do.
+   * One maintenance step, well below a millisecond: takes items of former primaries out of the
+   * node's orders, frees those of dropped stores, then compacts memory so that it can be returned.
+   * False = nothing to do.
    */
   tidy(): boolean {
     this.layout.room.release();
+    if (this.#leaving.size > 0) return this.#withdrawSome();
     const remains = this.#remains[0];
     if (remains === undefined) return this.#arena.compact(slotsPerStep, this.#moved) > 0;
     this.#freeSome(remains);
@@ -265,20 +271,34 @@ export class NodeMemory {
     return false;
   }
 
-  #changeMembers(namespace: NamespaceId, by: number): void {
-    const members = (this.#members.get(namespace) ?? 0) + by;
-    const trials = this.#trials.get(namespace);
-    if (trials !== undefined) trials.members = members;
-    if (members > 0) this.#members.set(namespace, members);
-    else {
-      this.#members.delete(namespace);
-      this.#trials.delete(namespace);
+  #useOrder(namespace: NamespaceId): NodeOrder {
+    const order = this.#orders.get(namespace) ?? new NodeOrder(this.layout);
+    this.#orders.set(namespace, order);
+    order.users++;
+    return order;
+  }
+
+  #withdrawSome(): true {
+    for (const [index, at] of this.#leaving) {
+      const next = index.range(at, this.#range, slotsPerStep);
+      for (const item of this.#range) {
+        const order = this.#owners[this.layout.owner(item)]?.order;
+        if (order?.shares === false) order.withdraw(item);
+      }
+      this.#range.length = 0;
+      if (next < end) this.#leaving.set(index, next);
+      else this.#leaving.delete(index);
+      break;
     }
+    return true;
   }
 
   #freeSome(remains: Remains): void {
     const next = remains.index.drop(remains.at, this.#range);
-    for (const item of this.#range) this.layout.free(item);
+    for (const item of this.#range) {
+      if (this.layout.isShared(item)) this.withdraw(item);
+      this.layout.free(item);
+    }
     this.#range.length = 0;
     remains.at = next;
     if (next < end) return;

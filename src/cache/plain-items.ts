@@ -1,12 +1,13 @@
 // The short cuts for plain gets and sets. They use key and value where these lie in a frame, and
-// create nothing. Each does what the general way would do, or declines; the fuzzer compares them.
+// create nothing unless they evict. Each does what the general way would do, or declines; the fuzzer compares them.
 // Hot path: bench:resp.
 
 import type { Sequence } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import { mayBePageKey } from "../model/page-key.js";
 import { noClient, type PlainItem } from "../model/plain-item.js";
-import { fitsAsIs } from "./budget.js";
+import type { Eviction } from "../model/shard-store.js";
+import { type Demand, evictionsFor, noEvictions, noItems } from "./budget.js";
 import { plainFootprint } from "./footprint.js";
 import type { Namespace } from "./namespace.js";
 import { type Handle, none } from "./order/item-access.js";
@@ -35,36 +36,50 @@ export function findPlain(state: ShardState, namespace: Namespace, item: PlainIt
 }
 
 /**
- * Makes the set its record, at its `time` and `stamp`. Returns false, and changes nothing in the
- * shard, when the set needs `evaluate`. The door has checked its identity and its time to live.
+ * Makes the set its record, at its `time` and `stamp`. Returns the evictions that must be logged
+ * before it; undefined = the set needs `evaluate`. The door has checked its identity and its time
+ * to live.
  */
-export function decidePlain(state: ShardState, item: PlainItem): boolean {
+export function decidePlain(state: ShardState, item: PlainItem): readonly Eviction[] | undefined {
   const namespace = namespaceOfPlain(state, item);
-  if (namespace === undefined) return false;
+  if (namespace === undefined) return undefined;
   const { config } = namespace;
   const keyLength = item.keyEnd - item.keyAt;
   const valueLength = item.valueEnd - item.valueAt;
-  if (config.ttlGraceMs > 0 || valueLength > limits.valueBytesMax) return false;
-  if (item.clientId !== noClient && !state.dedupe.isNew(item)) return false;
+  if (config.ttlGraceMs > 0 || valueLength > limits.valueBytesMax) return undefined;
+  if (item.clientId !== noClient && !state.dedupe.isNew(item)) return undefined;
   const present = findPlain(state, namespace, item);
   // Something of the present item must stay: a source's version, or a dirty value.
   if (present !== none && (state.items.hasExtras(present) || state.isDirty(namespace, present))) {
-    return false;
+    return undefined;
   }
   const bytes = plainFootprint(keyLength + valueLength);
-  if (namespace.budget.wanted !== nothing || !namespace.admits(bytes)) return false;
-  if (!namespace.hasSpare(bytes) && !fitsAsIs(state, namespace, bytes, present)) return false;
+  if (namespace.budget.wanted !== nothing || !namespace.admits(bytes)) return undefined;
+  const evictions = namespace.hasSpare(bytes)
+    ? noEvictions
+    : evictionsFor(state, namespace, demandOf(state, item, bytes, present));
+  if (typeof evictions === "string" || namespace.ownWanted > 0) return undefined;
   const { ttl, ttlJitterPct: jitterPct, time: now, stamp: last } = item;
   const concern = item.writeConcern ?? config.writeConcern;
   item.insync =
     concern === "insync" ||
     (concern === "coherent" && present !== none && state.isLive(namespace, present, now));
   item.expiresAt = expiresAt({ ttl, jitterPct, config, now, hash: item.hash, last });
-  item.sequence = (last + 1) as Sequence;
+  let sequence = last + 1;
+  for (let i = 0; i < evictions.length; i++) if (evictions[i]?.shard === state.shard) sequence++;
+  item.sequence = sequence as Sequence;
   const isSameSize = present !== none && state.items.isSameSize(present, item);
   // Making room may move items, so only this handle stays valid.
   item.replaces = isSameSize ? present : none;
-  return isSameSize || state.memory.keepRoom(keyLength, item, item.sequence);
+  const isRoom = isSameSize || state.memory.keepRoom(keyLength, item, item.sequence);
+  return isRoom ? evictions : undefined;
+}
+
+function demandOf(state: ShardState, item: PlainItem, bytes: number, present: Handle): Demand {
+  const now = item.time;
+  if (present === none) return { growth: { bytes, items: 1 }, replaced: noItems, now };
+  const growth = { bytes: bytes - state.items.bytes(present), items: 0 };
+  return { growth, replaced: [present], now };
 }
 
 /**

@@ -36,7 +36,7 @@ export function* sampleItems(
     if (namespace === undefined || namespace.items === 0) continue;
     const stratum = { namespace, quota: quota.small, items: [] };
     strata.push(stratum);
-    if (namespace.items > fewItems) walked.set(namespace, stratum);
+    if (namespace.items > fewItems || !namespace.order.isListable) walked.set(namespace, stratum);
     else yield* takeAt(state, stratum, evenlyOf(state, namespace, quota.small), now);
     samples.set(id, yield* sampleLarge(state, namespace, quota, now));
   }
@@ -76,9 +76,8 @@ function* walk(
 /** The hashes of about `count` small items, evenly from the first to be evicted to the last. */
 function evenlyOf(state: ShardState, namespace: Namespace, count: number): number[] {
   const small: Handle[] = [];
-  namespace.order.visit((item) => {
+  namespace.order.visitAll((item) => {
     if (state.items.bytes(item) < largeItemBytes) small.push(item);
-    return true;
   });
   const stride = Math.max(1, small.length / count);
   const hashes: number[] = [];

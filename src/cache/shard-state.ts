@@ -6,7 +6,7 @@ import { bytesEqual } from "../base/bytes.js";
 import { hash32 } from "../base/hash.js";
 import { TagFloors } from "../compat/tag-floors.js";
 import type { PagesOf } from "../model/data-record.js";
-import type { NamespaceId, Sequence, ShardTime } from "../model/ids.js";
+import type { NamespaceId, Sequence, ShardId, ShardTime } from "../model/ids.js";
 import type { ItemCursor } from "../model/item-run.js";
 import { isPageKey } from "../model/page-key.js";
 import type { PlainItem } from "../model/plain-item.js";
@@ -49,10 +49,22 @@ export type ItemSupply = {
   moveSome(max: number): boolean;
 };
 
+/** The copy and namespace that an item belongs to. */
+export type Holder = { readonly state: ShardState; readonly namespace: Namespace };
+
+/** What a new state is made with. Another state of the same shard will do. */
+export type StateBasis = Pick<ShardState, "shard" | "limits" | "memory" | "rules" | "holders">;
+
+/** Items that one step looks at to take some out of the node's order. */
+const withdrawalStep = 1024;
+
 export class ShardState {
+  readonly shard: ShardId;
   readonly limits: CacheLimits;
   readonly memory: NodeMemory;
   readonly rules: CacheRules;
+  /** By the numbers that mark items, for all copies of the node. */
+  readonly holders: (Holder | undefined)[];
   /** Reads and writes the items. */
   readonly items: ItemLayout;
   index: HashIndex;
@@ -78,17 +90,21 @@ export class ShardState {
   counts = true;
   /** Whether this copy leads the shard, so that its items count in the node's common budgets. */
   leads = false;
+  /** Whether it is being handed over, so that no record may follow. */
+  isReleased = false;
   /** The last record before it began to lead. Another copy answered the reads until then. */
   ledSince = 0 as Sequence;
   /** What is left of the shards that it was merged from. */
   past = new MergedPast();
   waitingItems: ItemSupply | undefined = undefined;
-  /** By the number that marks a namespace's items. */
-  readonly #byOwner = new Map<number, Namespace>();
+  /** Where {@link withdrawSome} goes on. */
+  #withdrawnTo = 0;
   /** Namespaces that may exceed their shares. */
   #suspects: Namespace[] = [];
 
-  constructor({ limits, memory, rules }: Pick<ShardState, "limits" | "memory" | "rules">) {
+  constructor({ shard, limits, memory, rules, holders }: StateBasis) {
+    this.shard = shard;
+    this.holders = holders;
     this.limits = limits;
     this.memory = memory;
     this.rules = rules;
@@ -126,9 +142,21 @@ export class ShardState {
 
   /** The namespace of an item, dropped or not. */
   ownerOf(item: Handle): Namespace {
-    const namespace = this.#byOwner.get(this.items.owner(item));
-    assert(namespace !== undefined, "an item's namespace is known");
-    return namespace;
+    const holder = this.holderOf(item);
+    assert(holder?.state === this, "an item's namespace is known");
+    return holder.namespace;
+  }
+
+  /** The same for an item of any copy here; undefined = its copy is dropped. */
+  holderOf(item: Handle): Holder | undefined {
+    return this.holders[this.items.owner(item)];
+  }
+
+  /** Takes some items of a namespace out of the node's order, wherever they stand there. */
+  withdrawSome({ owner, order }: Namespace): void {
+    const range: Handle[] = [];
+    this.#withdrawnTo = this.index.range(this.#withdrawnTo, range, withdrawalStep) % walkEnd;
+    for (const item of range) if (this.items.owner(item) === owner) order.withdraw(item);
   }
 
   /** Namespaces that are not dropped, by id. Unused ones are built only for the caller. */
@@ -226,8 +254,7 @@ export class ShardState {
     if (present === none) {
       const item = this.#add(namespace, key, hash, fields, version);
       if (this.isPage(namespace, item)) return;
-      if (this.asked) namespace.order.insert(item);
-      else namespace.order.adopt(item, 1);
+      namespace.order.insert(item, this.asked);
       namespace.sampler?.written(namespace, hash, item, writtenAt);
     } else {
       this.announce(present, undefined, writtenAt);
@@ -282,7 +309,8 @@ export class ShardState {
   /** Removes an item. `evicted` tells the policy that it made room. */
   take(item: Handle, evicted: boolean): void {
     const namespace = this.ownerOf(item);
-    this.#leave(namespace, item, evicted);
+    if (!this.isPage(namespace, item)) namespace.order.remove(item, evicted);
+    this.#leave(namespace, item);
     this.items.free(item);
   }
 
@@ -354,7 +382,6 @@ export class ShardState {
     }
     const hash = this.items.keyHash(item);
     const isPage = this.isPage(from, item);
-    const frequency = isPage ? 0 : from.order.frequency(item);
     // ⚑ kept-pages-await-their-item
     const isAlone = isContinued && isPage && this.#hasItemLeft(item);
     // The item may have gone there first, and have left by a record that can still be undone.
@@ -365,12 +392,12 @@ export class ShardState {
     const version = this.items.version(item);
     const writtenAt = (this.writtenAt(item) + (retimed?.behindMs ?? 0)) as ShardTime;
     to.#timesOf(version, item).note(version, writtenAt);
-    this.#leave(from, item, false);
+    if (!isPage) from.order.hand(item, namespace.order);
+    this.#leave(from, item);
     if (retimed !== undefined) this.items.setExpiresAt(item, retimed.expiresAt);
     this.items.setOwner(item, isPage ? namespace.pageOwner : namespace.owner);
     to.#enter(namespace, item, hash, leftAt);
     if (pages !== undefined) to.pages.claim(namespace, pages, this.items.key(item));
-    if (!isPage) namespace.order.seed(item, frequency);
     return true;
   }
 
@@ -415,7 +442,7 @@ export class ShardState {
       { index, order: namespace.order, namespace: namespace.id },
       namespace.seed,
     );
-    this.#byOwner.set(namespace.owner, namespace);
+    this.holders[namespace.owner] = { state: this, namespace };
   }
 
   /** The same before one of its items gets a page. @throws {OutOfMemory} */
@@ -424,7 +451,7 @@ export class ShardState {
     const { index, memory } = this;
     const pages = { index, order: undefined, namespace: namespace.id };
     namespace.pageOwner = memory.addOwner(pages, namespace.seed);
-    this.#byOwner.set(namespace.pageOwner, namespace);
+    this.holders[namespace.pageOwner] = { state: this, namespace };
   }
 
   /** Removes the page with this key, if it is here. */
@@ -440,26 +467,27 @@ export class ShardState {
     this.dirty.forget(doomed.id);
     if (doomed.owner === 0) return;
     const items: Handle[] = [];
-    doomed.order.visit((item) => {
-      items.push(item);
-      return true;
-    });
+    doomed.order.visitAll((item) => items.push(item));
     for (const item of items) this.take(item, false);
-    this.#byOwner.delete(doomed.owner);
+    this.holders[doomed.owner] = undefined;
     this.memory.removeOwner(doomed.owner);
     if (doomed.pageOwner === 0) return;
     this.pages.forget(doomed, this.freePage);
-    this.#byOwner.delete(doomed.pageOwner);
+    this.holders[doomed.pageOwner] = undefined;
     this.memory.removeOwner(doomed.pageOwner);
   }
 
   /**
-   * Uses the common budgets of the shards that the node leads, or the shard's own. Copies that only
-   * follow evict nothing. While items wait after a split, nobody knows what each half has.
+   * Uses the common budgets and orders of the shards that the node leads, or the shard's own.
+   * Copies that only follow evict nothing. While items wait after a split, nobody knows what each
+   * half has.
    */
   chooseBudgets(): void {
-    const isSupported = this.rules.clusterVersion >= commonBudgetsSince;
-    this.namespaces.shareBudgets(this.leads && isSupported && this.waitingItems === undefined);
+    const leads = this.leads && this.rules.clusterVersion >= commonBudgetsSince;
+    // ⚑ released-gives-no-items
+    const mayEvict = !this.isReleased;
+    this.namespaces.shareOrders(leads);
+    this.namespaces.shareBudgets(leads && mayEvict && this.waitingItems === undefined);
     this.suspectAll();
   }
 
@@ -500,11 +528,13 @@ export class ShardState {
 
   /** Removes everything. The items' memory is freed gradually. */
   clear(): void {
-    for (const namespace of this.namespaces.values()) this.memory.bytes -= namespace.bytes;
-    this.memory.bury(this.index, [...this.#byOwner.keys()]);
-    this.index = new HashIndex(this.items, this.memory.segments);
+    const used = [...this.namespaces.values()];
+    for (const { bytes } of used) this.memory.bytes -= bytes;
+    const owners = used.flatMap(({ owner, pageOwner }) => [owner, pageOwner]).filter(Boolean);
+    for (const owner of owners) this.holders[owner] = undefined;
     this.namespaces.clear();
-    this.#byOwner.clear();
+    this.memory.bury(this.index, owners);
+    this.index = new HashIndex(this.items, this.memory.segments);
     this.pages.clear();
     this.#suspects = [];
     this.expirations = new Expirations();
@@ -597,7 +627,7 @@ export class ShardState {
     this.#account(namespace, hash, 0, this.items.bytes(item));
   }
 
-  #leave(namespace: Namespace, item: Handle, evicted: boolean): void {
+  #leave(namespace: Namespace, item: Handle): void {
     const hash = this.items.keyHash(item);
     this.index.remove(hash, item);
     if (this.isPage(namespace, item)) {
@@ -606,7 +636,6 @@ export class ShardState {
     }
     const pages = this.#pagesOf(item);
     if (pages !== undefined) this.pages.release(pages, this.items.key(item), this.last);
-    namespace.order.remove(item, evicted);
     this.#account(namespace, hash, this.items.bytes(item), 0);
   }
 

@@ -21,6 +21,7 @@ import {
   type DirtyItem,
   type Evaluation,
   type EvaluationContext,
+  type Eviction,
   type HeldRange,
   type ItemCopy,
   type KeptItem,
@@ -44,15 +45,13 @@ import { applyRecord } from "./apply.js";
 import { overflow } from "./budget.js";
 import { digestOf } from "./digest.js";
 import { hashOf } from "./key-hash.js";
-import type { CacheLimits, CacheRules } from "./limits.js";
 import { mergeInto } from "./merged-items.js";
 import type { Namespace } from "./namespace.js";
-import type { NodeMemory } from "./node-memory.js";
 import { type Handle, none } from "./order/item-access.js";
 import type { PastCounts } from "./past-counts.js";
 import { applyInPlace, decidePlain, findPlain, namespaceOfPlain } from "./plain-items.js";
 import { sampleItems } from "./sample-items.js";
-import { ShardState } from "./shard-state.js";
+import { ShardState, type StateBasis } from "./shard-state.js";
 import { isRefreshDue, refreshLoadsMax, staleness } from "./stale.js";
 import { Sweeper } from "./sweeper.js";
 import { encodeTables, loadTables } from "./tables-codec.js";
@@ -60,11 +59,7 @@ import { WaitingItems } from "./waiting-items.js";
 import { copyOf, hottestOf, keysFrom, namesFrom, pick, walkFrom } from "./walk.js";
 import { evaluate } from "./write/evaluate.js";
 
-export type ShardStoreOptions = {
-  readonly shard: ShardId;
-  readonly limits: CacheLimits;
-  readonly memory: NodeMemory;
-  readonly rules: CacheRules;
+export type ShardStoreOptions = StateBasis & {
   readonly past: PastCounts;
   readonly steps: StepProgram | undefined;
 };
@@ -223,7 +218,7 @@ export class CacheShardStore implements ShardStore {
     return evaluate(this.#state, request, context, this.#steps);
   }
 
-  decidePlain(item: PlainItem): boolean {
+  decidePlain(item: PlainItem): readonly Eviction[] | undefined {
     this.#state.asked = true;
     return decidePlain(this.#state, item);
   }
@@ -268,7 +263,7 @@ export class CacheShardStore implements ShardStore {
     return (now > expirations.through && index.hasDue(now)) || dedupe.due(now);
   }
 
-  overflow(max: number): readonly DataRecord[] {
+  overflow(max: number): readonly Eviction[] {
     // While items wait after a split or merge, the hottest are the first to be here.
     return this.#state.waitingItems === undefined ? overflow(this.#state, max) : [];
   }
@@ -420,12 +415,14 @@ export class CacheShardStore implements ShardStore {
     this.#sweeper.restart();
   }
 
-  countFor(leads: boolean): void {
-    this.#state.counts = leads;
-    if (leads === this.#state.leads) return;
-    this.#state.leads = leads;
-    this.#state.ledSince = this.#state.last;
-    this.#state.chooseBudgets();
+  countFor(leads: boolean, isReleased = false): void {
+    const state = this.#state;
+    state.counts = leads;
+    if (leads === state.leads && isReleased === state.isReleased) return;
+    if (leads !== state.leads) state.ledSince = state.last;
+    state.leads = leads;
+    state.isReleased = isReleased;
+    state.chooseBudgets();
   }
 
   /** The cluster has another version. */
@@ -471,6 +468,7 @@ export class CacheShardStore implements ShardStore {
       store.#state.dirty = left.dirty.within(slots);
       store.#state.counts = left.counts;
       store.#state.leads = left.leads;
+      store.#state.isReleased = left.isReleased;
       store.#state.ledSince = left.ledSince;
       store.#sweeper.restart();
     }

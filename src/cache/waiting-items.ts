@@ -3,6 +3,7 @@
 
 import type { NamespaceId } from "../model/ids.js";
 import type { SlotRange } from "../model/shard-map.js";
+import { walkEnd } from "../model/shard-store.js";
 import { slotOf } from "../model/slot.js";
 import { type Handle, none } from "./order/item-access.js";
 import type { ItemSupply, ShardState } from "./shard-state.js";
@@ -25,12 +26,15 @@ export class WaitingItems implements ItemSupply {
   readonly #sources: readonly ItemSource[];
   readonly #heirs: readonly Heir[];
   readonly #range: Handle[] = [];
+  /** Below this hash, a source has nothing left. */
+  readonly #movedTo = new Map<ItemSource, number>();
 
   constructor(sources: readonly ItemSource[], heirs: readonly Heir[]) {
     this.#sources = sources;
     this.#heirs = heirs;
     for (const { state, part } of heirs) {
       state.waitingItems = this;
+      state.chooseBudgets();
       for (const namespace of state.namespaces.values()) {
         const among = sources.flatMap((source) => source.state.namespaces.get(namespace.id) ?? []);
         if (among.length > 0) namespace.waiting = { among, part };
@@ -91,11 +95,8 @@ export class WaitingItems implements ItemSupply {
     for (const { state, give } of this.#sources) {
       const order = state.namespaces.get(id)?.order;
       for (let looked = 0; looked < coldestMax && (bytes > 0 || items > 0); looked++) {
-        let coldest = none;
-        order?.visit((item) => {
-          coldest = item;
-          return false;
-        });
+        if (order?.coldestOwn() === none) order.recall(1);
+        const coldest = order?.coldestOwn() ?? none;
         if (coldest === none) break;
         const size = state.items.bytes(coldest);
         if (give(coldest) !== heir) continue;
@@ -107,10 +108,26 @@ export class WaitingItems implements ItemSupply {
 
   /** Moves up to `max` items, hottest first. True = none waits any more. */
   moveSome(max: number): boolean {
-    for (const source of this.#sources) moveHottest(source, max / this.#sources.length);
+    for (const source of this.#sources) this.#moveHottest(source, max / this.#sources.length);
     if (this.#sources.some(({ state }) => state.index.size > 0)) return false;
     this.#end();
     return true;
+  }
+
+  /** Items in the node's order keep their places there, so they go in any order, as pages do. */
+  #moveHottest(source: ItemSource, max: number): void {
+    const { state, give } = source;
+    let rest = max;
+    for (const { order } of state.namespaces.values()) {
+      for (; rest > 0 && order.size > order.shared; rest--) give(order.hottestOwn());
+    }
+    let at = this.#movedTo.get(source) ?? 0;
+    for (; rest > 0 && at < walkEnd; rest -= Math.max(1, this.#range.length)) {
+      at = state.index.range(at, this.#range, rest);
+      for (const item of this.#range) give(item);
+    }
+    this.#range.length = 0;
+    this.#movedTo.set(source, at);
   }
 
   #end(): void {
@@ -124,18 +141,6 @@ export class WaitingItems implements ItemSupply {
     for (const { state } of this.#sources) {
       for (const namespace of [...state.namespaces.values()]) state.forget(namespace);
     }
-  }
-}
-
-function moveHottest({ state, give }: ItemSource, max: number): void {
-  let rest = max;
-  for (const namespace of state.namespaces.values()) {
-    for (; rest > 0 && namespace.items > 0; rest--) give(namespace.order.hottest());
-  }
-  for (const { namespace, key } of rest > 0 ? state.pages.keys() : []) {
-    const page = state.find(namespace, key);
-    if (page !== none) give(page);
-    if (--rest <= 0) break;
   }
 }
 

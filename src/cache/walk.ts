@@ -17,7 +17,7 @@ import type {
 } from "../model/shard-store.js";
 import { walkEnd } from "../model/shard-store.js";
 import type { Namespace } from "./namespace.js";
-import type { Handle } from "./order/item-access.js";
+import { type Handle, none } from "./order/item-access.js";
 import type { ShardState } from "./shard-state.js";
 
 /** The most items in one chunk, except for further ones at the last hash: well below 1 ms. */
@@ -214,7 +214,8 @@ export function hottestOf(state: ShardState, max: number): number[] {
     const share = Math.ceil((max * namespace.items) / Math.max(1, state.index.size));
     if (share === 0 || namespace.droppedAt !== 0) continue;
     const end = hashes.size + share;
-    for (const hash of namespace.order.mostUsed().slice(0, share)) hashes.add(hash | 0);
+    const used = namespace.order.mostUsed().filter((hash) => state.index.seek(hash) !== none);
+    for (const hash of used.slice(0, share)) hashes.add(hash | 0);
     let looks = share;
     namespace.order.visitHottest((item) => {
       if (hashes.size < end) hashes.add(state.items.computeHash(item) | 0);

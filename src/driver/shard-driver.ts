@@ -1,6 +1,7 @@
 // One shard's copy on this node: its store and its replication. Reads and writes run here
 // synchronously: evaluate, append, and answer when the fence allows it (shard-answers.ts).
 
+import { assert } from "../base/assert.js";
 import { type Instant, longAgo } from "../base/time.js";
 import type { Origins } from "../control/origin/origins.js";
 import type { ControlState, NamespaceRecord } from "../control/state/control-state.js";
@@ -41,6 +42,7 @@ import type { Member, Shard } from "../model/shard-map.js";
 import { sameMember } from "../model/shard-map.js";
 import {
   type Evaluation,
+  type Eviction,
   type MutationRequest,
   ReadResult,
   type ShardStore,
@@ -102,6 +104,8 @@ export type ShardDriverOptions = {
   readonly hasLease: (shard: ShardId, epoch: Epoch) => boolean;
   /** The map version of this node's control state. */
   readonly mapVersion: () => MapVersion;
+  /** The copy of another shard in this process. */
+  readonly copyOf: (shard: ShardId) => ShardDriver | undefined;
   /** Reports that there are effects to carry out. */
   readonly dirty: (driver: ShardDriver) => void;
 };
@@ -192,6 +196,7 @@ export class ShardDriver {
       answers: this.#answers,
       demands: this.#demands,
       driver: this,
+      evict: (evictions, now) => this.#evict(evictions, now),
       appended: (records, now) => this.#appended(records, now),
     });
   }
@@ -232,7 +237,7 @@ export class ShardDriver {
     this.#record = shard;
     this.#cutAt = cutOf(state.underWay, shard);
     this.replica.configure(shard, now);
-    this.store.countFor(this.#isPrimary());
+    this.store.countFor(this.#isPrimary(), this.replica.releasing());
     // ⚑ parked-end-with-epoch
     if (wasPrimary && (newEpoch || !this.#isPrimary())) this.stop();
     if (newEpoch) this.#configs.beginEpoch();
@@ -400,7 +405,7 @@ export class ShardDriver {
     if (trims.left <= 0 || !this.replica.isPrimary()) return false;
     const evictions = this.store.overflow(trims.left);
     trims.left -= evictions.length;
-    if (evictions.length > 0) this.#append(evictions, now);
+    this.#evict(evictions, now);
     return evictions.length > 0;
   }
 
@@ -435,6 +440,7 @@ export class ShardDriver {
     this.row.withdraw();
     if (this.#cutAt !== undefined) this.#append([{ kind: "split", at: this.#cutAt }], now);
     this.replica.beginRelease(operation, now);
+    this.store.countFor(true, true);
     this.#options.dirty(this);
   }
 
@@ -604,7 +610,17 @@ export class ShardDriver {
 
   /** Logs and applies an evaluation. Returns the sequence that its reply reveals. */
   #effect(evaluation: Exclude<Evaluation, { kind: "refuse" }>, now: Instant): Sequence {
-    return evaluation.kind === "apply" ? this.#append(evaluation.records, now) : evaluation.reveals;
+    if (evaluation.kind !== "apply") return evaluation.reveals;
+    if (evaluation.elsewhere !== undefined) this.#evict(evaluation.elsewhere, now);
+    return this.#append(evaluation.records, now);
+  }
+
+  #evict(evictions: readonly Eviction[], now: Instant): void {
+    for (const { shard, record } of evictions) {
+      const holder = this.#options.copyOf(shard);
+      assert(holder !== undefined, "an item that is evicted has a copy");
+      holder.#append([record], now);
+    }
   }
 
   #replyContext(now: Instant, sequence: Sequence): ReplyContext {

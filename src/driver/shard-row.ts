@@ -6,7 +6,7 @@ import type { Listable } from "../base/work-list.js";
 import type { DataRecord } from "../model/data-record.js";
 import type { NamespaceId, Sequence, ShardId } from "../model/ids.js";
 import type { PlainItem } from "../model/plain-item.js";
-import type { ReadResult, ShardStore } from "../model/shard-store.js";
+import type { Eviction, ReadResult, ShardStore } from "../model/shard-store.js";
 import type { Replica } from "../replication/replica.js";
 import type { CopyDemands } from "./copy-demands.js";
 import type { Waiter, WritePromise } from "./held-replies.js";
@@ -25,6 +25,7 @@ export type ShardRowParts = {
   readonly driver: Listable;
   readonly mayServe: () => boolean;
   readonly append: (records: readonly DataRecord[], now: Instant) => Sequence;
+  readonly evict: (evictions: readonly Eviction[], now: Instant) => void;
   /** Does for records that are logged what `append` does afterwards. */
   readonly appended: (records: readonly DataRecord[], now: Instant) => void;
 };
@@ -97,8 +98,10 @@ export class ShardRow {
     const { store, replica } = this;
     item.time = replica.shardTime(now);
     item.stamp = replica.last();
-    if (!store.decidePlain(item)) return this.#setAndEvict(item, now);
+    const evictions = store.decidePlain(item);
+    if (evictions === undefined) return this.#evaluate(item, now);
     if (item.insync && !(mayWait && this.#mayAwait(item))) return false;
+    if (evictions.length > 0) this.#parts.evict(evictions, now);
     replica.appendPlain(item, now);
     if (this.#sampler.isNext()) this.uses.plain(item, "write", item.valueEnd - item.valueAt);
     if (this.mayBeAwaited || !this.#driver.isListed) this.#parts.appended([item], now);
@@ -123,8 +126,8 @@ export class ShardRow {
     return this.store.configOf(namespace)?.config.minInSync ?? 1;
   }
 
-  /** Logs a plain set that needs more than its own record, unless its answer must wait. */
-  #setAndEvict(item: PlainItem, now: Instant): boolean {
+  /** Logs a set whose record has rare fields, unless its answer must wait. */
+  #evaluate(item: PlainItem, now: Instant): boolean {
     const { store } = this;
     const namespace = store.configOf(item.namespace);
     if (namespace === undefined) return false;
@@ -133,6 +136,7 @@ export class ShardRow {
     const evaluation = store.evaluate(request, { now: item.time, last: item.stamp });
     if (evaluation.kind !== "apply" || evaluation.insync) return false;
     this.uses.write(request);
+    this.#parts.evict(evaluation.elsewhere ?? [], now);
     item.sequence = this.#parts.append(evaluation.records, now);
     item.insync = false;
     return true;

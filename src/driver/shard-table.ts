@@ -113,7 +113,6 @@ export class ShardTable {
   /** Whether some shards may only fill a part of their shares. */
   #areLimited = false;
   #ticks = 0;
-  #firstToGive = 0;
   /** Whether writes that wait for room may try again: items have left, or some time has passed. */
   #isRoomMade = false;
   #losses: ControlState["losses"] = [];
@@ -356,19 +355,13 @@ export class ShardTable {
     this.#frames.send();
   }
 
-  /**
-   * Keeps the budgets that the shards have together, and lets writes that wait for room try again.
-   * Whoever comes first gives most, so another one begins each time.
-   */
+  /** Keeps the budgets that the shards have together, and lets writes that wait for room retry. */
   #makeRoom(now: Instant): void {
     const { engine } = this.#options;
     if (!engine.isCrowded && this.roomWaits.length === 0) return;
-    const drivers = [...this.#drivers.values()];
-    const first = this.#firstToGive++ % Math.max(1, drivers.length);
-    const inTurn = [...drivers.slice(first), ...drivers.slice(0, first)];
     for (let hasLeft = true; hasLeft && engine.isCrowded && this.#trims.left > 0; ) {
       hasLeft = false;
-      for (const driver of inTurn) if (driver.trim(now)) hasLeft = true;
+      for (const driver of this.#drivers.values()) if (driver.trim(now)) hasLeft = true;
       this.#isRoomMade ||= hasLeft;
     }
     if (this.#trims.left <= 0) return;
@@ -575,6 +568,7 @@ export class ShardTable {
       origins,
       hasLease,
       mapVersion,
+      copyOf: (other) => this.#drivers.get(other),
       dirty: (dirty) => {
         this.#dirty.add(dirty);
         this.#options.wake();

@@ -7,7 +7,14 @@ import { emptyBytes } from "../base/bytes.js";
 import type { ValueOf } from "../base/shape.js";
 import type { ErrorCode } from "./cache-error.js";
 import type { ClusterVersion } from "./cluster-version.js";
-import type { DataRecord, itemCopy, keyName, LeaseRecord, MutationOutcome } from "./data-record.js";
+import type {
+  DataRecord,
+  EvictRecord,
+  itemCopy,
+  keyName,
+  LeaseRecord,
+  MutationOutcome,
+} from "./data-record.js";
 import type {
   BehindRequest,
   DeleteRequest,
@@ -65,6 +72,9 @@ export type MutationRequest =
   | StepRequest
   | BehindRequest;
 
+/** An item that leaves, and the shard that has to log it: any that the node leads. */
+export type Eviction = { readonly shard: ShardId; readonly record: EvictRecord };
+
 /** The effect that a mutation would have in the present state. Evaluating changes nothing. */
 export type Evaluation =
   | {
@@ -74,6 +84,8 @@ export type Evaluation =
        * last. Its sequence is the mutation's version.
        */
       readonly records: readonly DataRecord[];
+      /** Evictions that other shards log first. */
+      readonly elsewhere?: readonly Eviction[];
       /** Whether the reply waits for every in-sync copy, by the effective write concern. */
       readonly insync: boolean;
       readonly outcome: MutationOutcome;
@@ -272,10 +284,10 @@ export type ShardStore = {
   evaluate(request: MutationRequest, context: EvaluationContext): Evaluation;
 
   /**
-   * The same for a plain set that evicts nothing, at the item's `time` and `stamp`: the item
-   * becomes its record. False = it needs {@link evaluate}.
+   * The same for a plain set, at the item's `time` and `stamp`: the item becomes its record, which
+   * follows the returned evictions. undefined = it needs {@link evaluate}.
    */
-  decidePlain(item: PlainItem): boolean;
+  decidePlain(item: PlainItem): readonly Eviction[] | undefined;
 
   /**
    * Applies a record, with the same result on every copy. This includes a copy that is being filled
@@ -288,10 +300,10 @@ export type ShardStore = {
   /** Whether a TIME record is due, because an item or a client session has expired. */
   expiryDue(now: ShardTime): boolean;
   /**
-   * Up to `max` evictions that the primary should log, because a budget has shrunk or a write waits
-   * for room. Empty when none are needed, or the policy never evicts.
+   * Up to `max` evictions that this node should log, because a budget of this shard has shrunk or a
+   * write waits for room. Empty when none are needed, or the policy never evicts.
    */
-  overflow(max: number): readonly DataRecord[];
+  overflow(max: number): readonly Eviction[];
   /**
    * Frees items killed by invalidations and TIME records at or below `acked`. Looks at about `max`
    * items, and returns how many it freed.
@@ -380,8 +392,9 @@ export type ShardStore = {
    * Whether this copy leads the shard. Only the primary counts evictions, expirations and
    * invalidations, for all copies. Every copy counts the reads that it answers. The shards that a
    * node leads have their budgets together; before the first call, a shard has only its shares.
+   * @param isReleased whether a hand-over has begun, so that no other shard may evict its items
    */
-  countFor(leads: boolean): void;
+  countFor(leads: boolean, isReleased?: boolean): void;
   /**
    * Limits {@link evaluate} and {@link overflow} to this part of the shares, above 0 and at most 1,
    * because the node of some copy is short of memory. New namespaces have to be told again.

@@ -8,7 +8,12 @@ import type { SetRequest } from "../../src/model/data-request.js";
 import { epoch, namespaceId, sequence, shardId, shardTime } from "../../src/model/ids.js";
 import { missCurveOf } from "../../src/model/miss-curve.js";
 import type { NamespaceConfig } from "../../src/model/namespace-config.js";
-import type { CacheEngine, MutationRequest, ShardStore } from "../../src/model/shard-store.js";
+import type {
+  CacheEngine,
+  Eviction,
+  MutationRequest,
+  ShardStore,
+} from "../../src/model/shard-store.js";
 import { configRecord, emptyResult, firstEpoch, setRequest } from "./requests.js";
 
 export type LedOptions = {
@@ -89,12 +94,12 @@ export class LedShards {
       now: this.#time,
       last: sequence(shard.last),
     });
-    if (evaluation.kind === "apply")
+    if (evaluation.kind === "apply") {
+      this.#evict(evaluation.elsewhere ?? []);
       for (const record of evaluation.records) this.#log(shard, record);
-    if (!this.engine.isCrowded) return;
-    for (const one of this.shards) {
-      for (const record of one.store.overflow(100_000)) this.#log(one, record);
     }
+    if (!this.engine.isCrowded) return;
+    for (const one of this.shards) this.#evict(one.store.overflow(100_000));
     this.engine.endCrowding();
   }
 
@@ -111,6 +116,10 @@ export class LedShards {
 
   #shardOf(key: Uint8Array): Shard {
     return this.shards[hash32(key, 1) % this.shards.length] as Shard;
+  }
+
+  #evict(evictions: readonly Eviction[]): void {
+    for (const { shard, record } of evictions) this.#log(this.shards[shard] as Shard, record);
   }
 
   #log(shard: Shard, record: DataRecord): void {

@@ -27,6 +27,8 @@ const named = (number: number) => configRecord({ id: 100 + number, name: `n${num
 describe("a namespace that nobody uses", () => {
   it.each([100, 1000])("has no state of its own in a shard that runs %i", (count) => {
     const state = new ShardState({
+      shard: shardId(0),
+      holders: [],
       limits: defaultCacheLimits,
       memory: new NodeMemory({}),
       rules: { clusterVersion: 2 },

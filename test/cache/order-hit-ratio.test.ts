@@ -150,14 +150,6 @@ describe("the default order", () => {
     expect(hits).toBeGreaterThan(simulate(trace, "lru", budget, sizes).hits);
   });
 
-  it("is as good beside backups as alone", () => {
-    const trace = family("loop-and-zipf");
-    const trials = new RuleTrials();
-    trials.members = 3;
-    const alone = run(trace, new RuleTrials(), 500);
-    expect(run(trace, trials, 500)).toBeGreaterThan(alone - 0.01 * trace.requests.length);
-  });
-
   it("goes on as well where another copy takes over, whose shadows saw nothing yet", () => {
     const trace = family("zipf-0.8");
     const half = trace.requests.length / 2;
@@ -171,26 +163,6 @@ describe("the default order", () => {
     const next = trace.requests.slice(half, half + 20_000);
     const hits = (cache: OrderCache) => next.filter((key) => cache.request(key)).length;
     expect(hits(heir)).toBeGreaterThan(hits(old) - 0.01 * next.length);
-  });
-
-  it("serves a small shard beside a large one as well as alone", () => {
-    const trace = family("zipf-0.8");
-    const shard = (trials: RuleTrials, capacity: number) => {
-      const items = new ItemArrays(trace.distinct, undefined);
-      return new OrderCache(new AdaptiveOrder(items, trials), items, trace.distinct, capacity);
-    };
-    const trials = new RuleTrials();
-    trials.members = 2;
-    const [large, small] = [shard(trials, 3000), shard(trials, 300)];
-    const requests = trace.requests.slice(0, 100_000);
-    let hits = 0;
-    for (const [at, key] of requests.entries()) {
-      large.request(requests[requests.length - 1 - at] ?? 0);
-      if (small.request(key)) hits++;
-    }
-    const alone = shard(new RuleTrials(), 300);
-    const best = requests.filter((key) => alone.request(key)).length;
-    expect(hits).toBeGreaterThan(best - 0.02 * requests.length);
   });
 
   it("learns anew when a large cache has become a small one", () => {

@@ -8,7 +8,6 @@ import { FrequencySketch } from "../../src/cache/order/frequency-sketch.js";
 import { GhostTable } from "../../src/cache/order/ghost-table.js";
 import type { Handle, ItemAccess } from "../../src/cache/order/item-access.js";
 import { LiveOrder } from "../../src/cache/order/live-order.js";
-import { RuleTrials } from "../../src/cache/order/rule-trials.js";
 import type { EvictionPolicy } from "../../src/model/namespace-config.js";
 import { ItemArrays } from "../bench/hit-ratio/order-cache.js";
 import { ranking, TestItems } from "./order-items.js";
@@ -72,7 +71,7 @@ describe("a large eviction order", () => {
       const [late, prompt] = [new TestItems(), new TestItems()];
       const orders = [
         { items: late, order: new LiveOrder(late, policy) },
-        { items: prompt, order: createOrder(policy, prompt, () => new RuleTrials()) },
+        { items: prompt, order: createOrder(policy, prompt) },
       ];
       let held: Handle[] = [];
       const add = (hash: number) => {

@@ -21,18 +21,19 @@ export function asReceived(sequence: Sequence, time: ShardTime, record: DataReco
   return new PlainReader(bytes, viewOf(bytes)).read(0) ?? record;
 }
 
-/** The record that the short cut makes of a request; undefined = it declines. */
+/** The records that the short cut makes of a request; undefined = it declines. */
 export function decidedPlainly(
   store: ShardStore,
   request: MutationRequest,
   { now, last }: EvaluationContext,
-): PlainItem | undefined {
+): DataRecord[] | undefined {
   const item = new PlainItem();
   const namespace = store.resolve(request.namespace)?.id;
   if (namespace === undefined || !fillPlainSet(item, request)) return undefined;
-  return store.decidePlain(Object.assign(item, { namespace, time: now, stamp: last }))
-    ? item
-    : undefined;
+  const evictions = store.decidePlain(Object.assign(item, { namespace, time: now, stamp: last }));
+  if (evictions === undefined) return undefined;
+  if (item.sequence !== last + evictions.length + 1) throw new Error("a set follows its evictions");
+  return [...evictions.map(({ record }) => record), item];
 }
 
 /** As {@link ShardStore.read}, by the short cut where that is possible. */

@@ -201,10 +201,10 @@ export class ShardWorld {
   /** A plain set that is decided quickly becomes the same record as by the general way. */
   #comparePlain(request: MutationRequest, actual: Evaluation): void {
     const context = { now: shardTime(this.now), last: sequence(this.last) };
-    const record = decidedPlainly(this.primary, request, context);
-    if (record === undefined) return;
+    const plain = decidedPlainly(this.primary, request, context);
+    if (plain === undefined) return;
     const records = actual.kind === "apply" ? actual.records : [];
-    expect([record].map(bytesOfRecord)).toEqual(records.map(bytesOfRecord));
+    expect(plain.map(bytesOfRecord)).toEqual(records.map(bytesOfRecord));
   }
 
   /** A request without effect is remembered by a record of its own, since it may be sent again. */
@@ -375,7 +375,7 @@ export class ShardWorld {
       const records = this.primary.overflow(2);
       expect(records.length).toBeLessThanOrEqual(2);
       if (records.length === 0) break;
-      for (const record of records) this.#applyToModel(record, this.log(record));
+      for (const { record } of records) this.#applyToModel(record, this.log(record));
     }
     const namespace = this.model.named(step.ns);
     if (step.policy !== "none" || namespace === undefined) return;

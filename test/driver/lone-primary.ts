@@ -85,7 +85,8 @@ export function shard(
 
 /** The driver of shard 0 on a node that has nothing else. */
 export function loneDriver(parts: Partial<ShardDriverOptions>): ShardDriver {
-  return new ShardDriver({
+  const driver: ShardDriver = new ShardDriver({
+    copyOf: () => driver,
     send: () => undefined,
     shard: shardId(0),
     self,
@@ -106,6 +107,7 @@ export function loneDriver(parts: Partial<ShardDriverOptions>): ShardDriver {
     dirty: () => undefined,
     ...parts,
   });
+  return driver;
 }
 
 /** A primary whose lease the test switches on and off. */

@@ -1,7 +1,8 @@
-// Scripts of nodes that are short of memory: after the loss of others a node may hold more copies
-// than the budgets allow for. Only the primaries' records evict, on whichever node they are.
+// Scripts of full caches. After the loss of others a node may hold more copies than the budgets
+// allow for. Only the primaries' records evict, on whichever node they are.
 
 import type { Directed } from "./directed.js";
+import { castOf, recordsOf } from "./parts.js";
 import type { Stage } from "./stage.js";
 
 const namespace = "bulk";
@@ -55,4 +56,37 @@ const oneNodeShort: Directed = {
   },
 };
 
-export const memoryScenarios: readonly Directed[] = [oneNodeShort];
+/** The coldest items of a node belong to a shard that it hands over, and then follows. */
+const evictionInHandOver: Directed = {
+  name: "eviction-in-hand-over",
+  rule: "§C2 a write evicts only items of shards that may log a record",
+  knobs: { shards: 8 },
+  script(stage) {
+    const config = { max_items: "32", eviction: "lru", write_concern: "async" };
+    stage.admin(stage.node(1), `namespace ${namespace}`, (admin, options, done) => {
+      admin.createNamespace({ name: namespace, config }, options, done);
+    });
+    stage.runFor(stage.settings.leaseMs);
+    const { shard, primary, backups } = castOf(stage);
+    const other = stage.shardWhere((one) => one.id !== shard && one.primary?.node === primary.id);
+    const write = (id: number, count: number): void => {
+      for (let i = 0; i < count; i++) {
+        stage.set(stage.keyIn(id, stage.value()), { namespace, insync: false, at: [primary] });
+      }
+    };
+    const copy = () => stage.running(primary).driver.shard(shard as never)?.replica;
+    // The release cannot end while the backups lack these records.
+    const lost = backups.map((to) =>
+      stage.drop({ from: primary, to, replication: recordsOf(shard) }),
+    );
+    write(shard, 4);
+    stage.handOver(shard, backups[0]);
+    stage.until("the release begins", () => copy()?.releasing() === true);
+    write(other.id, 16);
+    for (const rule of lost) rule.release();
+    stage.eventually("the hand-over", () => copy()?.role() !== "primary");
+    write(other.id, 16);
+  },
+};
+
+export const memoryScenarios: readonly Directed[] = [oneNodeShort, evictionInHandOver];

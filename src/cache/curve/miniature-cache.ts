@@ -3,6 +3,7 @@
 
 import type { ShardTime } from "../../model/ids.js";
 import type { EvictionPolicy } from "../../model/namespace-config.js";
+import { AdaptiveOrder } from "../order/adaptive-order.js";
 import { createOrder } from "../order/create-order.js";
 import type { PolicyOrder } from "../order/eviction-order.js";
 import { type Handle, none } from "../order/item-access.js";
@@ -35,14 +36,15 @@ export class MiniatureCache {
   isFilling = true;
 
   constructor(policy: EvictionPolicy, keysMax: number) {
-    const trials = policy === "adaptive" ? new RuleTrials(1) : undefined;
+    const trials = policy === "adaptive" ? new RuleTrials() : undefined;
     this.#trials = trials;
     const evicted = (_hash: number, key: Handle): void => {
       this.isFilling = false;
       this.#lifetimes[key] = undefined;
     };
     this.#keys = new ShadowCache(
-      (keys) => createOrder(policy, keys, () => trials ?? new RuleTrials()),
+      (keys) =>
+        trials === undefined ? createOrder(policy, keys) : new AdaptiveOrder(keys, trials),
       evicted,
       keysMax,
     );

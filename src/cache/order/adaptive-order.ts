@@ -6,7 +6,7 @@ import type { PolicyOrder } from "./eviction-order.js";
 import type { Handle, ItemAccess } from "./item-access.js";
 import type { LateUses } from "./late-uses.js";
 import type { Rule, Visit } from "./rule.js";
-import type { RuleTrials } from "./rule-trials.js";
+import { RuleTrials } from "./rule-trials.js";
 import { SegmentedOrder } from "./segmented-order.js";
 import { VotedOrder } from "./voted-order.js";
 
@@ -20,13 +20,12 @@ export class AdaptiveOrder implements PolicyOrder {
   /** Those of a large cache, in the order of the trials. */
   #rules: readonly Rule[] = [];
   #current = 0;
-  /** The round of the trials in which it was last used. */
-  #round = -1;
+  /** Whether an item was requested here, and not only copied. */
+  #isUsed = false;
   /** Its size in bytes when full. Unknown before the first eviction. */
   #capacity = Number.POSITIVE_INFINITY;
 
-  /** @param trials shared by the orders of one namespace */
-  constructor(items: ItemAccess, trials: RuleTrials) {
+  constructor(items: ItemAccess, trials = new RuleTrials()) {
     this.#items = items;
     this.#trials = trials;
     this.#order = trials.seeAll ? new VotedOrder(items, trials) : this.#governed();
@@ -37,8 +36,7 @@ export class AdaptiveOrder implements PolicyOrder {
   }
 
   get tableBytes(): number {
-    const { tableBytes, members } = this.#trials;
-    return this.#order.tableBytes + tableBytes / Math.max(1, members);
+    return this.#order.tableBytes + this.#trials.tableBytes;
   }
 
   insert(item: Handle): void {
@@ -46,8 +44,8 @@ export class AdaptiveOrder implements PolicyOrder {
   }
 
   seed(item: Handle, frequency: number): void {
-    // Before an order is used, it cannot know whether its copy ever will be.
-    if (this.#round >= 0) this.#introduce(item, frequency);
+    // Until an order is used, its shadows do not know how large a sample is needed.
+    if (this.#isUsed) this.#introduce(item, frequency);
     this.#order.seed(item, frequency);
     this.#added();
   }
@@ -73,7 +71,7 @@ export class AdaptiveOrder implements PolicyOrder {
       return;
     }
     const { items, hashes, count } = uses;
-    this.#enterRound();
+    this.#begin();
     for (let i = 0; i < count; i++) this.#tell(items[i]!, hashes[i]!);
     order.hitAll(uses);
     this.#choose();
@@ -127,7 +125,7 @@ export class AdaptiveOrder implements PolicyOrder {
 
   /** Tells the trials that an item is requested. */
   #hear(item: Handle): void {
-    this.#enterRound();
+    this.#begin();
     this.#tell(item, this.#items.keyHash(item));
   }
 
@@ -141,16 +139,13 @@ export class AdaptiveOrder implements PolicyOrder {
     this.#choose();
   }
 
-  /** Joins a new round of the trials, and reports its items if they are unknown there. */
-  #enterRound(): void {
-    const trials = this.#trials;
-    if (this.#round === trials.round) return;
-    if (this.#round !== trials.round - 1) this.#introduceAll();
-    this.#round = trials.round;
-    trials.join();
+  #begin(): void {
+    if (this.#isUsed) return;
+    this.#isUsed = true;
+    this.#introduceAll();
   }
 
-  /** A former backup, or one half of a split shard, has items that no shadow has seen. */
+  /** Items that were copied, or ranked by another policy, are unknown to the shadows. */
   #introduceAll(): void {
     if (this.size === 0 || this.size > votedMax) return;
     // First adjust the size of the frequency counters.

@@ -7,7 +7,6 @@ import type { PolicyOrder } from "./eviction-order.js";
 import type { ItemAccess } from "./item-access.js";
 import { LfuOrder } from "./lfu-order.js";
 import { LruRule } from "./lru-rule.js";
-import type { RuleTrials } from "./rule-trials.js";
 import { S3FifoRule } from "./s3fifo-rule.js";
 import { SegmentedOrder } from "./segmented-order.js";
 import { TinyLfuRule } from "./tinylfu-rule.js";
@@ -16,13 +15,8 @@ import { WindowClimber } from "./window-climber.js";
 /**
  * An empty order for this policy. `none` orders by use too, to find dead items, and for a later
  * change of policy.
- * @param trials returns the namespace's trials, for policies that need them
  */
-export function createOrder(
-  policy: EvictionPolicy,
-  items: ItemAccess,
-  trials: () => RuleTrials,
-): PolicyOrder {
+export function createOrder(policy: EvictionPolicy, items: ItemAccess): PolicyOrder {
   switch (policy) {
     case "lru":
     case "none":
@@ -40,7 +34,7 @@ export function createOrder(
         return new S3FifoRule(segments, ghosts);
       });
     case "adaptive":
-      return new AdaptiveOrder(items, trials());
+      return new AdaptiveOrder(items);
     default:
       return unreachable(policy);
   }

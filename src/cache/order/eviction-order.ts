@@ -1,4 +1,4 @@
-// The interface of an eviction order. It ranks one namespace's items in one shard by which to evict
+// The interface of an eviction order. It ranks items of one namespace by which to evict
 // first, but removes none itself: only records do. Hot path: bench:hit-ratio.
 
 import type { Handle } from "./item-access.js";

@@ -8,7 +8,6 @@ import type { EvictionOrder, PolicyOrder } from "./eviction-order.js";
 import { type Handle, type ItemAccess, none } from "./item-access.js";
 import { LateUses } from "./late-uses.js";
 import type { Visit } from "./rule.js";
-import { RuleTrials } from "./rule-trials.js";
 
 /** The bit of a mark that tells in which of two orders an item is. Orders use the other seven. */
 const sideBit = 0x80;
@@ -65,7 +64,6 @@ class Side implements ItemAccess {
 /** Ranks the items by the latest policy, and keeps all items when it changes. */
 export class LiveOrder implements EvictionOrder {
   readonly #items: ItemAccess;
-  readonly #trials: () => RuleTrials;
   #side: Side;
   /** Created for the first item, since most shards of most namespaces never have one. */
   #made: PolicyOrder | undefined = undefined;
@@ -80,17 +78,15 @@ export class LiveOrder implements EvictionOrder {
   /** The target of the present change. Differs from `policy` if that has changed again. */
   #reached: EvictionPolicy;
 
-  /** @param trials those that the orders of a namespace share. Default: its own */
-  constructor(items: ItemAccess, policy: EvictionPolicy, trials = () => new RuleTrials()) {
+  constructor(items: ItemAccess, policy: EvictionPolicy) {
     this.#items = items;
-    this.#trials = trials;
     this.#side = new Side(items, 0);
     this.#policy = policy;
     this.#reached = policy;
   }
 
   #order(): PolicyOrder {
-    this.#made ??= createOrder(this.#reached, this.#side, this.#trials);
+    this.#made ??= createOrder(this.#reached, this.#side);
     return this.#made;
   }
 

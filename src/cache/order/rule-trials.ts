@@ -1,6 +1,5 @@
-// Tries every eviction rule on a sample of a namespace's keys, in shadow caches, and scores them.
-// All shards of the namespace on a node share the trials, so that small shards need not learn
-// alone, and a node needs few shadows. Hot path: bench:hit-ratio.
+// Tries every eviction rule on a sample of an order's keys, in shadow caches, and scores them.
+// Hot path: bench:hit-ratio.
 
 import { mix32 } from "../../base/hash.js";
 import { ArcRule } from "./arc-rule.js";
@@ -18,12 +17,6 @@ const sampledKeys = 1024;
 
 /** How many of the latest keys to leave a shadow are remembered. */
 export const departuresKept = 1024;
-
-/** The requests in a round for each order, enough to reach every order in use. */
-const requestsPerRound = 16;
-
-/** The weight of one order's size in the mean over all orders. */
-const meanWeight = 1 / 32;
 
 /** Makes the sample independent of other uses of the same hash. */
 const sampleSalt = 0x5bd1e995;
@@ -82,19 +75,9 @@ const leadMin = 8;
 export class RuleTrials {
   /** The rule for large caches at present, as an index into the experts. */
   best = 0;
-  /** Orders that share the trials. Their loads are about equal, since keys are spread by hash. */
-  members: number;
   /** In a miniature cache, the number of real keys that each key stands for. */
   weight = 1;
-  /** Rises regularly, to detect orders that are no longer used. */
-  round = 1;
-  #roundRequests = 0;
-  /** The mean items and bytes of an order in use. */
   #items = 0;
-  #capacity = Number.POSITIVE_INFINITY;
-  /** Orders used in this round, and in the one before. The others belong to backups. */
-  #asked = 0;
-  #askedBefore = 0;
   readonly #shadows: readonly ShadowCache[];
   readonly #sketch = new FrequencySketch();
   /** Hits of each shadow. Only differences count. */
@@ -115,8 +98,7 @@ export class RuleTrials {
   departures = 0;
   readonly #departed = new Uint32Array(departuresKept);
 
-  constructor(members = 0) {
-    this.members = members;
+  constructor() {
     const departed = (hash: number) => {
       if (this.departures === 0) this.#begin();
       this.#departed[this.departures++ % departuresKept] = hash;
@@ -139,15 +121,7 @@ export class RuleTrials {
     return experts.map(({ make }, index) => make(ground, this.#shadows[index]?.order.rule));
   }
 
-  /** An order is used for the first time in this round. */
-  join(): void {
-    this.#asked++;
-  }
-
-  /**
-   * Adds a key that an order already holds, with its frequency. Repetitions change little, because
-   * an order with few requests joins again and again.
-   */
+  /** Adds a key that the order already holds, with its frequency. */
   introduce(hash: number, bytes: number, frequency: number): void {
     for (let estimate = this.#sketch.estimate(hash); estimate < frequency; estimate++) {
       this.#sketch.add(hash);
@@ -156,10 +130,9 @@ export class RuleTrials {
     if (frequency > 1) this.#repeated++;
   }
 
-  /** An order in use has this many items now. With more keys, the sample becomes smaller. */
-  sized(items: number): void {
-    this.#items = this.#asking() === 1 ? items : meanOf(this.#items, items);
-    const all = this.#items * this.#asking();
+  /** The order has this many items now. With more keys, the sample becomes smaller. */
+  sized(all: number): void {
+    this.#items = all;
     if (all * this.#rate > sampledKeys * 2) {
       this.#rate /= 2;
       for (const shadow of this.#shadows) shadow.retain((hash) => this.isSampled(hash));
@@ -172,9 +145,7 @@ export class RuleTrials {
   /** A sampled key was requested, in an order with this capacity in bytes. */
   requested(hash: number, bytes: number, capacity: number): void {
     this.#sketch.add(hash);
-    this.#passRound();
-    this.#capacity = this.#asking() === 1 ? capacity : meanOf(this.#capacity, capacity);
-    const sampled = this.#capacity * this.#asking() * this.#rate;
+    const sampled = capacity * this.#rate;
     let hits = 0;
     for (let i = 0; i < this.#shadows.length; i++) {
       if (!this.#shadows[i]!.request(hash, bytes, sampled)) continue;
@@ -250,10 +221,6 @@ export class RuleTrials {
     for (const shadow of this.#shadows) shadow.checkInvariants();
   }
 
-  #asking(): number {
-    return Math.max(1, this.#asked, this.#askedBefore);
-  }
-
   /** The cache is full for the first time. */
   #begin(): void {
     const isRepeated = this.#repeated >= repeatedShare * this.#shadows[byFrequency]!.size;
@@ -261,14 +228,6 @@ export class RuleTrials {
     this.#leader = this.#favoured;
     this.best = this.#favoured;
     this.#isWeighed = false;
-  }
-
-  #passRound(): void {
-    if (++this.#roundRequests < requestsPerRound * Math.max(1, this.members)) return;
-    this.round++;
-    this.#roundRequests = 0;
-    this.#askedBefore = this.#asked;
-    this.#asked = 0;
   }
 
   #judge(): void {
@@ -281,10 +240,4 @@ export class RuleTrials {
     this.#isWeighed = false;
     if (leader - scores[this.best]! > leadMin) this.best = this.#leader;
   }
-}
-
-/** A moving mean. Infinite only while all values are. */
-function meanOf(mean: number, said: number): number {
-  if (said === Number.POSITIVE_INFINITY) return mean;
-  return mean === Number.POSITIVE_INFINITY ? said : mean + (said - mean) * meanWeight;
 }

@@ -7,7 +7,7 @@ import type { Dedupe, MutationOutcome } from "../../model/data-record.js";
 import type { RequestIdentity, SetCondition, TtlChoice } from "../../model/data-request.js";
 import type { Sequence, ShardTime } from "../../model/ids.js";
 import type { WriteConcern } from "../../model/namespace-config.js";
-import type { Evaluation, EvaluationContext } from "../../model/shard-store.js";
+import type { Evaluation, EvaluationContext, Eviction } from "../../model/shard-store.js";
 import type { Namespace } from "../namespace.js";
 import { type Handle, none } from "../order/item-access.js";
 import type { ShardState } from "../shard-state.js";
@@ -40,6 +40,8 @@ export class Decision {
   readonly now: ShardTime;
   /** The shard's last sequence before the write. */
   readonly last: Sequence;
+  /** What other shards must evict for it. */
+  elsewhere: readonly Eviction[] = [];
   readonly #writer: Writer;
 
   constructor(state: ShardState, namespace: Namespace, writer: Writer, context: EvaluationContext) {

@@ -31,6 +31,19 @@ export function evaluate(
     return refuse("UNKNOWN_NAMESPACE", `namespace ${JSON.stringify(request.namespace)} is unknown`);
   }
   const decision = new Decision(state, namespace, writer, context);
+  const evaluation = decide(decision, request, program);
+  const { elsewhere } = decision;
+  return elsewhere.length > 0 && evaluation.kind === "apply"
+    ? { elsewhere, ...evaluation }
+    : evaluation;
+}
+
+function decide(
+  decision: Decision,
+  request: MutationRequest,
+  program: StepProgram | undefined,
+): Evaluation {
+  const { state, namespace } = decision;
   if (request.kind === "step") return decideStep(decision, request, program);
   if (request.kind === "invalidate") return decideInvalidation(decision, request);
   const wrongKey = checkKey(request.key);

@@ -3,9 +3,8 @@
 import { needsVersion, spokenVersions } from "../../model/cluster-version.js";
 import { type EvictRecord, hasKeptFields, rareFields } from "../../model/data-record.js";
 import type { Sequence } from "../../model/ids.js";
-import { limits } from "../../model/limits.js";
-import type { Evaluation } from "../../model/shard-store.js";
-import { type Demand, evictionOf, victimsFor } from "../budget.js";
+import type { Evaluation, Eviction } from "../../model/shard-store.js";
+import { type Demand, evictionsFor } from "../budget.js";
 import { footprintOf } from "../footprint.js";
 import type { Namespace } from "../namespace.js";
 import type { NewItem } from "../node-memory.js";
@@ -27,7 +26,8 @@ type Refusal = Extract<Evaluation, { kind: "refuse" }>;
 const shortByItems = 4;
 
 /**
- * The evictions that make room for a write, or its refusal.
+ * The evictions of its own shard that make room for a write, or its refusal. Those of other shards
+ * are noted in the decision.
  * @param pages those of its items that it writes anew
  */
 export function roomFor(
@@ -38,7 +38,7 @@ export function roomFor(
   if (items.length === 0) return [];
   const { state, namespace, last, now } = decision;
   const growth = { bytes: 0, items: 0 };
-  const replaced = new Set<Handle>();
+  const replaced: Handle[] = [];
   /** What is written, which leaves out the pages that stay as they are. */
   let written = pages.reduce((sum, { item }) => sum + item.value.length, 0);
   for (const { key, item, replaced: present } of items) {
@@ -50,13 +50,14 @@ export function roomFor(
     written += bytes - (paged?.footprint ?? 0);
     growth.bytes += present === none ? bytes : bytes - state.items.bytes(present);
     if (present === none) growth.items++;
-    else replaced.add(present);
+    else replaced.push(present);
   }
   const demand: Demand = { growth, replaced, now };
   const tooMuch = items.length > 1 ? exceedsBudget(namespace, growth) : undefined;
   if (tooMuch !== undefined) return tooMuch;
-  const victims = victimsFor(state, namespace, demand);
-  if (victims === undefined) {
+  const victims = evictionsFor(state, namespace, demand);
+  if (victims === "later") return wait(state, namespace, growth, "many items must leave for it");
+  if (victims === "never") {
     const { name } = namespace.settings;
     if (!namespace.evicts) {
       return refuse("OUT_OF_MEMORY", `namespace ${name} is full here and has eviction none`);
@@ -64,14 +65,14 @@ export function roomFor(
     if (othersMayLeave(namespace)) return wait(state, namespace, growth, "other items must leave");
     return refuse("ORIGIN_BUSY", `all items of ${name} here are dirty`);
   }
-  if (victims.length > limits.evictionsPerWriteMax) {
-    const why = `more than ${limits.evictionsPerWriteMax} items must leave for it`;
-    return wait(state, namespace, growth, why);
+  const evictions: EvictRecord[] = [];
+  const elsewhere: Eviction[] = [];
+  for (const one of victims) {
+    if (one.shard === state.shard) evictions.push(one.record);
+    else elsewhere.push(one);
   }
-  // First, because making room below may move items in memory.
-  const evictions = victims.map((item) => evictionOf(state, namespace, item));
   // Logs nothing that this node could not apply. Copies that cannot follow are left behind.
-  const version = (last + victims.length + 1) as Sequence;
+  const version = (last + evictions.length + 1) as Sequence;
   if (!state.memory.keepRoomForAll(pages.length === 0 ? items : [...items, ...pages], version)) {
     const text = "the memory of this node is exhausted";
     if (!namespace.evicts) return refuse("OUT_OF_MEMORY", text);
@@ -84,6 +85,7 @@ export function roomFor(
   if (growth.bytes >= wanted.bytes && growth.items >= wanted.items)
     namespace.budget.wanted = nothing;
   if (growth.bytes >= namespace.ownWanted) namespace.ownWanted = 0;
+  decision.elsewhere = elsewhere;
   return evictions;
 }
 

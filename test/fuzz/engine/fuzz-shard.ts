@@ -143,7 +143,12 @@ export class FuzzShard {
     const evaluation = copies.primary.evaluate(request, moment);
     if (plain !== undefined) {
       const records = evaluation.kind === "apply" ? evaluation.records : [];
-      same("the record of the short cut", `${recordHash(plain)}`, records.map(recordHash).join());
+      const lastOf = (all: readonly DataRecord[]) => all.slice(-1).map(recordHash).join();
+      same("the record of the short cut", lastOf(plain), lastOf(records));
+      // Each search for expired items goes on from the last, so the two may find other victims.
+      const put = expected.kind === "apply" ? expected.put : undefined;
+      if (put !== undefined) this.#judge.victims(put, plain.slice(0, -1));
+      same("whether the short cut evicts", plain.length > 1, records.length > 1);
     }
     const isFull =
       evaluation.kind === "refuse" && /^(OUT_OF_MEMORY|OVERLOADED)$/.test(evaluation.code);
@@ -242,7 +247,7 @@ export class FuzzShard {
     for (;;) {
       const records = this.copies.primary.overflow(this.#random.between(1, 50));
       if (records.length === 0) return;
-      for (const record of records) this.#apply(record);
+      for (const { record } of records) this.#apply(record);
     }
   }
 

@@ -1,0 +1,285 @@
+// Where the items of one namespace in one copy are ranked: in the node's order while the copy
+// leads, otherwise in an order of its own. A bit of each item says in which, so they change over
+// one by one. Hot path: bench:engine.
+
+import { assert } from "../../base/assert.js";
+import type { EvictionPolicy } from "../../model/namespace-config.js";
+import { type Handle, type ItemAccess, none } from "./item-access.js";
+import { LiveOrder } from "./live-order.js";
+import type { Latecomer, NodeOrder } from "./node-order.js";
+import type { Visit } from "./rule.js";
+
+export interface SharedItems extends ItemAccess {
+  /** The number that marks the items of one namespace in one copy. */
+  owner(item: Handle): number;
+  /** Whether the item is in the node's order. */
+  isShared(item: Handle): boolean;
+  setShared(item: Handle, isShared: boolean): void;
+}
+
+/** The most items of other shards that are passed in the node's order, for one write. */
+const passesMax = 1024;
+/** The same where a copy's hottest items, or all of a few, are listed: about a millisecond. */
+const listingMax = 16_384;
+
+export class ShardOrder implements Latecomer {
+  readonly #items: SharedItems;
+  readonly #own: LiveOrder;
+  /** Set before the first item comes. */
+  #node: NodeOrder | undefined = undefined;
+  #owner = 0;
+  #policy: EvictionPolicy;
+  #version = 0;
+  /** Whether items that are written or used go to the node's order. */
+  #shares = false;
+  /** Whether writes of other shards may evict its items. */
+  #gives = false;
+  /** Whether its own order chooses victims, and not only keeps a backup's items. */
+  #chooses = false;
+  /** Whether the copy is dropped. Its own order is then given up as a whole. */
+  #isBuried = false;
+  /** How many of its items are in the node's order. */
+  shared = 0;
+  owed = 0;
+
+  constructor(items: SharedItems, policy: EvictionPolicy) {
+    this.#items = items;
+    this.#policy = policy;
+    this.#own = new LiveOrder(items, this.#ownPolicy());
+  }
+
+  get size(): number {
+    return this.shared + this.#own.size;
+  }
+
+  get shares(): boolean {
+    return this.#shares;
+  }
+
+  get gives(): boolean {
+    return this.#gives;
+  }
+
+  /** The node's order. Only for a copy that has had an item. */
+  get node(): NodeOrder {
+    assert(this.#node !== undefined, "a namespace with items has the node's order");
+    return this.#node;
+  }
+
+  attach(node: NodeOrder, owner: number): void {
+    this.#node = node;
+    this.#owner = owner;
+    this.#follow();
+  }
+
+  /** A change of policy keeps the items and their order. */
+  configure(version: number, policy: EvictionPolicy): void {
+    this.#version = version;
+    this.#policy = policy;
+    this.#follow();
+  }
+
+  setRole(shares: boolean, gives: boolean): void {
+    if (shares !== this.#shares) this.#chooses = false;
+    this.#shares = shares;
+    this.#gives = gives;
+    this.#follow();
+  }
+
+  bury(): void {
+    this.#isBuried = true;
+    this.setRole(false, false);
+  }
+
+  /** Adds a new item. @param isRequested false = it was only copied */
+  insert(item: Handle, isRequested: boolean): void {
+    const order = this.#shares ? this.#enterNode(item) : this.#enterOwn();
+    if (isRequested) order.insert(item);
+    else order.adopt(item, 1);
+  }
+
+  /** Adds an item of another copy, which is evicted before the earlier ones. */
+  seed(item: Handle, frequency: number): void {
+    this.#enterOwn().seed(item, frequency);
+  }
+
+  hit(item: Handle): void {
+    const shares = this.#shares;
+    if (this.#items.isShared(item) !== shares) {
+      const frequency = this.#take(item);
+      (shares ? this.#enterNode(item) : this.#enterOwn()).adopt(item, frequency);
+    }
+    (shares ? this.node.order : this.#own).hit(item);
+  }
+
+  /** @param evicted whether it makes room */
+  remove(item: Handle, evicted: boolean): void {
+    if (this.#items.isShared(item)) {
+      this.shared--;
+      this.#items.setShared(item, false);
+      // What another primary, or one shard for itself, has chosen says nothing about this order.
+      this.node.order.remove(item, evicted && this.#gives);
+    } else if (!this.#isBuried) this.#own.remove(item, evicted);
+  }
+
+  /** Passes an item to the namespace of a new shard. In the node's order it keeps its place. */
+  hand(item: Handle, to: ShardOrder): void {
+    if (to.#shares && this.#items.isShared(item)) {
+      this.shared--;
+      to.shared++;
+    } else to.seed(item, this.#take(item));
+  }
+
+  moved(from: Handle, to: Handle): void {
+    if (!this.#isBuried || this.#items.isShared(to)) this.#orderOf(to).moved(from, to);
+  }
+
+  grew(item: Handle, bytes: number): void {
+    this.#orderOf(item).grew(item, bytes);
+  }
+
+  frequency(item: Handle): number {
+    return this.#orderOf(item).frequency(item);
+  }
+
+  bringColdest(): boolean {
+    const item = this.#gives ? firstOf(this.#own) : none;
+    if (item === none) return false;
+    const frequency = this.#take(item);
+    this.#enterNode(item).seed(item, frequency);
+    return true;
+  }
+
+  /** Takes an item out of the node's order, if it is there. It ranks below those that are out. */
+  withdraw(item: Handle): void {
+    if (!this.#items.isShared(item)) return;
+    const frequency = this.#take(item);
+    if (!this.#isBuried) this.seed(item, frequency);
+  }
+
+  /** Takes its coldest items out of the node's order, as far as they are found soon. */
+  recall(count: number): boolean {
+    if (this.shared === 0) return false;
+    const items: Handle[] = [];
+    const note = (item: Handle): boolean => items.push(item) < count;
+    this.node.order.visit(this.#filtered(note, passesMax + 16 * count));
+    for (const item of items.reverse()) this.withdraw(item);
+    return items.length > 0;
+  }
+
+  /** Visits the items of its own order, for a shard that evicts by itself. */
+  visitOwn(visit: Visit): void {
+    if (!this.#chooses && !this.#shares) {
+      this.#chooses = true;
+      this.#follow();
+    }
+    this.#own.visit(visit);
+  }
+
+  /** The first and about the last item that its own order would evict; `none` without any. */
+  coldestOwn(): Handle {
+    return firstOf(this.#own);
+  }
+
+  hottestOwn(): Handle {
+    return this.#own.hottest();
+  }
+
+  /** Whether {@link visitAll} is quick. */
+  get isListable(): boolean {
+    return this.shared === 0 || this.node.order.size <= listingMax;
+  }
+
+  /** Visits all of its items, about in the order of eviction. */
+  visitAll(visit: (item: Handle) => void): void {
+    const each = (item: Handle): boolean => {
+      visit(item);
+      return true;
+    };
+    this.#own.visit(each);
+    if (this.shared > 0) this.node.order.visit(this.#filtered(each, Number.POSITIVE_INFINITY));
+  }
+
+  /** Visits items that would be evicted last, as far as they are found soon. */
+  visitHottest(visit: Visit): void {
+    let isWanted = true;
+    const until: Visit = (item) => {
+      isWanted = visit(item);
+      return isWanted;
+    };
+    if (this.shared > 0) this.node.order.visitHottest(this.#filtered(until, listingMax));
+    if (isWanted) this.#own.visitHottest(visit);
+  }
+
+  /** Hashes of the most used keys. Some may be gone, or belong to other shards. */
+  mostUsed(): readonly number[] {
+    return [...(this.shared > 0 ? this.node.order.mostUsed() : []), ...this.#own.mostUsed()];
+  }
+
+  /** @throws {AssertionError} when links or counts are wrong; `items` are those of the index */
+  checkInvariants(items: readonly Handle[]): void {
+    this.#own.checkInvariants();
+    assert(this.size === items.length, "the policy counts its items");
+    const shared = items.filter((item) => this.#items.isShared(item));
+    assert(shared.length === this.shared, "an item knows which order it is in");
+    const isLate = this.#gives && this.#own.size > 0;
+    assert(!isLate || this.node.latecomers.has(this), "the node's order knows who has more items");
+    // Every shard would walk over the items of all others.
+    if (!this.isListable && 4 * this.shared < this.node.order.size) return;
+    if (this.shared > 0) this.node.order.checkInvariants();
+    const seen = new Set<Handle>();
+    this.visitAll((item) => seen.add(item));
+    assert(seen.size === items.length, "the policy orders as many items as the table holds");
+    for (const item of items) assert(seen.has(item), "every item is in its policy's order");
+  }
+
+  /** The default's trials are dear, and tell nothing where no victim is chosen. */
+  #ownPolicy(): EvictionPolicy {
+    return this.#policy === "adaptive" && !this.#chooses ? "tinylfu" : this.#policy;
+  }
+
+  #follow(): void {
+    this.#own.switchTo(this.#ownPolicy());
+    if (this.#shares || this.#gives) this.#node?.follow(this.#version, this.#policy);
+    if (this.#gives && this.#own.size > 0) this.node.latecomers.add(this);
+    else this.#node?.latecomers.delete(this);
+  }
+
+  #orderOf(item: Handle): LiveOrder {
+    return this.#items.isShared(item) ? this.node.order : this.#own;
+  }
+
+  /** Removes an item from its order, to put it into the other. Returns its frequency. */
+  #take(item: Handle): number {
+    const frequency = this.frequency(item);
+    this.remove(item, false);
+    return frequency;
+  }
+
+  #enterNode(item: Handle): LiveOrder {
+    this.shared++;
+    this.#items.setShared(item, true);
+    return this.node.order;
+  }
+
+  #enterOwn(): LiveOrder {
+    if (this.#gives) this.node.latecomers.add(this);
+    return this.#own;
+  }
+
+  /** Visits only its own items of the node's order, until so many others are passed. */
+  #filtered(visit: Visit, passes: number): Visit {
+    let left = passes;
+    return (item) => (this.#items.owner(item) === this.#owner ? visit(item) : --left > 0);
+  }
+}
+
+function firstOf(order: LiveOrder): Handle {
+  let first = none;
+  if (order.size === 0) return first;
+  order.visit((item) => {
+    first = item;
+    return false;
+  });
+  return first;
+}

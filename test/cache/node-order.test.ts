@@ -1,0 +1,161 @@
+// One eviction order for the shards that a node leads, also while they come, go and split.
+import { describe, expect, it } from "vitest";
+import { utf8 } from "../../src/base/bytes.js";
+import { Random } from "../../src/base/random.js";
+import { epoch, shardId, slot } from "../../src/model/ids.js";
+import { slotOf } from "../../src/model/slot.js";
+import { World } from "./budget-world.js";
+
+const mib = 1024 * 1024;
+const policies = ["adaptive", "lru", "lfu", "tinylfu", "s3fifo"] as const;
+const keys = (prefix: string, count: number, from = 0) =>
+  Array.from({ length: count }, (_, i) => `${prefix}${from + i}`);
+
+/** Reads a key, and writes it after a miss. */
+function request(world: World, at: number, key: string): boolean {
+  const isHit = world.has(at, key);
+  if (!isHit) expect(world.set(at, key, 10)).toBe("apply");
+  return isHit;
+}
+
+describe("the order of a node", () => {
+  it("is exactly LRU over all shards", () => {
+    const world = new World(16, { maxItems: 48, eviction: "lru" });
+    const random = new Random(1);
+    const recent = new Set<string>();
+    for (let i = 0; i < 5000; i++) {
+      const number = random.between(0, 99);
+      const key = `k${number}`;
+      expect(request(world, number, key)).toBe(recent.delete(key));
+      recent.add(key);
+      if (recent.size > 48) recent.delete([...recent][0] as string);
+    }
+  });
+
+  it.each(policies)("lets a busy shard take the room of unused items, under %s", (eviction) => {
+    const world = new World(16, { maxItems: 1600, eviction });
+    for (const [at, key] of keys("old", 1600).entries()) world.set(at, key, 10);
+    // Three times the shard's part, as when all keys of a customer have one hash tag.
+    const random = new Random(2);
+    const run = () => keys("", 6000).filter(() => request(world, 0, `k${random.between(1, 300)}`));
+    run();
+    expect(run().length).toBeGreaterThan(0.98 * 6000);
+    expect(world.held().items).toBe(1600);
+  });
+
+  it("stores an item above the node's part while only its own shard has others", () => {
+    const world = new World(20, { maxBytes: 12 * mib }, 1 / 3);
+    for (const key of keys("k", 100)) world.set(5, key, 4000);
+    expect(world.set(5, "large", 8 * mib)).toBe("apply");
+    expect(world.held().items).toBe(1);
+  });
+
+  it.each(["released", "backup"] as const)("evicts nothing of a %s copy", (role) => {
+    const world = new World(4, { maxItems: 40, eviction: "lru" });
+    for (const [at, key] of keys("k", 40).entries()) world.set(at, key, 10);
+    world.become(0, role);
+    for (const key of keys("new", 100)) expect(world.set(1, key, 10)).toBe("apply");
+    expect([world.held(0).items, world.held().items]).toEqual([10, 40]);
+  });
+
+  it("passes any number of a former primary's items, a part with each attempt", () => {
+    const world = new World(2, { maxItems: 20_000, eviction: "lru" });
+    for (const at of [0, 1]) for (const key of keys(`${at}:`, 10_000)) world.set(at, key, 10);
+    world.become(0, "backup");
+    expect(world.set(1, "new", 10)).toBe("apply");
+    expect(world.evicted).toEqual(["1:0"]);
+  });
+
+  it("takes a promoted copy's items in turn with the others, the coldest first", () => {
+    const world = new World(4, { maxItems: 400, eviction: "lru" });
+    world.become(3, "backup");
+    for (const key of keys("copied", 100)) world.copy(3, key, 10);
+    for (const [at, key] of keys("k", 300).entries()) world.set(at % 3, key, 10);
+    world.become(3, "primary");
+    expect(world.has(3, "copied0")).toBe(true);
+    for (const [at, key] of keys("new", 200).entries()) world.set(at, key, 10);
+    const copied = world.evicted.filter((key) => key.startsWith("copied"));
+    expect(copied.length).toBeGreaterThanOrEqual(49);
+    expect(copied.length).toBeLessThanOrEqual(51);
+    expect(copied).toEqual(keys("copied", copied.length, 1));
+  });
+
+  it("evicts no new item while all the old ones have just been taken over", () => {
+    const world = new World(8, { maxItems: 400, eviction: "lru" });
+    for (let at = 0; at < 8; at++) world.become(at, "backup");
+    for (const [at, key] of keys("copied", 400).entries()) world.copy(at, key, 10);
+    for (let at = 0; at < 8; at++) world.become(at, "primary");
+    for (const [at, key] of keys("new", 390).entries()) world.set(at, key, 10);
+    expect(world.evicted.filter((key) => key.startsWith("new"))).toEqual([]);
+    expect(world.held().items).toBe(400);
+  });
+
+  it("lets a shard at its own maximum evict its coldest, and leaves the others alone", () => {
+    const world = new World(64, { maxBytes: 256 * mib, eviction: "lru" });
+    for (const [at, key] of keys("other", 6300).entries()) world.set(1 + (at % 63), key, 10);
+    for (const key of keys("k", 2000)) expect(world.set(0, key, 60_000)).toBe("apply");
+    const { items } = world.held(0);
+    expect(world.evicted.every((key) => key.startsWith("k"))).toBe(true);
+    expect(keys("k", items, 2000 - items).every((key) => world.has(0, key))).toBe(true);
+  });
+
+  it("keeps every item's place when a shard is split", () => {
+    const world = new World(1, { maxItems: 200, eviction: "lru" });
+    const old = keys("k", 200);
+    for (const key of old) world.set(0, key, 10);
+    const [kept, rest] = [
+      { lo: slot(0), hi: slot(8191) },
+      { lo: slot(8192), hi: slot(16_383) },
+    ];
+    world.stores.push(...world.engine.fork(shardId(0), kept, [{ shard: shardId(1), slots: rest }]));
+    for (const store of world.stores) {
+      world.become(store.shard, "primary");
+      world.configure(store, { maxItems: 200, eviction: "lru" });
+    }
+    while (world.engine.tidy());
+    for (const key of keys("new", 200)) world.set(slotOf(utf8(key)) >> 13, key, 10);
+    expect(world.evicted).toEqual(old);
+  });
+
+  it.each([1, 2, 3, 4, 5, 6])("stays whole and within its budget, with seed %i", (seed) => {
+    const random = new Random(seed);
+    const count = 6;
+    const config = () => ({
+      maxBytes: random.between(30, 300) * 1000,
+      maxItems: random.pick([0, 300]),
+      eviction: random.pick(policies),
+    });
+    let present = config();
+    const world = new World(count, present);
+    const changes: ((at: number) => void)[] = [
+      (at) => world.become(at, random.pick(["primary", "primary", "backup", "released"] as const)),
+      () => world.engine.tidy(),
+      () => {
+        present = config();
+        for (const store of world.stores) world.configure(store, present);
+      },
+      (at) => {
+        world.engine.drop(shardId(at));
+        const store = world.engine.open(shardId(at));
+        world.stores[at] = store;
+        world.become(at, "backup");
+        world.log(store, { kind: "epoch", epoch: epoch(1) });
+        world.configure(store, present);
+      },
+    ];
+    for (let step = 0; step < 20_000; step++) {
+      const at = random.between(0, count - 1);
+      const [key, bytes] = [`${at}:${random.between(0, 200)}`, random.pick([5, 50, 700, 3000])];
+      if (random.between(0, 40) === 0) random.pick(changes)(at);
+      else if (!world.leads(at)) world.copy(at, key, bytes);
+      else if (random.between(0, 2) === 0) world.has(at, key);
+      else expect(world.set(at, key, bytes)).toBe("apply");
+      if (step % 200 !== 0) continue;
+      world.settle();
+      world.held();
+      const led = world.stores.filter(({ shard }) => world.leads(shard));
+      const held = led.reduce((sum, { shard }) => sum + world.held(shard).bytes, 0);
+      expect(held).toBeLessThanOrEqual((present.maxBytes * led.length) / count + 100);
+    }
+  });
+});
