@@ -207,10 +207,10 @@ export class GhostTable {
 
   /** The low bits of the hash, since the high ones choose the bucket. Never 0. */
   #fingerprint(spread: number): number {
-    return spread & (2 ** this.#layout.fingerprintBits - 1) || 1;
+    return spread & ((1 << this.#layout.fingerprintBits) - 1) || 1;
   }
 
   #isKey(slot: number, spread: number): boolean {
-    return (slot & (2 ** this.#layout.fingerprintBits - 1)) === this.#fingerprint(spread);
+    return (slot & ((1 << this.#layout.fingerprintBits) - 1)) === this.#fingerprint(spread);
   }
 }
