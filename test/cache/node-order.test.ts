@@ -2,8 +2,11 @@
 import { describe, expect, it } from "vitest";
 import { utf8 } from "../../src/base/bytes.js";
 import { Random } from "../../src/base/random.js";
+import { NodeOrder } from "../../src/cache/order/node-order.js";
+import { ShardOrder } from "../../src/cache/order/shard-order.js";
 import { epoch, shardId, slot } from "../../src/model/ids.js";
 import { slotOf } from "../../src/model/slot.js";
+import { ItemArrays } from "../bench/hit-ratio/order-cache.js";
 import { World } from "./budget-world.js";
 
 const mib = 1024 * 1024;
@@ -97,6 +100,22 @@ describe("the order of a node", () => {
     const { items } = world.held(0);
     expect(world.evicted.every((key) => key.startsWith("k"))).toBe(true);
     expect(keys("k", items, 2000 - items).every((key) => world.has(0, key))).toBe(true);
+  });
+
+  it("frees the tables of a promoted copy's own order with its last item", () => {
+    const shared = new Set<number>();
+    const items = Object.assign(new ItemArrays(5000, undefined), {
+      owner: () => 1,
+      isShared: (item: number) => shared.has(item),
+      setShared: (item: number, is: boolean) => void (is ? shared.add(item) : shared.delete(item)),
+    });
+    const order = new ShardOrder(items, "adaptive");
+    order.attach(new NodeOrder(items), 1);
+    for (let item = 1; item <= 5000; item++) order.seed(item, 1);
+    expect(order.tableBytes).toBeGreaterThan(10_000);
+    order.setRole(true, true);
+    for (let item = 1; item <= 5000; item++) order.hit(item);
+    expect([order.shared, order.tableBytes]).toEqual([5000, 0]);
   });
 
   it("keeps every item's place when a shard is split", () => {

@@ -128,6 +128,11 @@ export class LiveOrder implements EvictionOrder {
     this.#begin();
   }
 
+  /** Frees its tables if it has no items. They grow with the items, and never shrink otherwise. */
+  shrink(): void {
+    if (this.size === 0) this.#made = undefined;
+  }
+
   insert(item: Handle): void {
     this.#settle();
     this.#order().insert(item);

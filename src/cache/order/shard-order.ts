@@ -52,6 +52,11 @@ export class ShardOrder implements Latecomer {
     return this.shared + this.#own.size;
   }
 
+  /** The memory of its own order's tables. */
+  get tableBytes(): number {
+    return this.#own.tableBytes;
+  }
+
   get shares(): boolean {
     return this.#shares;
   }
@@ -119,7 +124,10 @@ export class ShardOrder implements Latecomer {
       this.#items.setShared(item, false);
       // What another primary, or one shard for itself, has chosen says nothing about this order.
       this.node.order.remove(item, evicted && this.#gives);
-    } else if (!this.#isBuried) this.#own.remove(item, evicted);
+    } else if (!this.#isBuried) {
+      this.#own.remove(item, evicted);
+      if (this.#shares) this.#own.shrink();
+    }
   }
 
   /** Passes an item to the namespace of a new shard. In the node's order it keeps its place. */
