@@ -17,26 +17,41 @@ import { refusal } from "./request-fields.js";
 type Reports = ReadonlyMap<ShardId, ShardReport>;
 type Progress = cache.v1.OperationProgress.$Properties;
 
+type Wish = Pick<cache.v1.ListOperationsRequest, "ids" | "ended">;
+
 /**
  * The requested operations by id.
  * @throws {CacheError} NOT_FOUND naming the missing id; NO_LEADER if the state may be behind
  */
 export function operationMessages(
-  { ids, ended }: Pick<cache.v1.ListOperationsRequest, "ids" | "ended">,
+  wish: Wish,
   state: ControlState,
   reports: Reports,
   asOf: StateAge = { confirmed: true, leaderlessMs: 0 },
 ): cache.v1.Operation.$Properties[] {
-  const all = [...state.operations.values()];
-  for (const id of ids) {
+  for (const id of wish.ids) {
     if (state.operations.has(id)) continue;
     throw refusalAsOf(refusal(`no operation ${id} is known`, "NOT_FOUND"), asOf);
   }
+  return wantedIn(state, wish).map((one) => operationMessage(one, state, reports));
+}
+
+/** The shards whose reports {@link operationMessages} reads. */
+export function shardsReadFor(wish: Wish, state: ControlState): ReadonlySet<ShardId> {
+  const ids = new Set(wantedIn(state, wish).map(({ id }) => id));
+  const shards = new Set<ShardId>();
+  for (const one of state.operations.values()) {
+    if (one.kind === "move" && (ids.has(one.id) || ids.has(one.parent))) shards.add(one.shard);
+  }
+  return shards;
+}
+
+function wantedIn(state: ControlState, { ids, ended }: Wish): readonly OperationRecord[] {
   const isWanted = (one: OperationRecord): boolean => {
     if (ids.length === 0) return ended || isUnderWay(one);
     return ids.includes(one.id) || (one.kind === "move" && ids.includes(one.parent));
   };
-  return all.filter(isWanted).map((one) => operationMessage(one, state, reports));
+  return [...state.operations.values()].filter(isWanted);
 }
 
 function operationMessage(

@@ -6,7 +6,7 @@ import { CacheError } from "../../model/cache-error.js";
 import type { Resharding } from "../../service/admin/resharding.js";
 import { answerWith, changeHandler } from "./admin-change.js";
 import { asOfMessage } from "./admin-messages.js";
-import { operationMessages, planMessage } from "./operation-messages.js";
+import { operationMessages, planMessage, shardsReadFor } from "./operation-messages.js";
 import { type CallContext, unary } from "./unary.js";
 
 export function reshardingHandlers(
@@ -56,12 +56,16 @@ export function reshardingHandlers(
       cache.v1.ListOperationsRequest,
       cache.v1.ListOperationsResponse.$Properties
     >(context, (request, deadline, reply) => {
-      resharding.reports(deadline, (state, reports, asOf) => {
-        answerWith(reply, () => ({
-          operations: operationMessages(request, state, reports, asOf),
-          asOf: asOfMessage(asOf, self),
-        }));
-      });
+      resharding.reports(
+        deadline,
+        (state, reports, asOf) => {
+          answerWith(reply, () => ({
+            operations: operationMessages(request, state, reports, asOf),
+            asOf: asOfMessage(asOf, self),
+          }));
+        },
+        (state) => shardsReadFor(request, state),
+      );
     }),
   };
 }

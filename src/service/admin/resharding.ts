@@ -22,7 +22,12 @@ import {
 } from "./admin-service.js";
 import { askNodes } from "./ask-nodes.js";
 import { refusalAsOf, type StateAge } from "./control-reader.js";
-import { type ShardReport, shardReports, transferAnswer } from "./transfer-report.js";
+import {
+  type ShardReport,
+  shardReports,
+  transferAnswer,
+  transferQuestion,
+} from "./transfer-report.js";
 
 /** The plan of a rebalance. */
 export type RebalancePlan = {
@@ -46,8 +51,9 @@ export class Resharding {
   constructor(options: { readonly node: NodeDriver; readonly admin: AdminService }) {
     this.#node = options.node;
     this.#admin = options.admin;
-    this.#node.calls.serve("transfers", ({ reply }) => {
-      reply(transferAnswer.encode(shardReports(this.#node)));
+    this.#node.calls.serve("transfers", ({ payload, reply }) => {
+      const only = payload.length === 0 ? undefined : new Set(transferQuestion.decode(payload));
+      reply(transferAnswer.encode(shardReports(this.#node, only)));
     });
   }
 
@@ -163,7 +169,10 @@ export class Resharding {
     });
   }
 
-  /** The control state, and the primaries' reports of their shards. */
+  /**
+   * The control state, and the primaries' reports of their shards.
+   * @param shardsIn the only shards that matter, so that other nodes are left alone; default: all
+   */
   reports(
     deadline: Instant,
     respond: (
@@ -171,19 +180,23 @@ export class Resharding {
       reports: ReadonlyMap<ShardId, ShardReport>,
       asOf: StateAge,
     ) => void,
+    shardsIn?: (state: ControlState) => ReadonlySet<ShardId>,
   ): void {
     this.#admin.read(deadline, (state, asOf) => {
+      const only = shardsIn?.(state);
       const reports = new Map<ShardId, ShardReport>();
       const take = (all: readonly ShardReport[]): void => {
         for (const one of all) reports.set(one.shard, one);
       };
-      take(shardReports(this.#node));
+      take(shardReports(this.#node, only));
       const others = new Set<NodeId>();
-      for (const { primary } of state.shards) if (primary !== undefined) others.add(primary.node);
+      for (const { id, primary } of state.shards) {
+        if (primary !== undefined && only?.has(id) !== false) others.add(primary.node);
+      }
       others.delete(this.#node.self);
       const question = {
         method: "transfers",
-        payload: nothing,
+        payload: only === undefined ? nothing : transferQuestion.encode([...only]),
         deadline: after(this.#node.options.ports.clock.now(), reportMs),
         decode: transferAnswer.decode,
       } as const;

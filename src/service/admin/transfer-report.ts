@@ -21,12 +21,17 @@ const shardReport = struct({
 });
 export type ShardReport = ValueOf<typeof shardReport>;
 
+/** The shards to report on; no bytes = all. Released nodes ignore it, and report on all. */
+export const transferQuestion = message(list(counter<ShardId>()));
 export const transferAnswer = message(list(shardReport));
 
-export function shardReports(node: NodeDriver): readonly ShardReport[] {
+export function shardReports(
+  node: NodeDriver,
+  only?: ReadonlySet<ShardId>,
+): readonly ShardReport[] {
   const reports: ShardReport[] = [];
   for (const { shard, replica, store } of node.copies()) {
-    if (replica.role() !== "primary") continue;
+    if (only?.has(shard) === false || replica.role() !== "primary") continue;
     const { last, copies } = replica.status();
     let [items, bytes, requests] = [0, 0, counterOf(last)];
     for (const one of store.stats()) {

@@ -1,0 +1,57 @@
+// Whom a question about the progress of operations disturbs, in the simulated world.
+import { expect, it } from "vitest";
+import { missingForLiveness } from "../../jepsen-like/invariants/liveness.js";
+import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js";
+import { SimCluster } from "../../jepsen-like/world/sim/sim-cluster.js";
+import { after } from "../../src/base/time.js";
+import type { ControlState } from "../../src/control/state/control-state.js";
+import type { ShardId } from "../../src/model/ids.js";
+import { copiesOf } from "../../src/model/shard-map.js";
+import { shardsReadFor } from "../../src/server/grpc/operation-messages.js";
+
+it("asks for the shards of the wanted moves only, and only their primaries", () => {
+  const knobs = { ...directedKnobs(5), shards: 12, nodes: 4 };
+  const cluster = new SimCluster({ seed: 5, knobs, isInsync: () => false });
+  cluster.network.calm = true;
+  cluster.bootAll();
+  cluster.runFor(8000);
+  expect(missingForLiveness(cluster)).toBeUndefined();
+  const door = cluster.leader()?.running ?? expect.fail("no leader");
+  const { driver, resharding } = door;
+  const deadline = () => after(door.clock.now(), 2000);
+  const shard = driver.state.shards.find((one) => one.primary?.node === driver.self);
+  const holders = copiesOf(shard ?? expect.fail("it leads no shard")).map(({ node }) => node);
+  const to = [...cluster.nodes.keys()].find((node) => !holders.includes(node)) ?? "";
+  door.process.run("client", () => {
+    const terms = { requestId: "", basisIndex: 0, deadline: deadline() };
+    resharding.moveShard({ shard: shard?.id ?? 0, from: "", to, reason: "" }, terms, () => {});
+  });
+  cluster.runFor(3000);
+  const ids = [...driver.state.operations.values()].flatMap((one) =>
+    one.kind === "move" ? [one.id] : [],
+  );
+
+  const ask = (shardsIn?: (state: ControlState) => ReadonlySet<ShardId>) => {
+    const asked = new Set<string>();
+    let shards: ShardId[] | undefined;
+    cluster.network.intercept = ({ message, to }) => {
+      if (message.kind === "call") asked.add(to);
+      return false;
+    };
+    door.process.run("client", () => {
+      const take = (_: unknown, reports: ReadonlyMap<ShardId, unknown>) => {
+        shards = [...reports.keys()];
+      };
+      resharding.reports(deadline(), take, shardsIn);
+    });
+    cluster.runFor(50);
+    return { shards, asked: [...asked] };
+  };
+  expect(ask((state) => shardsReadFor({ ids, ended: false }, state))).toEqual({
+    shards: [shard?.id],
+    asked: [to],
+  });
+  const underWay = ask((state) => shardsReadFor({ ids: [], ended: false }, state));
+  expect(underWay).toEqual({ shards: [], asked: [] });
+  expect(ask().shards).toHaveLength(12);
+});
