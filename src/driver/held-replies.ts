@@ -1,6 +1,7 @@
 // Replies that must wait until the records that they reveal are acknowledged, and the lease is
 // valid. They leave in order, so a reply may wait a little longer behind one that needs more.
 
+import { NumberQueue } from "../base/number-queue.js";
 import { RingBuffer } from "../base/ring-buffer.js";
 import type { Instant } from "../base/time.js";
 import type { CacheError } from "../model/cache-error.js";
@@ -14,11 +15,11 @@ export type WritePromise = {
   readonly minInSync: number;
 };
 
-/** Hears once what becomes of its reply. */
+/** Hears once what becomes of each of its replies, which it tells apart by their tickets. */
 export type Waiter = {
   /** @param need the sequence that it has waited for */
-  release(need: number): void;
-  fail(error: CacheError): void;
+  release(need: number, ticket: number): void;
+  fail(error: CacheError, ticket: number): void;
 };
 
 export type HeldReply = {
@@ -28,65 +29,83 @@ export type HeldReply = {
   /** undefined = nothing was written. */
   readonly promise: WritePromise | undefined;
   readonly waiter: Waiter;
+  readonly ticket: number;
 };
+
+/** The numbers of a reply: need, deadline and ticket. */
+const rowLength = 3;
 
 /** The replies that one shard holds back, limited by `limits.heldRepliesMax`. */
 export class HeldReplies {
-  #queue = new RingBuffer<HeldReply>();
-  #first: HeldReply | undefined;
-  #waited = 0;
+  /** In columns, so that a reply whose waiter has many is no object while it waits. */
+  readonly #numbers = new NumberQueue();
+  readonly #promises = new RingBuffer<WritePromise | undefined>();
+  readonly #waiters = new RingBuffer<Waiter>();
+  /** Ticks that have found the first reply waiting. */
+  #ticks = 0;
 
   get length(): number {
-    return this.#queue.length;
+    return this.#waiters.length;
   }
 
-  /** How many calls have found the same reply waiting first. Call it once a tick. */
+  /** How many calls before have found the same reply waiting first. Call it once a tick. */
   ticksWaited(): number {
-    const first = this.#queue.at(0);
-    this.#waited = first !== undefined && first === this.#first ? this.#waited + 1 : 0;
-    this.#first = first;
-    return this.#waited;
+    return this.length === 0 ? 0 : this.#ticks++;
   }
 
   get full(): boolean {
-    return this.#queue.length >= limits.heldRepliesMax;
+    return this.length >= limits.heldRepliesMax;
   }
 
-  push(reply: HeldReply): void {
-    this.#queue.push(reply);
+  push({ need, deadline, promise, waiter, ticket }: HeldReply): void {
+    this.#numbers.push(need);
+    this.#numbers.push(deadline);
+    this.#numbers.push(ticket);
+    this.#promises.push(promise);
+    this.#waiters.push(waiter);
   }
 
-  /** Takes the first reply, if it needs at most `acked`. */
-  take(acked: number): HeldReply | undefined {
-    const first = this.#queue.at(0);
-    return first === undefined || first.need > acked ? undefined : this.#queue.shift();
+  /** Whether the first reply needs at most `acked`. */
+  isDue(acked: number): boolean {
+    return this.length > 0 && this.#numbers.at(0) <= acked;
+  }
+
+  /** Takes the first reply. There must be one. */
+  take(): HeldReply {
+    const numbers = this.#numbers;
+    const need = numbers.at(0);
+    const deadline = numbers.at(1) as Instant;
+    const ticket = numbers.at(2) | 0;
+    numbers.drop(rowLength);
+    this.#ticks = 0;
+    const waiter = this.#waiters.shift() as Waiter;
+    return { need, deadline, promise: this.#promises.shift(), waiter, ticket };
   }
 
   /** Ends all replies whose deadline has passed. */
   expire(now: Instant): void {
-    if (this.#queue.length === 0) return;
-    let expired = false;
-    for (const reply of this.#queue) if (reply.deadline <= now) expired = true;
-    if (!expired) return;
-    const old = this.#queue;
-    this.#queue = new RingBuffer<HeldReply>();
-    const failed: HeldReply[] = [];
-    for (const reply of old) {
-      if (reply.deadline <= now) failed.push(reply);
-      else this.#queue.push(reply);
-    }
-    for (const reply of failed) fail(reply, "deadline");
+    const numbers = this.#numbers;
+    let late = 1;
+    while (late < numbers.length && numbers.at(late) > now) late += rowLength;
+    if (late >= numbers.length) return;
+    const ticks = late < rowLength ? 0 : this.#ticks;
+    const all = this.#takeAll();
+    for (const reply of all) if (reply.deadline > now) this.push(reply);
+    this.#ticks = ticks;
+    for (const reply of all) if (reply.deadline <= now) fail(reply, "deadline");
   }
 
   /** Ends all replies, because this copy is no longer the primary that created them. */
   demote(): void {
-    const old = this.#queue;
-    this.#queue = new RingBuffer<HeldReply>();
-    for (const reply of old) fail(reply, "demoted");
+    for (const reply of this.#takeAll()) fail(reply, "demoted");
+  }
+
+  #takeAll(): readonly HeldReply[] {
+    return Array.from({ length: this.length }, () => this.take());
   }
 }
 
-function fail({ promise, waiter }: HeldReply, why: HeldFailure): void {
+function fail({ promise, waiter, ticket }: HeldReply, why: HeldFailure): void {
   // ⚑ late-write-is-unknown
-  waiter.fail(promise !== undefined ? unconfirmed(why) : staleRead(why));
+  waiter.fail(promise !== undefined ? unconfirmed(why) : staleRead(why), ticket);
 }

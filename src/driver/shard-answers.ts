@@ -74,7 +74,7 @@ export class ShardAnswers {
       release: () => call.respond({ ok: true, reply: reply() }),
       fail: (error) => call.respond({ ok: false, error }),
     };
-    this.hold({ need, deadline: call.deadline, promise, waiter });
+    this.hold({ need, deadline: call.deadline, promise, waiter, ticket: 0 });
   }
 
   hold(reply: HeldReply): void {
@@ -87,8 +87,12 @@ export class ShardAnswers {
     if (this.#held.length === 0) return;
     const { replica, hasLease } = this.#options;
     if (replica.role() !== "primary") return;
-    // ⚑ lease-last
-    if (hasLease()) this.#release(replica.acked());
+    const acked = replica.acked();
+    // Most calls find nothing to release, and need not read the clock.
+    if (this.#held.isDue(acked)) {
+      // ⚑ lease-last
+      if (hasLease()) this.#release(acked);
+    }
     // Answers that could not leave before the release must not leave at this epoch any more (I13).
     // ⚑ released-answers-no-more
     if (replica.released() !== undefined) this.#held.demote();
@@ -106,17 +110,17 @@ export class ShardAnswers {
 
   #release(acked: number): void {
     const { replica, demands } = this.#options;
-    for (let next = this.#held.take(acked); next !== undefined; next = this.#held.take(acked)) {
-      const { need, promise, waiter } = next;
+    while (this.#held.isDue(acked)) {
+      const { need, promise, waiter, ticket } = this.#held.take();
       // ⚑ min-in-sync-at-ack
       if (promise !== undefined && promise.minInSync > replica.inSyncCount()) {
-        waiter.fail(indeterminate("too few copies are in sync"));
+        waiter.fail(indeterminate("too few copies are in sync"), ticket);
         continue;
       }
       // ⚑ two-regions-at-ack
       if (promise?.insync && !demands.survivesRegion()) {
-        waiter.fail(indeterminate("one region has all in-sync copies"));
-      } else waiter.release(need);
+        waiter.fail(indeterminate("one region has all in-sync copies"), ticket);
+      } else waiter.release(need, ticket);
     }
   }
 }

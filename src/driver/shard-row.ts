@@ -4,7 +4,7 @@
 import type { Instant } from "../base/time.js";
 import type { Listable } from "../base/work-list.js";
 import type { DataRecord } from "../model/data-record.js";
-import type { NamespaceId, Sequence, ShardId } from "../model/ids.js";
+import type { Sequence, ShardId } from "../model/ids.js";
 import type { PlainItem } from "../model/plain-item.js";
 import type { Eviction, ReadResult, ShardStore } from "../model/shard-store.js";
 import type { Replica } from "../replication/replica.js";
@@ -109,21 +109,18 @@ export class ShardRow {
   }
 
   /** Tells the waiter when the copies have the `insync` set that was just logged. */
-  awaitCopies({ sequence, namespace }: PlainItem, deadline: Instant, waiter: Waiter): void {
-    const minInSync = this.#copiesIn(namespace);
-    if (this.#promise.minInSync !== minInSync) this.#promise = { insync: true, minInSync };
+  awaitCopies({ sequence }: PlainItem, deadline: Instant, waiter: Waiter, ticket = 0): void {
     // ⚑ plain-ack-needs-copies
     const need = sequence;
-    this.#parts.answers.hold({ need, deadline, promise: this.#promise, waiter });
+    this.#parts.answers.hold({ need, deadline, promise: this.#promise, waiter, ticket });
   }
 
+  /** Also notes what {@link awaitCopies} is to promise. */
   #mayAwait({ namespace }: PlainItem): boolean {
     const { demands, answers } = this.#parts;
-    return demands.obstacle(this.#copiesIn(namespace), true) === undefined && !answers.full;
-  }
-
-  #copiesIn(namespace: NamespaceId): number {
-    return this.store.configOf(namespace)?.config.minInSync ?? 1;
+    const minInSync = this.store.configOf(namespace)?.config.minInSync ?? 1;
+    if (this.#promise.minInSync !== minInSync) this.#promise = { insync: true, minInSync };
+    return demands.obstacle(minInSync, true) === undefined && !answers.full;
   }
 
   /** Logs a set whose record has rare fields, unless its answer must wait. */

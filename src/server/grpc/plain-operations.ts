@@ -1,16 +1,13 @@
 // Answers the plain gets and sets in a frame of a request stream, straight from its bytes and into
 // the frame of answers. Hot path: bench:sdk.
 
-import type { Instant } from "../../base/time.js";
-import type { Waiter } from "../../driver/held-replies.js";
 import { lapsed, lapsedRead } from "../../driver/refusals.js";
 import type { ShardRow } from "../../driver/shard-row.js";
 import type { CacheError } from "../../model/cache-error.js";
-import type { ClientId, Sequence } from "../../model/ids.js";
+import type { ClientId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { ClientConnection } from "../../service/client-connection.js";
 import type { PlainRequests, PlainRoute } from "../../service/plain-requests.js";
-import type { MeteredRequests } from "../../service/traffic/request-meter.js";
 import type { FrameReader } from "../../wire/frame-reader.js";
 import { resultStatus, writeHit, writeMiss, writeStored } from "../../wire/reply-frames.js";
 import type { ItemFrame } from "../../wire/request-frames.js";
@@ -29,40 +26,6 @@ export type PlainOperationsParts = {
   /** Answers the set that was just logged, once the shard's copies have it. */
   readonly awaitCopies: (tag: number, row: ShardRow, route: PlainRoute) => void;
 };
-
-/** An `insync` set that waits for the copies of its shard. */
-export class HeldSet implements Waiter {
-  readonly tag: number;
-  readonly row: ShardRow;
-  readonly meter: MeteredRequests | undefined;
-  readonly since: Instant;
-  readonly #answer: (set: HeldSet, outcome: Sequence | CacheError) => void;
-  answered = false;
-  /** Where it stands among the unanswered operations of its stream. */
-  at = -1;
-
-  constructor(
-    tag: number,
-    row: ShardRow,
-    meter: MeteredRequests | undefined,
-    since: Instant,
-    answer: (set: HeldSet, outcome: Sequence | CacheError) => void,
-  ) {
-    this.tag = tag;
-    this.row = row;
-    this.meter = meter;
-    this.since = since;
-    this.#answer = answer;
-  }
-
-  release(version: Sequence): void {
-    this.#answer(this, version);
-  }
-
-  fail(error: CacheError): void {
-    this.#answer(this, error);
-  }
-}
 
 export class PlainOperations {
   /** Whether the client understands hints about hot keys. */

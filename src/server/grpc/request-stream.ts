@@ -7,7 +7,7 @@ import type { ShardRow } from "../../driver/shard-row.js";
 import { cache } from "../../gen/messages.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { DataReply, DataRequest, GetReply } from "../../model/data-request.js";
-import type { Sequence, ShardId } from "../../model/ids.js";
+import type { ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { ShardMap } from "../../model/shard-map.js";
 import { type TraceContext, traceContextBytes } from "../../model/trace-context.js";
@@ -27,8 +27,9 @@ import type { TurnShare } from "../turn-share.js";
 import { errorEnding, errorMessage } from "./error-status.js";
 import { isLoadInRange, plainLoad, RepeatedText } from "./frame-fields.js";
 import { HeldLeases } from "./held-leases.js";
+import { HeldSets } from "./held-sets.js";
 import { OutgoingFrames } from "./outgoing-frames.js";
-import { HeldSet, PlainOperations } from "./plain-operations.js";
+import { PlainOperations } from "./plain-operations.js";
 import { batchResult } from "./reply-translation.js";
 import { keyField, namespaceName } from "./request-fields.js";
 import { batchItem } from "./request-translation.js";
@@ -80,6 +81,7 @@ export class RequestStream {
   readonly #namespaces = new RepeatedText(namespaceName);
   /** In no order. A Map leaves much garbage where operations come and go. */
   readonly #open: Open[] = [];
+  readonly #held: HeldSets;
   readonly #leases: HeldLeases;
   readonly #bound: ClientBound | undefined;
   /** Whether a frame is being read. Its answers are sent together at its end. */
@@ -100,6 +102,14 @@ export class RequestStream {
     this.#leases = new HeldLeases(this.#connection);
     const envelope = { node: backend.self, mapVersion: () => backend.map().mapVersion };
     this.#out = new OutgoingFrames(stream, envelope, () => this.#goOn());
+    this.#held = new HeldSets({
+      now: () => context.clock.now(),
+      stored: (tag, version, achieved) => {
+        writeStored(this.#out.results, tag, resultStatus.stored, version, achieved);
+        this.#leave();
+      },
+      failed: (tag, error, shard) => this.#refuse(tag, withShard(error, backend.map(), shard)),
+    });
     this.#plain = new PlainOperations({
       plain: backend.plain,
       reader: this.#reader,
@@ -268,32 +278,19 @@ export class RequestStream {
     if (this.#operation.traceEnd !== 0 || !this.#readsPlainly(false)) return false;
     const namespace = this.#namespaces.read(reader, item.namespaceAt, item.namespaceEnd);
     if (this.#context.guard.mayDo(this.#caller, "write", namespace) !== undefined) return false;
-    return this.#plain.set(tag, namespace, this.#open.length < limits.sessionOperationsMax);
+    return this.#plain.set(tag, namespace, this.#unanswered() < limits.sessionOperationsMax);
   }
 
   #awaitCopies(tag: number, row: ShardRow, { sets }: PlainRoute): void {
     const { item, now } = this.#backend.plain;
-    const set = new HeldSet(tag, row, sets, now, this.#answerHeld);
-    set.at = this.#open.push(set) - 1;
-    row.awaitCopies(
-      item,
-      answerBy(this.#operation.deadlineMs || limits.defaultDeadlineMs, now),
-      set,
-    );
+    const deadline = answerBy(this.#operation.deadlineMs || limits.defaultDeadlineMs, now);
+    row.awaitCopies(item, deadline, this.#held, this.#held.add(tag, row, sets, now));
   }
 
-  readonly #answerHeld = (set: HeldSet, outcome: Sequence | CacheError): void => {
-    const { tag, row } = set;
-    const isStored = typeof outcome === "number";
-    set.meter?.add(this.#context.clock.now() - set.since, isStored ? undefined : outcome.code);
-    if (set.answered) return;
-    this.#close(set);
-    if (isStored) {
-      const achieved = row.replica.achieved(outcome);
-      writeStored(this.#out.results, tag, resultStatus.stored, outcome, achieved);
-      this.#leave();
-    } else this.#refuse(tag, withShard(outcome, this.#backend.map(), row.shard));
-  };
+  /** Operations that the client waits for. */
+  #unanswered(): number {
+    return this.#open.length + this.#held.open;
+  }
 
   /**
    * Executes an operation that needs the generated code. @throws {CacheError} when it is refused
@@ -309,7 +306,7 @@ export class RequestStream {
     const refusal = dataRefusal(this.#context.guard, this.#caller, request);
     if (refusal !== undefined) throw refusal;
     const trace = this.#traceOf(this.#operation);
-    if (this.#open.length >= limits.sessionOperationsMax) {
+    if (this.#unanswered() >= limits.sessionOperationsMax) {
       const text = `${limits.sessionOperationsMax} operations of this stream are unanswered`;
       throw new CacheError("OVERLOADED", text);
     }
@@ -385,15 +382,15 @@ export class RequestStream {
   /** The caller has left. The tag is free again, even if the operation is still running. */
   #cancel(tag: number): void {
     const open = this.#open.find((one) => one.tag === tag);
-    if (open === undefined) return;
-    this.#close(open);
+    if (open !== undefined) this.#close(open);
+    else if (!this.#held.cancel(tag)) return;
     this.#refuse(tag, new CacheError("INDETERMINATE", "cancelled by the caller"));
   }
 
   #endIfDone(): void {
     const isRead = this.#reader.at >= this.#reader.buffer.length;
     if (!this.#ending || this.#ended || !isRead) return;
-    if (this.#open.length > 0 || !this.#out.idle) return;
+    if (this.#unanswered() > 0 || !this.#out.idle) return;
     this.#ended = true;
     this.#stream.end();
   }
@@ -413,6 +410,7 @@ export class RequestStream {
     this.#reader.at = this.#reader.buffer.length;
     for (const open of this.#open) open.answered = true;
     this.#open.length = 0;
+    this.#held.abandon();
     this.#leases.giveBack();
     this.#connection.close();
   }
