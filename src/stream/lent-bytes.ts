@@ -23,6 +23,23 @@ export function connectLending(
 }
 
 /**
+ * The same for a client, whose listeners get a copy as "data" and may keep it. That still costs
+ * less than the memory and the stream that Node.js has for each read.
+ */
+export function connectCopying(
+  target: { host: string; port: number },
+  connected: () => void,
+): Socket {
+  if (!isNode) return connect(target, connected);
+  const callback = (length: number): boolean => {
+    socket.emit("data", Buffer.from(arrived.subarray(0, length)));
+    return true;
+  };
+  const socket: Socket = connect({ ...target, onread: { buffer: arrived, callback } }, connected);
+  return socket;
+}
+
+/**
  * Takes over a connection, since Node.js offers `onread` only to sockets that it did not accept.
  * What has been read already still comes as "data". undefined = it has to stay as it is.
  */

@@ -52,6 +52,8 @@ export class SocketStream implements FrameStream {
   readonly #patience: Patience;
   readonly #direct: DirectWrite | undefined;
   readonly #reader: PacketReader;
+  /** Where a client puts a packet together, whenever the socket is done with the last one. */
+  #packet: Buffer | undefined;
   #listener: FrameListener | undefined;
   /** Set once the stream is over. The socket may take a moment longer. */
   #ending: Ending | undefined;
@@ -145,6 +147,14 @@ export class SocketStream implements FrameStream {
     this.#directBytes += sent;
     if (sent === headerBytes + payload.length) {
       if (taken !== undefined) process.nextTick(taken);
+      return;
+    }
+    const isIdle = this.#direct === undefined && socket.writableLength === 0;
+    if (isIdle && payload.length <= copiedBytesMax) {
+      this.#packet ??= Buffer.allocUnsafeSlow(headerBytes + copiedBytesMax);
+      writeHeader(this.#packet, type, payload.length);
+      this.#packet.set(payload, headerBytes);
+      socket.write(this.#packet.subarray(0, headerBytes + payload.length), taken);
       return;
     }
     const rest = payload.subarray(Math.max(0, sent - headerBytes));
