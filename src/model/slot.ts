@@ -92,6 +92,18 @@ export function slotOfAscii(key: string): Slot | undefined {
   return (value & (slotCount - 1)) as Slot;
 }
 
+/** The same, while it copies the characters to `at`. Reading a text twice takes twice as long. */
+export function slotOfCopied(key: string, to: Uint8Array, at: number): Slot | undefined {
+  let value = 0;
+  for (let i = 0; i < key.length; i++) {
+    const code = key.charCodeAt(i);
+    if (code === openBrace || code >= 0x80) return undefined;
+    to[at + i] = code;
+    value = ((value << 8) & 0xffff) ^ (table[((value >>> 8) ^ code) & 0xff] ?? 0);
+  }
+  return (value & (slotCount - 1)) as Slot;
+}
+
 let tags: Uint16Array | undefined;
 
 /** Two bytes that have this slot as a hash tag, for keys that must be in it. */

@@ -18,6 +18,9 @@ export type CallOptions = {
   readonly onRetry?: ((error: CacheError) => void) | undefined;
 };
 
+/** Stands for options that the caller has left out, which need no check. */
+export const noOptions: CallOptions = {};
+
 export const callNames: Names<CallOptions> = { timeoutMs: true, signal: true, onRetry: true };
 
 /**
@@ -31,6 +34,7 @@ export function timeoutOf({ timeoutMs }: CallOptions): number | undefined {
 
 /** @throws {CacheError} INVALID_ARGUMENT naming the invalid option */
 export function checkCallOptions(options: CallOptions): void {
+  if (options === noOptions) return;
   if (typeof options !== "object" || options === null) {
     throw invalid(`options are an object, as { ttl: "10m" }; not ${JSON.stringify(options)}`);
   }

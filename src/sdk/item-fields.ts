@@ -51,23 +51,29 @@ export function ownKey(key: Key): Key {
  * @throws {CacheError} INVALID_ARGUMENT when it is neither text nor bytes, or malformed text
  */
 export function keyBytes(key: Key): Uint8Array {
+  const checked = checkedKey(key);
+  return typeof key === "string" ? checked : Buffer.from(checked);
+}
+
+/** The same, but a key of bytes is not copied. */
+export function checkedKey(key: Key): Uint8Array {
   if (typeof key !== "string" && !isByteArray(key)) {
     const given = ArrayBuffer.isView(key) ? (key as object).constructor.name : String(key);
     throw new CacheError("INVALID_ARGUMENT", `a key is text or bytes, not ${given}`);
   }
   if (typeof key === "string") demand(textProblem("key", key));
-  const encoded = typeof key === "string" ? utf8(key) : Buffer.from(key);
+  const encoded = typeof key === "string" ? utf8(key) : key;
   demand(keyProblem(encoded));
   return encoded;
 }
 
 /**
- * The bytes of a value. They never change, since a retry may have to send them again.
+ * The bytes of a value. They may be the caller's own, so copy them at once.
  * @throws {CacheError} INVALID_ARGUMENT when the codec cannot encode the value
  * @throws {CacheError} ITEM_TOO_LARGE when no node would accept it
  */
 export function valueBytes<Value>(codec: Codec<Value>, value: Value): Uint8Array {
-  const stored = encoded(codec, value);
+  const stored = lentForm(codec, value);
   demand(valueProblem(stored));
   return stored;
 }
@@ -82,11 +88,16 @@ function isByteArray(value: unknown): value is Uint8Array {
  * @throws {CacheError} INVALID_ARGUMENT when the codec has none
  */
 export function encoded<Value>(codec: Codec<Value>, value: Value): Uint8Array {
+  const stored = lentForm(codec, value);
+  return makesNewBytes(codec) ? stored : Buffer.from(stored);
+}
+
+function lentForm<Value>(codec: Codec<Value>, value: Value): Uint8Array {
   let cause: unknown;
   try {
     const stored: unknown = codec.encode(value);
     // Not `instanceof`: a test runner may have its own Uint8Array class.
-    if (isByteArray(stored)) return makesNewBytes(codec) ? stored : Buffer.from(stored);
+    if (isByteArray(stored)) return stored;
   } catch (error) {
     if (error instanceof CacheError) throw error;
     cause = error;
@@ -112,7 +123,7 @@ export function ttlOf(ttl: Ttl | undefined): number {
  * nobody who asks for twenty years, or for Infinity, wants an error.
  */
 export function keepingTime(name: string, given: number | string, min: number): number {
-  const ms = typeof given === "string" ? parseDuration(given) : given;
+  const ms = typeof given === "string" ? parsed(given) : given;
   if (ms !== undefined && ms > limits.ttlMsMax) return limits.ttlMsMax;
   return durationOf(name, ms ?? given, min, limits.ttlMsMax);
 }
@@ -122,10 +133,23 @@ export function keepingTime(name: string, given: number | string, min: number): 
  * @throws {CacheError} INVALID_ARGUMENT naming the argument, when it is malformed or out of range
  */
 export function durationOf(name: string, given: number | string, min: number, max: number): number {
-  const ms = typeof given === "string" ? parseDuration(given) : given;
+  const ms = typeof given === "string" ? parsed(given) : given;
   if (ms !== undefined) return wholeNumber(name, ms, min, max);
   const text = `${name} is ${JSON.stringify(given)}; allowed are milliseconds, or text as "10m"`;
   throw new CacheError("INVALID_ARGUMENT", text);
+}
+
+/** The durations that calls name again and again; cleared when full. */
+const durations = new Map<string, number>();
+const durationsMax = 256;
+
+function parsed(text: string): number | undefined {
+  let ms = durations.get(text);
+  if (ms !== undefined) return ms;
+  ms = parseDuration(text);
+  if (durations.size >= durationsMax) durations.clear();
+  if (ms !== undefined) durations.set(text, ms);
+  return ms;
 }
 
 /**

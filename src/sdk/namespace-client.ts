@@ -9,20 +9,23 @@ import { limits } from "../model/limits.js";
 import type { ReadMode } from "../model/namespace-config.js";
 import { slotOf } from "../model/slot.js";
 import { readModes } from "../wire/read-modes.js";
-import type { GetFields } from "../wire/request-frames.js";
+import { type Encoded, noFields } from "../wire/request-frames.js";
+import { commonFields, itemBytes } from "./call/item-bytes.js";
 import {
   type CopyRead,
   GetOperation,
   type Operation,
   RareOperation,
+  type ReadFields,
   type ReadReply,
   SetOperation,
   type SetResult,
 } from "./call/operation.js";
-import { OperationRun, type RunParts } from "./call/operation-run.js";
+import { OperationRun } from "./call/operation-run.js";
 import type { IdentitySource } from "./call/request-identity.js";
+import type { RunParts } from "./call/run-parts.js";
 import type { UnderWay } from "./call/under-way.js";
-import { type CallOptions, callNames, checkCallOptions } from "./call-options.js";
+import { type CallOptions, callNames, checkCallOptions, noOptions } from "./call-options.js";
 import type { Codec } from "./codec.js";
 import type { Ask } from "./coordination/ask.js";
 import { type LeaderOptions, Leadership } from "./coordination/leader.js";
@@ -100,7 +103,6 @@ export type NamespaceParts = RunParts & {
   readonly rules?: NamespaceRules;
 };
 
-const noOptions: CallOptions = {};
 const getNames: Names<GetOptions> = { ...callNames, readMode: true, maxStalenessMs: true };
 const incrementNames = { ...writeNames, initial: true };
 
@@ -112,6 +114,9 @@ const incrementNames = { ...writeNames, initial: true };
 export class NamespaceClient<Value> {
   readonly #parts: NamespaceParts;
   readonly #name: string;
+  readonly #encodedName: Encoded;
+  /** What all its sets have in common, from the first one on. */
+  #common: Encoded | undefined;
   /** The problem with the name, if any. Every operation is refused with it. */
   readonly #misnamed: Problem | undefined;
   readonly #codec: Codec<Value>;
@@ -139,6 +144,7 @@ export class NamespaceClient<Value> {
       throw new CacheError("INVALID_ARGUMENT", `a namespace's name is text, not ${typeof name}`);
     }
     this.#name = name;
+    this.#encodedName = this.#misnamed === undefined ? commonFields(name) : noFields;
     this.#misnamed = namespaceProblem(name);
     this.#seen = seen;
     this.#codec = codec;
@@ -235,30 +241,33 @@ export class NamespaceClient<Value> {
   }
 
   #set(key: Key, value: Value, options: SetOptions): Promise<SetResult> {
-    const written = this.#run(options, () => {
-      const stored = valueBytes(this.#codec, value);
-      const slot = slotOfKey(key);
-      const ttlMs = ttlOf(options.ttl);
-      const loadStamp = loadStampOf(options);
-      const rare = options === noOptions ? undefined : rareFields(options);
-      const writeConcern = concernOf(options.writeConcern);
-      // Last: an identity that is never used would keep the servers from forgetting later ones.
-      const { clientId, requestSeq } = this.#parts.identities.next();
-      const fields = {
-        namespace: this.#name,
-        key: ownKey(key),
-        value: stored,
-        ttlMs,
-        rare,
-        writeConcern,
-        loadStamp,
-        clientId,
-        requestSeq,
-      };
-      return new SetOperation(slot, fields, this.#parts.own);
+    const parts = this.#parts;
+    const written = new Promise<SetResult>((resolve, reject) => {
+      demand(this.#misnamed);
+      checkCallOptions(options);
+      const operation = new SetOperation(this.#setFields(key, value, options), parts.own);
+      new OperationRun(parts, operation, options, resolve, reject).begin(parts.underWay);
     });
     const isAlone = this.#seen === undefined && this.#notifiedReader() === undefined;
-    if (!this.#parts.fallback.isOpen && isAlone) return written;
+    return !parts.fallback.isOpen && isAlone ? written : this.#noted(key, written);
+  }
+
+  #setFields(key: Key, value: Value, options: SetOptions) {
+    const { identities } = this.#parts;
+    this.#common ??= commonFields(this.#name, identities.clientId);
+    return {
+      common: this.#common,
+      item: itemBytes(key, valueBytes(this.#codec, value)),
+      ttlMs: ttlOf(options.ttl),
+      loadStamp: loadStampOf(options),
+      rare: options === noOptions ? noFields : rareFields(options),
+      writeConcern: concernOf(options.writeConcern),
+      // Last: an identity that is never used would keep the servers from forgetting later ones.
+      requestSeq: identities.nextSeq(),
+    };
+  }
+
+  #noted(key: Key, written: Promise<SetResult>): Promise<SetResult> {
     return written.then((result) => {
       this.#wrote(key, slotOfKey(key), result.version);
       return result;
@@ -469,6 +478,7 @@ export class NamespaceClient<Value> {
   #loading(): Loads<Value> {
     this.#loads ??= new Loads({
       name: this.#name,
+      encodedName: this.#encodedName,
       misnamed: this.#misnamed,
       codec: this.#codec,
       parts: this.#parts,
@@ -495,7 +505,8 @@ export class NamespaceClient<Value> {
   ): void {
     demand(this.#misnamed);
     checkCallOptions(options);
-    const slot = slotOfKey(key);
+    const item = itemBytes(key);
+    const { slot } = item;
     const asked = askedMode(options);
     const mode = asked ?? (this.#seen ? "session" : (this.#followed()?.mode ?? "linearizable"));
     const copyRead = mode === "linearizable" ? undefined : this.#copyRead(mode, asked);
@@ -506,16 +517,11 @@ export class NamespaceClient<Value> {
     const spreads = hotKey !== undefined && keep === undefined && mode === "bounded";
     const asides = copyRead || keep ? { copyRead, keep, spreads } : undefined;
     const near = keep !== undefined;
-    const plain = { namespace: this.#name, key: ownKey(key), readMode: 0, near };
+    const plain = { namespace: this.#encodedName, item, key: ownKey(key), readMode: 0, near };
     const fields = copyRead === undefined ? plain : this.#copyFields(plain, mode, slot, options);
     const readReply = this.#noting(slot, mode, result);
-    const operation = new GetOperation(slot, fields, this.#codec, readReply, asides, this.#hot);
-    const failed = (error: CacheError): void => {
-      // Reported once. After that, the session continues from the present state.
-      if (error.code === "WRITE_LOST") this.#seen?.forget(slot);
-      reject(error);
-    };
-    const onError = this.#seen === undefined ? reject : failed;
+    const operation = new GetOperation(fields, this.#codec, readReply, asides, this.#hot);
+    const onError = this.#seen === undefined ? reject : forgetting(this.#seen, slot, reject);
     new OperationRun(this.#parts, operation, options, resolve, onError).begin();
   }
 
@@ -554,11 +560,11 @@ export class NamespaceClient<Value> {
   }
 
   #copyFields(
-    plain: GetFields,
+    plain: ReadFields,
     mode: ReadMode,
     slot: Slot,
     { maxStalenessMs }: GetOptions,
-  ): GetFields {
+  ): ReadFields {
     const atLeast = this.#parts.own?.of(slot) ?? 0;
     return { ...plain, readMode: readModes[mode], maxStalenessMs, atLeast };
   }
@@ -608,6 +614,14 @@ function noting<Value, Result>(
   return (reply, value, node) => {
     seen.note(slot, reply.version || (mode === "session" ? 0 : reply.loadStamp));
     return result(reply, value, node);
+  };
+}
+
+/** Reports a lost write once. After that, the session continues from the present state. */
+function forgetting(seen: SeenSlots, slot: Slot, reject: (error: CacheError) => void) {
+  return (error: CacheError): void => {
+    if (error.code === "WRITE_LOST") seen.forget(slot);
+    reject(error);
   };
 }
 

@@ -4,6 +4,7 @@ import { cache } from "../gen/messages.js";
 import { CacheError } from "../model/cache-error.js";
 import { itemNumbersOf, noItemNumbers } from "../model/data-request.js";
 import type { WriteConcern } from "../model/namespace-config.js";
+import { type Encoded, encodedOf, noFields } from "../wire/request-frames.js";
 import { type CallOptions, callNames } from "./call-options.js";
 import { type Ttl, tagList, wholeNumber } from "./item-fields.js";
 import type { Names } from "./unheeded-options.js";
@@ -58,16 +59,17 @@ export const setNames: Names<SetOptions> = {
 const noTags: readonly string[] = [];
 
 /**
- * The fields that most sets do not have; undefined if there are none.
+ * The fields that most sets do not have.
  * @throws {CacheError} INVALID_ARGUMENT on two conditions, or invalid tags
  */
-export function rareFields(options: SetOptions): Uint8Array | undefined {
+export function rareFields(options: SetOptions): Encoded {
   const tags = options.tags ?? noTags;
   const condition = conditionOf(options);
   const numbers = itemNumbersOf(options);
   const isPlain = tags.length === 0 && numbers === noItemNumbers;
-  if (isPlain && condition === undefined) return undefined;
-  return cache.v1.SetRequest.encode({ ...numbers, tags: tagList(tags), condition }).finish();
+  if (isPlain && condition === undefined) return noFields;
+  const fields = { ...numbers, tags: tagList(tags), condition };
+  return encodedOf(cache.v1.SetRequest.encode(fields).finish());
 }
 
 /** @throws {CacheError} INVALID_ARGUMENT when it cannot be a load stamp */

@@ -3,7 +3,6 @@
 import { copyRange, viewOf } from "../base/byte-ranges.js";
 
 const two28 = 2 ** 28;
-const two32 = 2 ** 32;
 /** The longest varint in bytes, for 53 bits. */
 const varintBytesMax = 8;
 /** Up to this length of a text, a loop is faster than the platform, and the length is one byte. */
@@ -16,7 +15,7 @@ const firstBytes = 4096;
 const keptBytesMax = 256 * 1024;
 
 /** The bytes that a non-negative safe integer takes as a varint. */
-function varintLength(value: number): number {
+export function varintLength(value: number): number {
   if (value < 0x80) return 1;
   if (value < 0x4000) return 2;
   if (value < 0x200000) return 3;
@@ -24,15 +23,52 @@ function varintLength(value: number): number {
   return 4 + varintLength(Math.floor(value / two28));
 }
 
+/** Writes a non-negative safe integer at `at`, and returns where it ends. */
+export function putVarint(to: DataView, start: number, value: number): number {
+  if (value >= two28)
+    return putVarint(to, putPadded(to, start, 4, value, 0x80), Math.floor(value / two28));
+  let at = start;
+  let rest = value | 0;
+  for (; rest >= 0x80; rest >>= 7) to.setUint8(at++, rest | 0x80);
+  to.setUint8(at, rest);
+  return at + 1;
+}
+
+/** The same after a field's key. Leaves out a zero, as protobuf does. */
+export function putUint(to: DataView, at: number, key: number, value: number): number {
+  if (value === 0) return at;
+  to.setUint8(at, key);
+  return putVarint(to, at + 1, value);
+}
+
+/**
+ * Writes the low bits of a number as a varint of `width` bytes, even if fewer would do.
+ * @param more 0x80 if higher bits follow
+ */
+export function putPadded(
+  to: DataView,
+  at: number,
+  width: number,
+  value: number,
+  more = 0,
+): number {
+  const last = at + width - 1;
+  let rest = value | 0;
+  for (let next = at; next < last; next++, rest >>= 7) to.setUint8(next, rest | 0x80);
+  to.setUint8(last, rest | more);
+  return last + 1;
+}
+
 /** Writes the fields of a message in order. `begin` and `end` enclose nested messages. */
 export class FrameWriter {
   #bytes: Buffer;
-  #view: DataView | undefined;
+  #view: DataView;
   #length = 0;
 
   /** @param capacity the initial size in bytes; it doubles as needed */
   constructor(capacity = firstBytes) {
     this.#bytes = Buffer.allocUnsafeSlow(capacity);
+    this.#view = viewOf(this.#bytes);
   }
 
   get length(): number {
@@ -44,12 +80,25 @@ export class FrameWriter {
     return this.#bytes.subarray(0, this.#length);
   }
 
+  /**
+   * Its memory, with room for so many bytes from {@link length} on. The caller writes there by
+   * itself, and then calls {@link extendTo}.
+   */
+  reserve(count: number): DataView {
+    this.#room(count);
+    return this.#view;
+  }
+
+  extendTo(length: number): void {
+    this.#length = length;
+  }
+
   /** Clears the writer. Keeps its memory unless that grew large. */
   reset(): void {
     this.#length = 0;
     if (this.#bytes.length <= keptBytesMax) return;
     this.#bytes = Buffer.allocUnsafeSlow(firstBytes);
-    this.#view = undefined;
+    this.#view = viewOf(this.#bytes);
   }
 
   /** Removes everything beyond this length. */
@@ -60,15 +109,8 @@ export class FrameWriter {
   /** A field's key (number · 8 + wire type, below 128), and a non-negative safe integer. */
   uint(key: number, value: number): void {
     this.#room(1 + varintBytesMax);
-    const at = this.#length;
-    this.#bytes[at] = key;
-    if (value < 0x80) {
-      this.#bytes[at + 1] = value;
-      this.#length = at + 2;
-      return;
-    }
-    this.#length = at + 1;
-    this.#varint(value);
+    this.#view.setUint8(this.#length, key);
+    this.#length = putVarint(this.#view, this.#length + 1, value);
   }
 
   /** The same for a field whose number is 16 or more, so that its key takes several bytes. */
@@ -96,7 +138,6 @@ export class FrameWriter {
     this.#room(1 + varintBytesMax + length);
     this.#bytes[this.#length++] = key;
     this.#varint(length);
-    this.#view ??= viewOf(this.#bytes);
     copyRange(this.#view, this.#length, from, start, length);
     this.#length += length;
   }
@@ -166,24 +207,7 @@ export class FrameWriter {
   }
 
   #varint(value: number): void {
-    const to = this.#bytes;
-    let at = this.#length;
-    let rest = value;
-    if (rest >= two32) {
-      const high = Math.floor(rest / two28);
-      rest -= high * two28;
-      to[at++] = rest | 0x80;
-      to[at++] = (rest >>> 7) | 0x80;
-      to[at++] = (rest >>> 14) | 0x80;
-      to[at++] = (rest >>> 21) | 0x80;
-      rest = high;
-    }
-    while (rest >= 0x80) {
-      to[at++] = rest | 0x80;
-      rest >>>= 7;
-    }
-    to[at++] = rest;
-    this.#length = at;
+    this.#length = putVarint(this.#view, this.#length, value);
   }
 
   #room(count: number): void {
@@ -193,10 +217,10 @@ export class FrameWriter {
 
   #grow(needed: number): void {
     const before = this.#bytes;
-    this.#view = undefined;
     const doubled = Math.max(needed, before.length * 2);
     const size = needed <= keptBytesMax ? Math.min(doubled, keptBytesMax) : doubled;
     this.#bytes = Buffer.allocUnsafeSlow(size);
+    this.#view = viewOf(this.#bytes);
     this.#bytes.set(before.subarray(0, this.#length));
   }
 }

@@ -4,7 +4,7 @@
 
 import { viewOf } from "../base/byte-ranges.js";
 import type { FrameReader } from "./frame-reader.js";
-import type { FrameWriter } from "./frame-writer.js";
+import { type FrameWriter, putUint } from "./frame-writer.js";
 
 /** The field numbers of SessionResult that identify a result; 0 = none. */
 export const resultField = {
@@ -25,6 +25,8 @@ export const resultStatus = { hit: 1, miss: 3, stored: 1, conditionNotMet: 2 } a
 
 /** The approximate bytes of a hit besides its value: tag, status, version, ttl and age. */
 const hitBytes = 20;
+/** The outcome of a write: two headers and four numbers. */
+const storedBytesMax = 40;
 
 /** A hit. Its value is `length` bytes of `bytes` from `start` on; `view` shows the same. */
 export type HitFields = {
@@ -94,14 +96,16 @@ export function writeStored(
   version: number,
   achieved: number,
 ): void {
-  const start = to.begin(0x0a, hitBytes);
-  if (tag !== 0) to.uint(0x08, tag);
-  const inner = to.begin(0x1a, hitBytes);
-  to.uint(0x08, status);
-  if (version !== 0) to.uint(0x10, version);
-  if (achieved !== 0) to.uint(0x18, achieved);
-  to.end(inner, hitBytes);
-  to.end(start, hitBytes);
+  const view = to.reserve(storedBytesMax);
+  const start = to.length;
+  const inner = putUint(view, start + 2, 0x08, tag);
+  let at = putUint(view, inner + 2, 0x08, status);
+  at = putUint(view, at, 0x10, version);
+  at = putUint(view, at, 0x18, achieved);
+  // A key and a length of one byte each.
+  view.setUint16(start, 0x0a00 | (at - start - 2));
+  view.setUint16(inner, 0x1a00 | (at - inner - 2));
+  to.extendTo(at);
 }
 
 /** One result in a frame. The object is reused. */
@@ -186,9 +190,11 @@ export class ReplyFrame {
     return true;
   }
 
-  /** The same for a SetResponse. @throws {FrameError} when it is malformed */
+  /** The same for the three numbers of a SetResponse. @throws {FrameError} when it is malformed */
   readSet(from: FrameReader, end: number): boolean {
-    this.#begin();
+    this.status = 0;
+    this.version = 0;
+    this.achieved = 0;
     while (from.at < end) {
       const key = from.varint();
       if (key === 0x08) this.status = from.varint();

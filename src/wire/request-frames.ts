@@ -2,9 +2,9 @@
 // the generated code for all other operations, and for those with rare fields: the encoding is the
 // same. For plain sets, it would cost the primary an eighth more processor time.
 
-import { emptyView, viewOf } from "../base/byte-ranges.js";
+import { copyRange, emptyView, viewOf } from "../base/byte-ranges.js";
 import type { FrameReader } from "./frame-reader.js";
-import type { FrameWriter } from "./frame-writer.js";
+import { type FrameWriter, putPadded, putUint, varintLength } from "./frame-writer.js";
 
 /** The field numbers of SessionOperation that identify an operation; 0 = none. */
 export const operationField = {
@@ -21,33 +21,76 @@ export const operationField = {
 /** The field of a SessionOperation with the caller's trace. */
 const traceKey = 0x52;
 
-/** The approximate bytes of an operation besides namespace, key and value. */
-const envelopeBytes = 24;
+/** Whole fields that are encoded once, and copied into every frame that needs them. */
+export type Encoded = { readonly view: DataView; readonly at: number; readonly length: number };
 
-/** Starts an operation. Its message follows, then {@link endOperation}. */
+export const noFields: Encoded = { view: emptyView, at: 0, length: 0 };
+
+/** Fields that the generated code has encoded. */
+export function encodedOf(fields: Uint8Array): Encoded {
+  return { view: viewOf(fields), at: 0, length: fields.length };
+}
+
+/** The fields that differ between the attempts of one operation. The object may be reused. */
+export type AttemptFields = {
+  /** Identifies the attempt on its stream. */
+  tag: number;
+  /** Milliseconds that the caller will still wait. */
+  deadlineMs: number;
+  /** The shard's epoch that the attempt was routed by. 0 = none. */
+  epoch: number;
+  /** The servers may forget the outcomes of this client's mutations up to this one. */
+  ackedUpTo: number;
+  /** The caller's trace, if it is sampled. */
+  trace?: Uint8Array | undefined;
+};
+
+/** Room for an operation's headers and numbers, however large these are. */
+const numbersBytesMax = 128;
+
+/**
+ * Writes the beginning of an operation, up to its request's key. Its two lengths are not known yet.
+ * They get `width` bytes each, which is enough, and protobuf allows more than enough.
+ */
 function beginOperation(
-  to: FrameWriter,
-  tag: number,
-  deadlineMs: number,
-  expected: number,
-  trace: Uint8Array | undefined,
+  to: DataView,
+  start: number,
+  width: number,
+  attempt: AttemptFields,
 ): number {
-  const start = to.begin(0x0a, expected + envelopeBytes);
-  if (tag !== 0) to.uint(0x08, tag);
-  if (deadlineMs !== 0) to.uint(0x10, deadlineMs);
-  if (trace !== undefined) to.bytes(traceKey, trace);
-  return start;
+  to.setUint8(start, 0x0a);
+  const at = putUint(
+    to,
+    putUint(to, start + 1 + width, 0x08, attempt.tag),
+    0x10,
+    attempt.deadlineMs,
+  );
+  return attempt.trace === undefined ? at : putBytes(to, at, traceKey, attempt.trace);
 }
 
-/** Ends an operation. `expected` must be the same as for {@link beginOperation}. */
-function endOperation(to: FrameWriter, start: number, expected: number): void {
-  to.end(start, expected + envelopeBytes);
+/** Adds the lengths of an operation that ends at `end`. @param inner where its request's key is */
+function endOperation(
+  to: FrameWriter,
+  view: DataView,
+  inner: number,
+  width: number,
+  end: number,
+): void {
+  const start = to.length;
+  putPadded(view, start + 1, width, end - start - 1 - width);
+  putPadded(view, inner + 1, width, end - inner - 1 - width);
+  to.extendTo(end);
 }
 
-function writeKey(to: FrameWriter, key: string | Uint8Array): void {
-  if (key.length === 0) return;
-  if (typeof key === "string") to.text(0x12, key);
-  else to.bytes(0x12, key);
+function putFields(to: DataView, at: number, fields: Encoded): number {
+  copyRange(to, at, fields.view, fields.at, fields.length);
+  return at + fields.length;
+}
+
+function putBytes(to: DataView, at: number, key: number, bytes: Uint8Array): number {
+  return bytes.length === 0
+    ? at
+    : putFields(to, putUint(to, at, key, bytes.length), encodedOf(bytes));
 }
 
 /** The fields of a read whose caller can load the value. */
@@ -61,15 +104,15 @@ export type LoadFields = {
   readonly leaseMs: number;
 };
 
-/** The fields of a plain read. */
+/** The fields of a read. */
 export type GetFields = {
-  readonly namespace: string;
-  /** Text is sent as UTF-8. */
-  readonly key: string | Uint8Array;
+  readonly namespace: Encoded;
+  /** The key. */
+  readonly item: Encoded;
   /** The number of the ReadMode; 0 = unset. */
   readonly readMode: number;
   /** Whether the caller has a near cache. */
-  readonly near?: boolean;
+  readonly near: boolean;
   /** For bounded reads, in milliseconds; undefined = the namespace's default. */
   readonly maxStalenessMs?: number | undefined;
   /** The greatest sequence of the key's shard that the caller has written; 0 = none. */
@@ -79,90 +122,69 @@ export type GetFields = {
 
 export function writeGet(
   to: FrameWriter,
-  tag: number,
-  deadlineMs: number,
+  attempt: AttemptFields,
   get: GetFields,
-  epoch: number,
-  trace?: Uint8Array | undefined,
+  sessionToken?: Uint8Array,
 ): void {
-  const { namespace, key, readMode, load } = get;
-  const expected = namespace.length + key.length;
-  const start = beginOperation(to, tag, deadlineMs, expected, trace);
-  const inner = to.begin(0x1a, expected + 8);
-  if (namespace !== "") to.text(0x0a, namespace);
-  writeKey(to, key);
-  if (readMode !== 0) to.uint(0x18, readMode);
-  if (get.maxStalenessMs) to.uint(0x20, get.maxStalenessMs);
-  if (load?.lease) to.uint(0x30, load.lease);
-  if (load?.waitMs) to.uint(0x38, load.waitMs);
-  if (load?.acceptStale) to.uint(0x40, 1);
-  if (epoch !== 0) to.uint(0x48, epoch);
-  if (load?.leaseMs) to.uint(0x50, load.leaseMs);
-  if (get.atLeast) to.uint(0x58, get.atLeast);
-  if (get.near) to.uint(0x78, 1);
-  to.end(inner, expected + 8);
-  endOperation(to, start, expected);
+  const { namespace, item, maxStalenessMs, atLeast, load } = get;
+  const others = (sessionToken?.length ?? 0) + (attempt.trace?.length ?? 0);
+  const most = namespace.length + item.length + others + numbersBytesMax;
+  const view = to.reserve(most);
+  const width = varintLength(most);
+  const inner = beginOperation(view, to.length, width, attempt);
+  let at = putFields(view, putFields(view, inner + 1 + width, namespace), item);
+  at = putUint(view, at, 0x48, attempt.epoch);
+  if (get.readMode !== 0) at = putUint(view, at, 0x18, get.readMode);
+  if (maxStalenessMs !== undefined) at = putUint(view, at, 0x20, maxStalenessMs);
+  if (atLeast !== undefined) at = putUint(view, at, 0x58, atLeast);
+  if (sessionToken !== undefined) at = putBytes(view, at, 0x2a, sessionToken);
+  if (load !== undefined) at = putLoad(view, at, load);
+  if (get.near) at = putUint(view, at, 0x78, 1);
+  view.setUint8(inner, 0x1a);
+  endOperation(to, view, inner, width, at);
 }
 
-/**
- * The id that was written last. A process has few clients, and each sends its id with every set.
- */
-let client = { id: "", bytes: emptyView, length: 0 };
-
-function writeClient(to: FrameWriter, id: string): void {
-  if (id !== client.id) {
-    const bytes = Buffer.from(id);
-    client = { id, bytes: viewOf(bytes), length: bytes.length };
-  }
-  to.range(0x62, client.bytes, 0, client.length);
+function putLoad(to: DataView, start: number, load: LoadFields): number {
+  let at = putUint(to, start, 0x30, load.lease);
+  at = putUint(to, at, 0x38, load.waitMs);
+  at = putUint(to, at, 0x40, load.acceptStale ? 1 : 0);
+  return putUint(to, at, 0x50, load.leaseMs);
 }
 
 /** The fields of a write. */
 export type SetFields = {
-  readonly namespace: string;
-  /** Text is sent as UTF-8. */
-  readonly key: string | Uint8Array;
-  readonly value: Uint8Array;
+  /** The namespace and the client's id. */
+  readonly common: Encoded;
+  /** The key and the value. */
+  readonly item: Encoded;
   /** Milliseconds; −1 = no expiry, 0 = the namespace's default. */
   readonly ttlMs: number;
-  /** Rare fields of the SetRequest, encoded by the generated code. */
-  readonly rare?: Uint8Array | undefined;
+  /** Rare fields of the SetRequest. */
+  readonly rare: Encoded;
   /** The number of the WriteConcern; 0 = unset. */
   readonly writeConcern: number;
   /** The load stamp of the miss that made the caller load the value; 0 = none. */
   readonly loadStamp: number;
-  readonly clientId: string;
   readonly requestSeq: number;
 };
 
-export function writeSet(
-  to: FrameWriter,
-  tag: number,
-  deadlineMs: number,
-  set: SetFields,
-  ackedUpTo: number,
-  epoch: number,
-  trace?: Uint8Array | undefined,
-): void {
-  const { namespace, key, value, ttlMs, rare, clientId } = set;
-  const lengths = namespace.length + key.length + value.length + clientId.length;
-  const expected = lengths + (rare?.length ?? 0) + 20;
-  const start = beginOperation(to, tag, deadlineMs, expected, trace);
-  const inner = to.begin(0x22, expected);
-  if (namespace !== "") to.text(0x0a, namespace);
-  writeKey(to, key);
-  if (value.length > 0) to.bytes(0x1a, value);
-  if (ttlMs > 0) to.uint(0x20, ttlMs);
-  else if (ttlMs < 0) to.uint(0x28, 1);
-  if (rare !== undefined) to.raw(rare);
-  if (set.writeConcern !== 0) to.uint(0x50, set.writeConcern);
-  if (set.loadStamp !== 0) to.uint(0x58, set.loadStamp);
-  if (clientId !== "") writeClient(to, clientId);
-  if (set.requestSeq !== 0) to.uint(0x68, set.requestSeq);
-  if (ackedUpTo !== 0) to.uint(0x70, ackedUpTo);
-  if (epoch !== 0) to.uint(0x78, epoch);
-  to.end(inner, expected);
-  endOperation(to, start, expected);
+export function writeSet(to: FrameWriter, attempt: AttemptFields, set: SetFields): void {
+  const { common, item, ttlMs, rare } = set;
+  const others = rare.length + (attempt.trace?.length ?? 0);
+  const most = common.length + item.length + others + numbersBytesMax;
+  const view = to.reserve(most);
+  const width = varintLength(most);
+  const inner = beginOperation(view, to.length, width, attempt);
+  let at = putFields(view, putFields(view, inner + 1 + width, common), item);
+  at = putUint(view, at, 0x68, set.requestSeq);
+  at = putUint(view, at, 0x70, attempt.ackedUpTo);
+  at = putUint(view, at, 0x78, attempt.epoch);
+  if (ttlMs !== 0) at = putUint(view, at, ttlMs < 0 ? 0x28 : 0x20, Math.abs(ttlMs));
+  if (set.writeConcern !== 0) at = putUint(view, at, 0x50, set.writeConcern);
+  if (set.loadStamp !== 0) at = putUint(view, at, 0x58, set.loadStamp);
+  if (rare.length > 0) at = putFields(view, at, rare);
+  view.setUint8(inner, 0x22);
+  endOperation(to, view, inner, width, at);
 }
 
 /**

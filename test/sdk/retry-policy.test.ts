@@ -47,6 +47,19 @@ describe("the retry budget", () => {
 });
 
 describe("identities", () => {
+  it("wait for one that stays open, however many follow it", () => {
+    const source = new IdentitySource(clientId("c"));
+    for (let round = 0; round < 3; round++) {
+      const [first, second] = [source.nextSeq(), source.nextSeq()];
+      for (let n = 0; n < 5000; n++) source.conclude(source.nextSeq());
+      expect(source.ackedUpTo).toBe(first - 1);
+      source.conclude(first);
+      expect(source.ackedUpTo).toBe(first);
+      source.conclude(second);
+      expect([source.ackedUpTo, source.pending]).toEqual([second + 5000, 0]);
+    }
+  });
+
   it("acknowledge exactly the longest run of concluded numbers, in whatever order they end", () => {
     const order = fc.shuffledSubarray(
       Array.from({ length: 30 }, (_, index) => index + 1),

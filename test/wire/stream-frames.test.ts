@@ -3,6 +3,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { cache } from "../../src/gen/messages.js";
+import { commonFields } from "../../src/sdk/call/item-bytes.js";
 import { FrameError, FrameReader } from "../../src/wire/frame-reader.js";
 import { FrameWriter } from "../../src/wire/frame-writer.js";
 import {
@@ -15,6 +16,8 @@ import {
   writeStored,
 } from "../../src/wire/reply-frames.js";
 import {
+  type Encoded,
+  encodedOf,
   ItemFrame,
   OperationFrame,
   operationField,
@@ -99,26 +102,34 @@ function readerOf(frame: Uint8Array): FrameReader {
   return reader;
 }
 
+const fieldsOf = (fields: cache.v1.SetRequest.$Properties): Encoded =>
+  encodedOf(cache.v1.SetRequest.encode(fields).finish());
+
 describe("operations", () => {
-  it("are written as the generated code writes them", () => {
+  it("say what the generated code would say", () => {
     fc.assert(
       fc.property(fc.array(fc.tuple(gets, sets, rareFields), { maxLength: 5 }), (all) => {
         const writer = new FrameWriter(16);
         const operations: cache.v1.SessionOperation.$Properties[] = [];
         for (const [get, set, others] of all) {
-          writeGet(writer, get.tag, get.deadlineMs, get, get.epoch);
-          const rare = others && cache.v1.SetRequest.encode(others).finish();
-          writeSet(writer, set.tag, set.deadlineMs, { ...set, rare }, set.ackedUpTo, set.epoch);
+          const namespace = fieldsOf({ namespace: get.namespace });
+          const read = { ...get, namespace, item: fieldsOf({ key: get.key }) };
+          writeGet(writer, { ...get, ackedUpTo: 0, trace: set.key }, read, set.value);
+          const common = commonFields(set.namespace, set.clientId);
+          const item = fieldsOf({ key: set.key, value: set.value });
+          writeSet(writer, set, { ...set, common, item, rare: fieldsOf(others ?? {}) });
           const { tag, deadlineMs, load, ...plain } = get;
-          const asked = { ...plain, ...load };
+          const asked = { ...plain, ...load, sessionToken: set.value };
           const { tag: setTag, deadlineMs: setDeadlineMs, ttlMs, ...written } = set;
           const ttl = ttlMs < 0 ? { noTtl: true } : ttlMs > 0 ? { ttlMs } : {};
-          operations.push({ tag, deadlineMs, get: asked });
+          operations.push({ tag, deadlineMs, get: asked, trace: set.key });
           const whole = { ...written, ...ttl, ...others };
           operations.push({ tag: setTag, deadlineMs: setDeadlineMs, set: whole });
         }
         const wanted = SessionRequest.encode({ operations }).finish();
-        expect(writer.written.equals(wanted)).toBe(true);
+        // Fields are in another order, and lengths may take more bytes than they need.
+        const said = SessionRequest.encode(SessionRequest.decode(writer.written)).finish();
+        expect(Buffer.compare(said, wanted)).toBe(0);
       }),
     );
   });

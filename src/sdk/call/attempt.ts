@@ -10,6 +10,8 @@ export type AttemptOwner = {
   readonly deadline: number;
   /** Whether the caller already has its result. */
   readonly over: boolean;
+  /** Has the caller's trace, for the node's log. */
+  readonly span?: { readonly trace: TraceContext | undefined } | undefined;
   answered(attempt: Attempt, result: unknown): void;
   /** The node refused, or the connection was lost. */
   failed(attempt: Attempt, error: CacheError): void;
@@ -23,46 +25,60 @@ export type AttemptOwner = {
   expired(address: string): void;
 };
 
-export class Attempt {
-  readonly owner: AttemptOwner;
-  readonly operation: Operation;
-  /** "host:port" of the node. */
+/** Where an attempt goes: see `Route`. */
+export type Destination = {
   readonly address: string;
-  /** The epoch that it was routed by. 0 = none. */
   readonly epoch: number;
-  /** Whether the node is expected to answer at once, without asking another node. */
+  readonly latestEpoch?: number;
   readonly settled: boolean;
-  startedAt: number;
+};
+
+/** A row in the table of a node's stream. Hot path: bench:sdk. */
+export class Attempt {
+  declare readonly owner: AttemptOwner;
+  declare readonly operation: Operation;
+  declare readonly route: Destination;
+  declare startedAt: number;
   /** When its owner is told that there is no answer yet. */
-  overdueAt: number;
-  /** Identifies it on the stream. −1 = not written yet. */
-  tag = -1;
+  declare overdueAt: number;
+  /** Identifies it on the stream. −1 = not written yet, or answered. */
+  declare tag: number;
   /** Whether the operation was sent before, in another attempt. */
-  isRepetition = false;
+  declare isRepetition: boolean;
   /** Whether the node has accepted it and keeps the caller waiting. */
-  isParked = false;
-  isAnswered = false;
-  /** The caller's trace, for the node's log. */
-  trace: TraceContext | undefined;
+  declare isParked: boolean;
   /** Its position among all attempts written to the stream. */
-  ticket = 0;
+  declare ticket: number;
   /** Its size on the stream in bytes. */
-  bytes = 0;
+  declare bytes: number;
 
   constructor(
     owner: AttemptOwner,
     operation: Operation,
-    route: { readonly address: string; readonly epoch: number; readonly settled: boolean },
+    route: Destination,
     startedAt: number,
     overdueAt: number,
   ) {
     this.owner = owner;
     this.operation = operation;
-    this.address = route.address;
-    this.epoch = route.epoch;
-    this.settled = route.settled;
+    this.route = route;
     this.startedAt = startedAt;
     this.overdueAt = overdueAt;
+    this.tag = -1;
+    this.isRepetition = false;
+    this.isParked = false;
+    this.ticket = 0;
+    this.bytes = 0;
+  }
+
+  /** "host:port" of the node. */
+  get address(): string {
+    return this.route.address;
+  }
+
+  /** The epoch that it was routed by. 0 = none. */
+  get epoch(): number {
+    return this.route.epoch;
   }
 
   /** Starts its time anew: the wait before sending does not count. */

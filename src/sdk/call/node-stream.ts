@@ -9,6 +9,7 @@ import type { FrameStream } from "../../stream/frame-stream.js";
 import { FrameReader } from "../../wire/frame-reader.js";
 import { FrameWriter } from "../../wire/frame-writer.js";
 import { ResultFrame, resultField } from "../../wire/reply-frames.js";
+import type { AttemptFields } from "../../wire/request-frames.js";
 import type { Attempt } from "./attempt.js";
 import {
   belatedError,
@@ -92,6 +93,14 @@ export class NodeStream {
   readonly #parts: NodeStreamParts;
   readonly #reader = new FrameReader();
   readonly #result = new ResultFrame();
+  /** Of the attempt that is being written. */
+  readonly #fields: AttemptFields = {
+    tag: 0,
+    deadlineMs: 0,
+    epoch: 0,
+    ackedUpTo: 0,
+    trace: undefined,
+  };
   #stream: FrameStream | undefined;
   /** Bytes that the current stream has not taken yet. */
   #unsent = { bytes: 0 };
@@ -235,7 +244,7 @@ export class NodeStream {
     if (owner.over) return;
     if (now >= owner.deadline) {
       // Callers with a deadline shorter than a try also reveal a silent node.
-      const isSilent = attempt.settled && this.#silentMs(now) >= this.#parts.tryTimeoutMs;
+      const isSilent = attempt.route.settled && this.#silentMs(now) >= this.#parts.tryTimeoutMs;
       if (isSilent) this.#parts.health.silent(this.#address, attempt.startedAt, now);
       owner.expired(this.#address);
     } else if (attempt.overdueAt < never && owner.isInVain?.(attempt)) {
@@ -249,7 +258,7 @@ export class NodeStream {
       if (!owner.isOvertaken(attempt) && this.#probes-- <= 0) return;
       attempt.overdueAt = never;
       // A node that forwards, or waits for a takeover, has a good reason to be silent.
-      if (attempt.settled) this.#parts.health.silent(this.#address, attempt.startedAt, now);
+      if (attempt.route.settled) this.#parts.health.silent(this.#address, attempt.startedAt, now);
       owner.overdue(attempt);
     } else if (attempt.operation.waitMs !== undefined && attempt.overdueAt < never) {
       this.#judgeWaiting(attempt, now);
@@ -283,12 +292,17 @@ export class NodeStream {
 
   #write(attempt: Attempt): void {
     const tag = this.#freeTags.pop() ?? this.#attempts.length;
-    const { epoch, owner, startedAt, trace } = attempt;
-    const deadlineMs = Math.max(1, Math.ceil(owner.deadline - startedAt));
-    const ackedUpTo = this.#parts.ackedUpTo();
+    const { owner } = attempt;
+    const fields = this.#fields;
+    fields.tag = tag;
+    // The presence check has no deadline, and sends none.
+    fields.deadlineMs = Math.max(1, Math.ceil(owner.deadline - attempt.startedAt) | 0);
+    fields.epoch = attempt.epoch;
+    fields.ackedUpTo = this.#parts.ackedUpTo();
+    fields.trace = owner.span?.trace;
     const before = this.#frame.length;
     try {
-      attempt.operation.write(this.#frame, { tag, deadlineMs, epoch, ackedUpTo, trace });
+      attempt.operation.write(this.#frame, fields);
     } catch (error) {
       // The caller's arguments cannot be encoded. Remove the partial operation from the frame.
       this.#frame.cut(before);
@@ -379,6 +393,7 @@ export class NodeStream {
     const reader = this.#reader;
     reader.open(frame);
     const limit = frame.length;
+    const now = this.#parts.turn.now();
     try {
       // The node's name comes after the answers in the frame, so it is read first.
       if (this.#node === "") this.#node = this.#nameIn(frame);
@@ -387,7 +402,7 @@ export class NodeStream {
         if (key === 0x0a) {
           const end = reader.end(limit);
           this.#result.read(reader, end);
-          this.#settle();
+          this.#settle(now);
           reader.at = end;
         } else if (key === 0x10) this.#parts.onMapVersion(reader.varint());
         else if (key === 0x18) this.#window = reader.varint();
@@ -409,9 +424,9 @@ export class NodeStream {
   }
 
   /** Adapts the limit on operations in flight to how fast the node answers. */
-  #learn({ operation, startedAt }: Attempt): void {
+  #learn({ operation, startedAt }: Attempt, now: number): void {
     if (operation.waitMs !== undefined) return;
-    const tookMs = this.#parts.turn.now() - startedAt;
+    const tookMs = now - startedAt;
     if (tookMs < quickMs) this.#pace = Math.min(this.#window, this.#pace + 1);
     else if (tookMs > slowMs) this.#pace = Math.max(leastPace, this.#pace - 1);
   }
@@ -444,17 +459,18 @@ export class NodeStream {
     return name;
   }
 
-  #settle(): void {
+  #settle(now: number): void {
     const result = this.#result;
     const { tag } = result;
     const attempt = this.#attempts[tag];
     if (attempt === undefined) return;
     this.#attempts[tag] = undefined;
+    attempt.tag = -1;
     this.#freeTags.push(tag);
     this.#open--;
     this.#openBytes -= attempt.bytes;
     this.#waiting.answered(attempt);
-    this.#learn(attempt);
+    this.#learn(attempt, now);
     if (attempt.ticket > this.#reached) {
       this.#reached = attempt.ticket;
       this.#waiting.reached(attempt.ticket);

@@ -1,7 +1,6 @@
 // An operation on its way from the caller to a node: how it is written into a frame for each
 // attempt, and how its answer is read.
 
-import { utf8 } from "../../base/bytes.js";
 import { cache } from "../../gen/messages.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { Slot } from "../../model/ids.js";
@@ -9,26 +8,20 @@ import type { TraceContext } from "../../model/trace-context.js";
 import type { FrameReader } from "../../wire/frame-reader.js";
 import type { FrameWriter } from "../../wire/frame-writer.js";
 import { ReplyFrame, type ResultFrame, resultField } from "../../wire/reply-frames.js";
-import { type GetFields, type SetFields, writeGet, writeSet } from "../../wire/request-frames.js";
+import {
+  type AttemptFields,
+  type GetFields,
+  type SetFields,
+  writeGet,
+  writeSet,
+} from "../../wire/request-frames.js";
 import type { Codec } from "../codec.js";
+import type { Key } from "../item-fields.js";
 import type { HotNamespace } from "../near/hot-keys.js";
 import { type Keep, nearReplyOf } from "../near/near-reader.js";
+import type { ItemBytes } from "./item-bytes.js";
 
 export type OperationKind = "get" | "set" | keyof RareRequests;
-
-/** The fields that differ between attempts of one operation. */
-export type AttemptFields = {
-  /** Identifies the attempt on its stream. */
-  readonly tag: number;
-  /** Milliseconds that the caller will still wait. */
-  readonly deadlineMs: number;
-  /** The shard's epoch that the attempt was routed by. 0 = none. */
-  readonly epoch: number;
-  /** The servers may forget the outcomes of this client's mutations up to this one. */
-  readonly ackedUpTo: number;
-  /** The caller's trace, if it is sampled. */
-  readonly trace?: TraceContext | undefined;
-};
 
 /** An operation whose answer reads as `Result`. */
 export type Operation<Result = unknown> = {
@@ -104,11 +97,14 @@ export type ReadAsides<Value> = {
 
 const noAsides = {};
 
+/** The fields of a read, and its key as the caller gave it, in memory that nobody changes. */
+export type ReadFields = GetFields & { readonly item: ItemBytes; readonly key: Key };
+
 export class GetOperation<Value, Result> implements Operation<Result> {
   readonly kind = "get";
   readonly requestSeq = 0;
   readonly slot: Slot;
-  readonly #fields: GetFields;
+  readonly #fields: ReadFields;
   readonly #codec: Codec<Value>;
   readonly #result: ReadReply<Value, Result>;
   readonly #copyRead: CopyRead | undefined;
@@ -119,8 +115,7 @@ export class GetOperation<Value, Result> implements Operation<Result> {
   #saidSeen: number | undefined;
 
   constructor(
-    slot: Slot,
-    fields: GetFields,
+    fields: ReadFields,
     codec: Codec<Value>,
     result: ReadReply<Value, Result>,
     { copyRead, keep, spreads = false }: ReadAsides<Value> = noAsides,
@@ -128,7 +123,7 @@ export class GetOperation<Value, Result> implements Operation<Result> {
   ) {
     this.spreads = spreads;
     this.#hot = hot;
-    this.slot = slot;
+    this.slot = fields.item.slot;
     this.#copyRead = copyRead;
     this.#keep = keep;
     this.#fields = fields;
@@ -140,16 +135,10 @@ export class GetOperation<Value, Result> implements Operation<Result> {
     return this.#copyRead !== undefined;
   }
 
-  write(to: FrameWriter, { tag, deadlineMs, epoch, trace }: AttemptFields): void {
+  write(to: FrameWriter, attempt: AttemptFields): void {
     const seen = this.#copyRead?.seen;
-    if (seen === undefined) {
-      writeGet(to, tag, deadlineMs, this.#fields, epoch, trace);
-      return;
-    }
-    const key = bytesOf(this.#fields.key);
-    this.#saidSeen ??= seen.last(this.slot);
-    const get = { epoch, sessionToken: seen.tokenOf(this.slot), ...this.#fields, key };
-    writeWhole(to, { tag, deadlineMs, get, ...traced(trace) });
+    this.#saidSeen ??= seen?.last(this.slot);
+    writeGet(to, attempt, this.#fields, seen?.tokenOf(this.slot));
   }
 
   read(from: FrameReader, result: ResultFrame, node: string): Result {
@@ -208,16 +197,16 @@ export class SetOperation implements Operation<SetResult> {
   readonly #own: Pick<Seen, "note"> | undefined;
 
   /** @param own notes the write */
-  constructor(slot: Slot, fields: SetFields, own?: Pick<Seen, "note">) {
-    this.slot = slot;
+  constructor(fields: SetFields & { readonly item: ItemBytes }, own?: Pick<Seen, "note">) {
+    this.slot = fields.item.slot;
     this.#own = own;
     this.requestSeq = fields.requestSeq;
-    this.isLarge = fields.value.length >= largeBytes;
+    this.isLarge = fields.item.length >= largeBytes;
     this.#fields = fields;
   }
 
-  write(to: FrameWriter, { tag, deadlineMs, epoch, ackedUpTo, trace }: AttemptFields): void {
-    writeSet(to, tag, deadlineMs, this.#fields, ackedUpTo, epoch, trace);
+  write(to: FrameWriter, attempt: AttemptFields): void {
+    writeSet(to, attempt, this.#fields);
   }
 
   read(from: FrameReader, result: ResultFrame): SetResult {
@@ -298,10 +287,6 @@ export class RareOperation<Kind extends keyof RareRequests, Result> implements O
     } as const;
     return this.#result(classes[this.kind].decode(bytes) as RareReplies[Kind]);
   }
-}
-
-function bytesOf(key: string | Uint8Array): Uint8Array {
-  return typeof key === "string" ? utf8(key) : key;
 }
 
 /** The value of a hit. @throws any error of the application's codec */

@@ -2,8 +2,9 @@
 // without a request, which every node answers at once.
 
 import type { FrameWriter } from "../../wire/frame-writer.js";
+import type { AttemptFields } from "../../wire/request-frames.js";
 import { Attempt, type AttemptOwner } from "./attempt.js";
-import { type AttemptFields, type Operation, writeWhole } from "./operation.js";
+import { type Operation, writeWhole } from "./operation.js";
 
 const nothing: Operation = {
   kind: "get",

@@ -1,24 +1,26 @@
 // The identities that make a retried write take effect at most once (PROTOCOL §5): a number for
 // each mutation of this client, and the number up to which servers may forget outcomes.
 
-import { RingBuffer } from "../../base/ring-buffer.js";
 import type { RequestIdentity } from "../../model/data-request.js";
 import type { ClientId } from "../../model/ids.js";
 
+/** A power of two. */
+const flagsMin = 1024;
+
 /** Hands out identities in order and tracks which are concluded. */
 export class IdentitySource {
-  readonly #clientId: ClientId;
+  readonly clientId: ClientId;
   #last = 0;
   #ackedUpTo = 0;
   /**
-   * Whether each number above `ackedUpTo` is concluded, in order. Answers overtake each other all
-   * the time, and a Set would be rebuilt again and again.
+   * 1 for each number that is not concluded, by its last bits. Answers overtake each other all the
+   * time, and a Set would be rebuilt again and again.
    */
-  readonly #areConcluded = new RingBuffer<boolean>();
+  #areOpen = new Uint8Array(flagsMin);
   #pending = 0;
 
   constructor(clientId: ClientId) {
-    this.#clientId = clientId;
+    this.clientId = clientId;
   }
 
   /** Every mutation up to this number has its outcome, or will never be repeated. */
@@ -32,23 +34,37 @@ export class IdentitySource {
 
   /** A new identity. Give it to {@link conclude} exactly once. */
   next(): RequestIdentity {
-    this.#last++;
+    return { clientId: this.clientId, requestSeq: this.nextSeq(), ackedUpTo: this.#ackedUpTo };
+  }
+
+  /** The same, only its number. */
+  nextSeq(): number {
+    const { length } = this.#areOpen;
+    const spanned = this.#last - this.#ackedUpTo;
+    if (spanned === length) this.#resize(2 * length);
+    else if (length > flagsMin && spanned < length / 8) this.#resize(length / 2);
     this.#pending++;
-    this.#areConcluded.push(false);
-    return {
-      clientId: this.#clientId,
-      requestSeq: this.#last,
-      ackedUpTo: this.#ackedUpTo,
-    };
+    this.#areOpen[++this.#last & (this.#areOpen.length - 1)] = 1;
+    return this.#last;
   }
 
   /** The mutation has its outcome, or the caller gave up. It is never sent again. */
   conclude(requestSeq: number): void {
-    const areConcluded = this.#areConcluded;
-    const at = requestSeq - this.#ackedUpTo - 1;
-    if (areConcluded.at(at) !== false) return;
-    areConcluded.set(at, true);
+    const areOpen = this.#areOpen;
+    const mask = areOpen.length - 1;
+    let acked = this.#ackedUpTo;
+    if (requestSeq <= acked || requestSeq > this.#last || areOpen[requestSeq & mask] === 0) return;
+    areOpen[requestSeq & mask] = 0;
     this.#pending--;
-    for (; areConcluded.at(0) === true; this.#ackedUpTo++) areConcluded.shift();
+    while (acked < this.#last && areOpen[(acked + 1) & mask] === 0) acked++;
+    this.#ackedUpTo = acked;
+  }
+
+  #resize(length: number): void {
+    const before = this.#areOpen;
+    this.#areOpen = new Uint8Array(length);
+    for (let seq = this.#ackedUpTo + 1; seq <= this.#last; seq++) {
+      this.#areOpen[seq & (length - 1)] = before[seq & (before.length - 1)] ?? 0;
+    }
   }
 }

@@ -29,7 +29,7 @@ export class WaitingCallers {
       const attempt = this.#untaken.at(0);
       if (attempt === undefined || attempt.ticket > ticket) return;
       this.#untaken.shift();
-      if (attempt.isAnswered) continue;
+      if (attempt.tag < 0) continue;
       attempt.isParked = true;
       this.#parked++;
     }
@@ -37,7 +37,6 @@ export class WaitingCallers {
 
   /** Any operation of the stream was answered. */
   answered(attempt: Attempt): void {
-    attempt.isAnswered = true;
     if (attempt.isParked) this.#parked--;
   }
 

@@ -4,8 +4,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { CacheError } from "../../model/cache-error.js";
 import { type BackoffOptions, backoffDelay } from "../call/retry-policy.js";
-import type { Key } from "../item-fields.js";
-import type { LoadCalls, LoadHome } from "./load-calls.js";
+import type { LoadCalls, LoadHome, LoadQuestion } from "./load-calls.js";
 import { type Claim, hit } from "./load-operations.js";
 import type { LoadSettings } from "./load-options.js";
 import { checkEnds, isInLoader, nameOfLoad } from "./running-loads.js";
@@ -43,24 +42,37 @@ export class Claims<Value> {
    * The first question, which the node answers at once: a caller that waits for a load cannot tell
    * a silent node from a busy one. For each key, one caller of this client asks in this way, and
    * its answer tells the others that they may wait. So a stampede costs no more requests than it
-   * has callers. Returns undefined as {@link ask} does.
+   * has callers. All that follows the answer hangs on one promise, since `getOrLoad` is as fast as
+   * its hits. It must be a promise: a loader runs in the asynchronous context of its caller.
+   * @param answered gets undefined as {@link ask} returns it
+   * @param failed gets what {@link ask} throws
    */
-  first(key: Key, settings: LoadSettings<Value>): Promise<Claim<Value> | undefined> {
+  first<Result>(
+    question: LoadQuestion<Value>,
+    answered: (claim: Claim<Value> | undefined) => Result | Promise<Result>,
+    failed: (error: unknown) => never,
+  ): Promise<Result> {
     const scouts = this.#scouts;
-    const ahead = scouts.find(key, settings);
+    const { settings } = question;
+    const ahead = scouts.find(question);
     if (ahead !== undefined) {
-      return ahead.then((claim) => (claim === undefined ? undefined : loading));
+      return ahead.then(
+        (claim) => answered(claim === undefined ? undefined : loading),
+        (error: unknown) => (isFinal(error, settings) ? failed(error) : answered(undefined)),
+      );
     }
-    const asked = this.ask(key, settings);
-    scouts.add(key, settings, asked);
+    const askedAt = this.#home.parts.now();
+    const asked = this.#send(question, 0);
+    scouts.add(question, asked);
     return asked.then(
       (claim) => {
-        scouts.delete(key, asked);
-        return claim;
+        scouts.delete(question, asked);
+        return answered(claim);
       },
       (error: unknown) => {
-        scouts.delete(key, asked);
-        throw error;
+        scouts.delete(question, asked);
+        if (isFinal(error, settings)) return failed(error);
+        return answered(this.#noteTrouble(error, settings, askedAt));
       },
     );
   }
@@ -71,42 +83,53 @@ export class Claims<Value> {
    * @param waitMs how long to wait for another caller's load. Default: not at all
    * @throws {CacheError} errors in the caller's arguments; with `strict`, any error
    */
-  ask(key: Key, settings: LoadSettings<Value>, waitMs = 0): Promise<Claim<Value> | undefined> {
-    const isNear = waitMs === 0 && !this.#home.parts.outage.isOn;
-    const reading = isNear ? this.#findNearby(key, settings) : undefined;
-    if (reading === undefined) return this.#askPrimary(key, settings, waitMs);
-    return reading.then((claim) => claim ?? this.#askPrimary(key, settings, waitMs));
+  ask(question: LoadQuestion<Value>, waitMs = 0): Promise<Claim<Value> | undefined> {
+    return this.#orWithout(question, () => this.#send(question, waitMs));
   }
 
-  /** Not an async function: `getOrLoad` is as fast as its hits, and each promise costs time. */
-  #askPrimary(
-    key: Key,
-    settings: LoadSettings<Value>,
-    waitMs: number,
+  #orWithout(
+    { settings }: LoadQuestion<Value>,
+    send: () => Promise<Claim<Value> | undefined>,
   ): Promise<Claim<Value> | undefined> {
+    const askedAt = this.#home.parts.now();
+    return send().catch((error: unknown) => this.#noteTrouble(error, settings, askedAt));
+  }
+
+  /** As {@link ask}, but it may reject with any error of the cache. */
+  #send(question: LoadQuestion<Value>, waitMs: number): Promise<Claim<Value> | undefined> {
+    const { nearby, parts } = this.#home;
+    const timeoutMs = Math.min(parts.settings.timeoutMs, question.settings.hardMs);
+    const reading =
+      waitMs === 0 && !parts.outage.isOn ? nearby(question.key, timeoutMs) : undefined;
+    if (reading === undefined) return this.#askPrimary(question, waitMs);
+    return this.#afterNearby(question, reading);
+  }
+
+  /** Takes a value from a copy near by. Only a miss goes on to the primary, for the lease. */
+  async #afterNearby(
+    question: LoadQuestion<Value>,
+    reading: NonNullable<ReturnType<LoadHome<Value>["nearby"]>>,
+  ): Promise<Claim<Value> | undefined> {
+    // The claim will fail too, and say why.
+    const read = await reading.catch(() => undefined);
+    if (read?.status === "HIT") return { ...hit, value: read.value };
+    return this.#orWithout(question, () => this.#askPrimary(question, 0));
+  }
+
+  #askPrimary(question: LoadQuestion<Value>, waitMs: number): Promise<Claim<Value> | undefined> {
     const { fallback, outage, now } = this.#home.parts;
     // Another operation has already found that the cluster is out of reach.
     if (outage.isOn && !fallback.isOpen) fallback.failed(now(), Number.POSITIVE_INFINITY);
-    if (!settings.strict && fallback.isOpen) {
-      if (fallback.mayProbe(now())) void this.#probe(key, settings);
-      return Promise.resolve(undefined);
-    }
-    const askedAt = now();
-    return this.#calls.claim(key, settings, waitMs).then(
-      (claim) => {
-        fallback.worked();
-        return claim;
-      },
-      (error: unknown) => this.#noteTrouble(error, settings, askedAt),
-    );
+    if (question.settings.strict || !fallback.isOpen) return this.#calls.claim(question, waitMs);
+    if (fallback.mayProbe(now())) void this.#probe(question);
+    return Promise.resolve(undefined);
   }
 
   /** The cache has failed, and the caller may load without it. @throws the error if it may not */
   #noteTrouble(error: unknown, settings: LoadSettings<Value>, askedAt: number): undefined {
     const { name: namespace, parts } = this.#home;
     const { fallback, now, events } = parts;
-    const isOwn = !(error instanceof CacheError) || ownErrors.has(error.code);
-    if (settings.strict || isOwn) throw error;
+    if (!(error instanceof CacheError) || isFinal(error, settings)) throw error;
     // With less time than a node may take, a missing answer says nothing about the node.
     const isHasty = settings.hardMs < parts.settings.tryTimeoutMs;
     if (!isHasty || error.code === "NO_PRIMARY") fallback.failed(now(), now() - askedAt);
@@ -114,26 +137,11 @@ export class Claims<Value> {
     return undefined;
   }
 
-  /** A value from a copy near by. Only a miss goes on to the primary, for the lease. */
-  #findNearby(
-    key: Key,
-    settings: LoadSettings<Value>,
-  ): Promise<Claim<Value> | undefined> | undefined {
-    const { nearby, parts } = this.#home;
-    const reading = nearby(key, Math.min(parts.settings.timeoutMs, settings.hardMs));
-    return reading?.then(
-      ({ status, value }) => (status === "HIT" ? { ...hit, value } : undefined),
-      // The claim will fail too, and say why.
-      () => undefined,
-    );
-  }
-
   /** Checks whether the cache is available again. No caller waits for this. */
-  async #probe(key: Key, settings: LoadSettings<Value>): Promise<void> {
+  async #probe(question: LoadQuestion<Value>): Promise<void> {
     const { fallback, now } = this.#home.parts;
     try {
-      this.#calls.giveBack(key, await this.#calls.claim(key, settings, 0));
-      fallback.worked();
+      this.#calls.giveBack(question.key, await this.#calls.claim(question, 0));
     } catch {
       fallback.failed(now(), 0);
     }
@@ -148,11 +156,11 @@ export class Claims<Value> {
    * @throws {CacheError} INVALID_ARGUMENT when the other load waits for this caller
    */
   async settle(
-    key: Key,
-    settings: LoadSettings<Value>,
+    question: LoadQuestion<Value>,
     first: Claim<Value> | undefined,
     begunAt: number,
   ): Promise<Claim<Value> | undefined> {
+    const { key, settings } = question;
     const until = begunAt + settings.hardMs;
     let claim = first;
     for (let refused = 1; claim?.status === "LOADING"; ) {
@@ -164,7 +172,7 @@ export class Claims<Value> {
         const text = `another caller loads the key and was not done in ${settings.hardMs} ms`;
         throw new CacheError("DEADLINE_EXCEEDED", text);
       }
-      claim = await this.ask(key, settings, waitMs);
+      claim = await this.ask(question, waitMs);
       const left = until - performance.now();
       // The answer came early: the node has no room for another waiting caller.
       if (claim?.status === "LOADING" && left > waitMs / 2) {
@@ -173,6 +181,11 @@ export class Claims<Value> {
     }
     return claim;
   }
+}
+
+/** Whether the caller gets this error, instead of loading without the cache. */
+function isFinal(error: unknown, { strict }: { readonly strict: boolean }): boolean {
+  return strict || !(error instanceof CacheError) || ownErrors.has(error.code);
 }
 
 /** The origin's budget was used up for the caller's whole time. */

@@ -3,18 +3,16 @@
 // needs a new answer.
 
 export class Flight<Result> {
-  readonly result: Promise<Result>;
+  /** Set by whoever asks for the answer, who also calls {@link answers} at the right moments. */
+  declare result: Promise<Result>;
+  /** When the turn ended in which it began, by `performance.now()`; undefined = not yet. */
+  sentAt: number | undefined;
   /** Makes the answer for each caller but the first; undefined = they may share it. */
   copy: (() => Result) | undefined;
   /** Whether the answer now depends on a running loader. */
   isLoading = false;
   #callers = 0;
   #answered = 0;
-
-  /** @param begin asks for the answer, and calls {@link answers} at the right moments */
-  constructor(begin: (flight: Flight<Result>) => Promise<Result>) {
-    this.result = begin(this);
-  }
 
   /** Adds a caller. Returns its place. */
   join(): number {

@@ -7,13 +7,16 @@ import type { Problem } from "../../model/argument-check.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { Slot } from "../../model/ids.js";
 import { slotOf } from "../../model/slot.js";
+import type { Encoded } from "../../wire/request-frames.js";
+import { type ItemBytes, itemBytes } from "../call/item-bytes.js";
 import { type Operation, RareOperation } from "../call/operation.js";
-import { OperationRun, type RunParts } from "../call/operation-run.js";
+import { OperationRun } from "../call/operation-run.js";
 import type { IdentitySource } from "../call/request-identity.js";
+import type { RunParts } from "../call/run-parts.js";
 import type { UnderWay } from "../call/under-way.js";
-import type { CallOptions } from "../call-options.js";
+import { type CallOptions, noOptions } from "../call-options.js";
 import type { Codec } from "../codec.js";
-import { type Key, keyBytes, slotOfKey, type Ttl, ttlFields, ttlOf } from "../item-fields.js";
+import { type Key, keyBytes, ownKey, type Ttl, ttlFields, ttlOf } from "../item-fields.js";
 import type { HotNamespace } from "../near/hot-keys.js";
 import type { Keep } from "../near/near-reader.js";
 import { isUnstorable, withoutOld } from "../old-value.js";
@@ -22,6 +25,7 @@ import { type Claim, type Claimant, LoadOperation } from "./load-operations.js";
 import type { LoadSettings } from "./load-options.js";
 import type { LoaderResult } from "./run-loader.js";
 import { nameOfLoad } from "./running-loads.js";
+import { hashOf, type Question } from "./shared-by-key.js";
 
 const lease = cache.v1.GetRequest.LeaseMode.IF_MISS_OR_STALE;
 
@@ -52,9 +56,19 @@ export type StampedSet = {
   readonly ifAbsent: true;
 };
 
+/** A caller's question for a key, with all that is worked out once for it. */
+export type LoadQuestion<Value> = Question<LoadSettings<Value>> & { readonly item: ItemBytes };
+
+/** @throws {CacheError} when the key is invalid */
+export function questionOf<Value>(key: Key, settings: LoadSettings<Value>): LoadQuestion<Value> {
+  const item = itemBytes(key);
+  return { key: ownKey(key), hash: hashOf(key, item.slot), settings, item };
+}
+
 /** The parts of a client that the loads of a namespace need. */
 export type LoadHome<Value> = {
   readonly name: string;
+  readonly encodedName: Encoded;
   /** The problem with the namespace's name, if any. */
   readonly misnamed: Problem | undefined;
   readonly codec: Codec<Value>;
@@ -115,16 +129,18 @@ export class LoadCalls<Value> {
    * Asks for a value, or for the lease to load it. An unreadable value counts as a miss.
    * @param waitMs how long to wait for another caller's load
    */
-  claim(key: Key, settings: LoadSettings<Value>, waitMs: number): Promise<Claim<Value>> {
-    const { name: namespace, parts } = this.#home;
+  claim({ key, item, settings }: LoadQuestion<Value>, waitMs: number): Promise<Claim<Value>> {
+    const { encodedName: namespace, parts } = this.#home;
     const keep = this.#home.keep(key);
     const load = { lease, leaseMs: settings.hardMs, waitMs, acceptStale: true };
-    const request = { namespace, key, readMode: 0, near: keep !== undefined, load };
-    const operation = new LoadOperation(this.#claimant, slotOfKey(key), request, keep);
+    const request = { namespace, item, key, readMode: 0, near: keep !== undefined, load };
+    const operation = new LoadOperation(this.#claimant, request, keep);
     // A caller that could load the value within this time does not wait longer for the cache.
-    const options = { timeoutMs: Math.min(parts.settings.timeoutMs, settings.hardMs) };
+    const isHasty = settings.hardMs < parts.settings.timeoutMs;
+    const options = isHasty ? { timeoutMs: settings.hardMs } : noOptions;
     return new Promise((resolve, reject) => {
       const answered = (claim: Claim<Value>): void => {
+        parts.fallback.worked();
         resolve(claim.status === "UNREADABLE" ? this.#replace(key, claim, options) : claim);
       };
       new OperationRun(parts, operation, options, answered, reject).begin();
@@ -240,8 +256,9 @@ export class LoadCalls<Value> {
     if (!this.#hasFailedAgain(key)) return;
     const leaseMs = Math.ceil(restMs * (0.5 + Math.random() / 2));
     const load = { lease, leaseMs, waitMs: 0, acceptStale: true };
-    const request = { namespace: this.#home.name, key, readMode: 0, near: false, load };
-    const operation = new LoadOperation(nobody, slotOfKey(key), request, undefined);
+    const { encodedName: namespace } = this.#home;
+    const request = { namespace, item: itemBytes(key), key, readMode: 0, near: false, load };
+    const operation = new LoadOperation(nobody, request, undefined);
     this.#run(operation, {}).then(
       // The stale value is gone: callers must not wait for a load that never runs.
       (next) => void (next.status === "MISS" && this.giveBack(key, next)),

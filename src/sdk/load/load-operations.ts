@@ -5,8 +5,8 @@ import type { Slot } from "../../model/ids.js";
 import type { FrameReader } from "../../wire/frame-reader.js";
 import type { FrameWriter } from "../../wire/frame-writer.js";
 import { ReplyFrame, type ResultFrame, resultField } from "../../wire/reply-frames.js";
-import { type GetFields, writeGet } from "../../wire/request-frames.js";
-import { type AttemptFields, expectField, type Operation, valueIn } from "../call/operation.js";
+import { type AttemptFields, writeGet } from "../../wire/request-frames.js";
+import { expectField, type Operation, type ReadFields, valueIn } from "../call/operation.js";
 import type { Codec } from "../codec.js";
 import type { Key } from "../item-fields.js";
 import type { HotNamespace } from "../near/hot-keys.js";
@@ -61,25 +61,20 @@ export class LoadOperation<Value> implements Operation<Claim<Value>> {
   readonly slot: Slot;
   readonly waitMs: number;
   readonly #claimant: Claimant<Value>;
-  readonly #request: GetFields;
+  readonly #request: ReadFields;
   readonly #keep: Keep<Value> | undefined;
 
   /** @param keep keeps a hit in the near cache */
-  constructor(
-    claimant: Claimant<Value>,
-    slot: Slot,
-    request: GetFields,
-    keep: Keep<Value> | undefined,
-  ) {
-    this.slot = slot;
+  constructor(claimant: Claimant<Value>, request: ReadFields, keep: Keep<Value> | undefined) {
+    this.slot = request.item.slot;
     this.waitMs = request.load?.waitMs ?? 0;
     this.#claimant = claimant;
     this.#request = request;
     this.#keep = keep;
   }
 
-  write(to: FrameWriter, { tag, deadlineMs, epoch, trace }: AttemptFields): void {
-    writeGet(to, tag, deadlineMs, this.#request, epoch, trace);
+  write(to: FrameWriter, attempt: AttemptFields): void {
+    writeGet(to, attempt, this.#request);
   }
 
   read(from: FrameReader, result: ResultFrame, node: string): Claim<Value> {
@@ -91,6 +86,11 @@ export class LoadOperation<Value> implements Operation<Claim<Value>> {
       claimant.saw(this.slot, plain.version);
       return this.#withValue(hit, plain, node, from);
     }
+    return this.#readWhole(from, result, node);
+  }
+
+  #readWhole(from: FrameReader, result: ResultFrame, node: string): Claim<Value> {
+    const claimant = this.#claimant;
     const reply = this.#decode(from, result);
     const status = statuses[reply.status] ?? "MISS";
     claimant.saw(this.slot, Math.max(reply.version, reply.fence?.sequence ?? 0));
@@ -117,14 +117,13 @@ export class LoadOperation<Value> implements Operation<Claim<Value>> {
     from: FrameReader | Uint8Array,
   ): Claim<Value> {
     const { codec, unreadable } = this.#claimant;
-    const granted = { token, loadStamp, leaseMs };
     let value: Value;
     try {
-      const isWhole = from instanceof Uint8Array;
+      const isWhole = ArrayBuffer.isView(from);
       value = isWhole ? codec.decode(new Uint8Array(from)) : valueIn(from, plain, codec);
     } catch (error) {
       unreadable(error);
-      return { status: insteadOf(status, token), value: undefined, ...granted };
+      return { status: insteadOf(status, token), value: undefined, token, loadStamp, leaseMs };
     }
     if (status === "HIT") this.#keep?.(near, value, node);
     return { status, value, token, loadStamp, leaseMs };

@@ -3,7 +3,7 @@
 
 import { limits } from "../../model/limits.js";
 import type { WriteConcern } from "../../model/namespace-config.js";
-import { checkCallOptions } from "../call-options.js";
+import { checkCallOptions, noOptions } from "../call-options.js";
 import {
   concernOf,
   durationOf,
@@ -111,6 +111,12 @@ export type LoadSettings<Value> = {
 
 /** @throws {CacheError} INVALID_ARGUMENT when an option is malformed */
 export function loadSettings<Value>(options: LoadOptions<Value>): LoadSettings<Value> {
+  return options === noOptions ? defaults : settingsOf(options);
+}
+
+const defaults = settingsOf<unknown>({});
+
+function settingsOf<Value>(options: LoadOptions<Value>): LoadSettings<Value> {
   checkCallOptions(options);
   const { tags = [], grace, softTimeout, hardTimeout, ttlJitterPct } = options;
   const fixed = typeof tags === "function" ? [] : tagList(tags);

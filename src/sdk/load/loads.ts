@@ -13,7 +13,7 @@ import { busyError, Claims } from "./claims.js";
 import type { Fallback } from "./fallback.js";
 import { Flight } from "./flight.js";
 import { HeldValues } from "./held-values.js";
-import { LoadCalls, type LoadHome } from "./load-calls.js";
+import { LoadCalls, type LoadHome, type LoadQuestion, questionOf } from "./load-calls.js";
 import type { Claim } from "./load-operations.js";
 import {
   type Loader,
@@ -31,7 +31,7 @@ type Owed<Value> = { readonly key: Key; readonly at: number; readonly claim: Cla
 
 /** A key whose first answer is here. */
 type Begun<Value> = {
-  readonly key: Key;
+  readonly question: LoadQuestion<Value>;
   readonly claim: Claim<Value> | undefined;
   /** When the question was asked, by `performance.now()`. */
   readonly begunAt: number;
@@ -70,69 +70,82 @@ export class Loads<Value> {
       demand(this.#home.misnamed);
       const settings = loadSettings(options);
       checkLoader(loader);
-      slotOfKey(given);
-      options.signal?.throwIfAborted();
-      const key = ownKey(given);
-      const shared = () => this.#shared(key, loader, settings, options.signal);
-      const answer = isInLoader() ? awaited(this.#namesOf([key]), shared) : shared();
-      return options.signal === undefined ? answer : orAborted(answer, options.signal);
+      const question = questionOf(given, settings);
+      const { signal } = options;
+      signal?.throwIfAborted();
+      const answer = isInLoader()
+        ? this.#withinLoader(question, loader, signal)
+        : this.#shared(question, loader, signal);
+      return orAborted(answer, signal);
     } catch (error) {
       return Promise.reject(error);
     }
   }
 
-  /** Joins another caller's flight or starts one. If its answer is too old, takes the next. */
-  #shared(
-    key: Key,
+  #withinLoader(
+    question: LoadQuestion<Value>,
     loader: Loader<Value>,
-    settings: LoadSettings<Value>,
     signal: AbortSignal | undefined,
   ): Promise<Value | undefined> {
-    const present = this.#flights.find(key, settings);
-    if (present?.isLoading && isInLoader())
-      for (const name of this.#namesOf([key])) checkEnds(name);
-    const flight = present ?? this.#begin(key, loader, settings);
+    return awaited(this.#namesOf([question.key]), () => this.#shared(question, loader, signal));
+  }
+
+  /** Joins another caller's flight or starts one. */
+  #shared(
+    question: LoadQuestion<Value>,
+    loader: Loader<Value>,
+    signal: AbortSignal | undefined,
+  ): Promise<Value | undefined> {
+    const flight = this.#flights.find(question);
+    if (flight === undefined) return this.#begin(question, loader);
+    return this.#join(flight, question, loader, signal);
+  }
+
+  /** If the flight's answer is too old for this caller, takes the next. */
+  #join(
+    flight: Flight<Value | undefined>,
+    question: LoadQuestion<Value>,
+    loader: Loader<Value>,
+    signal: AbortSignal | undefined,
+  ): Promise<Value | undefined> {
+    if (flight.isLoading && isInLoader())
+      for (const name of this.#namesOf([question.key])) checkEnds(name);
     const ticket = flight.join();
-    if (ticket === 1) return flight.result;
     return flight.result.then((value) => {
       if (flight.isFor(ticket) || signal?.aborted) return flight.copy ? flight.copy() : value;
-      return this.#shared(key, loader, settings, signal);
+      return this.#shared(question, loader, signal);
     });
   }
 
-  #begin(
-    key: Key,
-    loader: Loader<Value>,
-    settings: LoadSettings<Value>,
-  ): Flight<Value | undefined> {
-    const begunAt = performance.now();
-    const flight = new Flight<Value | undefined>((self) => {
-      const failed = (error: unknown): never => {
-        this.#flights.delete(key, self);
-        throw error;
-      };
-      const first = this.#claims.first(key, settings);
-      return first.then((claim) => {
-        if (claim?.status === "HIT" && claim.token === undefined) {
-          return this.#landed(key, self, claim.value);
-        }
-        const going = this.#goOn({ key, claim, begunAt }, loader, settings, self);
-        return going.then((value) => this.#landed(key, self, value), failed);
-      }, failed);
-    });
-    this.#flights.add(key, settings, flight);
+  #begin(question: LoadQuestion<Value>, loader: Loader<Value>): Promise<Value | undefined> {
+    const flight = new Flight<Value | undefined>();
+    const failed = (error: unknown): never => {
+      this.#flights.delete(question, flight);
+      throw error;
+    };
+    const answered = (claim: Claim<Value> | undefined) => {
+      if (claim?.status === "HIT" && claim.token === undefined) {
+        return this.#landed(question, flight, claim.value);
+      }
+      const begunAt = flight.sentAt ?? performance.now();
+      const going = this.#goOn({ question, claim, begunAt }, loader, flight);
+      return going.then((value) => this.#landed(question, flight, value), failed);
+    };
+    flight.result = this.#claims.first(question, answered, failed);
+    flight.join();
+    this.#flights.add(question, flight);
     // The request is sent at the end of this turn. Callers until then share the answer.
     if (this.#begun.push(flight) === 1) nextTick(this.#closeTurn);
-    return flight;
+    return flight.result;
   }
 
   /** Ends a flight, before any of its callers has the value. */
   #landed(
-    key: Key,
+    question: LoadQuestion<Value>,
     flight: Flight<Value | undefined>,
     value: Value | undefined,
   ): Value | undefined {
-    this.#flights.delete(key, flight);
+    this.#flights.delete(question, flight);
     if (flight.callers > 1 && isChangeable(value)) {
       const form = formOf(this.#home.codec, value);
       flight.copy = () => form?.copy();
@@ -141,7 +154,11 @@ export class Loads<Value> {
   }
 
   readonly #closeTurn = (): void => {
-    for (const flight of this.#begun) flight.answers(flight.callers);
+    const now = performance.now();
+    for (const flight of this.#begun) {
+      flight.answers(flight.callers);
+      flight.sentAt = now;
+    }
     this.#begun.length = 0;
   };
 
@@ -269,17 +286,17 @@ export class Loads<Value> {
   async #keptOrClaimed(key: Key, settings: LoadSettings<Value>): Promise<Claim<Value>> {
     const kept = this.#home.kept(key);
     if (kept !== undefined) return { ...nothing, status: "HIT", value: kept.value as Value };
-    return (await this.#claims.ask(key, settings)) ?? nothing;
+    return (await this.#claims.ask(questionOf(key, settings))) ?? nothing;
   }
 
   /** Continues after the first answer, which was no plain hit. */
   async #goOn(
-    { key, claim: first, begunAt }: Begun<Value>,
+    { question, claim: first, begunAt }: Begun<Value>,
     loader: Loader<Value>,
-    settings: LoadSettings<Value>,
     flight: Flight<Value | undefined>,
   ): Promise<Value | undefined> {
-    const claim = await this.#claims.settle(key, settings, first, begunAt);
+    const { key, settings } = question;
+    const claim = await this.#claims.settle(question, first, begunAt);
     if (claim === undefined) {
       const { codec, parts } = this.#home;
       const { now } = parts;
@@ -290,9 +307,8 @@ export class Loads<Value> {
       const turnMs = this.#turnMs(settings.hardMs);
       const isBack = turnMs > 0 && (await this.#fallback.pause(turnMs));
       if (isBack) {
-        const again = await this.#claims.first(key, settings);
-        const begun = { key, claim: again, begunAt: performance.now() };
-        return this.#goOn(begun, loader, settings, flight);
+        const again = await this.#claims.first(question, (answer) => answer, rethrow);
+        return this.#goOn({ question, claim: again, begunAt: performance.now() }, loader, flight);
       }
       const until = now() + this.#home.heldMs();
       const load = (): Promise<LoaderResult<Value>> => {
@@ -400,6 +416,10 @@ export class Loads<Value> {
   }
 }
 
+function rethrow(error: unknown): never {
+  throw error;
+}
+
 /** The key as the caller gave it, or its copy if its bytes have changed since. */
 function unchanged<Name extends Key>(given: Name | undefined, copy: Name): Name {
   if (given === undefined || typeof given === "string" || typeof copy === "string") return copy;
@@ -429,7 +449,10 @@ function oneEach<Value>(
 
 /** The promise, or a rejection with the signal's reason as soon as it is aborted. */
 function orAborted<Result>(promise: Promise<Result>, signal?: AbortSignal): Promise<Result> {
-  if (signal === undefined) return promise;
+  return signal === undefined ? promise : untilAborted(promise, signal);
+}
+
+function untilAborted<Result>(promise: Promise<Result>, signal: AbortSignal): Promise<Result> {
   return new Promise((resolve, reject) => {
     if (signal.aborted) reject(signal.reason);
     const stopListening = whenAborted(signal, () => reject(signal.reason));

@@ -2,17 +2,25 @@
 // alike can share it. Keys come and go with every call: a Map leaves so much garbage then that
 // `getOrLoad` takes half as long again. Hot path: bench:sdk.
 
-import { type Key, slotOfKey } from "../item-fields.js";
+import type { Slot } from "../../model/ids.js";
+import type { Key } from "../item-fields.js";
 import type { LoadSettings } from "./load-options.js";
 
 /** The settings that decide how long a caller waits, and for what. */
 export type Patience = Pick<LoadSettings<never>, "softMs" | "hardMs" | "strict">;
 
-type Entry<Shared> = {
-  readonly key: Key;
-  readonly patience: Patience;
+/** What the callers of a key share, and where it stands in its table. */
+type Entry<Shared> = Question & {
   readonly shared: Shared;
   next: Entry<Shared> | undefined;
+};
+
+/** A key, which must not change, and how its caller waits. */
+export type Question<Settings extends Patience = Patience> = {
+  readonly key: Key;
+  /** By {@link hashOf}. */
+  readonly hash: number;
+  readonly settings: Settings;
 };
 
 /** A power of two. */
@@ -25,22 +33,23 @@ export class SharedByKey<Shared> {
   #rows: (Entry<Shared> | undefined)[] = new Array(rowsMin).fill(undefined);
   #count = 0;
 
-  find(key: Key, patience: Patience): Shared | undefined {
-    let entry = this.#rows[this.#rowOf(key)];
-    while (entry !== undefined && !(areSame(entry.key, key) && areAlike(entry.patience, patience)))
-      entry = entry.next;
+  find({ key, hash, settings }: Question): Shared | undefined {
+    let entry = this.#rows[hash & (this.#rows.length - 1)];
+    for (; entry !== undefined; entry = entry.next) {
+      if (entry.hash === hash && areSame(entry.key, key) && areAlike(entry.settings, settings))
+        break;
+    }
     return entry?.shared;
   }
 
-  /** @param key must not change as long as it is here */
-  add(key: Key, patience: Patience, shared: Shared): void {
-    if (++this.#count > 2 * this.#rows.length) this.#grow();
-    this.#put({ key, patience, shared, next: undefined });
+  add({ key, hash, settings }: Question, shared: Shared): void {
+    if (++this.#count > this.#rows.length) this.#grow();
+    this.#put({ key, hash, settings, shared, next: undefined });
   }
 
   /** Has no effect if it is gone already. */
-  delete(key: Key, shared: Shared): void {
-    const row = this.#rowOf(key);
+  delete({ hash }: Question, shared: Shared): void {
+    const row = hash & (this.#rows.length - 1);
     let before: Entry<Shared> | undefined;
     let entry = this.#rows[row];
     while (entry !== undefined && entry.shared !== shared) {
@@ -53,12 +62,8 @@ export class SharedByKey<Shared> {
     this.#count--;
   }
 
-  #rowOf(key: Key): number {
-    return hashOf(key) & (this.#rows.length - 1);
-  }
-
   #put(entry: Entry<Shared>): void {
-    const row = this.#rowOf(entry.key);
+    const row = entry.hash & (this.#rows.length - 1);
     entry.next = this.#rows[row];
     this.#rows[row] = entry;
   }
@@ -77,11 +82,11 @@ export class SharedByKey<Shared> {
 }
 
 /** Keys with the same hash tag share their slot, and mostly differ at the end. */
-function hashOf(key: Key): number {
-  let hash: number = slotOfKey(key);
+export function hashOf(key: Key, slot: Slot): number {
+  let hash: number = slot;
   for (let at = Math.max(0, key.length - endLength); at < key.length; at++) {
     const unit = typeof key === "string" ? key.charCodeAt(at) : (key[at] ?? 0);
-    hash = Math.imul(hash, 31) + unit;
+    hash = (Math.imul(hash, 31) + unit) | 0;
   }
   return hash;
 }

@@ -1,0 +1,85 @@
+// A call's key and value as they go on the wire. They are encoded when the call is made, since the
+// caller may change its buffers afterwards, and every attempt copies them into its frame. Many
+// calls share one piece of memory, which is never written twice. Hot path: bench:sdk.
+
+import { viewOf } from "../../base/byte-ranges.js";
+import { emptyBytes } from "../../base/bytes.js";
+import { cache } from "../../gen/messages.js";
+import type { Slot } from "../../model/ids.js";
+import { slotOf, slotOfCopied } from "../../model/slot.js";
+import { putUint } from "../../wire/frame-writer.js";
+import { type Encoded, encodedOf } from "../../wire/request-frames.js";
+import { checkedKey, type Key } from "../item-fields.js";
+
+/** The encoded key and value, and the key's slot. */
+export type ItemBytes = Encoded & { readonly slot: Slot };
+
+/** One call that waits keeps a whole piece alive. Items above a quarter get one of their own. */
+const pieceBytes = 16 * 1024;
+/** Room for the keys and lengths of two fields. */
+const headerBytes = 12;
+/** Up to this, a length is one byte. */
+const shortMax = 127;
+/** The same in a GetRequest and a SetRequest. */
+const keyField = 0x12;
+const valueField = 0x1a;
+
+type Piece = { readonly bytes: Uint8Array; readonly view: DataView; used: number };
+
+let shared = pieceOf(0);
+/** The results of {@link commonFields}; cleared when full. */
+const common = new Map<string, Encoded>();
+const commonMax = 1024;
+
+/** @throws {CacheError} as `keyBytes` does */
+export function itemBytes(key: Key, value: Uint8Array = emptyBytes): ItemBytes {
+  if (typeof key === "string" && key.length > 0 && key.length <= shortMax) {
+    const piece = roomFor(key.length + value.length);
+    const at = piece.used;
+    const slot = slotOfCopied(key, piece.bytes, at + 2);
+    if (slot !== undefined) {
+      piece.view.setUint16(at, (keyField << 8) | key.length);
+      piece.used = at + 2 + key.length;
+      append(piece, valueField, value);
+      return { view: piece.view, at, length: piece.used - at, slot };
+    }
+  }
+  const bytes = checkedKey(key);
+  const piece = roomFor(bytes.length + value.length);
+  const at = piece.used;
+  append(piece, keyField, bytes);
+  append(piece, valueField, value);
+  return { view: piece.view, at, length: piece.used - at, slot: slotOf(bytes) };
+}
+
+/** What all calls of a namespace have in common: its name, and for sets the client's id. */
+export function commonFields(namespace: string, clientId = ""): Encoded {
+  // Some applications make a namespace's client for every call, and others keep thousands.
+  const name = `${clientId.length} ${clientId}${namespace}`;
+  let fields = common.get(name);
+  if (fields === undefined) {
+    fields = encodedOf(cache.v1.SetRequest.encode({ namespace, clientId }).finish());
+    if (common.size >= commonMax) common.clear();
+    common.set(name, fields);
+  }
+  return fields;
+}
+
+function append(piece: Piece, key: number, bytes: Uint8Array): void {
+  if (bytes.length === 0) return;
+  const at = putUint(piece.view, piece.used, key, bytes.length);
+  piece.bytes.set(bytes, at);
+  piece.used = at + bytes.length;
+}
+
+function roomFor(contentBytes: number): Piece {
+  const bytes = contentBytes + headerBytes;
+  if (bytes > pieceBytes / 4) return pieceOf(bytes);
+  if (shared.used + bytes > shared.bytes.length) shared = pieceOf(pieceBytes);
+  return shared;
+}
+
+function pieceOf(length: number): Piece {
+  const bytes = Buffer.allocUnsafeSlow(length);
+  return { bytes, view: viewOf(bytes), used: 0 };
+}

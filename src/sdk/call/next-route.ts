@@ -1,0 +1,77 @@
+// Where an operation's next attempt goes: to a copy near by, round a dead link, into the client's
+// own region while that is cut off, or where the router says.
+
+import { epoch } from "../../model/ids.js";
+import type { FailedTry, Route, Router } from "../map/router.js";
+import type { Detours } from "./detours.js";
+import type { Isolation } from "./isolation.js";
+import type { NodeStreams } from "./node-streams.js";
+import type { Operation } from "./operation.js";
+
+export type RouteParts = {
+  readonly router: Router;
+  readonly streams: Partial<Pick<NodeStreams, "openAt">>;
+  readonly isolation?: Pick<Isolation, "entry" | "refused" | "end"> &
+    Partial<Pick<Isolation, "undecided">>;
+  readonly detours?: Pick<Detours, "isEmpty" | "to" | "noteDetour" | "failed">;
+};
+
+/** What the earlier attempts of an operation have shown. */
+export type Past = {
+  readonly tried: readonly FailedTry[];
+  /** Where the latest attempt went. */
+  readonly lastAddress: string | undefined;
+  /** Whether the last node that was asked said that it is cut off. */
+  readonly isCutOffThere: boolean;
+};
+
+/** The past of a first attempt. */
+export const noPast: Past = { tried: [], lastAddress: undefined, isCutOffThere: false };
+
+export function nextRoute(parts: RouteParts, operation: Operation, past: Past, at: number): Route {
+  const { router } = parts;
+  const { slot } = operation;
+  const near = operation.anyCopy ? copyRoute(parts, operation, past, at) : undefined;
+  if (near !== undefined) return near;
+  const address = detourOf(parts, operation, past) ?? entryOf(parts, past);
+  if (address === undefined) return router.route(slot, past.tried, at);
+  return { address, epoch: epoch(0), latestEpoch: router.epochOf(slot), settled: false };
+}
+
+/** The node that reaches the primary for this client, unless it has failed the operation. */
+export function detourOf(parts: RouteParts, { slot }: Operation, past: Past): string | undefined {
+  const { router, detours } = parts;
+  if (detours === undefined || detours.isEmpty) return undefined;
+  const address = detours.to(router.primaryAddress(router.shardOf(slot)));
+  if (address === undefined || !wasAsked(address, past)) return address;
+  detours.failed(address);
+  return undefined;
+}
+
+function wasAsked(address: string, { lastAddress, tried }: Past): boolean {
+  return lastAddress === address || tried.some((one) => one.address === address);
+}
+
+/** A copy that may answer instead of the primary: the nearest, or one that has less to do. */
+function copyRoute(
+  { router, streams }: RouteParts,
+  { slot, spreads }: Operation,
+  { tried }: Past,
+  at: number,
+): Route | undefined {
+  const near = router.nearest(slot, tried, at);
+  // Other nodes of the region would have to ask the primary, far away.
+  if (spreads !== true || (near !== undefined && router.isFar(slot))) return near;
+  return router.lessBusy(slot, tried, at, (address) => streams.openAt?.(address) ?? 0);
+}
+
+/** While the region is cut off, its own nodes notice first when it no longer is. */
+function entryOf({ isolation }: RouteParts, past: Past): string | undefined {
+  // After a node near by that is cut off, another one there: those elsewhere may be silent.
+  if (past.isCutOffThere) return isolation?.undecided ?? isolation?.entry;
+  const address = isolation?.entry;
+  if (address === undefined || past.lastAddress !== address) return address;
+  // The entry did not answer either. Silence elsewhere says nothing against it.
+  isolation?.end();
+  return undefined;
+}

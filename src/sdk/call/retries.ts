@@ -1,0 +1,263 @@
+// What follows when an operation's first attempt is not simply answered: further attempts, until
+// one is answered or the deadline passes. An overdue attempt stays open while another one starts
+// beside it, and the first answer counts. That is safe because a repeated write carries its
+// identity.
+
+import type { CacheError } from "../../model/cache-error.js";
+import { type Epoch, epoch } from "../../model/ids.js";
+import { tellRetry } from "../call-options.js";
+import type { FailedTry, Route } from "../map/router.js";
+import type { ShardView } from "../map/shard-view.js";
+import type { Attempt } from "./attempt.js";
+import { failureOf, outageError, silentError } from "./call-failure.js";
+import { finalError } from "./final-error.js";
+import { detourOf, nextRoute, type Past } from "./next-route.js";
+import type { Operation } from "./operation.js";
+import { restMs } from "./outage.js";
+import { nextDelay } from "./retry-policy.js";
+import type { Run, RunParts } from "./run-parts.js";
+
+/** Milliseconds that a retry is delayed when the retry budget is used up. */
+const budgetPauseMs = 250;
+/**
+ * The least time left for another attempt: a quarter of the whole time, but at most this many
+ * milliseconds. With less, even a refusal would come too late and leave the outcome unknown.
+ */
+const lastAttemptMsMax = 250;
+/** How many nodes are asked at once after a failed connection. Each may know the new primary. */
+const fanOut = 2;
+
+export class Retries implements Past {
+  tried: readonly FailedTry[] = [];
+  isCutOffThere = false;
+  readonly #run: Run;
+  readonly #parts: RunParts;
+  readonly #operation: Operation;
+  /** When the last attempt must have been accepted by a node. */
+  #startBy: number;
+  /** The epoch that the last attempt was routed by. */
+  #routedAt: Epoch = epoch(0);
+  #attempts = 0;
+  #fannedOut = false;
+  /** Unanswered attempts. */
+  #open = 0;
+  /** All attempts, if nodes may keep the caller waiting. */
+  #waiting: Attempt[] | undefined;
+  /** Whether an attempt may have taken effect. */
+  #uncertain = false;
+  /** The last refusal that describes the state of the cluster, not just another node to ask. */
+  #refusal: CacheError | undefined;
+  #next: NodeJS.Timeout | undefined;
+
+  /** @param run has made its first attempt, or none */
+  constructor(run: Run) {
+    this.#run = run;
+    this.#parts = run.parts;
+    this.#operation = run.operation;
+    this.#startBy = run.deadline - (run.operation.waitMs ?? 0);
+    if (run.last !== undefined) this.#count(run.last);
+  }
+
+  get lastAddress(): string | undefined {
+    return this.#run.last?.address;
+  }
+
+  /** During an outage, waits a moment for its end before it fails. */
+  rest(): void {
+    this.#next = setTimeout(
+      () => {
+        this.#next = undefined;
+        if (this.#parts.outage.isOn) this.#run.fail(outageError());
+        else this.#attempt();
+      },
+      Math.min(restMs, this.#startBy - this.#run.startedAt),
+    );
+  }
+
+  /** Remembers a node that has answered for a primary which does not answer this client. */
+  answeredBy(address: string): void {
+    if (this.#attempts < 2 || this.#operation.anyCopy) return;
+    const { router, detours } = this.#parts;
+    const primary = router.primaryAddress(router.shardOf(this.#operation.slot));
+    const wasTried = this.tried.some((one) => one.address === primary);
+    if (primary !== undefined && primary !== address && wasTried)
+      detours?.noteDetour(primary, address);
+  }
+
+  /** Starts another attempt elsewhere. This one stays open. */
+  overdue(attempt: Attempt): void {
+    const waited = this.#parts.now() - attempt.startedAt;
+    if (this.#waiting !== undefined) this.#excuse(attempt);
+    this.isCutOffThere = false;
+    const failure = silentError(`${attempt.address} has not answered for ${Math.round(waited)} ms`);
+    const delay = this.#delayAfter(failure, attempt);
+    if (delay !== undefined) this.#schedule(delay, failure);
+  }
+
+  failed(attempt: Attempt, failure: CacheError): void {
+    this.#open--;
+    if (this.#waiting !== undefined) this.#excuse(attempt);
+    if (failure.outcome === "indeterminate") this.#uncertain = true;
+    const details = failureOf(failure);
+    if (tellsOfCluster(failure)) this.#refusal = failure;
+    const learned = details?.shard !== undefined && this.#learn(details.shard);
+    this.isCutOffThere = details?.isCutOff === true;
+    const isFinal = this.isCutOffThere && !this.#hasDetour() && this.#isIsolatedAt(attempt);
+    if (!failure.retryable || details === undefined || isFinal) {
+      this.#run.fail(failure);
+      return;
+    }
+    const isGone = details.kind === "unreachable" || details.kind === "dropped";
+    if (isGone && this.#askOthers(failure, attempt)) return;
+    // The attempt that replaced this one is still running.
+    if (isOverdue(attempt) && (this.#open > 0 || this.#next !== undefined)) return;
+    const delay = this.#delayAfter(failure, attempt, learned);
+    if (delay !== undefined) this.#schedule(delay, failure);
+    else if (this.#open === 0 && this.#next === undefined) this.#run.fail(failure);
+  }
+
+  /** The operation is over. */
+  end(): void {
+    if (this.#next !== undefined) clearTimeout(this.#next);
+    // Otherwise a node would keep a place for a caller that has left.
+    for (const one of this.#waiting ?? []) this.#parts.streams.cancel(one);
+  }
+
+  /** The error for the caller, if this failure is the last. */
+  finalError(failure: CacheError): CacheError {
+    return finalError(failure, {
+      kind: this.#operation.kind,
+      attempts: this.#attempts,
+      uncertain: this.#uncertain || this.#open > 0,
+      refusal: failure.retryable && failureOf(failure) ? this.#refusal : undefined,
+    });
+  }
+
+  #hasDetour(): boolean {
+    return detourOf(this.#parts, this.#operation, this) !== undefined;
+  }
+
+  /** Whether no other node can help, after one has said that it is cut off. */
+  #isIsolatedAt({ address }: Attempt): boolean {
+    return this.#parts.isolation?.refused(address) ?? false;
+  }
+
+  /**
+   * After a failed connection, asks others at once, since no answer will come and each may know the
+   * new primary. Happens once per operation; returns false when there is nobody else to ask.
+   */
+  #askOthers(failure: CacheError, attempt: Attempt): boolean {
+    const { router, budget, now } = this.#parts;
+    const at = now();
+    if (this.#fannedOut || at >= this.#lastStart() || !budget.spend(at)) return false;
+    this.#fannedOut = true;
+    const asked = new Set([attempt.address]);
+    this.#note(attempt.address);
+    // A refusal before sending may end the operation, and then nothing more is sent.
+    for (let count = 0; count < fanOut && !this.#run.over; count++) {
+      const route = router.route(this.#operation.slot, this.tried, at);
+      if (asked.has(route.address) || this.#attempts >= this.#parts.settings.attemptsMax) break;
+      if (count === 0) this.#tellRetry(failure);
+      asked.add(route.address);
+      this.#note(route.address);
+      this.#submit(route, at);
+    }
+    return asked.size > 1;
+  }
+
+  #attempt(): void {
+    const at = this.#parts.now();
+    this.#submit(nextRoute(this.#parts, this.#operation, this, at), at);
+  }
+
+  #submit(route: Route, at: number): void {
+    const attempt = this.#run.attempt(route, at, this.#attempts + 1);
+    this.#count(attempt);
+    this.#parts.streams.submit(attempt);
+  }
+
+  #count(attempt: Attempt): void {
+    this.#routedAt = epoch(attempt.route.latestEpoch ?? 0);
+    this.#attempts++;
+    this.#open++;
+    if (this.#operation.waitMs === undefined) return;
+    this.#waiting ??= [];
+    this.#waiting.push(attempt);
+  }
+
+  /** Extends the time by how long a node kept the caller waiting. */
+  #excuse({ startedAt }: Attempt): void {
+    const waited = Math.max(0, this.#parts.now() - startedAt);
+    this.#startBy = Math.min(this.#run.deadline, this.#startBy + waited);
+  }
+
+  #schedule(delay: number, failure: CacheError): void {
+    this.#tellRetry(failure);
+    if (this.#next !== undefined) return;
+    if (delay === 0) {
+      this.#attempt();
+      return;
+    }
+    this.#next = setTimeout(() => {
+      this.#next = undefined;
+      if (!this.#run.over) this.#attempt();
+    }, delay);
+  }
+
+  #tellRetry(error: CacheError): void {
+    tellRetry(this.#run.options, error);
+    this.#run.span?.retried(error);
+    this.#parts.events.emit("retry", { operation: this.#operation.kind, error });
+  }
+
+  /** Milliseconds until the next attempt, or undefined for none. */
+  #delayAfter(failure: CacheError, one: Attempt, learned = false): number | undefined {
+    const { budget, backoff, now, settings } = this.#parts;
+    const deadline = this.#lastStart();
+    const attempt = this.#attempts;
+    const { attemptsMax } = settings;
+    if (learned && attempt < attemptsMax) return 0;
+    // The node is well, but this client asks too much of it. That uses up no attempt elsewhere.
+    const { retryAfterMs = 0 } = failureOf(failure) ?? {};
+    if (retryAfterMs > 0) {
+      const pauseMs = retryAfterMs * (1 + Math.random());
+      return now() + pauseMs < deadline ? pauseMs : undefined;
+    }
+    this.#note(one.address);
+    if (attempt >= attemptsMax || now() >= deadline) return undefined;
+    if (!budget.spend(now())) {
+      return now() + budgetPauseMs < deadline ? budgetPauseMs : undefined;
+    }
+    // The wait for the silent node was delay enough.
+    if (failureOf(failure)?.kind === "silent") return 0;
+    return nextDelay({ attempt, attemptsMax, now: now(), deadline }, backoff);
+  }
+
+  /** Makes the next attempt go elsewhere. */
+  #note(address: string): void {
+    this.tried = [...this.tried, { address, epoch: this.#routedAt }];
+  }
+
+  /** When the last attempt may start. */
+  #lastStart(): number {
+    return this.#startBy - Math.min(lastAttemptMsMax, (this.#startBy - this.#run.startedAt) / 4);
+  }
+
+  /** Learns the shard's record from a refusal. Returns whether it names a new destination. */
+  #learn(shard: ShardView): boolean {
+    const { router, now } = this.#parts;
+    router.learnShard(shard, now());
+    return router.epochOf(this.#operation.slot) > this.#routedAt;
+  }
+}
+
+/** Whether another attempt has replaced this one. */
+function isOverdue(attempt: Attempt): boolean {
+  return attempt.overdueAt === Number.POSITIVE_INFINITY;
+}
+
+/** Whether a node refused because the request cannot be served at present. */
+function tellsOfCluster(failure: CacheError): boolean {
+  if (failureOf(failure)?.kind !== "answered" || failure.outcome !== "refused") return false;
+  return failure.code !== "WRONG_OWNER" && failure.code !== "STALE_EPOCH";
+}

@@ -1,0 +1,51 @@
+// What an operation under way needs of its client, and what its retries need of it.
+
+import type { CacheError } from "../../model/cache-error.js";
+import type { CallOptions } from "../call-options.js";
+import type { Events } from "../events.js";
+import type { Route } from "../map/router.js";
+import type { CallSpan, Telemetry } from "../telemetry/telemetry.js";
+import type { Attempt } from "./attempt.js";
+import type { RouteParts } from "./next-route.js";
+import type { NodeStreams } from "./node-streams.js";
+import type { Operation } from "./operation.js";
+import type { Outage } from "./outage.js";
+import type { IdentitySource } from "./request-identity.js";
+import type { BackoffOptions, RetryBudget } from "./retry-policy.js";
+
+export type RunParts = RouteParts & {
+  readonly streams: Pick<NodeStreams, "submit" | "cancel">;
+  readonly identities: Pick<IdentitySource, "conclude">;
+  readonly budget: RetryBudget;
+  readonly outage: Pick<Outage, "isOn" | "failed">;
+  readonly events: Pick<Events, "emit">;
+  /** undefined = nobody traces the client's calls. */
+  readonly telemetry?: Pick<Telemetry, "current"> | undefined;
+  readonly backoff: BackoffOptions;
+  readonly settings: {
+    readonly timeoutMs: number;
+    readonly tryTimeoutMs: number;
+    readonly attemptsMax: number;
+  };
+  /** Monotonic milliseconds. */
+  readonly now: () => number;
+};
+
+/** An operation under way. Times are those of `now`. */
+export type Run = {
+  readonly parts: RunParts;
+  readonly operation: Operation;
+  readonly options: CallOptions;
+  readonly startedAt: number;
+  readonly deadline: number;
+  /** The span of the call that sends this operation. */
+  readonly span: CallSpan | undefined;
+  /** Whether the caller has its result. */
+  readonly over: boolean;
+  /** The latest attempt. */
+  readonly last: Attempt | undefined;
+  /** Makes the attempt with this number, from 1. The caller submits it. */
+  attempt(route: Route, at: number, number: number): Attempt;
+  /** Ends it without an answer. */
+  fail(failure: CacheError): void;
+};
