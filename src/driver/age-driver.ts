@@ -80,9 +80,13 @@ export class AgeDriver {
     this.#hurried.clear();
   }
 
+  /** Whether proofs are needed five times a second. */
+  isUsed(now: Instant): boolean {
+    return now - this.#usedAt < readersMs || this.#options.state().settings.home !== "";
+  }
+
   #isDue(now: Instant): boolean {
-    const isUsed = now - this.#usedAt < readersMs || this.#options.state().settings.home !== "";
-    if (isUsed) return now >= after(this.#askedAt, askEveryMs);
+    if (this.isUsed(now)) return now >= after(this.#askedAt, askEveryMs);
     // Together with the heartbeats of resting copies.
     return !isSameBeat(this.#askedAt, now, contactMs);
   }

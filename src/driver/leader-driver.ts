@@ -17,6 +17,7 @@ import type { Raft } from "../raft/raft.js";
 import type { ClusterUpgrade } from "./cluster-upgrade.js";
 import type { ControlMachine } from "./control-machine.js";
 import { logDecisions } from "./decision-log.js";
+import { HeldConfirmations } from "./held-confirmations.js";
 import type { RaftDriver } from "./raft-driver.js";
 import type { VoterChanges } from "./voter-changes.js";
 
@@ -31,6 +32,8 @@ export type LeaderDriverOptions = {
   readonly voters: VoterChanges;
   readonly upgrade: ClusterUpgrade;
   readonly send: (to: NodeId, message: LeaseMessage) => void;
+  /** Whether the next tick comes with a heartbeat, for which confirmations may wait. */
+  readonly isQuiet: () => boolean;
   /** The first command of a new cluster. */
   readonly bootstrap: () => Command;
 };
@@ -41,6 +44,7 @@ type Seen = { readonly state: ControlState; readonly membership: Membership };
 export class LeaderDriver {
   readonly #options: LeaderDriverOptions;
   readonly #coordinator: Coordinator;
+  readonly #held: HeldConfirmations;
   #leading = false;
   /** The term in which the coordinator leads. */
   #term: Term | undefined;
@@ -54,14 +58,21 @@ export class LeaderDriver {
   constructor(options: LeaderDriverOptions) {
     this.#options = options;
     this.#coordinator = new Coordinator({ expectedNodes: options.expectedNodes });
+    this.#held = new HeldConfirmations(options.send);
   }
 
   get leading(): boolean {
     return this.#leading;
   }
 
+  /** When a tick is needed for a heartbeat that waits. */
+  get dueAt(): Instant {
+    return this.#coordinator.dueAt;
+  }
+
   /** Handles a change of this node's role. */
   changeRole(leading: boolean, term: Term, now: Instant): void {
+    this.#held.end();
     // A node may lead two terms with no other role in between. That is a new start, too.
     if (leading && this.#term !== term) this.#coordinator.becomeLeader(term, now);
     if (leading !== this.#leading) this.#options.upgrade.changeRole(leading);
@@ -87,7 +98,11 @@ export class LeaderDriver {
 
   /** Handles a lease message for the leader. */
   receive(from: NodeId, message: LeaseMessage, now: Instant): void {
-    this.#coordinator.receive(from, message, now, this.#readIndexFor(from, message));
+    const readIndex = this.#readIndexFor(from, message);
+    if (readIndex !== undefined && message.kind === "heartbeat" && from !== this.#options.self) {
+      this.#held.heard(message, now, this.#options.machine.state.settings.heartbeatMs);
+    }
+    this.#coordinator.receive(from, message, now, readIndex);
   }
 
   /** The read index that a heartbeat itself proves, if it does. */
@@ -105,6 +120,7 @@ export class LeaderDriver {
   /** Handles deadlines. */
   tick(now: Instant): void {
     if (!this.#leading) return;
+    this.#held.release();
     this.#coordinator.tick(now, this.#voters());
     this.settle(now);
   }
@@ -135,7 +151,10 @@ export class LeaderDriver {
         this.#coordinator.proposalDone(token, result, this.#options.clock.now());
       });
     }
-    for (const { to, message } of ready.messages) this.#options.send(to, message);
+    for (const { to, message } of ready.messages) {
+      const mayWait = message.kind === "confirmation" && this.#options.isQuiet();
+      if (!mayWait || !this.#held.hold(to, message)) this.#options.send(to, message);
+    }
     if (ready.successor !== undefined) this.#yieldTo(ready.successor, now);
     for (const divergence of ready.divergences) {
       this.#options.logger.error("a node's control state differs from the leader's (I4)", {

@@ -72,6 +72,11 @@ export class LeaseDriver {
     return this.#holder.holds({ now: after(now, ms), wall: clock.wall() + ms, mapVersion });
   }
 
+  /** Whether it held one at the last tick. */
+  get wasHeld(): boolean {
+    return this.#held;
+  }
+
   /** Whether this process holds any lease now. */
   isHeld(): boolean {
     return this.#holdsAt(this.#options.clock.now());

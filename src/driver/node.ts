@@ -3,7 +3,7 @@
 
 import { DecodeError } from "../base/binary.js";
 import { Random } from "../base/random.js";
-import { after, type Duration, type Instant } from "../base/time.js";
+import { after, type Duration, earlier, type Instant, longAgo } from "../base/time.js";
 import type { Command } from "../control/commands/command.js";
 import type { Confirmation, LeaseMessage } from "../control/lease/message.js";
 import { decodeLeaseMessage, encodeLeaseMessage } from "../control/lease/message.js";
@@ -16,7 +16,7 @@ import { noSequence } from "../model/sequence.js";
 import type { Settings } from "../model/settings.js";
 import type { Member, ShardMap } from "../model/shard-map.js";
 import type { PeerMessage } from "../ports/peer-transport.js";
-import { timingForLease } from "../raft/config.js";
+import { timingAtRest, timingForLease } from "../raft/config.js";
 import type { LogEntry } from "../raft/log-entry.js";
 import { isRightfulVoter } from "../raft/membership.js";
 import { Raft } from "../raft/raft.js";
@@ -43,18 +43,22 @@ import { Restart } from "./restart.js";
 import type { ShardDriver } from "./shard-driver.js";
 import type { ShardTable } from "./shard-table.js";
 import { type Submitted, Submitter } from "./submitter.js";
-import { Ticker } from "./ticker.js";
+import { type Pace, type TickDepth, Ticker } from "./ticker.js";
 import { VoterChanges } from "./voter-changes.js";
 
 /** The part of an admin command's time that may pass without a leader, so it is refused in time. */
 const leaderWaitShare = 0.5;
 /** Milliseconds for which a node tries to report what a deposed primary lost. */
 const lossReportMs = 60_000;
+/** The cluster version from which on all nodes expect the rare heartbeats of a leader at rest. */
+const restingSince = 3;
+/** Milliseconds for which a quiet node's heartbeat waits to leave with an answer to the leader. */
+const followMs = 50;
+/** A process that works for this part of the time is not quiet, even if nothing changes. */
+const quietShareMax = 0.05;
 
-type TickListener = {
-  readonly hear: (now: Instant, lateMs: Duration) => void;
-  readonly isWaiting: (() => boolean) | undefined;
-};
+/** Returns "again" if it has something to look at, so that the node must not become quiet. */
+type TickListener = (now: Instant, lateMs: Duration) => unknown;
 
 export class NodeDriver {
   readonly options: NodeOptions;
@@ -78,13 +82,21 @@ export class NodeDriver {
   readonly #progressListeners: (() => void)[] = [];
   readonly #stopListeners: (() => void)[] = [];
   readonly #tickListeners: TickListener[] = [];
+  readonly #waiters: (() => boolean)[] = [];
+  /** Whether a listener asked to be called again, and how late the latest tick since was. */
+  #isWatched = false;
+  #lateMs: Duration = 0;
+  /** Whether more than heartbeats has happened since the last turn that settled everything. */
+  #isStirred = true;
   #process: RegisteredProcess | undefined;
   #role: RoleState;
   #scheduled = false;
   #stopped = false;
   #leaving = false;
   /** The settings that Raft's present timing is based on. */
-  #timedFor: Pick<Settings, "leaseMs" | "home">;
+  #timedFor: Pick<Settings, "leaseMs" | "home"> & { readonly mayRest: boolean };
+  /** Whether that timing lets heartbeats be as rare as those for leases. */
+  #mayBeQuiet = false;
 
   /** @throws {CacheError} CORRUPT when the stored log must not be used (see raft/recovery.ts) */
   constructor(options: NodeOptions) {
@@ -92,7 +104,7 @@ export class NodeDriver {
     this.hotKeys = new HotKeys(options.busyShare ?? (() => 0), options.requestsPerSecondMin);
     this.#directory = new PeerDirectory(options);
     this.self = options.self.id;
-    this.#timedFor = options.settings;
+    this.#timedFor = { ...options.settings, mayRest: false };
     this.#ticker = this.#newTicker();
     const { clock, timers, transport, logger, metrics } = options.ports;
     this.#restart = new Restart(options.ports, () => this.#registration.beginAnew());
@@ -115,7 +127,7 @@ export class NodeDriver {
       compaction: options.compaction,
       isSilent: () => this.#namesakes.isDoubted,
       onRole: (role) => this.#changeRole(role),
-      wake: () => this.#wake(),
+      wake: () => this.#schedule(),
       onFatal,
     });
     if (stored.snapshot !== undefined) this.#restore(stored.snapshot);
@@ -170,12 +182,9 @@ export class NodeDriver {
     return new Ticker({
       clock,
       timers,
-      tick: (now, lateMs, isTending) => this.#tick(now, lateMs, isTending),
-      isAtRest: () => this.#isAtRest(),
-      // Between regions, silence is measured more closely.
-      isWoken: () => this.leader !== this.self && this.state.settings.home === "",
-      leaseDueAt: () => this.#process?.leases.dueAt,
-      raftDueAt: () => this.#raft.dueAt,
+      tick: (now, lateMs, depth) => this.#tick(now, lateMs, depth),
+      pace: (now) => this.#pace(now),
+      dueAt: (pace) => this.#dueAt(pace),
     });
   }
 
@@ -193,6 +202,7 @@ export class NodeDriver {
       logger,
       expectedNodes: options.expectedNodes,
       send: (to, message) => this.#sendLease(to, message),
+      isQuiet: () => this.#ticker.pace === "quiet",
       bootstrap: () => bootstrapOf(options),
     });
   }
@@ -394,11 +404,13 @@ export class NodeDriver {
   }
 
   /**
-   * Adds a listener for every tick. Ticks come every 25 ms, or about every 100 while nothing
-   * happens and no listener is waiting. The listener hears how late the tick is.
+   * Adds a listener for ticks. It is called every 25 ms while something is under way or `isWaiting`
+   * holds, every 100 while any listener returns "again", and else twice a second. It hears how late
+   * the latest of the ticks since its last call was.
    */
-  onTick(hear: TickListener["hear"], isWaiting?: () => boolean): void {
-    this.#tickListeners.push({ hear, isWaiting });
+  onTick(hear: TickListener, isWaiting?: () => boolean): void {
+    this.#tickListeners.push(hear);
+    if (isWaiting !== undefined) this.#waiters.push(isWaiting);
   }
 
   /** Adds a listener for the node's end. Everything that waits must end then. */
@@ -427,28 +439,43 @@ export class NodeDriver {
 
   /** Asks the leader for an index that, once applied here, shows everything committed so far. */
   readIndex(done: (index: number | undefined) => void): void {
-    this.#raftDriver.readIndex(done);
+    this.#raftDriver.readIndex((index) => {
+      this.#isStirred = true;
+      done(index);
+    });
   }
 
-  #tick(now: Instant, lateMs: Duration, isTending: boolean): void {
+  #tick(now: Instant, lateMs: Duration, depth: TickDepth): void {
     // The effects of a tick are carried out at its end, unless a turn is scheduled anyway.
     const isScheduled = this.#scheduled;
     this.#scheduled = true;
+    this.#lateMs = Math.max(this.#lateMs, lateMs);
     // Heartbeats for the lease come first: the leader's own one begins a ReadIndex round, which
     // also serves as Raft's heartbeat. And if the shards' tick completes a release, it must be
     // reported only after the held replies have left (I13).
     this.#process?.leases.tick(now, lateMs);
     this.#leaderDriver.tick(now);
-    if (isTending) this.#leaderDriver.tend(now);
+    if (depth === "tend") this.#leaderDriver.tend(now);
     this.#raftDriver.tick(now);
     this.hotKeys.tick(now);
-    if (isTending) this.#tend(now);
+    if (depth === "beat") this.#process?.shards.pass(now);
+    else this.#tickAll(now, lateMs, depth);
+    this.#scheduled = isScheduled;
+    if (!isScheduled) this.#settle();
+  }
+
+  /** Everything but heartbeats. */
+  #tickAll(now: Instant, lateMs: Duration, depth: TickDepth): void {
+    this.#isStirred = true;
+    if (depth === "tend") this.#tend(now);
     this.#process?.shards.tick(now, lateMs);
     this.#process?.ages.tick(now);
     this.#process?.regions.tick(now, lateMs);
-    for (const { hear } of this.#tickListeners) hear(now, lateMs);
-    this.#scheduled = isScheduled;
-    if (!isScheduled) this.#settle();
+    this.#isWatched = false;
+    for (const hear of this.#tickListeners) {
+      if (hear(now, this.#lateMs) === "again") this.#isWatched = true;
+    }
+    this.#lateMs = 0;
   }
 
   /** The duties that have seconds of time, unless something is under way. */
@@ -460,36 +487,61 @@ export class NodeDriver {
     if (!this.#founding.isOpen) this.#registration.tick(now);
   }
 
-  /** Whether nothing happens here beside the regular messages between nodes. */
-  #isAtRest(): boolean {
+  #pace(now: Instant): Pace {
     const process = this.#process;
     if (process?.shards.isAtRest !== true || this.#leaving || this.leader === undefined)
-      return false;
-    if (this.state.underWay.size > 0 || this.calls.isAwaited) return false;
-    return !this.#tickListeners.some(({ isWaiting }) => isWaiting?.() === true);
+      return "busy";
+    if (this.state.underWay.size > 0 || this.calls.isAwaited) return "busy";
+    for (const isWaiting of this.#waiters) if (isWaiting()) return "busy";
+    const isUsed = this.#isWatched || this.hotKeys.busy > quietShareMax || process.ages.isUsed(now);
+    // Permits for origins travel with heartbeats and confirmations, which must not wait then.
+    const mayWait = this.#mayBeQuiet && process.leases.wasHeld && !process.origins.areBudgeted;
+    return mayWait && !isUsed ? "quiet" : "watchful";
   }
 
+  #dueAt(pace: Pace): Instant {
+    const leaseAt = this.#process?.leases.dueAt ?? longAgo;
+    if (this.leader === this.self) {
+      return earlier(earlier(leaseAt, this.#raft.dueAt), this.#leaderDriver.dueAt);
+    }
+    return earlier(pace === "quiet" ? after(leaseAt, followMs) : leaseAt, this.#raft.dueAt);
+  }
+
+  /** Schedules a turn that settles everything. */
   #wake(): void {
+    this.#isStirred = true;
+    this.#schedule();
+  }
+
+  /** Schedules a turn for Raft and the leases, which wake the node if they change anything. */
+  #schedule(): void {
     if (this.#scheduled || this.#stopped) return;
     this.#scheduled = true;
-    this.options.ports.timers.soon(() => {
-      this.#scheduled = false;
-      if (!this.#ticker.join()) this.#settle();
-    });
+    this.options.ports.timers.soon(this.#turn);
   }
 
-  /** Carries out the effects of all cores, once a turn. */
-  #settle(): void {
-    if (this.#stopped) return;
+  readonly #turn = (): void => {
+    this.#scheduled = false;
+    const { clock } = this.options.ports;
+    if (this.#ticker.join(clock.now())) return;
+    const isStirred = this.#settle();
+    if (!this.#stopped) this.#ticker.review(clock.now(), isStirred);
+  };
+
+  /** Carries out the effects of all cores, once a turn. False = those of heartbeats were all. */
+  #settle(): boolean {
+    if (this.#stopped) return false;
     const now = this.options.ports.clock.now();
     this.#raftDriver.settle(now);
     while (this.#leaderDriver.settle(now)) this.#raftDriver.settle(now);
+    if (!this.#isStirred && this.#ticker.pace === "quiet") return false;
+    this.#isStirred = false;
     this.#process?.shards.settle();
     this.#process?.leases.beat(now);
     for (const listener of this.#progressListeners) listener();
     this.#process?.shards.settle();
     this.#process?.ages.answer();
-    this.#ticker.endRest(now);
+    return true;
   }
 
   #receive(from: NodeId, message: PeerMessage): void {
@@ -535,6 +587,9 @@ export class NodeDriver {
   #receiveLease(from: NodeId, message: LeaseMessage, now: Instant): void {
     switch (message.kind) {
       case "heartbeat":
+        this.#leaderDriver.receive(from, message, now);
+        this.#schedule();
+        return;
       case "position-answer":
       case "hearing-answer":
         this.#leaderDriver.receive(from, message, now);
@@ -562,7 +617,7 @@ export class NodeDriver {
     const { serveAfter, origins = [] } = confirmation;
     // Nothing waits for a confirmation that only prolongs the lease of a node at rest.
     const isPlain = serveAfter.length + origins.length === 0;
-    const isRoutine = this.#ticker.isResting && isPlain && process.leases.isHeld();
+    const isRoutine = this.#ticker.pace !== "busy" && isPlain && process.leases.isHeld();
     const isRenewed = process.leases.confirm(confirmation, now);
     if (isRoutine) return;
     if (isRenewed) process.shards.leaseRenewed();
@@ -573,7 +628,7 @@ export class NodeDriver {
     if (to === this.self && message.kind === "heartbeat") {
       // At once, so that the ReadIndex round that it needs begins in this turn.
       this.#leaderDriver.receive(to, message, this.options.ports.clock.now());
-      this.#wake();
+      this.#schedule();
       return;
     }
     if (to === this.self) {
@@ -591,6 +646,8 @@ export class NodeDriver {
     const now = this.options.ports.clock.now();
     const leaderChanged = role.leader !== this.#role.leader;
     this.#role = role;
+    this.#isStirred = true;
+    this.#ticker.tendSoon();
     this.#leaderDriver.changeRole(role.role === "leader", role.term, now);
     if (leaderChanged) this.#process?.leases.hurry();
     this.options.ports.logger.info("raft role", {
@@ -614,12 +671,15 @@ export class NodeDriver {
   }
 
   /** Adjusts Raft's timing, since an election must be shorter than a lease. */
-  #retime({ clusterId, settings }: ControlState): void {
-    const { leaseMs, home } = this.#timedFor;
-    const isSame = settings.leaseMs === leaseMs && settings.home === home;
+  #retime({ clusterId, clusterVersion, settings }: ControlState): void {
+    const { leaseMs, home } = settings;
+    const [before, mayRest] = [this.#timedFor, clusterVersion >= restingSince];
+    const isSame = leaseMs === before.leaseMs && home === before.home && mayRest === before.mayRest;
     if (clusterId === undefined || isSame) return;
-    this.#timedFor = settings;
-    this.#raft.retime(timingForLease(settings.leaseMs, settings.home !== ""));
+    this.#timedFor = { leaseMs, home, mayRest };
+    const timing = (mayRest ? timingAtRest : timingForLease)(leaseMs, home !== "");
+    this.#mayBeQuiet = timing.restMs !== undefined;
+    this.#raft.retime(timing);
   }
 
   #becomeRegistered(state: ControlState, before: ControlState, now: Instant): void {

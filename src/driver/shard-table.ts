@@ -312,6 +312,12 @@ export class ShardTable {
     this.#options.wake();
   }
 
+  /** Stands for two ticks of a quiet node, in which there is nothing to do. */
+  pass(now: Instant): void {
+    this.#tickedAt = now;
+    this.#quietTicks += 2;
+  }
+
   /** Whether even copies that rest need this tick. The answer costs the same for any number. */
   #areAllDue(now: Instant): boolean {
     if (!isSameBeat(this.#allTickedAt, now, restMs) || this.#trims.left < trimsPerTick) return true;

@@ -1,5 +1,5 @@
-// Decides when a node ticks: often while something is under way, and at rest as seldom as its
-// deadlines allow, in turns that happen anyway (PROTOCOL §5).
+// Decides when a node ticks, and how much a tick does: everything while something is under way, and
+// at rest only the heartbeats, as seldom as they allow, in turns that happen anyway (PROTOCOL §5).
 
 import {
   after,
@@ -13,14 +13,18 @@ import {
 import type { Clock } from "../ports/clock.js";
 import type { Timer, Timers } from "../ports/timers.js";
 
-/** Milliseconds between two ticks, and the most while the node is at rest. */
-const tickMs = 25;
-const restMs = 100;
 /**
- * The most milliseconds while a node at rest follows a leader. The leader's heartbeats wake it
- * before, and it ticks with them.
+ * `busy`: something is under way. `watchful`: nothing is, but clients or other regions may need
+ * something at any moment. `quiet`: there is nothing but the regular messages between nodes.
  */
-const followMs = 2 * restMs;
+export type Pace = "busy" | "watchful" | "quiet";
+
+/** `beat`: heartbeats only. `full`: all deadlines. `tend`: also look for work to begin. */
+export type TickDepth = "beat" | "full" | "tend";
+
+/** Milliseconds between two ticks of a busy node, and the most of a watchful one. */
+const tickMs = 25;
+const watchMs = 100;
 /** Milliseconds after a tick from which on a node at rest does the next one in any turn. */
 const joinMs = 60;
 /** Milliseconds between the ticks of a node at rest that also look for work to begin. */
@@ -29,18 +33,10 @@ const tendMs = 500;
 export type TickerOptions = {
   readonly clock: Clock;
   readonly timers: Timers;
-  /**
-   * Does one tick.
-   * @param isTending whether it is to look for work to begin, too
-   */
-  readonly tick: (now: Instant, lateMs: Duration, isTending: boolean) => void;
-  /** Whether nothing happens beside the regular messages between nodes. */
-  readonly isAtRest: () => boolean;
-  /** Whether the heartbeats of a leader are relied on to wake the node. */
-  readonly isWoken: () => boolean;
-  /** When the next heartbeat for the lease is due; undefined = the node is not registered. */
-  readonly leaseDueAt: () => Instant | undefined;
-  readonly raftDueAt: () => Instant;
+  readonly tick: (now: Instant, lateMs: Duration, depth: TickDepth) => void;
+  readonly pace: (now: Instant) => Pace;
+  /** When heartbeats need the next tick of a node at rest, if no message causes one before. */
+  readonly dueAt: (pace: Pace) => Instant;
 };
 
 export class Ticker {
@@ -51,16 +47,12 @@ export class Ticker {
   /** When the last tick was, and the last one that looked for work to begin. */
   #tickedAt: Instant = longAgo;
   #tendedAt: Instant = longAgo;
-  #isResting = false;
   #isStopped = false;
+  /** What the next tick was planned for. */
+  pace: Pace = "busy";
 
   constructor(options: TickerOptions) {
     this.#options = options;
-  }
-
-  /** Whether the next tick was planned for a node at rest. */
-  get isResting(): boolean {
-    return this.#isResting;
   }
 
   /** Does the first tick. */
@@ -79,48 +71,49 @@ export class Ticker {
   }
 
   /** While the node is at rest: does a tick that is due soon in this turn. False = none was. */
-  join(): boolean {
-    if (!this.#isResting || this.#isStopped) return false;
-    if (this.#options.clock.now() < after(this.#tickedAt, joinMs)) return false;
+  join(now: Instant): boolean {
+    if (this.pace === "busy" || this.#isStopped || now < this.#tickedAt + joinMs) return false;
     this.#timer?.cancel();
     this.#tick();
     return true;
   }
 
-  /** Something may have begun while the node was at rest: then the next tick comes soon. */
-  endRest(now: Instant): void {
-    if (!this.#isResting || this.#options.isAtRest()) return;
-    this.#isResting = false;
-    if (this.#tickAt <= after(now, tickMs)) return;
+  /**
+   * Brings the next tick forward if a turn between two ticks has made that necessary.
+   * @param isStirred whether more than heartbeats has happened
+   */
+  review(now: Instant, isStirred: boolean): void {
+    if (this.pace === "busy") return;
+    if (isStirred) this.pace = this.#options.pace(now);
+    const tickAt = this.#dueAt(now);
+    if (tickAt >= this.#tickAt) return;
     this.#timer?.cancel();
-    this.#plan(now);
+    this.#plan(tickAt, now);
   }
 
   readonly #tick = (): void => {
     if (this.#isStopped) return;
-    const now = this.#options.clock.now();
-    const isTending = !this.#isResting || !isSameBeat(this.#tendedAt, now, tendMs);
+    const { clock, tick, pace } = this.#options;
+    const now = clock.now();
+    const isTending = this.pace === "busy" || !isSameBeat(this.#tendedAt, now, tendMs);
     if (isTending) this.#tendedAt = now;
-    this.#isResting = false;
-    this.#options.tick(now, Math.max(0, now - this.#tickAt), isTending);
-    this.#plan(now);
+    const depth = isTending ? "tend" : this.pace === "quiet" ? "beat" : "full";
+    this.#tickedAt = now;
+    tick(now, Math.max(0, now - this.#tickAt), depth);
+    this.pace = pace(now);
+    this.#plan(this.#dueAt(now), now);
   };
 
-  /** Sets the timer of the next tick: while the node is at rest, for when something is due. */
-  #plan(now: Instant): void {
-    const soon = after(now, tickMs);
-    this.#tickedAt = now;
-    this.#isResting = this.#options.isAtRest();
-    this.#tickAt = this.#isResting ? later(soon, this.#dueAt(now)) : soon;
-    this.#timer = this.#options.timers.after(this.#tickAt - now, this.#tick);
+  #plan(tickAt: Instant, now: Instant): void {
+    this.#tickAt = tickAt;
+    this.#timer = this.#options.timers.after(tickAt - now, this.#tick);
   }
 
   #dueAt(now: Instant): Instant {
-    const { isWoken, leaseDueAt, raftDueAt } = this.#options;
-    const leaseAt = leaseDueAt() ?? now;
-    const latest = isWoken()
-      ? earlier(after(now, followMs), after(leaseAt, restMs / 2))
-      : earlier(after(now, restMs), leaseAt);
-    return earlier(latest, raftDueAt());
+    const soon = after(now, tickMs);
+    if (this.pace === "busy") return soon;
+    const dueAt = this.#options.dueAt(this.pace);
+    const watchAt = after(this.#tickedAt, watchMs);
+    return later(soon, this.pace === "quiet" ? dueAt : earlier(dueAt, watchAt));
   }
 }

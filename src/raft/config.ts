@@ -10,6 +10,8 @@ const mib = 1024 * kib;
 export type RaftConfig = {
   /** Interval of a leader's heartbeats; it is longer while nothing happens. Default: 75. */
   readonly heartbeatMs: Duration;
+  /** That longer interval. Default: a third more. */
+  readonly restMs?: Duration | undefined;
   /**
    * Range of the election timeout; each term draws a new one. Default: [300, 600]. For the minimum
    * after hearing a leader, a node denies votes (R5). A leader that has not heard a majority for
@@ -37,7 +39,7 @@ export type RaftConfig = {
 };
 
 /** The settings that depend on the length of leases. */
-export type RaftTiming = Pick<RaftConfig, "heartbeatMs" | "electionTimeoutMs">;
+export type RaftTiming = Pick<RaftConfig, "heartbeatMs" | "restMs" | "electionTimeoutMs">;
 
 /** The defaults above, for three to five nodes in one region. */
 export const defaultRaftConfig: RaftConfig = {
@@ -59,6 +61,21 @@ const electionShare = { min: 0.3, max: 0.6 };
 
 /** Heartbeats of a leader whose voters are far away, in the shortest election timeout. */
 const wideHeartbeats = 6;
+
+/**
+ * For a group that rests: one heartbeat for each of a default lease's. The shortest timeout still
+ * outlasts one that is lost, or a leader that stands still for 250 ms.
+ */
+const restingTiming: RaftTiming = { heartbeatMs: 75, restMs: 200, electionTimeoutMs: [450, 600] };
+
+/**
+ * The timing of a cluster whose nodes all know it. Earlier releases would miss their leader after
+ * 300 ms. Short leases and far voters leave no room for it.
+ */
+export function timingAtRest(leaseMs: Duration, isWide: boolean): RaftTiming {
+  const fits = !isWide && leaseMs * electionShare.max >= restingTiming.electionTimeoutMs[1];
+  return fits ? restingTiming : timingForLease(leaseMs, isWide);
+}
 
 /**
  * Keeps elections shorter than a lease. From one second on, the defaults are used, unless the
@@ -84,6 +101,7 @@ export function checkRaftConfig(config: RaftConfig): void {
   const [min, max] = config.electionTimeoutMs;
   assert(config.heartbeatMs > 0, "heartbeatMs > 0");
   assert(min >= 2 * config.heartbeatMs, "the shortest election timeout holds two heartbeats");
+  assert(min > 2 * (config.restMs ?? 0), "the shortest election timeout outlasts a lost heartbeat");
   assert(max > min, "election timeouts have a range to draw from");
   assert(config.maxInflightMessages >= 1, "maxInflightMessages ≥ 1");
   assert(config.maxInflightBytes >= 1, "maxInflightBytes ≥ 1");

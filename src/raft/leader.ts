@@ -3,11 +3,11 @@
 
 import { assert } from "../base/assert.js";
 import { emptyBytes } from "../base/bytes.js";
-import { after, type Duration, type Instant, later } from "../base/time.js";
+import { after, type Instant, later } from "../base/time.js";
 import type { NodeId } from "../model/ids.js";
 import { logIndex } from "../model/ids.js";
 import { entryBytes, type LogEntry } from "./log-entry.js";
-import { feedFollowers, sendHeartbeats, sendSigns } from "./log-sender.js";
+import { feedFollowers, sendHeartbeats } from "./log-sender.js";
 import { allMembers, type GroupMember, isRightfulVoter } from "./membership.js";
 import type { MessageOf } from "./message.js";
 import { PeerProgress } from "./progress.js";
@@ -30,7 +30,6 @@ export function becomeLeader(state: RaftState): void {
     reads: new ReadRounds(state.term),
     uncommittedBytes,
     heartbeatsSentAt: state.now,
-    askedAt: state.now,
     retryDueAt: after(state.now, state.config.heartbeatMs),
     silenceFrom: state.now,
     transfer: undefined,
@@ -74,12 +73,11 @@ export function tickLeader(state: RaftState, leadership: RaftLeadership): void {
   }
   const { transfer } = leadership;
   if (transfer !== undefined && state.now >= transfer.deadline) leadership.transfer = undefined;
-  if (state.now >= heartbeatDueAt(state, leadership) && !beginReadRound(state, leadership)) {
-    // Every second one needs no answer while there is nothing to learn.
-    const isAnswered = state.now - leadership.askedAt < 1.5 * restMs(state);
-    if (isAnswered && isLevel(state, leadership)) sendSigns(state, leadership);
-    else sendHeartbeats(state, leadership);
-  }
+  // The round of a read that waits may be lost.
+  const isRoundOld = state.now >= after(leadership.heartbeatsSentAt, state.config.heartbeatMs);
+  const isDue =
+    isRoundOld && (leadership.reads.pending > 0 || state.now >= heartbeatDueAt(state, leadership));
+  if (isDue && !beginReadRound(state, leadership)) sendHeartbeats(state, leadership);
   if (state.now < leadership.retryDueAt) return;
   leadership.retryDueAt = after(state.now, state.config.heartbeatMs);
   if (transfer !== undefined) transfer.isAnnounced = false;
@@ -91,28 +89,23 @@ export function tickLeader(state: RaftState, leadership: RaftLeadership): void {
 
 /**
  * When the next heartbeats are due. Those of a ReadIndex round count, since followers hear their
- * leader by them as well. They are further apart while all followers have the whole log: then a
- * lost one costs nothing but a later one.
+ * leader by them as well. They are further apart while all followers answer and have the whole log:
+ * then a lost one costs nothing but a later one.
  */
 export function heartbeatDueAt(state: RaftState, leadership: RaftLeadership): Instant {
-  const everyMs = isLevel(state, leadership) ? restMs(state) : state.config.heartbeatMs;
-  return after(leadership.heartbeatsSentAt, everyMs);
+  const { heartbeatMs, restMs = (4 / 3) * heartbeatMs } = state.config;
+  // The answers to the last heartbeats may be on their way, but not those to the ones before.
+  const isResting = isLevel(state, leadership, after(leadership.heartbeatsSentAt, -1.5 * restMs));
+  return after(leadership.heartbeatsSentAt, isResting ? restMs : heartbeatMs);
 }
 
-/** Milliseconds between heartbeats to followers that have everything: by default 100, not 75. */
-function restMs({ config }: RaftState): Duration {
-  return (4 / 3) * config.heartbeatMs;
-}
-
-/**
- * Whether every follower has the whole log and knows that it is committed, and no read waits: its
- * round may be lost, and is asked again with the next heartbeats.
- */
-function isLevel({ log, commitIndex }: RaftState, leadership: RaftLeadership): boolean {
-  const { progress, transfer, reads } = leadership;
-  if (commitIndex !== log.lastIndex || transfer !== undefined || reads.pending > 0) return false;
-  for (const { flow, match, sentCommit } of progress.values()) {
+/** Whether every follower has the whole log, knows that it is committed, and was heard lately. */
+function isLevel(state: RaftState, leadership: RaftLeadership, heardSince: Instant): boolean {
+  const { log, commitIndex } = state;
+  if (commitIndex !== log.lastIndex || leadership.transfer !== undefined) return false;
+  for (const { flow, match, sentCommit, heardAt } of leadership.progress.values()) {
     if (flow !== "replicate" || match !== commitIndex || sentCommit !== commitIndex) return false;
+    if (heardAt < heardSince) return false;
   }
   return true;
 }

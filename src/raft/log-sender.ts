@@ -18,7 +18,6 @@ export function feedFollowers(state: RaftState, leadership: RaftLeadership): voi
 export function sendHeartbeats(state: RaftState, leadership: RaftLeadership): void {
   const readToken = leadership.reads.token;
   leadership.heartbeatsSentAt = state.now;
-  leadership.askedAt = state.now;
   for (const { member, acknowledged } of leadership.progress.values()) {
     const commitIndex = logIndex(Math.min(acknowledged, state.commitIndex));
     // If the term is purged, the follower gets a snapshot, so it needs no commit index.
@@ -28,16 +27,6 @@ export function sendHeartbeats(state: RaftState, leadership: RaftLeadership): vo
         ? { commitIndex: logIndex(0), commitTerm: state.term }
         : { commitIndex, commitTerm };
     state.send(member.id, { kind: "heartbeat", ...commit, readToken });
-  }
-}
-
-/** Shows followers that have the whole log that their leader is alive. They need not answer. */
-export function sendSigns(state: RaftState, leadership: RaftLeadership): void {
-  leadership.heartbeatsSentAt = state.now;
-  const { commitIndex } = state;
-  const commitTerm = state.log.termAt(commitIndex) ?? state.term;
-  for (const { member } of leadership.progress.values()) {
-    state.send(member.id, { kind: "commit", commitIndex, commitTerm });
   }
 }
 

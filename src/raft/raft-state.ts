@@ -45,8 +45,6 @@ export type RaftLeadership = {
   uncommittedBytes: number;
   /** When everyone was last sent a heartbeat, periodic or for a ReadIndex round. */
   heartbeatsSentAt: Instant;
-  /** When the last heartbeats left that followers answer. */
-  askedAt: Instant;
   /** When to repeat messages that may be lost: a transfer request, a snapshot's chunks. */
   retryDueAt: Instant;
   /** Silence counts from here at the earliest: the election, or the end of a pause. */

@@ -85,6 +85,7 @@ export class Raft {
   /** The latest time for the next tick, if no message comes before. */
   get dueAt(): Instant {
     const { leadership, config, electionDeadline, lastTickAt } = this.#state;
+    // A lost ReadIndex round is repeated sooner, but only if the caller ticks anyway.
     if (leadership !== undefined) return heartbeatDueAt(this.#state, leadership);
     // Longer pauses would look as if this process had slept.
     return earlier(electionDeadline, after(lastTickAt, (2 / 3) * config.electionTimeoutMs[0]));
@@ -119,7 +120,7 @@ export class Raft {
    */
   retime(timing: RaftTiming): void {
     const state = this.#state;
-    state.config = { ...state.config, ...timing };
+    state.config = { ...state.config, restMs: undefined, ...timing };
     checkRaftConfig(state.config);
     state.drawElectionTimeout();
   }

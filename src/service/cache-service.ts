@@ -85,7 +85,8 @@ export class CacheService {
     for (const format of forwardFormats) this.#serve(format);
     this.#serveEnds();
     node.onProgress(() => this.#progress());
-    const isWaiting = () => this.#forwards.size > 0 || this.#parking.length > 0;
+    const isWaiting = () =>
+      this.#forwards.size + this.#parking.length > 0 || this.#newNamespaces.isWaiting;
     node.onTick((now) => this.#tick(now), isWaiting);
     node.onStop(() => this.#stop());
   }

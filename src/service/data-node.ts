@@ -41,7 +41,7 @@ export type DataNode = {
   origin(namespace: string): Pick<Origin, "perSecond"> | undefined;
   /** Sets the listener for changes of who serves which shards. */
   onProgress(listener: () => void): void;
-  /** Sets a listener for ticks; they come more often while it is waiting. */
-  onTick(listener: (now: Instant) => void, isWaiting?: () => boolean): void;
+  /** Sets a listener for ticks; they come more often while it is waiting or returns "again". */
+  onTick(listener: (now: Instant) => unknown, isWaiting?: () => boolean): void;
   onStop(listener: () => void): void;
 };

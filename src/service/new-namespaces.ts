@@ -30,6 +30,11 @@ export class NewNamespaces {
     this.#resume = resume;
   }
 
+  /** Whether a tick is needed soon. */
+  get isWaiting(): boolean {
+    return this.#hasAsked || this.#isAsking;
+  }
+
   /** Continues a request later. Returns false when too many wait. */
   add(ongoing: Ongoing): boolean {
     if (!this.#next.add(ongoing, undefined)) return false;

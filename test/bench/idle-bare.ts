@@ -4,13 +4,13 @@
 
 import { connect, createServer, type Socket } from "node:net";
 
-/** Milliseconds between the leader's heartbeats. Every second one is answered. */
-const heartbeatMs = 100;
+/** Milliseconds between the leader's heartbeats. */
+const heartbeatMs = 200;
 /** Heartbeats between two questions of every process to every other. */
-const heartbeatsPerContact = 10;
+const heartbeatsPerContact = 5;
 const messageBytes = 64;
 /** Each message begins with one of these. */
-const kind = { sign: 0, heartbeat: 1, question: 2, answer: 3 } as const;
+const kind = { heartbeat: 1, question: 2, answer: 3 } as const;
 
 const [own = 0, ...ports] = process.argv.slice(2).map(Number);
 const peers: Socket[] = [];
@@ -31,10 +31,8 @@ function serve(socket: Socket): Socket {
   return socket.on("data", (bytes: Buffer) => {
     for (let at = 0; at < bytes.length; at += messageBytes) {
       const messageKind = bytes[at];
-      // A follower answers with the question for its lease.
-      if (messageKind === kind.heartbeat) send(socket, kind.question);
-      if (messageKind === kind.question) send(socket, kind.answer);
-      if (messageKind === kind.heartbeat || messageKind === kind.sign) tick();
+      if (messageKind !== kind.answer) send(socket, kind.answer);
+      if (messageKind === kind.heartbeat) tick();
     }
   });
 }
@@ -43,7 +41,7 @@ function start(): void {
   for (const port of ports) if (port !== own) peers.push(serve(connect(port, "127.0.0.1")));
   if (own !== ports[0]) return;
   setInterval(() => {
-    for (const peer of peers) send(peer, heartbeats % 2 === 0 ? kind.heartbeat : kind.sign);
+    for (const peer of peers) send(peer, kind.heartbeat);
     tick();
   }, heartbeatMs);
 }

@@ -41,15 +41,38 @@ describe("a cluster at rest", () => {
     cluster.runFor(seconds * 1000);
     cluster.network.intercept = undefined;
     expect(nodes).toHaveLength(3);
-    // With each heartbeat of the leader.
-    expect(ticks / seconds / nodes.length).toBeLessThan(12);
-    // Ten to fifteen heartbeats a second to two followers, which do not answer all of them.
-    expect(sent.raft / seconds).toBeLessThan(55);
+    // Most ticks do nothing but heartbeats.
+    expect(ticks / seconds / nodes.length).toBeLessThan(3);
+    // Five heartbeats a second to two followers, and their answers.
+    expect(sent.raft / seconds).toBeLessThan(22);
     expect(sent.lease / seconds).toBeLessThan(24);
     // A question and an answer to and fro between three pairs, once a second.
     expect(sent.replication / seconds).toBeLessThan(15);
     expect(sent.call / seconds).toBeLessThan(8);
     expect(missingForLiveness(cluster)).toBeUndefined();
+  });
+
+  it("says everything to a voter in five exchanges a second", () => {
+    const ways = new Map<string, { readonly at: number; readonly frames: number }>();
+    cluster.network.intercept = ({ from, to, message }) => {
+      if (message.kind !== "raft" && message.kind !== "lease") return false;
+      const { now } = cluster.scheduler;
+      const { at = 0, frames = 0 } = ways.get(`${from} ${to}`) ?? {};
+      // What leaves in one turn is one frame.
+      ways.set(`${from} ${to}`, { at: now, frames: frames + (now - at > 0.3 ? 1 : 0) });
+      return false;
+    };
+    cluster.runFor(seconds * 1000);
+    cluster.network.intercept = undefined;
+    expect(ways.size).toBe(4);
+    for (const { frames } of ways.values()) expect(frames / seconds).toBeLessThan(5.6);
+  });
+
+  it("ticks every 100 ms while a listener has something to look at", () => {
+    let left = 20;
+    nodes[0]?.driver.onTick(() => --left > 0 && "again");
+    cluster.runFor(3300);
+    expect(left).toBeLessThanOrEqual(0);
   });
 
   it("looks at its copies twice a second, not with every tick", () => {
@@ -118,13 +141,13 @@ describe("a cluster at rest", () => {
   });
 });
 
-it("keeps its leader when that stands still for as long as two heartbeats", () => {
+it("keeps its leader when that stands still for longer than between two heartbeats", () => {
   const leader = cluster.leader()?.running;
   if (leader === undefined) throw new Error("nobody leads");
   const { term } = leader.driver.raftStatus();
   for (let round = 0; round < 20; round++) {
     leader.process.pause();
-    cluster.runFor(190);
+    cluster.runFor(240);
     leader.process.resume();
     cluster.runFor(500 + 13 * round);
   }

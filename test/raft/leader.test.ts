@@ -5,6 +5,7 @@ import { describe, expect, it } from "vitest";
 import { utf8 } from "../../src/base/bytes.js";
 import { instant } from "../../src/base/time.js";
 import { logIndex, nodeId } from "../../src/model/ids.js";
+import { timingAtRest } from "../../src/raft/config.js";
 import { Cluster } from "./cluster.js";
 import { append, heartbeat, LoneNode, only, vote } from "./lone-node.js";
 import { member } from "./sim-node.js";
@@ -63,7 +64,7 @@ describe("heartbeats", () => {
     expect(beats(node.pass(75)), "and the next one is due").toBe(2);
   });
 
-  it("are rarer while all have the whole log, and only every second one wants an answer", () => {
+  it("are rarer while all have the whole log, and answer", () => {
     const node = new LoneNode();
     node.lead();
     const whole = { kind: "appendAccepted", matchIndex: logIndex(1) } as const;
@@ -75,12 +76,30 @@ describe("heartbeats", () => {
       for (const from of ["n2", "n3"]) node.receive(from, 1, reply);
       kinds.push(...node.pass(25).flatMap(({ kind, to }) => (to === "n2" ? kind : [])));
     }
-    const rest = ["heartbeat", "commit", "heartbeat", "commit", "heartbeat", "commit"];
-    expect(kinds.slice(-6).sort()).toEqual(rest.sort());
+    expect(kinds.slice(-6)).toEqual(Array(6).fill("heartbeat"));
     expect(kinds.length).toBeLessThanOrEqual(7);
     node.raft.propose([utf8("a")], node.now);
     node.work();
     expect(beats(node.pass(300)), "an entry is on its way").toBeGreaterThanOrEqual(2 * 3);
+  });
+
+  it("come often again once a follower has left one unanswered", () => {
+    const node = new LoneNode();
+    node.raft.retime(timingAtRest(1000, false));
+    node.lead();
+    const whole = { kind: "appendAccepted", matchIndex: logIndex(1) } as const;
+    for (const from of ["n2", "n3"]) node.receive(from, 1, whole);
+    const beatsIn600Ms = (answering: readonly string[]): number => {
+      let count = 0;
+      for (let passed = 0; passed < 600; passed += 25) {
+        for (const from of answering) node.receive(from, 1, reply);
+        count += beats(node.pass(25)) / 2;
+      }
+      return count;
+    };
+    expect(beatsIn600Ms(["n2", "n3"])).toBe(3);
+    beatsIn600Ms(["n2"]);
+    expect(beatsIn600Ms(["n2"])).toBe(8);
   });
 });
 

@@ -49,6 +49,8 @@ export function directedKnobs(seed: number): ClusterKnobs {
     },
     timerLateMsMax: random.pick([0.5, 2]),
     clockSpreadPct: random.pick([0, 0.5, 1]),
+    // The leases of quiet nodes end long before the leader believes, which hides its mistakes.
+    isWatched: seed % 2 === 0,
   };
 }
 

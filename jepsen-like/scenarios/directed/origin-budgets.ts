@@ -96,6 +96,9 @@ const fewerThanNodes: Directed = {
   rule: "PROTOCOL §C5 nodes take turns if there are fewer permits than nodes that want one",
   script(stage) {
     open(stage, { origin_concurrency: "1" });
+    // The leader levels the primaries first: a load that runs while its shard is handed over keeps
+    // its permit until its time is up.
+    stage.runFor(6000);
     stage.cluster.origin.loadMs = 10;
     const crowd = new Crowd(stage, 60);
     // More than one turn's work at each node.

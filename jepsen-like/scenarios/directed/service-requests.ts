@@ -73,7 +73,7 @@ const plainSetDeposed: Directed = {
       }
     }
     // The lease ends soon; a request is not repeated for longer than a second.
-    stage.runFor(700);
+    stage.runFor(550);
     send(stage, primary, { kind: "data", request: setRequest(key, "first"), epoch: 0 });
     const next = successor(stage, shard, primary);
     const stored = valueAt(stage, next, key);

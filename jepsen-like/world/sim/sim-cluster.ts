@@ -70,6 +70,8 @@ export type ClusterKnobs = {
   readonly byName?: boolean;
   /** Milliseconds of work that a request costs a node; default: nodes do not measure their work. */
   readonly requestMs?: number;
+  /** Whether nodes never become quiet, so that no confirmation waits; default: they do. */
+  readonly isWatched?: boolean;
   /** The release with which all nodes begin; default: this one. */
   readonly release?: PeerFacts;
   /** Default: all nodes are in one region. */
@@ -389,6 +391,7 @@ export class SimCluster {
       itemBytesMax: number === knobs.nodes ? knobs.lastNodeBytes : undefined,
       tap: (engine, of) => tapEngine(engine, of, this.#tap()),
       requestMs: knobs.requestMs,
+      isWatched: knobs.isWatched === true,
       isRemoved: () => this.control.newest.nodes.get(id)?.state === "GONE",
       votes: (store) => this.#votes(store),
       onFatal: (at, reason) => {

@@ -91,6 +91,8 @@ export type SimNodeOptions = {
   readonly itemBytesMax: number | undefined;
   /** As in the cluster's knobs. */
   readonly requestMs: number | undefined;
+  /** Whether it never becomes quiet, as if a console were connected. */
+  readonly isWatched: boolean;
   /** Lets checkers observe an engine's calls. */
   readonly tap: (engine: CacheEngine, of: TappedDriver) => CacheEngine;
   readonly onFatal: (node: NodeId, reason: string) => void;
@@ -232,6 +234,7 @@ export class SimNode {
       const own = this.#nodeOptions(machine, { process, clock, of });
       const driver = this.#startDriver(process, { ...own, ...this.#effort(served) }, machine.disk);
       if (driver === undefined) return;
+      if (this.#options.isWatched) driver.onTick(() => "again");
       const { ports } = driver.options;
       const { metrics } = ports;
       const traced = { tell: () => undefined };

@@ -1,7 +1,7 @@
 // The leader's work on nodes and shards (PROTOCOL §4, §6, §7, §8) as one pure, level-triggered
 // machine: it grants leases, finds dead nodes, fails shards over, restores copies and hands over.
 
-import { type Duration, type Instant, longAgo } from "../../base/time.js";
+import { type Duration, type Instant, longAgo, never } from "../../base/time.js";
 import type { LogIndex, NodeId, Term } from "../../model/ids.js";
 import { fullLease } from "../../model/settings.js";
 import type { Member } from "../../model/shard-map.js";
@@ -199,6 +199,12 @@ export class Coordinator {
     this.#beginRound(leadership, now);
     const apartMs = Math.max(plansApartMs, this.#state.shards.length / shardsPerMs);
     if (now - this.#lookedAt >= apartMs) this.#planDueAt = now;
+  }
+
+  /** When a tick is needed to begin the round that a heartbeat waits for; `never` if none waits. */
+  get dueAt(): Instant {
+    if (this.#leadership?.grantor.roundWanted !== true) return never;
+    return this.#rounds.nextAt(this.#state.settings.heartbeatMs);
   }
 
   /** The work to do now, returned once; undefined = none. */

@@ -1,7 +1,7 @@
 // The leader's ReadIndex rounds: when one must begin and how long each takes. Only a few run at
 // once, and they begin often enough to prove that the leader is well.
 
-import { after, type Duration, type Instant, longAgo } from "../../base/time.js";
+import { after, type Duration, type Instant, longAgo, never } from "../../base/time.js";
 
 /** Rounds at once: a slow round must not stop the next, but rounds must not pile up. */
 const roundsMax = 3;
@@ -27,7 +27,13 @@ export class LeaseRounds {
 
   /** Whether another round may begin; nodes send a heartbeat every `heartbeatMs`. */
   mayBegin(now: Instant, heartbeatMs: Duration): boolean {
-    return this.#startedAt.size < roundsMax && this.isStale(now, heartbeatMs * apartShare);
+    return now >= this.nextAt(heartbeatMs);
+  }
+
+  /** The earliest time for another round; `never` until one of those that run has ended. */
+  nextAt(heartbeatMs: Duration): Instant {
+    if (this.#startedAt.size >= roundsMax) return never;
+    return after(this.#lastStart, heartbeatMs * apartShare);
   }
 
   /** Whether no round began for this interval. */

@@ -39,6 +39,11 @@ export class Origins {
     return this.#states.get(namespace)?.origin;
   }
 
+  /** Whether any origin has a budget. */
+  get areBudgeted(): boolean {
+    return this.#states.size > 0;
+  }
+
   /** The origins with a budget, with their namespaces. */
   all(): readonly (readonly [NamespaceId, Origin])[] {
     return [...this.#states].map(([id, { origin }]) => [id, origin]);

@@ -55,6 +55,7 @@ export class ClusterWatch {
     this.#parts = parts;
     parts.node.onTick((now) => {
       if (this.#listeners.size > 0) this.#look(now);
+      return this.#listeners.size > 0 && "again";
     });
   }
 

@@ -31,6 +31,9 @@ export type ReliefOptions = {
 };
 
 const everyMs = 2000;
+/** The same after a look at which no node was busier than this. */
+const idleMs = 6000;
+const idleBelow = 0.03;
 /** A node is relieved after so many looks in a row at which it needed it. */
 const looksNeeded = 4;
 /** A node needs relief when it is this busy, and hot keys take this part of its ability. */
@@ -97,7 +100,10 @@ export class Relief {
       return;
     }
     hotKeys.ask(after(now, everyMs), (answer) => {
-      if (node.leader === node.self && !(answer instanceof CacheError)) this.#judge(answer, now);
+      if (node.leader !== node.self || answer instanceof CacheError) return;
+      const isIdle = [...answer.busy.values()].every((busy) => busy < idleBelow);
+      if (isIdle && answer.keys.length + this.#lent.size === 0) this.#nextAt = after(now, idleMs);
+      this.#judge(answer, now);
     });
   }
 

@@ -84,6 +84,7 @@ export class Receipts {
     });
     node.onTick((now) => {
       for (const receipt of this.#open) this.#look(receipt, now);
+      return this.#open.size > 0 && "again";
     });
   }
 

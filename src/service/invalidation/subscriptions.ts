@@ -40,6 +40,7 @@ export class Subscriptions {
     node.onTick((now) => {
       this.#progress(true);
       for (const subscription of this.#open) subscription.beat(now, silenceMs);
+      return this.#open.size > 0 && "again";
     });
   }
 

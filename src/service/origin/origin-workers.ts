@@ -109,7 +109,11 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
   /** @param onTick calls the listener regularly */
   constructor(clock: Clock, onTick: (listener: (now: Instant) => void) => void) {
     this.#clock = clock;
-    onTick((now) => this.#tick(now));
+    onTick((now) => {
+      if (this.#waiting.length + this.#hopeful.length + this.#workers.size === 0) return false;
+      this.#tick(now);
+      return "again";
+    });
   }
 
   /** The workers that have described themselves. */
@@ -213,7 +217,6 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
   }
 
   #tick(now: Instant): void {
-    if (this.#waiting.length + this.#hopeful.length + this.#workers.size === 0) return;
     const late = this.#waiting.filter(({ workerBy }) => workerBy <= now);
     if (late.length > 0) {
       this.#waiting = this.#waiting.filter(({ workerBy }) => workerBy > now);

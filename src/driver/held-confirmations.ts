@@ -1,0 +1,68 @@
+// At rest a confirmation leaves with the leader's next heartbeat, so that its receiver wakes once
+// instead of twice (ADR 39). It is granted and counted before: this is like a slow network.
+
+import type { Duration, Instant } from "../base/time.js";
+import type { Confirmation, Heartbeat } from "../control/lease/message.js";
+import type { NodeId } from "../model/ids.js";
+
+/** How much later than the interval a heartbeat may follow the one before. */
+const lateShare = 1.25;
+
+type Holder = {
+  heardAt: Instant;
+  /** The heartbeat whose confirmation can wait; 0 = none. */
+  patientSeq: number;
+  held: Confirmation | undefined;
+};
+
+export class HeldConfirmations {
+  readonly #holders = new Map<NodeId, Holder>();
+  readonly #send: (to: NodeId, confirmation: Confirmation) => void;
+
+  constructor(send: (to: NodeId, confirmation: Confirmation) => void) {
+    this.#send = send;
+  }
+
+  /**
+   * Notes a heartbeat that needs no round. Its confirmation can wait if that of the one before has
+   * arrived, and is recent: then most of the lease is left.
+   */
+  heard(heartbeat: Heartbeat, now: Instant, heartbeatMs: Duration): void {
+    const { node, heartbeatSeq, heardSeq } = heartbeat;
+    const holder = this.#holders.get(node);
+    if (holder === undefined) {
+      this.#holders.set(node, { heardAt: now, patientSeq: 0, held: undefined });
+      return;
+    }
+    const isSteady = heardSeq > 0 && heardSeq === heartbeatSeq - 1;
+    const isPatient = isSteady && now - holder.heardAt <= lateShare * heartbeatMs;
+    holder.patientSeq = isPatient ? heartbeatSeq : 0;
+    holder.heardAt = now;
+  }
+
+  /** Keeps a confirmation until `release`. False = it must leave now. */
+  hold(to: NodeId, confirmation: Confirmation): boolean {
+    const holder = this.#holders.get(to);
+    if (holder?.patientSeq !== confirmation.heartbeatSeq || holder.held !== undefined) return false;
+    if (confirmation.serveAfter.length > 0) return false;
+    holder.held = confirmation;
+    return true;
+  }
+
+  /** Sends all that were kept. */
+  release(): void {
+    this.#holders.forEach(this.#release);
+  }
+
+  /** The same at the end of a leadership. */
+  end(): void {
+    this.release();
+    this.#holders.clear();
+  }
+
+  readonly #release = (holder: Holder, node: NodeId): void => {
+    const { held } = holder;
+    holder.held = undefined;
+    if (held !== undefined) this.#send(node, held);
+  };
+}
