@@ -6,6 +6,7 @@ import { status } from "@grpc/grpc-js";
 import { RingBuffer } from "../base/ring-buffer.js";
 import type { DirectWrite } from "./descriptor.js";
 import { type Ending, type FrameListener, type FrameStream, lentEvent } from "./frame-stream.js";
+import { isNode } from "./lent-bytes.js";
 import {
   decodeEnding,
   encodeEnding,
@@ -149,7 +150,7 @@ export class SocketStream implements FrameStream {
       if (taken !== undefined) process.nextTick(taken);
       return;
     }
-    const isIdle = this.#direct === undefined && socket.writableLength === 0;
+    const isIdle = isNode && this.#direct === undefined && socket.writableLength === 0;
     if (isIdle && payload.length <= copiedBytesMax) {
       this.#packet ??= Buffer.allocUnsafeSlow(headerBytes + copiedBytesMax);
       writeHeader(this.#packet, type, payload.length);

@@ -24,7 +24,7 @@ export function varintLength(value: number): number {
 }
 
 /** Writes a non-negative safe integer at `at`, and returns where it ends. */
-export function putVarint(to: DataView, start: number, value: number): number {
+function putVarint(to: DataView, start: number, value: number): number {
   if (value >= two28)
     return putVarint(to, putPadded(to, start, 4, value, 0x80), Math.floor(value / two28));
   let at = start;
