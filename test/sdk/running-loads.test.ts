@@ -1,4 +1,5 @@
 // Loaders that ask the cache themselves, and loaders that fail while an old value is at hand.
+import { AsyncLocalStorage } from "node:async_hooks";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { type ClientEvents, connect, type NamespaceClient, text } from "../../src/sdk/index.js";
 import { isInLoader } from "../../src/sdk/load/running-loads.js";
@@ -133,4 +134,16 @@ describe("an origin that fails while an old value is at hand", () => {
     await theirs.invalidateKeys(["k"]);
     expect(await theirs.getOrLoad("k", () => "new", options)).toBe("new");
   });
+});
+
+it("runs each loader in the asynchronous context of its caller", async () => {
+  await using node = await startOneNode();
+  await using client = await connect({ endpoints: [node.address] });
+  const items = client.namespace("default", { codec: text });
+  const request = new AsyncLocalStorage<string>();
+  // Both answers arrive in one frame.
+  const loads = ["a", "b"].map((key) =>
+    request.run(key, () => items.getOrLoad(key, () => request.getStore())),
+  );
+  expect(await Promise.all(loads).finally(() => request.disable())).toEqual(["a", "b"]);
 });
