@@ -28,23 +28,22 @@ export const noItems: readonly Handle[] = [];
 /** Bytes that must leave the budget before it may have so many more; 0 or less = none. */
 function lackingBytes(namespace: Namespace, growth: number): number {
   const { budget } = namespace;
-  const held = budget.held.bytes - namespace.bytes + namespace.heldBytes();
   // A write that needs as much itself takes the room that is being made.
   const wanted = growth < budget.wanted.bytes ? budget.wanted.bytes : 0;
-  return held + growth + wanted - budget.share.bytes;
+  return budget.held.bytes + growth + wanted - budget.share.bytes;
 }
 
 /** The same for items. Minus infinity without a limit on items. */
 function lackingItems(namespace: Namespace, growth: number): number {
   if (namespace.config.maxItems === 0) return Number.NEGATIVE_INFINITY;
   const { budget } = namespace;
-  const held = budget.held.items - namespace.items + namespace.heldItems();
   const wanted = growth < budget.wanted.items ? budget.wanted.items : 0;
-  return held + growth + wanted - budget.itemsMax;
+  return budget.held.items + growth + wanted - budget.itemsMax;
 }
 
 /** The same for the bytes that one shard may have. */
 function lackingOwn(namespace: Namespace, growth: number): number {
+  if (namespace.waiting !== undefined && namespace.budget.isCommon) return 0;
   const wanted = growth < namespace.ownWanted ? namespace.ownWanted : 0;
   return namespace.heldBytes() + growth + wanted - namespace.bytesMax;
 }
@@ -74,7 +73,12 @@ export function evictionsFor(
   if (!namespace.evicts && growth.items === 0 && growth.bytes <= 0) {
     if (replaced.every((item) => state.isLive(namespace, item, now))) return noEvictions;
   }
-  const victims = new Victims(state, namespace, lack, replaced, limits.evictionsPerWriteMax + 1);
+  const victims = new Victims(
+    { state, namespace },
+    lack,
+    replaced,
+    limits.evictionsPerWriteMax + 1,
+  );
   // A write need not evict all the surplus of a shrunken share, if it does not add to it.
   victims.tolerate(lackOf(namespace, 0, 0), excessStep);
   victims.takeExpired(now);
@@ -82,7 +86,9 @@ export function evictionsFor(
   const { evictions } = victims;
   if (evictions.length > limits.evictionsPerWriteMax) return "later";
   if (victims.areEnough || isAlone(namespace, demand, evictions.length)) return evictions;
-  return victims.areCutShort ? "later" : "never";
+  const isAllDirty = state.dirty.sizeOf(namespace.id).items >= namespace.budget.held.items;
+  if (!victims.areCutShort || !namespace.evicts || isAllDirty) return "never";
+  return victims.areNearlyEnough ? evictions : "later";
 }
 
 /** Whether the budget's only item is written. It may exceed this node's part of the budget. */
@@ -106,11 +112,14 @@ export function overflow(state: ShardState, max: number): readonly Eviction[] {
 
 function overflowOf(state: ShardState, namespace: Namespace, max: number): readonly Eviction[] {
   const { budget } = namespace;
+  // While items wait after a split or merge, the hottest are the first to be here.
+  if (!budget.isCommon && state.waitingItems !== undefined) return noEvictions;
   const { bytes, items } = budget.surplus(namespace.config.maxItems > 0);
   const lack = { bytes, items, own: namespace.ownSurplus() };
-  const victims = new Victims(state, namespace, lack, noItems, max);
+  const victims = new Victims({ state, namespace }, lack, noItems, max);
   victims.takeColdest(0 as ShardTime);
   budget.shortBy = Math.max(0, budget.shortBy - (bytes - lack.bytes));
+  budget.isBehind ||= victims.areCutShort && victims.hasMetStrays;
   // Nothing more can or must leave here.
   if (victims.evictions.length < max && !victims.areCutShort) namespace.ownWanted = 0;
   return victims.evictions;

@@ -39,6 +39,7 @@ export function mergeInto(
     last,
   );
   const sources = parts.map((part) => {
+    part.state.heirFor = () => (merged.waitingItems === undefined ? undefined : merged);
     const give = (item: Handle) => (moveItem(item, part, merged) ? merged : undefined);
     return { state: part.state, give };
   });

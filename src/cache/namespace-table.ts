@@ -39,10 +39,9 @@ export class NamespaceTable {
   /** Whether an older namespace with the same name as a newer one is still here. */
   #hasNamesakes = false;
   #allowance = 1;
-  /** Whether they use the node's common budgets. */
-  #isCommon = false;
-  /** Whether their items go to the node's orders. */
+  /** Whether they use the node's common budgets and orders. */
   #leads = false;
+  #mayEvict = true;
   /** The last of `#used` that was asked for. Most requests are for the same one. */
   #recent: Namespace | undefined = undefined;
 
@@ -149,31 +148,38 @@ export class NamespaceTable {
   /** Adds a used namespace, replacing what has the same id. */
   add(namespace: Namespace): void {
     namespace.allow(this.#allowance);
-    namespace.lead(this.#leads);
+    namespace.lead(this.#leads, this.#mayEvict);
     namespace.counts.invalidations = this.#idle.get(namespace.id)?.invalidations ?? 0;
-    if (this.#isCommon) namespace.moveTo(this.#budgets().of(namespace.id));
+    if (this.#leads) namespace.moveTo(this.#budgets().of(namespace.id));
     this.#forgetIdle(namespace.id);
     this.#used.set(namespace.id, namespace);
     this.#recent = undefined;
   }
 
-  /** Lets them use the common budgets of the node's shards, or budgets of their own. */
-  shareBudgets(isCommon: boolean): void {
-    if (isCommon === this.#isCommon) return;
-    if (!isCommon) for (const id of this.#idle.keys()) this.#countIdle(id, -1);
-    this.#isCommon = isCommon;
-    if (isCommon) for (const id of this.#idle.keys()) this.#countIdle(id, 1);
+  /**
+   * Lets them use the common budgets and orders of the node's shards, or their own.
+   * @param mayEvict false during a hand-over. What a namespace has beyond its share would then be
+   * out of the others' reach, so it leaves their budget.
+   */
+  lead(leads: boolean, mayEvict = true): void {
+    if (leads === this.#leads && mayEvict === this.#mayEvict) return;
+    for (const id of leads ? [] : this.#idle.keys()) this.#countIdle(id, -1);
+    const begins = leads && !this.#leads;
+    this.#leads = leads;
+    this.#mayEvict = mayEvict;
+    for (const id of begins ? this.#idle.keys() : []) this.#countIdle(id, 1);
     for (const used of this.#used.values()) {
-      if (!isCommon) this.#leaveBudget(used);
+      used.lead(leads, mayEvict);
+      if (!leads || (!mayEvict && used.fillsShare)) this.#leaveBudget(used);
       else if (used.droppedAt === 0) used.moveTo(this.#budgets().of(used.id));
     }
   }
 
-  /** Lets their items go to the orders of the node's shards, or to orders of their own. */
-  shareOrders(leads: boolean): void {
-    if (leads === this.#leads) return;
-    this.#leads = leads;
-    for (const used of this.#used.values()) used.lead(leads);
+  /** Takes them out of the common budgets, since their items are passed on or replaced. */
+  leaveBudgets(): void {
+    for (const id of this.#idle.keys()) this.#countIdle(id, -1);
+    for (const used of this.#used.values()) this.#leaveBudget(used);
+    this.#leads = false;
   }
 
   /** A used namespace is dropped. Its items stay until they are freed. */
@@ -194,9 +200,9 @@ export class NamespaceTable {
   }
 
   clear(): void {
-    const isCommon = this.#isCommon;
-    this.shareBudgets(false);
-    this.#isCommon = isCommon;
+    const leads = this.#leads;
+    this.leaveBudgets();
+    this.#leads = leads;
     this.#idle.clear();
     this.#used.clear();
     this.#recent = undefined;
@@ -260,7 +266,7 @@ export class NamespaceTable {
 
   /** Adds an unused namespace's share to the common budget, or removes it with `sign` −1. */
   #countIdle(id: NamespaceId, sign: 1 | -1): void {
-    const idle = this.#isCommon ? this.#idle.get(id) : undefined;
+    const idle = this.#leads ? this.#idle.get(id) : undefined;
     if (idle === undefined) return;
     const budget = this.#budgets().of(id);
     budget.count(shareOf(idle.view, this.#allowance), sign);

@@ -35,8 +35,8 @@ const sampledItemsMin = 128;
 const roomyPart = 1 / 4;
 const sampledPolicies: ReadonlySet<EvictionPolicy> = new Set(["adaptive", "none"]);
 
-/** A shard that ranks its items alone ends that below this part of its maximum. */
-const alonePart = 1 / 2;
+/** The parts of the node's order that are evicted until a shard that was full is like the others. */
+const turnedParts = { alone: 1 / 4, exempt: 1 / 2 };
 
 /** The part of a CONFIG record that a namespace keeps. */
 export type NamespaceSettings = ValueOf<typeof namespaceSettings>;
@@ -64,8 +64,15 @@ export class Namespace {
   #maySample: boolean;
   #chance = 0;
   #leads = false;
+  #mayEvict = true;
   /** See {@link rankAlone}. */
   #isAlone = false;
+  /** The evictions of the node's order when it last had its maximum; undefined = long ago. */
+  #fullAt: number | undefined = undefined;
+  /** Its estimated part of the items that wait, as its budget counts it. */
+  readonly #awaited = { bytes: 0, items: 0 };
+  /** After a split or merge: the namespaces that wait for its items. */
+  readonly #heirs: Namespace[] = [];
   /**
    * The record that dropped it, or 0. A dropped namespace is invisible. Its items are freed like
    * invalidated ones, since a copy may have to undo the record and keep them.
@@ -141,19 +148,24 @@ export class Namespace {
 
   /** Counts its share and its items in another budget from now on. */
   moveTo(budget: Budget): void {
-    this.#countHeld(-this.items, -this.bytes);
+    this.#countHeld(-this.heldItems(), -this.heldBytes());
     this.budget.count(this.share, -1);
     this.ownWanted = 0;
     this.budget = budget;
     budget.count(this.share, 1);
-    this.#countHeld(this.items, this.bytes);
+    this.#countHeld(this.heldItems(), this.heldBytes());
     this.#tellOrder();
   }
 
-  /** Says whether its copy leads, so that its items may be in the node's order. */
-  lead(leads: boolean): void {
+  /**
+   * Says whether its copy leads, so that its items may be in the node's order.
+   * @param mayEvict whether it may log records, too
+   */
+  lead(leads: boolean, mayEvict: boolean): void {
     this.#leads = leads;
+    this.#mayEvict = mayEvict;
     this.#isAlone &&= leads;
+    if (!leads) this.#fullAt = undefined;
     this.#tellOrder();
   }
 
@@ -162,16 +174,32 @@ export class Namespace {
    * each write would have to pass the colder items of all others.
    */
   rankAlone(): void {
+    this.#fullAt = this.#memory.orderOf(this.id)?.evictions ?? 0;
     if (this.#isAlone) return;
     this.#isAlone = true;
     this.#tellOrder();
+  }
+
+  /**
+   * Whether it gives nothing for the writes of others, since it was at its maximum a short time
+   * ago. Towards the end of that, the items that are used go back to the node's order.
+   */
+  isExempt(): boolean {
+    if (this.#fullAt === undefined) return false;
+    const { evictions, order } = this.order.node;
+    const turned = (evictions - this.#fullAt) / Math.max(1, order.size);
+    if (turned < turnedParts.alone) return true;
+    this.#isAlone = false;
+    this.#tellOrder();
+    if (turned >= turnedParts.exempt) this.#fullAt = undefined;
+    return this.#fullAt !== undefined;
   }
 
   #tellOrder(): void {
     const { order } = this;
     const shares = this.#leads && !this.#isAlone;
     if (order.shares && !shares && order.shared > 0) this.#memory.withdrawAll(this.owner);
-    order.setRole(shares, this.budget.isCommon);
+    order.setRole(shares, this.budget.isCommon && this.#mayEvict);
   }
 
   /** Counts items that have come, or left. */
@@ -179,9 +207,22 @@ export class Namespace {
     this.items += items;
     this.bytes += bytes;
     this.#countHeld(items, bytes);
-    if (!this.#isAlone || this.bytes > this.bytesMax * alonePart) return;
-    this.#isAlone = false;
-    this.#tellOrder();
+    for (let i = 0; i < this.#heirs.length; i++) this.#heirs[i]!.#countAwaited();
+  }
+
+  /** Says where its items wait after a split or merge; undefined = all have come. */
+  await(waiting: Namespace["waiting"]): void {
+    this.waiting = waiting;
+    for (const source of waiting?.among ?? []) source.#heirs.push(this);
+    this.#countAwaited();
+  }
+
+  #countAwaited(): void {
+    const awaited = this.#awaited;
+    const [items, bytes] = [this.#waitingPart("items"), this.#waitingPart("bytes")];
+    this.#countHeld(items - awaited.items, bytes - awaited.bytes);
+    awaited.items = items;
+    awaited.bytes = bytes;
   }
 
   #countHeld(items: number, bytes: number): void {
@@ -291,17 +332,23 @@ export class Namespace {
 
   /** Σ footprint, including the estimated part of the items that wait. */
   heldBytes(): number {
-    return this.waiting === undefined ? this.bytes : this.bytes + this.#waitingPart("bytes");
+    return this.bytes + this.#awaited.bytes;
   }
 
   /** The number of items, including the estimated part of those that wait. */
   heldItems(): number {
-    return this.waiting === undefined ? this.items : this.items + this.#waitingPart("items");
+    return this.items + this.#awaited.items;
   }
 
   #waitingPart(measure: "bytes" | "items"): number {
     const { among = [], part = 0 } = this.waiting ?? {};
     return Math.floor(part * among.reduce((sum, one) => sum + one[measure], 0));
+  }
+
+  /** Whether it leaves nothing of its share to the others. */
+  get fillsShare(): boolean {
+    const { share, config } = this;
+    return this.bytes >= share.bytes || (config.maxItems > 0 && this.items >= share.items);
   }
 
   /** Whether it exceeds its share and all that others leave of the budget. */
@@ -320,6 +367,8 @@ export class Namespace {
 
   /** Bytes that must leave so that it keeps its own maximum, and a waiting write fits below. */
   ownSurplus(): number {
+    // While items wait, nobody knows what it has.
+    if (this.waiting !== undefined && this.budget.isCommon) return 0;
     const surplus = this.heldBytes() - this.bytesMax;
     // The room is there, or the write has become too large for any amount of it.
     if (surplus + this.ownWanted <= 0 || this.ownWanted > this.bytesMax) this.ownWanted = 0;

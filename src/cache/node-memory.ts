@@ -148,12 +148,12 @@ export class NodeMemory {
     return this.#orders.get(namespace);
   }
 
-  /** Takes an item out of the node's order. */
-  withdraw(item: Handle): void {
-    this.#owners[this.layout.owner(item)]?.order?.withdraw(item);
+  /** The order of an item's own namespace and copy, even of a dropped one. */
+  orderOfItem(item: Handle): ShardOrder | undefined {
+    return this.#owners[this.layout.owner(item)]?.order;
   }
 
-  /** The same, gradually, for all items of an owner that no longer shares the order. */
+  /** Gradually takes all items of an owner out of the node's order, which it no longer shares. */
   withdrawAll(owner: number): void {
     const index = this.#owners[owner]?.index;
     if (index !== undefined) this.#leaving.set(index, 0);
@@ -282,7 +282,7 @@ export class NodeMemory {
     for (const [index, at] of this.#leaving) {
       const next = index.range(at, this.#range, slotsPerStep);
       for (const item of this.#range) {
-        const order = this.#owners[this.layout.owner(item)]?.order;
+        const order = this.orderOfItem(item);
         if (order?.shares === false) order.withdraw(item);
       }
       this.#range.length = 0;
@@ -296,7 +296,7 @@ export class NodeMemory {
   #freeSome(remains: Remains): void {
     const next = remains.index.drop(remains.at, this.#range);
     for (const item of this.#range) {
-      if (this.layout.isShared(item)) this.withdraw(item);
+      if (this.layout.isShared(item)) this.orderOfItem(item)?.withdraw(item);
       this.layout.free(item);
     }
     this.#range.length = 0;

@@ -97,6 +97,8 @@ export class ShardState {
   /** What is left of the shards that it was merged from. */
   past = new MergedPast();
   waitingItems: ItemSupply | undefined = undefined;
+  /** After it was split or merged: the shard that one of its items waits for. */
+  heirFor: ((item: Handle) => ShardState | undefined) | undefined = undefined;
   /** Where {@link withdrawSome} goes on. */
   #withdrawnTo = 0;
   /** Namespaces that may exceed their shares. */
@@ -142,14 +144,21 @@ export class ShardState {
 
   /** The namespace of an item, dropped or not. */
   ownerOf(item: Handle): Namespace {
-    const holder = this.holderOf(item);
+    const holder = this.holders[this.items.owner(item)];
     assert(holder?.state === this, "an item's namespace is known");
     return holder.namespace;
   }
 
-  /** The same for an item of any copy here; undefined = its copy is dropped. */
-  holderOf(item: Handle): Holder | undefined {
-    return this.holders[this.items.owner(item)];
+  /**
+   * The copy here that an item belongs to, or waits for after a split or merge; undefined = it
+   * has none.
+   */
+  heirOf(item: Handle): Holder | undefined {
+    const holder = this.holders[this.items.owner(item)];
+    if (holder?.state.heirFor === undefined) return holder;
+    const state = holder.state.heirFor(item);
+    const namespace = state?.used(holder.namespace.id);
+    return state && namespace && { state, namespace };
   }
 
   /** Takes some items of a namespace out of the node's order, wherever they stand there. */
@@ -479,15 +488,13 @@ export class ShardState {
 
   /**
    * Uses the common budgets and orders of the shards that the node leads, or the shard's own.
-   * Copies that only follow evict nothing. While items wait after a split, nobody knows what each
-   * half has.
+   * Copies that only follow evict nothing.
    */
   chooseBudgets(): void {
     const leads = this.leads && this.rules.clusterVersion >= commonBudgetsSince;
     // ⚑ released-gives-no-items
     const mayEvict = !this.isReleased;
-    this.namespaces.shareOrders(leads);
-    this.namespaces.shareBudgets(leads && mayEvict && this.waitingItems === undefined);
+    this.namespaces.lead(leads, mayEvict);
     this.suspectAll();
   }
 

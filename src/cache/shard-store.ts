@@ -264,8 +264,7 @@ export class CacheShardStore implements ShardStore {
   }
 
   overflow(max: number): readonly Eviction[] {
-    // While items wait after a split or merge, the hottest are the first to be here.
-    return this.#state.waitingItems === undefined ? overflow(this.#state, max) : [];
+    return overflow(this.#state, max);
   }
 
   sweep(acked: Sequence, max: number): number {
@@ -408,7 +407,7 @@ export class CacheShardStore implements ShardStore {
   }
 
   importTables(bytes: Uint8Array): void {
-    this.#state.namespaces.shareBudgets(false);
+    this.#state.namespaces.leaveBudgets();
     loadTables(this.#state, bytes);
     this.#state.namespaces.replaced();
     this.#state.chooseBudgets();
@@ -458,7 +457,7 @@ export class CacheShardStore implements ShardStore {
   ): WaitingItems {
     const left = this.#state;
     while (left.waitingItems?.moveSome(Number.POSITIVE_INFINITY) === false);
-    left.namespaces.shareBudgets(false);
+    left.namespaces.leaveBudgets();
     this.#state = new ShardState(left);
     this.#sweeper = new Sweeper(this.#state);
     const children = [{ store: this, slots: kept }, ...parts];
@@ -497,7 +496,7 @@ export class CacheShardStore implements ShardStore {
     const left = this.#state;
     while (left.waitingItems?.moveSome(Number.POSITIVE_INFINITY) === false);
     this.#past.note(this.shard, this.stats());
-    left.namespaces.shareBudgets(false);
+    left.namespaces.leaveBudgets();
     this.#state = new ShardState(left);
     this.#state.counts = left.counts;
     this.#state.leads = left.leads;

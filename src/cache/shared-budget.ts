@@ -39,6 +39,8 @@ export class Budget {
   wanted = nothing;
   /** Bytes to free although the budget is not full, because the node has no memory left. */
   shortBy = 0;
+  /** Whether its surplus has only stayed because a former primary's items were in the way. */
+  isBehind = false;
   /** Finds out what another size would bring. Only common budgets have one. */
   sampler: CurveSampler | undefined = undefined;
   /** How many shards use it. */
@@ -107,8 +109,11 @@ export class CommonBudgets {
 
   /** Nothing more can or must leave now. */
   settle(): void {
-    for (const budget of this.crowded) budget.endWait();
-    this.crowded.clear();
+    for (const budget of this.crowded) {
+      budget.endWait();
+      if (!budget.isBehind) this.crowded.delete(budget);
+      budget.isBehind = false;
+    }
   }
 
   /**

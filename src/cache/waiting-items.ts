@@ -37,7 +37,7 @@ export class WaitingItems implements ItemSupply {
       state.chooseBudgets();
       for (const namespace of state.namespaces.values()) {
         const among = sources.flatMap((source) => source.state.namespaces.get(namespace.id) ?? []);
-        if (among.length > 0) namespace.waiting = { among, part };
+        if (among.length > 0) namespace.await({ among, part });
       }
     }
   }
@@ -47,12 +47,15 @@ export class WaitingItems implements ItemSupply {
     left: ShardState,
     children: readonly { readonly state: ShardState; readonly slots: SlotRange }[],
   ): WaitingItems {
-    const give = (item: Handle): ShardState | undefined => {
+    left.heirFor = (item) => {
       const slot = slotOf(left.items.key(item));
       const child = children.find(({ slots }) => slots.lo <= slot && slot <= slots.hi)?.state;
       // A child that was emptied in the meantime gets no more items.
-      if (child?.waitingItems !== undefined)
-        return left.give(item, child, true) ? child : undefined;
+      return child?.waitingItems === undefined ? undefined : child;
+    };
+    const give = (item: Handle): ShardState | undefined => {
+      const child = left.heirFor?.(item);
+      if (child !== undefined) return left.give(item, child, true) ? child : undefined;
       left.take(item, false);
       return undefined;
     };
@@ -85,7 +88,7 @@ export class WaitingItems implements ItemSupply {
     return Math.min(...ends);
   }
 
-  /** Moves the items that would be evicted first, until the shard has received this much. */
+  /** Moves the coldest items outside the node's order, until the shard has received this much. */
   bringColdest(
     heir: ShardState,
     id: NamespaceId,
@@ -95,7 +98,6 @@ export class WaitingItems implements ItemSupply {
     for (const { state, give } of this.#sources) {
       const order = state.namespaces.get(id)?.order;
       for (let looked = 0; looked < coldestMax && (bytes > 0 || items > 0); looked++) {
-        if (order?.coldestOwn() === none) order.recall(1);
         const coldest = order?.coldestOwn() ?? none;
         if (coldest === none) break;
         const size = state.items.bytes(coldest);
@@ -134,7 +136,7 @@ export class WaitingItems implements ItemSupply {
     for (const { state } of this.#heirs) {
       if (state.waitingItems !== this) continue;
       state.waitingItems = undefined;
-      for (const namespace of state.namespaces.values()) namespace.waiting = undefined;
+      for (const namespace of state.namespaces.values()) namespace.await(undefined);
       state.pages.settle(state.last);
       state.chooseBudgets();
     }

@@ -7,7 +7,7 @@ import { epoch, namespaceId, sequence, shardId, shardTime, slot } from "../../sr
 import { defaultNamespaceConfig, type NamespaceConfig } from "../../src/model/namespace-config.js";
 import { shareOf } from "../../src/model/namespace-schema.js";
 import { type Eviction, ReadResult, type ShardStore } from "../../src/model/shard-store.js";
-import { slotCount } from "../../src/model/slot.js";
+import { slotCount, slotOf } from "../../src/model/slot.js";
 import { configRecord, setRequest } from "./requests.js";
 
 const now = shardTime(1000);
@@ -19,6 +19,9 @@ export class World {
   readonly stores: ShardStore[];
   /** The keys that have left, in order. */
   readonly evicted: string[] = [];
+  readonly roles: string[] = [];
+  /** How often a set had to wait for room. */
+  waits = 0;
   /** The shards that may log records. */
   readonly #leading = new Set<number>();
   readonly #last = new Map<number, number>();
@@ -35,6 +38,7 @@ export class World {
 
   become(at: number, role: "primary" | "released" | "backup"): void {
     this.#store(at).countFor(role !== "backup", role === "released");
+    this.roles[at] = role;
     if (role === "primary") this.#leading.add(at);
     else this.#leading.delete(at);
   }
@@ -71,6 +75,7 @@ export class World {
     for (let tried = 0; ; tried++) {
       const last = sequence(this.#last.get(store.shard) ?? 0);
       const evaluation = store.evaluate(setRequest(key, "v".repeat(bytes)), { now, last });
+      if (tried > 0) this.waits++;
       if (evaluation.kind === "apply") {
         this.#evict(evaluation.elsewhere ?? []);
         for (const record of evaluation.records) this.log(store, record);
@@ -98,6 +103,35 @@ export class World {
       insync: false,
       dedupe: undefined,
     });
+  }
+
+  /** A write that its origin does not have yet. */
+  dirty(at: number, key: string): void {
+    const item = { namespace, key: utf8(key), value: new Uint8Array(10), expiresAt: shardTime(0) };
+    this.log(this.#store(at), { kind: "dirty", ...item, isGone: false, dedupe: undefined });
+  }
+
+  /** Splits a shard as if it had all slots. Returns where each key is from now on. */
+  split(at: number): (key: string) => number {
+    const added = shardId(this.stores.length);
+    const [kept, rest] = [
+      { lo: slot(0), hi: slot(slotCount / 2 - 1) },
+      { lo: slot(slotCount / 2), hi: slot(slotCount - 1) },
+    ];
+    const {
+      config = {},
+      shareBytes = 0,
+      shareItems = 0,
+    } = this.#store(at).configOf(namespace) ?? {};
+    this.become(at, "released");
+    this.stores.push(...this.engine.fork(shardId(at), kept, [{ shard: added, slots: rest }]));
+    this.#last.set(added, this.#last.get(at) ?? 0);
+    for (const half of [at, added]) {
+      const shares = { shareBytes: shareBytes / 2, shareItems: shareItems / 2 };
+      this.become(half, "primary");
+      this.log(this.#store(half), configRecord({ ...shares, config, version: ++this.#version }));
+    }
+    return (key) => (slotOf(utf8(key)) <= kept.hi ? at : added);
   }
 
   settle(): void {

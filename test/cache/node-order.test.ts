@@ -1,11 +1,10 @@
 // One eviction order for the shards that a node leads, also while they come, go and split.
-import { describe, expect, it } from "vitest";
-import { utf8 } from "../../src/base/bytes.js";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { Random } from "../../src/base/random.js";
+import { DirtyItems } from "../../src/cache/dirty-items.js";
 import { NodeOrder } from "../../src/cache/order/node-order.js";
 import { ShardOrder } from "../../src/cache/order/shard-order.js";
-import { epoch, shardId, slot } from "../../src/model/ids.js";
-import { slotOf } from "../../src/model/slot.js";
+import { epoch, shardId } from "../../src/model/ids.js";
 import { ItemArrays } from "../bench/hit-ratio/order-cache.js";
 import { World } from "./budget-world.js";
 
@@ -61,13 +60,51 @@ describe("the order of a node", () => {
     expect([world.held(0).items, world.held().items]).toEqual([10, 40]);
   });
 
-  it("passes any number of a former primary's items, a part with each attempt", () => {
+  it.each(["released", "backup"] as const)("lets no write wait for a cold %s copy", (role) => {
     const world = new World(2, { maxItems: 20_000, eviction: "lru" });
     for (const at of [0, 1]) for (const key of keys(`${at}:`, 10_000)) world.set(at, key, 10);
-    world.become(0, "backup");
-    expect(world.set(1, "new", 10)).toBe("apply");
-    expect(world.evicted).toEqual(["1:0"]);
+    world.become(0, role);
+    for (const key of keys("new", 200)) {
+      expect(world.set(1, key, 10)).toBe("apply");
+      expect(world.stores[1]?.stats()[0]?.items).toBeLessThanOrEqual(10_000 + 20_000 / 32);
+    }
+    expect([world.waits, world.evicted]).toEqual([0, keys("1:", 200)]);
   });
+
+  it.each(policies)("passes dirty items once, not for every write, under %s", (eviction) => {
+    const world = new World(4, { maxItems: 12_000, eviction });
+    world.become(0, "backup");
+    for (const [at, key] of keys("dirty", 4000).entries()) world.dirty(at, key);
+    for (const [at, key] of keys("k", 8000).entries()) world.copy(at, key, 10);
+    world.become(0, "primary");
+    const looks = vi.spyOn(DirtyItems.prototype, "has");
+    onTestFinished(() => looks.mockRestore());
+    const costs = keys("new", 2000).map((key, at) => {
+      looks.mockClear();
+      expect(world.set(at, key, 10)).toBe("apply");
+      return looks.mock.calls.length;
+    });
+    expect(Math.max(...costs)).toBeLessThan(1000);
+    expect(costs.reduce((sum, cost) => sum + cost)).toBeLessThan(25_000);
+    expect(world.evicted.filter((key) => key.startsWith("dirty"))).toEqual([]);
+    expect(world.held().items).toBe(12_000);
+  });
+
+  it.each(["lru", "adaptive"] as const)(
+    "spares hot items for a large one, under %s",
+    (eviction) => {
+      const world = new World(4, { maxBytes: 1_000_000, eviction });
+      for (let at = 0; at < 4; at++) world.become(at, "backup");
+      for (const [at, key] of keys("k", 20_000).entries()) world.copy(at, key, 10);
+      for (let at = 0; at < 4; at++) world.become(at, "primary");
+      world.settle();
+      const hot = [...keys("k", 200, 19_000).entries()];
+      const held = () => hot.filter(([at, key]) => world.has(at, key)).length;
+      const before = [held(), held(), held()];
+      expect(world.set(1, "large", 80_000)).toBe("apply");
+      expect([...before, held()]).toEqual([200, 200, 200, 200]);
+    },
+  );
 
   it("takes a promoted copy's items in turn with the others, the coldest first", () => {
     const world = new World(4, { maxItems: 400, eviction: "lru" });
@@ -118,22 +155,31 @@ describe("the order of a node", () => {
     expect([order.shared, order.tableBytes]).toEqual([5000, 0]);
   });
 
-  it("keeps every item's place when a shard is split", () => {
-    const world = new World(1, { maxItems: 200, eviction: "lru" });
-    const old = keys("k", 200);
-    for (const key of old) world.set(0, key, 10);
-    const [kept, rest] = [
-      { lo: slot(0), hi: slot(8191) },
-      { lo: slot(8192), hi: slot(16_383) },
-    ];
-    world.stores.push(...world.engine.fork(shardId(0), kept, [{ shard: shardId(1), slots: rest }]));
-    for (const store of world.stores) {
-      world.become(store.shard, "primary");
-      world.configure(store, { maxItems: 200, eviction: "lru" });
+  it("takes nothing from a busy shard because it once had its maximum", () => {
+    const world = new World(16, { maxBytes: 64 * mib, eviction: "lru" });
+    for (const key of keys("k", 700)) world.set(0, key, 60_000);
+    const hot = keys("k", 400, 300);
+    for (let round = 0; round < 15; round++) {
+      expect(hot.filter((key) => !world.has(0, key))).toEqual([]);
+      for (const [at, key] of keys(`${round}:`, 100).entries())
+        world.set(1 + (at % 15), key, 60_000);
     }
-    while (world.engine.tidy());
-    for (const key of keys("new", 200)) world.set(slotOf(utf8(key)) >> 13, key, 10);
-    expect(world.evicted).toEqual(old);
+    // Unused, it gives way like any other.
+    for (const [at, key] of keys("late", 2500).entries()) world.set(1 + (at % 15), key, 60_000);
+    expect(world.held(0).items).toBe(0);
+  });
+
+  it.each([0, 1, 100])("keeps every item's place in a split, after %i steps of it", (steps) => {
+    const world = new World(2, { maxItems: 3000, eviction: "lru" });
+    const [cold, warm] = [keys("cold", 1200), keys("warm", 1800)];
+    for (const key of cold) world.set(1, key, 10);
+    for (const key of warm) world.set(0, key, 10);
+    const at = world.split(0);
+    for (let step = 0; step < steps; step++) world.engine.tidy();
+    for (const key of keys("new", 2000)) world.set(at(key), key, 10);
+    // The halves' parts of the items that wait are rounded down.
+    expect(world.evicted.length).toBeGreaterThanOrEqual(1999);
+    expect(world.evicted).toEqual([...cold, ...warm].slice(0, world.evicted.length));
   });
 
   it.each([1, 2, 3, 4, 5, 6])("stays whole and within its budget, with seed %i", (seed) => {
@@ -151,7 +197,11 @@ describe("the order of a node", () => {
       () => world.engine.tidy(),
       () => {
         present = config();
-        for (const store of world.stores) world.configure(store, present);
+        for (const store of world.stores) {
+          // A released copy logs nothing.
+          if (!world.leads(store.shard)) world.become(store.shard, "backup");
+          world.configure(store, present);
+        }
       },
       (at) => {
         world.engine.drop(shardId(at));
@@ -166,6 +216,7 @@ describe("the order of a node", () => {
       const at = random.between(0, count - 1);
       const [key, bytes] = [`${at}:${random.between(0, 200)}`, random.pick([5, 50, 700, 3000])];
       if (random.between(0, 40) === 0) random.pick(changes)(at);
+      else if (world.roles[at] === "released") continue;
       else if (!world.leads(at)) world.copy(at, key, bytes);
       else if (random.between(0, 2) === 0) world.has(at, key);
       else expect(world.set(at, key, bytes)).toBe("apply");
@@ -173,8 +224,10 @@ describe("the order of a node", () => {
       world.settle();
       world.held();
       const led = world.stores.filter(({ shard }) => world.leads(shard));
+      // A released copy still leaves the others what it lacks of its share.
+      const lenders = world.stores.filter(({ shard }) => world.roles[shard] !== "backup").length;
       const held = led.reduce((sum, { shard }) => sum + world.held(shard).bytes, 0);
-      expect(held).toBeLessThanOrEqual((present.maxBytes * led.length) / count + 100);
+      expect(held).toBeLessThanOrEqual((present.maxBytes * lenders * (1 + 1 / 32)) / count);
     }
   });
 });

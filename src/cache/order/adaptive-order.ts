@@ -77,6 +77,10 @@ export class AdaptiveOrder implements PolicyOrder {
     this.#choose();
   }
 
+  spare(item: Handle): void {
+    if (this.#order instanceof SegmentedOrder) this.#order.spare(item);
+  }
+
   remove(item: Handle, evicted: boolean): void {
     if (evicted) {
       this.#capacity = this.#order.bytes;

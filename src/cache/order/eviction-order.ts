@@ -54,4 +54,6 @@ export interface EvictionOrder {
 export interface PolicyOrder extends EvictionOrder {
   /** Does the same as `hit` for each use. */
   hitAll(uses: LateUses): void;
+  /** Moves an item that was just used away from the cold end, where a use does not do that. */
+  spare?(item: Handle): void;
 }

@@ -163,6 +163,11 @@ export class LiveOrder implements EvictionOrder {
     this.convert(itemsAtOnce);
   }
 
+  /** See {@link PolicyOrder.spare}. */
+  spare(item: Handle): void {
+    this.#order().spare?.(item);
+  }
+
   remove(item: Handle, evicted: boolean): void {
     this.#settle();
     this.#orderOf(item).remove(item, evicted);

@@ -18,6 +18,8 @@ export interface Rule {
   /** The list for an item copied from elsewhere, by its frequency there. Default: `main`. */
   seeds?(frequency: number): SegmentName;
   hit(item: Handle): void;
+  /** Moves an item away from the cold end, if `hit` does not. */
+  spare?(item: Handle): void;
   /** Visits all items in the order of eviction. Changes nothing. */
   visit(visit: Visit): void;
   /** Approximately the last item to be evicted. */

@@ -58,6 +58,10 @@ export class S3FifoRule implements Rule {
     this.#segments.used(item);
   }
 
+  spare(item: Handle): void {
+    this.#segments.move(item, main, 0);
+  }
+
   visit(visit: Visit): void {
     const segments = this.#segments;
     const { items } = segments;

@@ -107,6 +107,10 @@ export class SegmentedOrder implements PolicyOrder {
     }
   }
 
+  spare(item: Handle): void {
+    this.rule.spare?.(item);
+  }
+
   remove(item: Handle, evicted: boolean): void {
     const segments = this.#segments;
     if (evicted) {

@@ -6,7 +6,7 @@ import { assert } from "../../base/assert.js";
 import type { EvictionPolicy } from "../../model/namespace-config.js";
 import { type Handle, type ItemAccess, none } from "./item-access.js";
 import { LiveOrder } from "./live-order.js";
-import type { Latecomer, NodeOrder } from "./node-order.js";
+import type { NodeOrder } from "./node-order.js";
 import type { Visit } from "./rule.js";
 
 export interface SharedItems extends ItemAccess {
@@ -22,7 +22,7 @@ const passesMax = 1024;
 /** The same where a copy's hottest items, or all of a few, are listed: about a millisecond. */
 const listingMax = 16_384;
 
-export class ShardOrder implements Latecomer {
+export class ShardOrder {
   readonly #items: SharedItems;
   readonly #own: LiveOrder;
   /** Set before the first item comes. */
@@ -40,7 +40,8 @@ export class ShardOrder implements Latecomer {
   #isBuried = false;
   /** How many of its items are in the node's order. */
   shared = 0;
-  owed = 0;
+  /** Its part of the node's evictions that it has brought no item for. Negative = it is ahead. */
+  readonly owed = { bytes: 0, items: 0 };
 
   constructor(items: SharedItems, policy: EvictionPolicy) {
     this.#items = items;
@@ -86,14 +87,15 @@ export class ShardOrder implements Latecomer {
 
   setRole(shares: boolean, gives: boolean): void {
     if (shares !== this.#shares) this.#chooses = false;
-    this.#shares = shares;
-    this.#gives = gives;
+    this.#shares = shares && !this.#isBuried;
+    this.#gives = gives && !this.#isBuried;
     this.#follow();
   }
 
   bury(): void {
-    this.#isBuried = true;
     this.setRole(false, false);
+    // Its owner's number may soon be another one's.
+    this.#isBuried = true;
   }
 
   /** Adds a new item. @param isRequested false = it was only copied */
@@ -122,8 +124,10 @@ export class ShardOrder implements Latecomer {
     if (this.#items.isShared(item)) {
       this.shared--;
       this.#items.setShared(item, false);
-      // What another primary, or one shard for itself, has chosen says nothing about this order.
-      this.node.order.remove(item, evicted && this.#gives);
+      // What another primary has chosen says nothing about this order.
+      const isChosen = evicted && this.#gives;
+      this.node.order.remove(item, isChosen);
+      if (isChosen) this.node.evictions++;
     } else if (!this.#isBuried) {
       this.#own.remove(item, evicted);
       if (this.#shares) this.#own.shrink();
@@ -150,12 +154,23 @@ export class ShardOrder implements Latecomer {
     return this.#orderOf(item).frequency(item);
   }
 
-  bringColdest(): boolean {
-    const item = this.#gives ? firstOf(this.#own) : none;
-    if (item === none) return false;
-    const frequency = this.#take(item);
-    this.#enterNode(item).seed(item, frequency);
-    return true;
+  /** Moves items of its own order, coldest first, to the cold end of the node's. */
+  bring(items: readonly Handle[]): void {
+    for (let at = items.length - 1; at >= 0; at--) {
+      const item = items[at]!;
+      const frequency = this.#take(item);
+      this.#enterNode(item).seed(item, frequency);
+    }
+    // What it could not give now, others have.
+    const { owed } = this;
+    Object.assign(owed, { bytes: Math.min(0, owed.bytes), items: Math.min(0, owed.items) });
+    if (this.#own.size === 0) this.node.latecomers.delete(this.#owner);
+  }
+
+  /** Moves an item that may not leave away from the cold end. */
+  spare(item: Handle): void {
+    this.hit(item);
+    this.#orderOf(item).spare(item);
   }
 
   /** Takes an item out of the node's order, if it is there. It ranks below those that are out. */
@@ -165,17 +180,20 @@ export class ShardOrder implements Latecomer {
     if (!this.#isBuried) this.seed(item, frequency);
   }
 
-  /** Takes its coldest items out of the node's order, as far as they are found soon. */
-  recall(count: number): boolean {
-    if (this.shared === 0) return false;
+  /** Takes so many bytes of its coldest items out of the node's order, if they are found soon. */
+  recall(bytes: number): boolean {
     const items: Handle[] = [];
-    const note = (item: Handle): boolean => items.push(item) < count;
-    this.node.order.visit(this.#filtered(note, passesMax + 16 * count));
+    let left = bytes;
+    const note = (item: Handle): boolean => {
+      left -= this.#items.bytes(item);
+      return items.push(item) < passesMax && left > 0;
+    };
+    this.node.order.visit(this.#filtered(note, passesMax));
     for (const item of items.reverse()) this.withdraw(item);
     return items.length > 0;
   }
 
-  /** Visits the items of its own order, for a shard that evicts by itself. */
+  /** Visits the items of its own order, to choose victims. */
   visitOwn(visit: Visit): void {
     if (!this.#chooses && !this.#shares) {
       this.#chooses = true;
@@ -186,7 +204,13 @@ export class ShardOrder implements Latecomer {
 
   /** The first and about the last item that its own order would evict; `none` without any. */
   coldestOwn(): Handle {
-    return firstOf(this.#own);
+    let first = none;
+    if (this.#own.size === 0) return first;
+    this.#own.visit((item) => {
+      first = item;
+      return false;
+    });
+    return first;
   }
 
   hottestOwn(): Handle {
@@ -231,7 +255,10 @@ export class ShardOrder implements Latecomer {
     const shared = items.filter((item) => this.#items.isShared(item));
     assert(shared.length === this.shared, "an item knows which order it is in");
     const isLate = this.#gives && this.#own.size > 0;
-    assert(!isLate || this.node.latecomers.has(this), "the node's order knows who has more items");
+    assert(
+      !isLate || this.node.latecomers.has(this.#owner),
+      "the node's order knows who has more items",
+    );
     // Every shard would walk over the items of all others.
     if (!this.isListable && 4 * this.shared < this.node.order.size) return;
     if (this.shared > 0) this.node.order.checkInvariants();
@@ -247,10 +274,11 @@ export class ShardOrder implements Latecomer {
   }
 
   #follow(): void {
+    if (this.#isBuried) return;
     this.#own.switchTo(this.#ownPolicy());
     if (this.#shares || this.#gives) this.#node?.follow(this.#version, this.#policy);
-    if (this.#gives && this.#own.size > 0) this.node.latecomers.add(this);
-    else this.#node?.latecomers.delete(this);
+    if (this.#gives && this.#own.size > 0) this.node.latecomers.add(this.#owner);
+    else this.#node?.latecomers.delete(this.#owner);
   }
 
   #orderOf(item: Handle): LiveOrder {
@@ -271,7 +299,7 @@ export class ShardOrder implements Latecomer {
   }
 
   #enterOwn(): LiveOrder {
-    if (this.#gives) this.node.latecomers.add(this);
+    if (this.#gives) this.node.latecomers.add(this.#owner);
     return this.#own;
   }
 
@@ -280,14 +308,4 @@ export class ShardOrder implements Latecomer {
     let left = passes;
     return (item) => (this.#items.owner(item) === this.#owner ? visit(item) : --left > 0);
   }
-}
-
-function firstOf(order: LiveOrder): Handle {
-  let first = none;
-  if (order.size === 0) return first;
-  order.visit((item) => {
-    first = item;
-    return false;
-  });
-  return first;
 }

@@ -122,8 +122,9 @@ function exceedsBudget(namespace: Namespace, { bytes, items }: Amount): Refusal 
 }
 
 /** Whether items of other shards can make room. */
-function othersMayLeave({ budget, items }: Namespace): boolean {
-  return budget.isCommon && budget.held.items > items;
+function othersMayLeave(namespace: Namespace): boolean {
+  const { budget } = namespace;
+  return budget.isCommon && budget.held.items > namespace.heldItems();
 }
 
 /** Refuses a write for now, and has items evicted for it. */
