@@ -3,7 +3,7 @@
 
 import { DecodeError } from "../base/binary.js";
 import { Random } from "../base/random.js";
-import { after, type Duration, earlier, type Instant, longAgo } from "../base/time.js";
+import { after, type Duration, earlier, type Instant } from "../base/time.js";
 import type { Command } from "../control/commands/command.js";
 import type { Confirmation, LeaseMessage } from "../control/lease/message.js";
 import { decodeLeaseMessage, encodeLeaseMessage } from "../control/lease/message.js";
@@ -13,10 +13,8 @@ import { isCurrent } from "../control/state/registry.js";
 import { shardMapOf } from "../control/state/shard-map-view.js";
 import type { LogIndex, NodeId, Sequence, ShardId } from "../model/ids.js";
 import { noSequence } from "../model/sequence.js";
-import type { Settings } from "../model/settings.js";
 import type { Member, ShardMap } from "../model/shard-map.js";
 import type { PeerMessage } from "../ports/peer-transport.js";
-import { timingAtRest, timingForLease } from "../raft/config.js";
 import type { LogEntry } from "../raft/log-entry.js";
 import { isRightfulVoter } from "../raft/membership.js";
 import { Raft } from "../raft/raft.js";
@@ -33,6 +31,7 @@ import { LeaderDriver } from "./leader-driver.js";
 import { LostVotes } from "./lost-votes.js";
 import { Namesakes } from "./namesakes.js";
 import type { NodeOptions } from "./node-options.js";
+import { Pacing, type TickListener } from "./pacing.js";
 import { PeerCalls } from "./peer-calls.js";
 import { PeerDirectory } from "./peer-directory.js";
 import { RaftDriver } from "./raft-driver.js";
@@ -43,22 +42,13 @@ import { Restart } from "./restart.js";
 import type { ShardDriver } from "./shard-driver.js";
 import type { ShardTable } from "./shard-table.js";
 import { type Submitted, Submitter } from "./submitter.js";
-import { type Pace, type TickDepth, Ticker } from "./ticker.js";
+import { type TickDepth, Ticker } from "./ticker.js";
 import { VoterChanges } from "./voter-changes.js";
 
 /** The part of an admin command's time that may pass without a leader, so it is refused in time. */
 const leaderWaitShare = 0.5;
 /** Milliseconds for which a node tries to report what a deposed primary lost. */
 const lossReportMs = 60_000;
-/** The cluster version from which on all nodes expect the rare heartbeats of a leader at rest. */
-const restingSince = 3;
-/** Milliseconds for which a quiet node's heartbeat waits to leave with an answer to the leader. */
-const followMs = 50;
-/** A process that works for this part of the time is not quiet, even if nothing changes. */
-const quietShareMax = 0.05;
-
-/** Returns "again" if it has something to look at, so that the node must not become quiet. */
-type TickListener = (now: Instant, lateMs: Duration) => unknown;
 
 export class NodeDriver {
   readonly options: NodeOptions;
@@ -81,11 +71,7 @@ export class NodeDriver {
   readonly #ticker: Ticker;
   readonly #progressListeners: (() => void)[] = [];
   readonly #stopListeners: (() => void)[] = [];
-  readonly #tickListeners: TickListener[] = [];
-  readonly #waiters: (() => boolean)[] = [];
-  /** Whether a listener asked to be called again, and how late the latest tick since was. */
-  #isWatched = false;
-  #lateMs: Duration = 0;
+  readonly #pacing: Pacing;
   /** Whether more than heartbeats has happened since the last turn that settled everything. */
   #isStirred = true;
   #process: RegisteredProcess | undefined;
@@ -93,10 +79,6 @@ export class NodeDriver {
   #scheduled = false;
   #stopped = false;
   #leaving = false;
-  /** The settings that Raft's present timing is based on. */
-  #timedFor: Pick<Settings, "leaseMs" | "home"> & { readonly mayRest: boolean };
-  /** Whether that timing lets heartbeats be as rare as those for leases. */
-  #mayBeQuiet = false;
 
   /** @throws {CacheError} CORRUPT when the stored log must not be used (see raft/recovery.ts) */
   constructor(options: NodeOptions) {
@@ -104,13 +86,13 @@ export class NodeDriver {
     this.hotKeys = new HotKeys(options.busyShare ?? (() => 0), options.requestsPerSecondMin);
     this.#directory = new PeerDirectory(options);
     this.self = options.self.id;
-    this.#timedFor = { ...options.settings, mayRest: false };
     this.#ticker = this.#newTicker();
     const { clock, timers, transport, logger, metrics } = options.ports;
     this.#restart = new Restart(options.ports, () => this.#registration.beginAnew());
     const { stored, founding: recovered } = recoverLog(options);
     const [random, now] = [new Random(options.seed), clock.now()];
     this.#raft = new Raft({ self: options.self, config: options.raftConfig, stored, random, now });
+    this.#pacing = new Pacing(this, this.#raft, options.settings);
     this.#role = { role: "follower", term: this.#raft.status().term, leader: undefined };
     this.machine = new ControlMachine((index, reason) => this.#cannotApply(index, reason));
     const onFatal = (reason: string) => this.#fail(reason);
@@ -173,7 +155,7 @@ export class NodeDriver {
   /** The restored state counts, too: the timing and the leader's waits depend on it. */
   #goOn(now: Instant): void {
     const { state } = this;
-    this.#retime(state);
+    this.#pacing.retime(state);
     this.#leaderDriver.applied(state, state, now);
   }
 
@@ -183,8 +165,8 @@ export class NodeDriver {
       clock,
       timers,
       tick: (now, lateMs, depth) => this.#tick(now, lateMs, depth),
-      pace: (now) => this.#pace(now),
-      dueAt: (pace) => this.#dueAt(pace),
+      pace: (now) => this.#pacing.pace(this.#process, now),
+      dueAt: (pace) => earlier(this.#pacing.dueAt(this.#process, pace), this.#leaderDriver.dueAt),
     });
   }
 
@@ -409,8 +391,7 @@ export class NodeDriver {
    * the latest of the ticks since its last call was.
    */
   onTick(hear: TickListener, isWaiting?: () => boolean): void {
-    this.#tickListeners.push(hear);
-    if (isWaiting !== undefined) this.#waiters.push(isWaiting);
+    this.#pacing.listen(hear, isWaiting);
   }
 
   /** Adds a listener for the node's end. Everything that waits must end then. */
@@ -449,7 +430,7 @@ export class NodeDriver {
     // The effects of a tick are carried out at its end, unless a turn is scheduled anyway.
     const isScheduled = this.#scheduled;
     this.#scheduled = true;
-    this.#lateMs = Math.max(this.#lateMs, lateMs);
+    this.#pacing.ticked(lateMs);
     // Heartbeats for the lease come first: the leader's own one begins a ReadIndex round, which
     // also serves as Raft's heartbeat. And if the shards' tick completes a release, it must be
     // reported only after the held replies have left (I13).
@@ -471,11 +452,7 @@ export class NodeDriver {
     this.#process?.shards.tick(now, lateMs);
     this.#process?.ages.tick(now);
     this.#process?.regions.tick(now, lateMs);
-    this.#isWatched = false;
-    for (const hear of this.#tickListeners) {
-      if (hear(now, this.#lateMs) === "again") this.#isWatched = true;
-    }
-    this.#lateMs = 0;
+    this.#pacing.callListeners(now);
   }
 
   /** The duties that have seconds of time, unless something is under way. */
@@ -485,26 +462,6 @@ export class NodeDriver {
     this.#restart.tick(now);
     this.#lostVotes.tell(this.machine.state);
     if (!this.#founding.isOpen) this.#registration.tick(now);
-  }
-
-  #pace(now: Instant): Pace {
-    const process = this.#process;
-    if (process?.shards.isAtRest !== true || this.#leaving || this.leader === undefined)
-      return "busy";
-    if (this.state.underWay.size > 0 || this.calls.isAwaited) return "busy";
-    for (const isWaiting of this.#waiters) if (isWaiting()) return "busy";
-    const isUsed = this.#isWatched || this.hotKeys.busy > quietShareMax || process.ages.isUsed(now);
-    // Permits for origins travel with heartbeats and confirmations, which must not wait then.
-    const mayWait = this.#mayBeQuiet && process.leases.wasHeld && !process.origins.areBudgeted;
-    return mayWait && !isUsed ? "quiet" : "watchful";
-  }
-
-  #dueAt(pace: Pace): Instant {
-    const leaseAt = this.#process?.leases.dueAt ?? longAgo;
-    if (this.leader === this.self) {
-      return earlier(earlier(leaseAt, this.#raft.dueAt), this.#leaderDriver.dueAt);
-    }
-    return earlier(pace === "quiet" ? after(leaseAt, followMs) : leaseAt, this.#raft.dueAt);
   }
 
   /** Schedules a turn that settles everything. */
@@ -661,25 +618,13 @@ export class NodeDriver {
     const now = this.options.ports.clock.now();
     this.#ticker.tendSoon();
     this.#directory.update(state);
-    this.#retime(state);
+    this.#pacing.retime(state);
     this.#becomeRegistered(state, before, now);
     this.#process?.leases.reconfigure(state, before, now);
     this.#process?.shards.reconfigure(state, before, now);
     this.#process?.requests.act(now);
     this.#leaderDriver.applied(state, before, now);
     this.#wake();
-  }
-
-  /** Adjusts Raft's timing, since an election must be shorter than a lease. */
-  #retime({ clusterId, clusterVersion, settings }: ControlState): void {
-    const { leaseMs, home } = settings;
-    const [before, mayRest] = [this.#timedFor, clusterVersion >= restingSince];
-    const isSame = leaseMs === before.leaseMs && home === before.home && mayRest === before.mayRest;
-    if (clusterId === undefined || isSame) return;
-    this.#timedFor = { leaseMs, home, mayRest };
-    const timing = (mayRest ? timingAtRest : timingForLease)(leaseMs, home !== "");
-    this.#mayBeQuiet = timing.restMs !== undefined;
-    this.#raft.retime(timing);
   }
 
   #becomeRegistered(state: ControlState, before: ControlState, now: Instant): void {

@@ -1,0 +1,101 @@
+// Decides how fast a node has to tick, from what its parts and its listeners wait for, and keeps
+// Raft's timing in step with the leases (ADR 39). The ticker beside it keeps the time.
+
+import { after, type Duration, earlier, type Instant, longAgo } from "../base/time.js";
+import type { ControlState } from "../control/state/control-state.js";
+import type { NodeId } from "../model/ids.js";
+import type { Settings } from "../model/settings.js";
+import { timingAtRest, timingForLease } from "../raft/config.js";
+import type { Raft } from "../raft/raft.js";
+import type { HotKeys } from "./hot-keys/hot-keys.js";
+import type { PeerCalls } from "./peer-calls.js";
+import type { RegisteredProcess } from "./registered-process.js";
+import type { Pace } from "./ticker.js";
+
+/** The cluster version from which on all nodes expect the rare heartbeats of a leader at rest. */
+const restingSince = 3;
+/** Milliseconds for which a quiet node's heartbeat waits to leave with an answer to the leader. */
+const followMs = 50;
+/** A process that works for this part of the time is not quiet, even if nothing changes. */
+const quietShareMax = 0.05;
+
+/** Returns "again" if it has something to look at, so that the node must not become quiet. */
+export type TickListener = (now: Instant, lateMs: Duration) => unknown;
+
+type PacedNode = {
+  readonly self: NodeId;
+  readonly leader: NodeId | undefined;
+  readonly leaving: boolean;
+  readonly state: ControlState;
+  readonly calls: Pick<PeerCalls, "isAwaited">;
+  readonly hotKeys: Pick<HotKeys, "busy">;
+};
+
+export class Pacing {
+  readonly #node: PacedNode;
+  readonly #raft: Pick<Raft, "dueAt" | "retime">;
+  readonly #listeners: TickListener[] = [];
+  readonly #waiters: (() => boolean)[] = [];
+  /** Whether a listener asked to be called again, and how late the latest tick since was. */
+  #isWatched = false;
+  #lateMs: Duration = 0;
+  /** What Raft's present timing is based on. */
+  #timedFor: Pick<Settings, "leaseMs" | "home"> & { readonly mayRest: boolean };
+  /** Whether that timing lets heartbeats be as rare as those for leases. */
+  #mayBeQuiet = false;
+
+  /** @param settings those that Raft's first timing is based on */
+  constructor(node: PacedNode, raft: Pick<Raft, "dueAt" | "retime">, settings: Settings) {
+    this.#node = node;
+    this.#raft = raft;
+    this.#timedFor = { leaseMs: settings.leaseMs, home: settings.home, mayRest: false };
+  }
+
+  listen(hear: TickListener, isWaiting: (() => boolean) | undefined): void {
+    this.#listeners.push(hear);
+    if (isWaiting !== undefined) this.#waiters.push(isWaiting);
+  }
+
+  /** Notes how late a tick is. Call it for each. */
+  ticked(lateMs: Duration): void {
+    this.#lateMs = Math.max(this.#lateMs, lateMs);
+  }
+
+  callListeners(now: Instant): void {
+    this.#isWatched = false;
+    for (const hear of this.#listeners) {
+      if (hear(now, this.#lateMs) === "again") this.#isWatched = true;
+    }
+    this.#lateMs = 0;
+  }
+
+  /** Adjusts Raft's timing, since an election must be shorter than a lease. */
+  retime({ clusterId, clusterVersion, settings }: ControlState): void {
+    const { leaseMs, home } = settings;
+    const [before, mayRest] = [this.#timedFor, clusterVersion >= restingSince];
+    const isSame = leaseMs === before.leaseMs && home === before.home && mayRest === before.mayRest;
+    if (clusterId === undefined || isSame) return;
+    this.#timedFor = { leaseMs, home, mayRest };
+    const timing = (mayRest ? timingAtRest : timingForLease)(leaseMs, home !== "");
+    this.#mayBeQuiet = timing.restMs !== undefined;
+    this.#raft.retime(timing);
+  }
+
+  pace(process: RegisteredProcess | undefined, now: Instant): Pace {
+    const { leaving, leader, state, calls, hotKeys } = this.#node;
+    if (process?.shards.isAtRest !== true || leaving || leader === undefined) return "busy";
+    if (state.underWay.size > 0 || calls.isAwaited) return "busy";
+    for (const isWaiting of this.#waiters) if (isWaiting()) return "busy";
+    const isUsed = this.#isWatched || hotKeys.busy > quietShareMax || process.ages.isUsed(now);
+    // Permits for origins travel with heartbeats and confirmations, which must not wait then.
+    const mayWait = this.#mayBeQuiet && process.leases.wasHeld && !process.origins.areBudgeted;
+    return mayWait && !isUsed ? "quiet" : "watchful";
+  }
+
+  /** When Raft or the lease needs the next tick of a node at rest. */
+  dueAt(process: RegisteredProcess | undefined, pace: Pace): Instant {
+    const leaseAt = process?.leases.dueAt ?? longAgo;
+    const isWoken = pace === "quiet" && this.#node.leader !== this.#node.self;
+    return earlier(isWoken ? after(leaseAt, followMs) : leaseAt, this.#raft.dueAt);
+  }
+}
