@@ -35,7 +35,7 @@ const sampledItemsMin = 128;
 const roomyPart = 1 / 4;
 const sampledPolicies: ReadonlySet<EvictionPolicy> = new Set(["adaptive", "none"]);
 
-/** The parts of the node's order that are evicted until a shard that was full is like the others. */
+/** How much of the node's order is evicted until a shard that was full is like the others. */
 const turnedParts = { alone: 1 / 4, exempt: 1 / 2 };
 
 /** The part of a CONFIG record that a namespace keeps. */

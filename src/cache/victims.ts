@@ -153,8 +153,8 @@ export class Victims {
   }
 
   /**
-   * Brings the latecomers' part of the victims to the cold end of the node's order, where the policy
-   * judges them. Returns whether any item has come.
+   * Brings the latecomers' part of the victims to the cold end of the node's order, where the
+   * policy judges them. Returns whether any item has come.
    * @param isLast whether that order has nothing more, so that they must give all
    */
   #gather(node: NodeOrder, isLast: boolean): boolean {

@@ -32,10 +32,18 @@ it("asks for the shards of the wanted moves only, and only their primaries", () 
   );
 
   const ask = (shardsIn?: (state: ControlState) => ReadonlySet<ShardId>) => {
+    // Nodes ask each other regular questions, too: wait until such a round is over.
+    let calls = 0;
+    cluster.network.intercept = ({ message }) => {
+      if (message.kind === "call") calls++;
+      return false;
+    };
+    for (let ms = 0; calls === 0 && ms < 10_000; ms += 10) cluster.runFor(10);
+    cluster.runFor(20);
     const asked = new Set<string>();
     let shards: ShardId[] | undefined;
-    cluster.network.intercept = ({ message, to }) => {
-      if (message.kind === "call") asked.add(to);
+    cluster.network.intercept = ({ message, from, to }) => {
+      if (message.kind === "call" && from === driver.self) asked.add(to);
       return false;
     };
     door.process.run("client", () => {

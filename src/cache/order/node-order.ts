@@ -21,7 +21,7 @@ export class NodeOrder {
     this.order = new LiveOrder(items, "none");
   }
 
-  /** Takes the policy of the newest config. A copy that has just taken over may know an older one. */
+  /** Takes the policy of the newest config. A copy that has just taken over may lack that. */
   follow(version: number, policy: EvictionPolicy): void {
     if (version < this.#version) return;
     this.#version = version;
