@@ -89,7 +89,7 @@ export const leaseMutants: readonly Mutant[] = [
     rule: "§6.4 takeover wait ⚑",
     at: "takeover-waits",
     change: whenTrueOnly,
-    scenarios: ["lease-replaced-primary", "swarm"],
+    scenarios: ["lease-copied-machine", "swarm"],
     seedsMax: 50,
   },
   {
@@ -116,7 +116,7 @@ export const leaseMutants: readonly Mutant[] = [
     rule: "§4 lease end",
     at: "grants-are-counted",
     change: dropped,
-    scenarios: ["lease-replaced-primary", "swarm"],
+    scenarios: ["lease-copied-machine", "swarm"],
     seedsMax: 50,
   },
   {

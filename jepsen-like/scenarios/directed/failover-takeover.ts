@@ -2,6 +2,7 @@
 // a cold start waits, and how losses are recorded.
 
 import type { Directed } from "./directed.js";
+import { displace } from "./lease-steps.js";
 import {
   aboutShard,
   castOf,
@@ -22,7 +23,7 @@ const replaced: Directed = {
   script(stage) {
     const { shard, primary } = castOf(stage);
     settle(stage);
-    stage.assume(primary.replace(), "another process takes the primary's name");
+    displace(stage, primary);
     successor(stage, shard, primary);
     stage.runFor(300);
   },

@@ -2,6 +2,7 @@
 // act on it, and that only a committed entry ends the pause.
 
 import type { Directed } from "./directed.js";
+import { displace, untilGranted } from "./lease-steps.js";
 import {
   aboutShard,
   type Cast,
@@ -199,7 +200,8 @@ const whileWaiting: Directed = {
   script(stage) {
     const { shard, primary, backups } = castOf(stage);
     settle(stage);
-    stage.assume(primary.replace(), "another process takes the primary's name");
+    untilGranted(stage, primary);
+    displace(stage, primary);
     stage.until("a new primary", () => {
       const next = stage.cluster.primaryOf(shard);
       return next !== undefined && next !== primary && next.running !== undefined;

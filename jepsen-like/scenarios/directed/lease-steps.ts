@@ -30,6 +30,14 @@ export function untilGranted(stage: Stage, node: SimNode): void {
   stage.runFor(6);
 }
 
+/**
+ * A copy of the node's machine takes its place, while the first process lives and holds its lease.
+ * One with an empty disk would not do: it may register only when that lease is over (ADR 23).
+ */
+export function displace(stage: Stage, node: SimNode): void {
+  stage.assume(node.replace("copied"), "the machine is copied");
+}
+
 /** Whether another node serves the shard. */
 export function servedByOther(stage: Stage, shard: Shard["id"], but: SimNode): boolean {
   return stage.others(but).some((node) => stage.serves(node, shard));

@@ -2,7 +2,14 @@
 
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
-import { castShard, moveTo, untilGranted, untilReplaced } from "./lease-steps.js";
+import {
+  castShard,
+  displace,
+  isHeartbeat,
+  moveTo,
+  untilGranted,
+  untilReplaced,
+} from "./lease-steps.js";
 import type { Stage } from "./stage.js";
 
 /** The leader has the fewest primaries, so it takes over all of a failed node's shards. */
@@ -28,7 +35,7 @@ function replaced(stage: Stage): void {
 function copied(stage: Stage): void {
   const { shard, primary } = castShard(stage);
   untilGranted(stage, primary);
-  stage.assume(primary.replace("copied"), "the machine is copied");
+  displace(stage, primary);
   untilReplaced(stage, shard, primary);
   stage.runFor(1500);
 }
@@ -40,11 +47,15 @@ function successorDies(stage: Stage): void {
   stage.assume(other !== undefined, "a third node");
   if (other === undefined) return;
   unload(stage, other);
+  // Its own lease ends well before the first primary's: to wait for that one alone is not enough.
+  const silence = stage.drop({ from: other, lease: isHeartbeat });
+  stage.runFor(350);
   untilGranted(stage, primary);
-  primary.replace();
+  displace(stage, primary);
   const successor = untilReplaced(stage, shard, primary);
   stage.assume(successor === other, "the third node takes over");
   stage.kill(successor);
+  silence.discard();
   successor.boot();
   untilReplaced(stage, shard, successor);
   stage.runFor(1500);
@@ -60,7 +71,7 @@ function leaderDies(stage: Stage): void {
       moveTo(stage, id, stage.leader());
   }
   untilGranted(stage, primary);
-  primary.replace();
+  displace(stage, primary);
   const leader = stage.leader();
   const successor = untilReplaced(stage, shard, primary);
   stage.assume(successor !== leader, "another than the leader takes over");
