@@ -154,7 +154,7 @@ const failover: readonly Mutant[] = [
     name: "cold-start-at-once",
     rule: "§6.7 a copy that may come back is awaited for coldAfterMs",
     at: "cold-start-waits",
-    change: alwaysTrue,
+    change: alwaysFalse,
     scenarios: ["failover-awaits-copies"],
     seedsMax: 5,
   },

@@ -100,7 +100,7 @@ export const raftMutants: readonly Mutant[] = [
     rule: "§3 R7",
     at: "no-candidate-without-lost-entries",
     change: without(1, { of: 2 }),
-    scenarios: ["raft-older-disk-does-not-vote"],
+    scenarios: ["raft-older-disk-does-not-campaign"],
     seedsMax: 10,
   },
   {
@@ -324,8 +324,8 @@ export const raftMutants: readonly Mutant[] = [
     name: "campaign-overtakes-the-vote",
     rule: "§3 R12 a node campaigns only once its last vote is written",
     at: "written-vote-first",
-    change: alwaysFalse,
-    scenarios: ["raft-slow-voter"],
+    change: without(1, { of: 2 }),
+    scenarios: ["raft-slow-voter-is-asked"],
     seedsMax: 5,
   },
   {

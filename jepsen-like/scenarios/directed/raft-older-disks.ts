@@ -56,7 +56,29 @@ function noVote(stage: Stage): void {
   stage.runFor(3000);
 }
 
+/** The same, but n2's log is no longer than the restored one: it would vote for n3. */
+function noCampaign(stage: Stage): void {
+  const [n1, n2, n3] = [stage.node(1), stage.node(2), stage.node(3)];
+  cutOff(stage, n2);
+  stage.runFor(50);
+  const putBack = n3.disk.copy();
+  const end = propose(stage, n1);
+  stage.until("it is committed", () => committed(stage, n3) >= end);
+  stage.kill(n3);
+  putBack();
+  stage.drop({ from: n1, to: n3, raft: ({ kind }) => kind === "append" });
+  const missing = stage.watch({ from: n3, raft: ({ kind }) => kind === "appendRejected" });
+  n3.boot();
+  stage.until("n3 knows what it has lost", () => missing.seen > 0);
+  stage.assume(logEnd(stage, n3) < end, "n3 lacks it");
+  stage.assume(logEnd(stage, n2) <= logEnd(stage, n3), "n2 has no more than n3");
+  stage.kill(n1);
+  stage.mend([n2], [n3]);
+  stage.runFor(3000);
+}
+
 export const olderDiskScenarios: readonly Directed[] = [
   { name: "raft-older-disk-is-fed", rule: "§3 R7", script: givenAgain },
   { name: "raft-older-disk-does-not-vote", rule: "§3 R7", script: noVote },
+  { name: "raft-older-disk-does-not-campaign", rule: "§3 R7", script: noCampaign },
 ];

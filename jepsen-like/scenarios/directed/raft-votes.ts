@@ -22,6 +22,22 @@ function slowVoter(stage: Stage): void {
   slow.disk.slow(0);
 }
 
+/** The same, and the quick one asks first: it wins as soon as the slow one's vote is written. */
+function slowVoterIsAsked(stage: Stage): void {
+  const leader = stage.leader();
+  const [slow, quick] = stage.others(leader) as [SimNode, SimNode];
+  const syncMs = 2000;
+  slow.disk.slow(syncMs);
+  const term = raftTerm(leader);
+  const own = stage.drop({ from: slow, raft: isVote });
+  stage.kill(leader);
+  stage.until("the slow one gives its vote", () => raftTerm(slow) > term);
+  own.discard();
+  // The candidate's first campaigns are too short for such a disk, and each costs it a sync.
+  stage.eventually("another leader", () => stage.cluster.leader() === quick, 4 * syncMs);
+  slow.disk.slow(0);
+}
+
 /** n2 and n3 campaign in the same term; their requests to n1 are held, n2's first. */
 function rivals(stage: Stage): Rule {
   const [n1, n2, n3] = [stage.node(1), stage.node(2), stage.node(3)];
@@ -103,5 +119,6 @@ export const voteScenarios: readonly Directed[] = [
   { name: "raft-one-vote-a-term", rule: "§3 R1", script: oneVoteATerm },
   { name: "raft-vote-for-the-complete", rule: "§3 election", script: voteForTheComplete },
   { name: "raft-slow-voter", rule: "§3 R12", script: slowVoter },
+  { name: "raft-slow-voter-is-asked", rule: "§3 R12", script: slowVoterIsAsked },
   { name: "raft-empty-voter", rule: "§3 R9", script: emptyVoter },
 ];
