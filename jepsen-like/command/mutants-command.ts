@@ -17,7 +17,9 @@ export async function mutantsCommand(options: Options): Promise<number> {
   const report = await runMutants({ mutants }, (killed) => {
     const { name, seeds, by, milliseconds } = killed;
     const end = killed.killed ? `killed by ${by}` : "SURVIVED";
-    process.stderr.write(`${name}: ${end} after ${seeds} seeds, ${milliseconds} ms\n`);
+    const [why = ""] = killed.killed ? [] : killed.message.split("\n");
+    const line = `${name}: ${end} after ${seeds} seeds, ${milliseconds} ms`;
+    process.stderr.write(why === "" ? `${line}\n` : `${line} (${why})\n`);
   });
   if (page !== undefined) writeText(page, killPage(report));
   const text = json ? JSON.stringify(mutantsJson(report)) : killTable(report);

@@ -11,16 +11,20 @@ export type TestRun = { readonly tests: readonly string[]; readonly file?: Mutat
 /** A test that failed; `by` is the name of its first error. */
 export type FailedTest = { readonly name: string; readonly by: string; readonly message: string };
 
+/** Only the first failure is reported: on a busy machine, a slow test must not hide the others. */
+const patience = { testTimeout: 120_000, hookTimeout: 120_000 };
+
 async function run({ tests, file }: TestRun): Promise<FailedTest[]> {
   const mutation = {
     name: "mutation",
     enforce: "pre" as const,
     load: (id: string) => (file !== undefined && id === join(root, file.path) ? file.text : null),
   };
+  const untilFirstFailure = { bail: 1, pool: "forks", maxWorkers: 1, ...patience };
   const vitest = await startVitest(
     "test",
     [...tests],
-    { root, config: false, watch: false, reporters: [{}], bail: 1, pool: "forks", maxWorkers: 1 },
+    { root, config: false, watch: false, reporters: [{}], ...untilFirstFailure },
     { plugins: [mutation] },
   );
   const failed: FailedTest[] = [];
