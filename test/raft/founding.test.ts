@@ -283,6 +283,12 @@ describe("R10", () => {
     expect(proposer.next()).toEqual({ kind: "agree", voters: [fresh, n2, n3] });
   });
 
+  it("R10 does not go back to what only a lost disk had begun, whose answer comes late", () => {
+    const founding = new Founding(n2, names, { gone: [n1] });
+    founding.hear(n1.id, { kind: "begun", self: n1, voters });
+    expect(founding.next()).toBeUndefined();
+  });
+
   it("R10 goes back to what it gave up if somebody had begun that, who never gives up", () => {
     const n3 = member("n3");
     const voters = [n1, n2, n3];
