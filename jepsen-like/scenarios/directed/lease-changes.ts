@@ -3,6 +3,7 @@
 
 import { settingsForLease } from "../../../src/model/settings.js";
 import type { Directed } from "./directed.js";
+import { displace } from "./lease-steps.js";
 import { castOf, settle, successor } from "./parts.js";
 import type { Stage } from "./stage.js";
 
@@ -24,7 +25,7 @@ function replacePrimary(stage: Stage): void {
   const { shard, primary } = castOf(stage);
   const key = stage.keyIn(shard);
   stage.set(key);
-  primary.replace();
+  displace(stage, primary);
   successor(stage, shard, primary);
   stage.set(key, { at: stage.others(primary) });
 }

@@ -2,7 +2,7 @@
 // once, with old files, and after the database has moved on.
 
 import type { Directed } from "./directed.js";
-import { castShard, moveTo, untilGranted, untilReplaced } from "./lease-steps.js";
+import { castShard, displace, moveTo, untilGranted, untilReplaced } from "./lease-steps.js";
 import type { Stage } from "./stage.js";
 
 /** All processes end at the same time, as when somebody stops the whole cluster. */
@@ -242,7 +242,7 @@ const waitingSuccessor: Directed = {
   script(stage) {
     const { shard, primary } = castShard(stage);
     untilGranted(stage, primary);
-    primary.replace();
+    displace(stage, primary);
     const successor = untilReplaced(stage, shard, primary);
     successor.disk.partMsMax = 0;
     successor.close();
