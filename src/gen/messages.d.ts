@@ -15685,7 +15685,7 @@ export namespace cache {
 
             /**
              * The bytes of frames that have arrived since the hello or the last receipt. It is sent as soon
-             * as they are 128 KiB or more.
+             * as they are `receipt_bytes` or more.
              */
             receipt: number;
 
@@ -15697,6 +15697,9 @@ export namespace cache {
 
             /** PeerFrame wholeBytes. */
             wholeBytes: number;
+
+            /** How many bytes make a receipt due, from this frame on. At first 8 KiB. */
+            receiptBytes: number;
 
             /**
              * Creates a new PeerFrame instance using the specified properties.
@@ -15753,7 +15756,7 @@ export namespace cache {
 
                 /**
                  * The bytes of frames that have arrived since the hello or the last receipt. It is sent as soon
-                 * as they are 128 KiB or more.
+                 * as they are `receipt_bytes` or more.
                  */
                 receipt?: (number|null)|undefined;
 
@@ -15765,6 +15768,9 @@ export namespace cache {
 
                 /** PeerFrame wholeBytes */
                 wholeBytes?: (number|null)|undefined;
+
+                /** How many bytes make a receipt due, from this frame on. At first 8 KiB. */
+                receiptBytes?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

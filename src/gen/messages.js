@@ -22652,6 +22652,7 @@ export const cache = $root.cache = (() => {
             PeerFrame.prototype.receipt = 0;
             PeerFrame.prototype.part = $util.newBuffer([]);
             PeerFrame.prototype.wholeBytes = 0;
+            PeerFrame.prototype.receiptBytes = 0;
 
             PeerFrame.create = function(properties) {
                 return new PeerFrame(properties);
@@ -22681,6 +22682,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(58).bytes(message.part);
                 if (message.wholeBytes != null && $Object.hasOwnProperty.call(message, "wholeBytes") && message.wholeBytes !== 0)
                     writer.uint32(64).uint32(message.wholeBytes);
+                if (message.receiptBytes != null && $Object.hasOwnProperty.call(message, "receiptBytes") && message.receiptBytes !== 0)
+                    writer.uint32(72).uint32(message.receiptBytes);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -22780,6 +22783,15 @@ export const cache = $root.cache = (() => {
                                 message.wholeBytes = value;
                             else
                                 delete message.wholeBytes;
+                            continue;
+                        }
+                    case 9: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.receiptBytes = value;
+                            else
+                                delete message.receiptBytes;
                             continue;
                         }
                     }

@@ -10,8 +10,6 @@ import { writePart, writePeerMessage } from "./peer-frames.js";
 
 /** The most bytes of messages in one frame. A larger message gets its own frame. */
 const frameBytesMax = 256 * 1024;
-/** Such a frame of bulk leaves in parts, so that control frames can pass in between. */
-const partBytes = 240 * 1024;
 /** Frames of both lanes leave as one if that is shorter than this, and so is never compressed. */
 const joinedBytesMax = 1024;
 /** Frames that the connection has accepted but not written yet. */
@@ -100,11 +98,14 @@ export class LaneQueue {
     const isBulk = this.lane === "bulk";
     while (this.#frames.length > 0 && this.#framesInFlight < framesInFlightMax) {
       const frame = this.#frames.at(0);
-      if (frame === undefined || (isBulk && !connection.takesBulk)) return;
+      // A frame that has to wait stays open for more messages.
+      if (frame === undefined || (isBulk && connection.roomFor(1) === 0)) return;
       const bytes = frame.sealed ?? this.#seal(frame, isFar);
       if (bytes === "compressing") return;
-      if (isBulk && connection.takesParts && bytes.length > frameBytesMax) {
-        this.#writePart(connection, frame, bytes);
+      const room = isBulk ? connection.roomFor(bytes.length - this.#partsBytes) : bytes.length;
+      // In parts, control frames can pass in between.
+      if (room < bytes.length) {
+        this.#writePart(connection, frame, bytes, room);
       } else {
         this.#shift(frame);
         this.#write(connection, bytes, frame.writer);
@@ -124,7 +125,7 @@ export class LaneQueue {
     return frame.sealed;
   }
 
-  #writePart(connection: PeerConnection, frame: Frame, whole: Buffer): void {
+  #writePart(connection: PeerConnection, frame: Frame, whole: Buffer, partBytes: number): void {
     const writer = this.#writers.pop() ?? new FrameWriter();
     writePart(writer, whole.subarray(this.#partsBytes, this.#partsBytes + partBytes), whole.length);
     this.#partsBytes += partBytes;

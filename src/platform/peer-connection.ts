@@ -80,7 +80,9 @@ export class PeerConnection implements FrameListener {
   readonly #stream: FrameStream;
   readonly #events: ConnectionEvents;
   readonly #window = new BulkWindow();
+  /** Bytes that have arrived since the last receipt, and when the peer wants the next. */
   #unconfirmedBytes = 0;
+  #receiptBytes = receiptBytes.min;
   /** The frame that arrives in parts, and how much of it is there. */
   #whole: Buffer | undefined;
   #wholeBytes = 0;
@@ -99,9 +101,10 @@ export class PeerConnection implements FrameListener {
     this.#events = events;
   }
 
-  /** Whether a frame of bulk may leave now. */
-  get takesBulk(): boolean {
-    return !this.takesParts || this.#window.isOpen;
+  /** How much of a frame of bulk with so many bytes may leave now; 0 = nothing. */
+  roomFor(bytes: number): number {
+    if (!this.takesParts) return bytes;
+    return this.#window.admits(bytes) ? Math.min(bytes, this.#window.stepBytes) : 0;
   }
 
   write(frame: Buffer, taken: () => void = ignore): void {
@@ -141,7 +144,7 @@ export class PeerConnection implements FrameListener {
     else this.#obey(frame);
     if (!this.takesParts) return;
     this.#unconfirmedBytes += bytes.length;
-    if (this.#unconfirmedBytes < receiptBytes || this.#isEnded || this.isRetiring) return;
+    if (this.#unconfirmedBytes < this.#receiptBytes || this.#isEnded || this.isRetiring) return;
     this.write(encodePeerFrame({ receipt: this.#unconfirmedBytes }));
     this.#unconfirmedBytes = 0;
   }
@@ -156,10 +159,14 @@ export class PeerConnection implements FrameListener {
     if (this.reception !== undefined) this.#events.received(this, frame);
   }
 
-  #obey({ part, wholeBytes, receipt, listens, retires }: cache.v1.PeerFrame): void {
+  #obey(frame: cache.v1.PeerFrame): void {
+    const { part, wholeBytes, receipt, listens, retires } = frame;
     if (part.length > 0) this.#takePart(part, wholeBytes);
+    else if (frame.receiptBytes > 0) this.#receiptBytes = frame.receiptBytes;
     else if (receipt > 0) {
-      this.#window.confirmed(receipt, now());
+      if (this.#window.confirmed(receipt, now()) && !this.isRetiring) {
+        this.write(encodePeerFrame({ receiptBytes: this.#window.stepBytes }));
+      }
       this.#events.opened(this);
     } else if (listens && this.isFit) {
       this.isListenedTo = true;

@@ -144,8 +144,8 @@ export class NamespaceClient<Value> {
       throw new CacheError("INVALID_ARGUMENT", `a namespace's name is text, not ${typeof name}`);
     }
     this.#name = name;
-    this.#encodedName = this.#misnamed === undefined ? commonFields(name) : noFields;
     this.#misnamed = namespaceProblem(name);
+    this.#encodedName = this.#misnamed === undefined ? commonFields(name) : noFields;
     this.#seen = seen;
     this.#codec = codec;
     this.#parts = parts;
