@@ -231,8 +231,8 @@ export class Victims {
     lack.items--;
     if (state === this.#writer.state) lack.own -= bytes;
     this.#taken.push(item);
-    const record = { kind: "evict", namespace: namespace.id, key: state.items.key(item) } as const;
-    this.evictions.push({ shard: state.shard, record });
+    const key = state.items.key(item);
+    this.evictions.push({ kind: "evict", namespace: namespace.id, key, shard: state.shard });
   }
 
   #pass(item: Handle, passed: Handle[] = []): Handle[] {

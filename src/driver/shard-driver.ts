@@ -616,8 +616,8 @@ export class ShardDriver {
   }
 
   #evict(evictions: readonly Eviction[], now: Instant): void {
-    for (const { shard, record } of evictions) {
-      const holder = this.#options.copyOf(shard);
+    for (const record of evictions) {
+      const holder = this.#options.copyOf(record.shard);
       assert(holder !== undefined, "an item that is evicted has a copy");
       holder.#append([record], now);
     }

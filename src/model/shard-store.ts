@@ -73,7 +73,7 @@ export type MutationRequest =
   | BehindRequest;
 
 /** An item that leaves, and the shard that has to log it: any that the node leads. */
-export type Eviction = { readonly shard: ShardId; readonly record: EvictRecord };
+export type Eviction = EvictRecord & { readonly shard: ShardId };
 
 /** The effect that a mutation would have in the present state. Evaluating changes nothing. */
 export type Evaluation =

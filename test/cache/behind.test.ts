@@ -104,7 +104,7 @@ describe("a dirty item", () => {
     shop.send(set("a", "1"));
     shop.send(setRequest("b", "1"));
     shop.configure({ shareBytes: 10, version: 11, config: { eviction: "lru" } });
-    for (const { record } of shop.store.overflow(10)) shop.log(record);
+    for (const record of shop.store.overflow(10)) shop.log(record);
     expect(shop.present(["a", "b"])).toEqual(["a"]);
   });
 

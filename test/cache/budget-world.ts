@@ -168,7 +168,8 @@ export class World {
   }
 
   #evict(evictions: readonly Eviction[]): void {
-    for (const { shard, record } of evictions) {
+    for (const record of evictions) {
+      const { shard } = record;
       if (!this.#leading.has(shard)) expect.fail(`shard ${shard} may log no eviction`);
       this.log(this.#store(shard), record);
     }

@@ -73,7 +73,7 @@ describe("lru", () => {
     let steps = 0;
     for (let left = lone.store.overflow(900); left.length > 0; left = lone.store.overflow(900)) {
       expect(left.length).toBeLessThanOrEqual(900);
-      for (const { record } of left) lone.log(record);
+      for (const record of left) lone.log(record);
       steps++;
     }
     expect(steps).toBe(3);
@@ -90,7 +90,7 @@ describe("lru", () => {
     for (let i = 0; i < 2700; i++) put(lone, `k${i}`);
     expect(lone.refusal(setRequest("large", "v".repeat(100_000)))).toMatch(/^OVERLOADED/);
     const tick = () => {
-      for (const { record } of lone.store.overflow(900)) lone.log(record);
+      for (const record of lone.store.overflow(900)) lone.log(record);
     };
     for (let i = 0; i < 4; i++) tick();
     for (let i = 0; i < 2700; i++) put(lone, `new${i}`);
@@ -251,11 +251,11 @@ describe("a change of config", () => {
     lone.configure({ version: 11, config: { maxItems: 4 } });
     expect(lone.store.overflow(2)).toHaveLength(2);
     for (let left = lone.store.overflow(2); left.length > 0; left = lone.store.overflow(2)) {
-      for (const { record } of left) lone.log(record);
+      for (const record of left) lone.log(record);
     }
     expect(evicted(lone)).toBe("abcdef");
     lone.configure({ version: 12, config: { maxItems: 4 }, shareBytes: 100 });
-    for (const { record } of lone.store.overflow(100)) lone.log(record);
+    for (const record of lone.store.overflow(100)) lone.log(record);
     expect(lone.stats()).toMatchObject({ items: 2, bytes: 88, evictedByShrinking: 8 });
   });
 
@@ -311,7 +311,7 @@ describe("a copy that was filled by a walk", () => {
     put(original, ..."cabdjgfhie");
     const copy = copyInto(original, "lru", 4);
     copy.configure({ version: 11, config: { eviction: "lru", maxItems: 4 } });
-    for (const { record } of copy.store.overflow(100)) copy.log(record);
+    for (const record of copy.store.overflow(100)) copy.log(record);
     expect(copy.present([..."cabdjgfhie"])).toEqual([..."fhie"]);
   });
 

@@ -168,7 +168,7 @@ describe("a store that is split", () => {
     }
     while (halves.lone.engine.tidy());
     for (const store of halves.stores) {
-      for (const { record } of store.overflow(1000)) halves.log(record);
+      for (const record of store.overflow(1000)) halves.log(record);
       const [stats] = store.stats();
       expect(stats?.bytes).toBeLessThanOrEqual(shareBytes / 2);
       store.checkInvariants();

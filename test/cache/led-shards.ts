@@ -119,7 +119,7 @@ export class LedShards {
   }
 
   #evict(evictions: readonly Eviction[]): void {
-    for (const { shard, record } of evictions) this.#log(this.shards[shard] as Shard, record);
+    for (const record of evictions) this.#log(this.shards[record.shard] as Shard, record);
   }
 
   #log(shard: Shard, record: DataRecord): void {

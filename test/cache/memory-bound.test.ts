@@ -113,10 +113,7 @@ describe("an engine with a bound", () => {
     for (let i = 0; i < 4000; i++) {
       if (i % 50 === 0) lone.store.allow(lone.engine.allowance(false));
       put(`larger-${i}`, 2000);
-      apply(
-        lone,
-        lone.store.overflow(100).map(({ record }) => record),
-      );
+      apply(lone, lone.store.overflow(100));
     }
     expect(lone.store.stats()[0]?.items).toBe(count / 4 + 4000);
   });
@@ -158,11 +155,7 @@ describe("a share that shrinks", () => {
     fill(lone, 6000, 40);
     expect(lone.refusal(setRequest("large", "v".repeat(380_000)))).toMatch(/^OVERLOADED/);
     lone.configure(shrunk(200_000));
-    const tick = () =>
-      apply(
-        lone,
-        lone.store.overflow(10_000).map(({ record }) => record),
-      );
+    const tick = () => apply(lone, lone.store.overflow(10_000));
     tick();
     lone.send(setRequest("kept", "v"));
     tick();

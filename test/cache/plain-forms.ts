@@ -33,7 +33,7 @@ export function decidedPlainly(
   const evictions = store.decidePlain(Object.assign(item, { namespace, time: now, stamp: last }));
   if (evictions === undefined) return undefined;
   if (item.sequence !== last + evictions.length + 1) throw new Error("a set follows its evictions");
-  return [...evictions.map(({ record }) => record), item];
+  return [...evictions, item];
 }
 
 /** As {@link ShardStore.read}, by the short cut where that is possible. */

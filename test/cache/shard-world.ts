@@ -375,7 +375,7 @@ export class ShardWorld {
       const records = this.primary.overflow(2);
       expect(records.length).toBeLessThanOrEqual(2);
       if (records.length === 0) break;
-      for (const { record } of records) this.#applyToModel(record, this.log(record));
+      for (const record of records) this.#applyToModel(record, this.log(record));
     }
     const namespace = this.model.named(step.ns);
     if (step.policy !== "none" || namespace === undefined) return;

@@ -68,7 +68,7 @@ export function roomFor(
   const evictions: EvictRecord[] = [];
   const elsewhere: Eviction[] = [];
   for (const one of victims) {
-    if (one.shard === state.shard) evictions.push(one.record);
+    if (one.shard === state.shard) evictions.push(one);
     else elsewhere.push(one);
   }
   // Logs nothing that this node could not apply. Copies that cannot follow are left behind.

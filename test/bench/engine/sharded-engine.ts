@@ -156,7 +156,7 @@ export class ShardedEngine {
     item.stamp = this.#last[shard] as Sequence;
     const evictions = store.decidePlain(item);
     if (evictions === undefined) throw new Error("a plain set needs more than a plain decision");
-    for (const one of evictions) this.#log(one.shard, one.record);
+    for (const one of evictions) this.#log(one.shard, one);
     this.#log(shard, item);
   }
 
@@ -167,7 +167,7 @@ export class ShardedEngine {
     const evaluation = store.evaluate(request, { now: this.now, last });
     if (evaluation.kind === "refuse") throw new Error(`${evaluation.code}: ${evaluation.message}`);
     if (evaluation.kind === "answer") return false;
-    for (const one of evaluation.elsewhere ?? []) this.#log(one.shard, one.record);
+    for (const one of evaluation.elsewhere ?? []) this.#log(one.shard, one);
     for (const record of evaluation.records) this.#log(shard, record);
     return true;
   }
@@ -185,7 +185,7 @@ export class ShardedEngine {
         this.#timeLoggedAt[shard] = this.now;
         this.#log(shard, { kind: "time", now: this.now });
       }
-      for (const one of store.overflow(overflowPerTick)) this.#log(one.shard, one.record);
+      for (const one of store.overflow(overflowPerTick)) this.#log(one.shard, one);
     }
   }
 

@@ -247,7 +247,7 @@ export class FuzzShard {
     for (;;) {
       const records = this.copies.primary.overflow(this.#random.between(1, 50));
       if (records.length === 0) return;
-      for (const { record } of records) this.#apply(record);
+      for (const record of records) this.#apply(record);
     }
   }
 
