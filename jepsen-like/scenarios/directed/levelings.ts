@@ -34,6 +34,9 @@ const chosen: Directed = {
     const [node] = stage.others(stage.leader());
     if (node === undefined) return;
     stage.until("version 3", () => stage.cluster.control.newest.clusterVersion >= 3);
+    // If it led more than its share already, those shards could go in place of the wanted ones.
+    const isLevel = () => stage.others().every((one) => ledBy(stage, one) === 1);
+    stage.until("each node leads one shard", () => isLevel() && stage.isWhole());
     const others = stage.cluster.control.newest.shards.filter(
       ({ primary }) => primary?.node !== node.id,
     );
