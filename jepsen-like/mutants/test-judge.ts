@@ -38,6 +38,12 @@ async function run({ tests, file }: TestRun): Promise<FailedTest[]> {
       failed.push({ name: test.fullName, by, message });
     }
   }
+  // A worker that did not start in time leaves no failed test, and must not pass for a clean run.
+  const passed = vitest.state.getTestModules().filter((module) => module.state() === "passed");
+  if (failed.length === 0 && passed.length < tests.length) {
+    const message = `only ${passed.length} of ${tests.length} files of tests ran to their end`;
+    failed.push({ name: tests.join(" "), by: "Error", message });
+  }
   await vitest.close();
   return failed;
 }
