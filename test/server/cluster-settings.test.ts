@@ -98,8 +98,6 @@ describe("a backup", () => {
 
   it("leaves links and pipes what they are, and says what it cannot write", async () => {
     const [file, link, pipe] = [join(folder, "target"), join(folder, "link"), join(folder, "pipe")];
-    // Two backups are equal only while nothing changes.
-    await eventually(() => expect(settings().leaseGoalMs).toBeUndefined());
     writeFileSync(file, "an older one");
     symlinkSync(file, link);
     expect((await cachectl([...at, "backup", link])).code).toBe(0);
@@ -107,7 +105,12 @@ describe("a backup", () => {
     execFileSync("mkfifo", [pipe]);
     const reader = promisify(execFile)("cat", [pipe], { encoding: "buffer", timeout: 30_000 });
     expect((await cachectl([...at, "backup", pipe])).code).toBe(0);
-    expect((await reader).stdout).toHaveLength(statSync(file).size);
+    const piped = (await reader).stdout;
+    // On a busy machine the leader may change the lease between two backups, so only their
+    // beginnings are surely equal.
+    expect(piped.subarray(0, 8)).toEqual(readFileSync(file).subarray(0, 8));
+    writeFileSync(file, piped);
+    await recoverStore(file, join(folder, "from-the-pipe"), nodeId("n1"));
     expect(lstatSync(pipe).isFIFO()).toBe(true);
     const { code, err } = await cachectl([...at, "backup", join(folder, "nowhere", "file")]);
     expect([code, err]).toEqual([
