@@ -1,7 +1,7 @@
 // A node's sockets read into one buffer and lend it to their listeners. Node.js would allocate
 // memory for each read, and collect the whole heap after every 64 MB of that. Hot path: bench:sdk.
 
-import { connect, type OnReadOpts, Socket, type SocketConstructorOpts } from "node:net";
+import net, { type OnReadOpts, type Socket, type SocketConstructorOpts } from "node:net";
 import { lentEvent } from "./frame-stream.js";
 
 /** Other runtimes buffer behind the socket's back. */
@@ -18,7 +18,7 @@ export function connectLending(
   connected: () => void,
 ): Socket {
   if (!isNode) return connect(target, connected);
-  const socket: Socket = connect({ ...target, onread: lending(() => socket) }, connected);
+  const socket: Socket = net.connect({ ...target, onread: lending(() => socket) }, connected);
   return socket;
 }
 
@@ -35,7 +35,10 @@ export function connectCopying(
     socket.emit("data", Buffer.from(arrived.subarray(0, length)));
     return true;
   };
-  const socket: Socket = connect({ ...target, onread: { buffer: arrived, callback } }, connected);
+  const socket: Socket = net.connect(
+    { ...target, onread: { buffer: arrived, callback } },
+    connected,
+  );
   return socket;
 }
 
@@ -52,7 +55,7 @@ export function takeOver(accepted: Socket, allowHalfOpen = false): Socket | unde
   owner._handle = null;
   accepted.destroy();
   const options = { handle, allowHalfOpen, onread: lending(() => socket) };
-  const socket: Socket = new Socket(options as SocketConstructorOpts);
+  const socket: Socket = new net.Socket(options as SocketConstructorOpts);
   if (first instanceof Buffer) socket.unshift(first);
   return socket;
 }
