@@ -124,7 +124,7 @@ describe("the gate of a run", () => {
 
 describe("the command", () => {
   it("runs one seed without a rule of the protocol, found by its marker", async () => {
-    const { code, stdout, stderr } = await chaos("--mutant", "lease-last", "--seed", "3", "--json");
+    const { code, stdout, stderr } = await chaos("--mutant", "lease-last", "--seed", "6", "--json");
     expect(stderr).toContain("src/driver/shard-answers.ts without ⚑ lease-last");
     const summary = JSON.parse(stdout) as { failures: { invariant: string }[] };
     expect(summary.failures.map(({ invariant }) => invariant)).toEqual(["I7"]);
