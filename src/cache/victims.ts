@@ -95,9 +95,11 @@ export class Victims {
     if (!isCommon || this.#lack.own > 0 || !namespace.evicts) this.#takeOwn(now);
     const node = isCommon && this.#isOwnMet() ? state.memory.orderOf(namespace.id) : undefined;
     if (node === undefined || this.#isDone()) return;
+    const lacksBytes = this.#lack.bytes > 0;
     if (namespace.evicts) this.#gather(node, false);
     do this.#takeShared(node, now);
     while (namespace.evicts && !this.#isDone() && this.#gather(node, true));
+    node.bytesBeyond = lacksBytes ? Math.max(0, -this.#lack.bytes) : 0;
   }
 
   #takeOwn(now: ShardTime): void {
@@ -175,7 +177,7 @@ export class Victims {
       const { owed } = late.order;
       if (isLast) Object.assign(owed, { bytes: need.bytes * each, items: need.items * each });
       else {
-        owed.bytes += (need.bytes * late.heldBytes()) / held.bytes;
+        owed.bytes += ((need.bytes + node.bytesBeyond) * late.heldBytes()) / held.bytes;
         owed.items += (need.items * late.heldItems()) / held.items;
       }
       const max = this.#max * (isLast ? each : late.heldItems() / held.items);

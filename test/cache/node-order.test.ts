@@ -130,6 +130,17 @@ describe("the order of a node", () => {
     expect(world.held().items).toBe(400);
   });
 
+  it.each([1, 17, 43])("does the same when %i bytes of the budget stay unused", (unused) => {
+    const probe = new World(1, {});
+    probe.set(0, "k1000", 10);
+    const world = new World(1, { maxBytes: 400 * probe.held().bytes + unused, eviction: "lru" });
+    world.become(0, "backup");
+    for (const key of keys("c", 400, 1000)) world.copy(0, key, 10);
+    world.become(0, "primary");
+    for (const key of keys("n", 390, 1000)) world.set(0, key, 10);
+    expect(world.evicted).toEqual(keys("c", 390, 1000));
+  });
+
   it("lets a shard at its own maximum evict its coldest, and leaves the others alone", () => {
     const world = new World(64, { maxBytes: 256 * mib, eviction: "lru" });
     for (const [at, key] of keys("other", 6300).entries()) world.set(1 + (at % 63), key, 10);

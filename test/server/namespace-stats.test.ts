@@ -58,3 +58,19 @@ it("tells items, hits and evictions with their cause, of the cluster and of ever
   expect((await cachectl([...at, "namespace", "delete", "small"])).code).toBe(0);
   await expect.poll(page).not.toContain('namespace="small"');
 });
+
+it("evicts the oldest item of all shards before the write that needs its room", async () => {
+  const namespace = "across";
+  const config = ["eviction=lru", "max_items=8", "--wait"];
+  expect((await cachectl([...at, "namespace", "create", namespace, ...config])).code).toBe(0);
+  const keys = Array.from({ length: 40 }, (_, i) => Buffer.from(`k${i}`));
+  for (const key of keys) {
+    await node.call("CacheService.Set", { namespace, key, value: Buffer.from("v") });
+  }
+  for (const key of keys.slice(-8)) await node.call("CacheService.Get", { namespace, key });
+  // What only leaves at the end of the turn counts as shrunk.
+  const evictions = { maxItems: 32, shrunk: 0 };
+  expect((await cachectlJson([...at, "namespace", "stats", namespace])).json).toMatchObject({
+    stats: [{ items: 8, hits: 8, misses: 0, evictions }],
+  });
+});

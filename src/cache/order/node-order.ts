@@ -15,6 +15,8 @@ export class NodeOrder {
   /** How many copies have, or had, items of the namespace that are not freed yet. */
   users = 0;
   evictions = 0;
+  /** What the last choice took beyond its lack, since items are whole. Latecomers owe it, too. */
+  bytesBeyond = 0;
   #version = 0;
 
   constructor(items: ItemAccess) {
