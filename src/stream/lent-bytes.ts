@@ -17,7 +17,7 @@ export function connectLending(
   target: { host: string; port: number },
   connected: () => void,
 ): Socket {
-  if (!isNode) return connect(target, connected);
+  if (!isNode) return net.connect(target, connected);
   const socket: Socket = net.connect({ ...target, onread: lending(() => socket) }, connected);
   return socket;
 }
@@ -30,7 +30,7 @@ export function connectCopying(
   target: { host: string; port: number },
   connected: () => void,
 ): Socket {
-  if (!isNode) return connect(target, connected);
+  if (!isNode) return net.connect(target, connected);
   const callback = (length: number): boolean => {
     socket.emit("data", Buffer.from(arrived.subarray(0, length)));
     return true;
