@@ -252,7 +252,8 @@ export class Primary {
     if (this.#mustNameLost(progress, resume)) return;
     if (this.#feeder.goOn(progress, resume)) {
       this.#considerCandidate(progress);
-      if (resume.round === 1) this.#endOutage(now);
+      // Its first report may have gone to an earlier primary.
+      if (resume.round === 1 || this.#copy.last === this.#start) this.#endOutage(now);
     } else this.#catchUpInFull(progress, resume, now);
     this.#count();
   }

@@ -103,6 +103,31 @@ it("keeps the items of an unwritten shard when one node was away for long", () =
   expect(missed(stage)).toEqual([]);
 });
 
+it("keeps them, too, if the shard changes hands before that node's report arrives", () => {
+  const stage = filled();
+  const node = stage.primary(1);
+  node.terminate();
+  stage.until("its end", () => node.running === undefined);
+  stage.runFor(70_000);
+  const reports = stage.drop({
+    from: node,
+    replication: ({ kind, shard }) => kind === "resume" && shard === 1,
+  });
+  node.boot();
+  stage.until("its report", () => reports.seen > 0);
+  const [heir] = stage.others(node, stage.primary(1));
+  if (heir === undefined) throw new Error("unreachable: there are three nodes");
+  stage.handOver(1, heir);
+  stage.until("the next epoch", () => stage.serves(heir, 1));
+  stage.runFor(100);
+  reports.stop();
+  stage.eventually("a whole cluster", () => stage.isWhole());
+  stage.runFor(1000);
+  stage.handOver(1, node);
+  stage.until("it leads", () => stage.serves(node, 1));
+  expect(missed(stage)).toEqual([]);
+});
+
 it("does not forgive stale items for a clock that was not set back", () => {
   const stage = filled();
   stopAll(stage);
