@@ -19,6 +19,8 @@ export type ConnectionEvents = {
   readonly received: (connection: PeerConnection, frame: cache.v1.PeerFrame) => void;
   /** It may take frames that it did not take before. */
   readonly opened: (connection: PeerConnection) => void;
+  /** The peer gives it up, and goes on with the one that this node has opened. */
+  readonly retired: (connection: PeerConnection) => void;
   /** Called once, also from within `end`. */
   readonly ended: (connection: PeerConnection, ending: Ending) => void;
 };
@@ -77,6 +79,8 @@ export class PeerConnection implements FrameListener {
   isListenedTo: boolean;
   /** Whether both sides go on with another connection as soon as this one has ended. */
   isRetiring = false;
+  /** Whether the peer has given up its own connection for this one. */
+  isHeir = false;
   readonly #stream: FrameStream;
   readonly #events: ConnectionEvents;
   readonly #window = new BulkWindow();
@@ -174,6 +178,7 @@ export class PeerConnection implements FrameListener {
     } else if (retires && !this.isDialed) {
       // The stream closes once the peer has read its ending. Until then nothing may overtake.
       this.isRetiring = true;
+      this.#events.retired(this);
       this.#stream.end();
     }
   }

@@ -191,6 +191,11 @@ export class TcpPeerTransport implements PeerTransport {
   readonly #events: ConnectionEvents = {
     received: ({ guest }, frame) => this.#receive(guest, frame),
     opened: (connection) => this.#links.get(connection.guest.node)?.opened(connection),
+    retired: ({ guest }) => {
+      for (const one of this.#heardOn(guest.node)) {
+        if (one.isDialed && one.guest.process === guest.process) one.isHeir = true;
+      }
+    },
     ended: (connection, ending) => {
       this.#connections.delete(connection);
       this.#links.get(connection.guest.node)?.ended(connection, ending);
@@ -241,9 +246,10 @@ export class TcpPeerTransport implements PeerTransport {
       return undefined;
     }
     stream.write(encodePeerFrame({ hello: this.#hello.to(peer) }), () => undefined);
-    // A process dials again only when it has lost its connection.
+    // A process dials again only when it has lost its connection, or the one it took instead.
     for (const older of this.#heardOn(peer)) {
-      if (!older.isDialed && older.guest.process === process && older.lane === lane) older.end();
+      const isIts = older.isHeir || (!older.isDialed && older.lane === lane);
+      if (isIts && older.guest.process === process) older.end();
     }
     // A node with TLS sends nothing to a caller that has not proved who it is.
     const isFit = this.#options.tls === undefined || proven !== undefined;

@@ -287,6 +287,22 @@ it("finds a connection that only the other side has lost, and settles on one aga
   await settled(a, b);
 });
 
+it("gives up the pair's connection at once when the side that accepted it dials again", async () => {
+  const a = await startNode(n1);
+  const b = await startNode(n2);
+  const proxy = await stuckableProxy(b.port);
+  a.transport.setAddress(n2, `127.0.0.1:${proxy.port}`);
+  b.transport.setAddress(n1, `127.0.0.1:${a.port}`);
+  await settled(a, b);
+  proxy.stuck = true;
+  // Another address makes n2 end the connection, of which n1 hears nothing.
+  b.transport.setAddress(n1, `[::ffff:127.0.0.1]:${a.port}`);
+  b.transport.send(n1, "control", raft("here again"));
+  await eventually(() => expect(a.received).toHaveLength(1));
+  a.transport.send(n2, "control", raft("on the new connection"));
+  await eventually(() => expect(b.received).toHaveLength(1));
+});
+
 it.each(carriers)(
   "delivers both ways, in order within a lane, with kind and sender (%s)",
   async (carrier) => {
@@ -588,8 +604,10 @@ async function stuckableProxy(target: number): Promise<{ port: number; stuck: bo
       [outer, inner],
     ] as const) {
       sockets.add(from);
-      from.on("error", () => to.destroy());
-      from.on("close", () => to.destroy());
+      from.on("error", () => undefined);
+      from.on("close", () => {
+        if (!state.stuck) to.destroy();
+      });
       from.on("data", (data) => {
         if (state.stuck) from.pause();
         else to.write(data);
