@@ -85,6 +85,14 @@ export const loadMutants: readonly Mutant[] = [
     seedsMax: 3,
   },
   {
+    name: "permits-stay-with-the-former-primary",
+    rule: "PROTOCOL §C5 a new primary tells the one before of a load's end",
+    at: "permit-returns-after-hand-over",
+    change: dropped,
+    scenarios: ["origin-loads-during-hand-over"],
+    seedsMax: 3,
+  },
+  {
     name: "lost-loads-forgotten",
     rule: "PROTOCOL §C5 the loads of a dead node's clients count until the longest time is over",
     at: "lost-loads-count",

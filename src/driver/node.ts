@@ -191,6 +191,7 @@ export class NodeDriver {
 
   #listen(): void {
     this.calls.serve("age", (call) => this.#process?.ages.asked(call));
+    this.calls.serve("end-load", (call) => this.#process?.loadEnds.told(call));
     this.calls.serve("present", ({ reply }) => this.#process?.hearing.present(reply));
     this.machine.listen((state, before) => this.#stateMoved(state, before));
     this.options.ports.transport.onMessage((from, message, process) => {

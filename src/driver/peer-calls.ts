@@ -59,6 +59,7 @@ const methods = [
   "end-wait",
   "memory",
   "traffic-with-codes",
+  "end-load",
 ] as const;
 export type CallMethod = (typeof methods)[number];
 

@@ -12,6 +12,7 @@ import { HearingDriver } from "./hearing-driver.js";
 import type { HotKeys } from "./hot-keys/hot-keys.js";
 import { LeaderRequests } from "./leader-requests.js";
 import { LeaseDriver } from "./lease-driver.js";
+import { LoadEnds } from "./load-ends.js";
 import type { NodeOptions } from "./node-options.js";
 import type { PeerCalls } from "./peer-calls.js";
 import { RegionWatch } from "./region-watch.js";
@@ -25,6 +26,7 @@ export type RegisteredProcess = {
   readonly ages: AgeDriver;
   readonly regions: RegionWatch;
   readonly origins: Origins;
+  readonly loadEnds: LoadEnds;
   readonly hearing: HearingDriver;
 };
 
@@ -46,8 +48,10 @@ export function openProcess(member: Member, node: ProcessSurroundings): Register
   const { options, calls, hotKeys, state, leader, raftTerm, voters, submit, send, wake } = node;
   const { clock, timers, transport, logger, metrics } = options.ports;
   const origins = new Origins(new Random(options.seed));
+  const loadEnds = new LoadEnds({ calls, clock, origins, wake });
   const shards: ShardTable = new ShardTable({
     origins,
+    loadEnds,
     self: member,
     engine: options.engine,
     memoryBytes: options.memoryBytes,
@@ -85,7 +89,7 @@ export function openProcess(member: Member, node: ProcessSurroundings): Register
   const regions = new RegionWatch({ self: member.node, state, voters, logger });
   const ages = new AgeDriver({ self: member, clock, calls, state, shards, regions, wake });
   const hearing = new HearingDriver({ self: member, calls, send });
-  return { member, shards, leases, requests, ages, regions, origins, hearing };
+  return { member, shards, leases, requests, ages, regions, origins, loadEnds, hearing };
 }
 
 /** Tells the leader where the copies stand that it asks for. */

@@ -60,6 +60,7 @@ import { ConfigLog, type LatestNews } from "./config-records.js";
 import { CopyDemands, readBy, waitsForPrimaryOnly } from "./copy-demands.js";
 import type { HotKeys } from "./hot-keys/hot-keys.js";
 import { KeyUses } from "./hot-keys/key-uses.js";
+import type { LoadEnds } from "./load-ends.js";
 import { leaseEndOf, nearTerms } from "./near-terms.js";
 import { indeterminate, lapsed, overloaded, unknownNamespace } from "./refusals.js";
 import { type ReplyContext, replyTo, replyToRead } from "./replies.js";
@@ -100,6 +101,7 @@ export type ShardDriverOptions = {
   readonly hotKeys: HotKeys;
   /** The budgets of the namespaces' origins, for all loads of this process. */
   readonly origins: Origins;
+  readonly loadEnds: Pick<LoadEnds, "report">;
   /** Whether lease and takeover wait let this node serve the shard as primary at the epoch. */
   readonly hasLease: (shard: ShardId, epoch: Epoch) => boolean;
   /** The map version of this node's control state. */
@@ -163,7 +165,7 @@ export class ShardDriver {
       restored: options.restored,
     });
     const { store, replica } = this;
-    const { shard, settings, origins, loadWaiters: waiters, hotKeys } = options;
+    const { shard, settings, origins, loadEnds, loadWaiters: waiters, hotKeys } = options;
     const mayServe = (): boolean => this.mayServe();
     const append: ShardRowParts["append"] = (records, now) => this.#append(records, now);
     const shared = { store, replica, mayServe, append };
@@ -181,6 +183,7 @@ export class ShardDriver {
       shard,
       settings,
       origins,
+      loadEnds,
       waiters,
       read: this.#read,
       reply: (request, hit, now) => this.#replyTo(request, hit, now),
@@ -242,8 +245,10 @@ export class ShardDriver {
     if (wasPrimary && (newEpoch || !this.#isPrimary())) this.stop();
     if (newEpoch) this.#configs.beginEpoch();
     if (newEpoch || !this.#isPrimary()) this.#flushes.beginAnew();
-    if (!this.#isPrimary()) this.#configs.retire();
-    else {
+    if (!this.#isPrimary()) {
+      this.#configs.retire();
+      this.#loads.follow(shard.primary?.node);
+    } else {
       if (newEpoch) this.#noteOutage(state, now);
       if (newEpoch) this.#loads.beginEpoch(shard.takeover, now);
       this.logConfigs(state, now);
@@ -295,7 +300,7 @@ export class ShardDriver {
       if (this.#loads.isAwaited) this.#options.dirty(this);
       return isTaken;
     }
-    if (request.kind === "fill") this.#loads.returned(request, call.now);
+    if (request.kind === "fill") this.#loads.returned(request);
     const isTaken = this.#mutate(request, call);
     this.#waits.serve();
     return isTaken;

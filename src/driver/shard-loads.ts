@@ -12,11 +12,12 @@ import type { Origins } from "../control/origin/origins.js";
 import type { CacheError } from "../model/cache-error.js";
 import { type DataRecord, recordsIn } from "../model/data-record.js";
 import type { FillRequest, GetReply, Loaded, LoadRequest } from "../model/data-request.js";
-import type { NamespaceId, Sequence, ShardId, ShardTime } from "../model/ids.js";
+import type { NamespaceId, NodeId, Sequence, ShardId, ShardTime } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import type { Settings } from "../model/settings.js";
 import type { ReadResult, ShardStore } from "../model/shard-store.js";
 import type { Replica } from "../replication/replica.js";
+import type { LoadEnds } from "./load-ends.js";
 import { changedHands, unknownNamespace } from "./refusals.js";
 import type { ShardCall } from "./shard-call.js";
 
@@ -48,6 +49,7 @@ export type ShardLoadsOptions = {
   readonly settings: Settings;
   /** The budgets of the namespaces' origins, shared by all shards of the process. */
   readonly origins: Origins;
+  readonly loadEnds: Pick<LoadEnds, "report">;
   readonly store: ShardStore;
   readonly replica: Replica;
   /** Shared by all shards of the process. */
@@ -110,6 +112,8 @@ export class ShardLoads {
   readonly #woken = new Set<number>();
   /** Leases whose callers could not be told of them. */
   #undelivered: Given[] = [];
+  /** The last other node that led the shard. It may have permits of loads that still run. */
+  #former: NodeId | undefined;
   #now: Instant = longAgo;
 
   constructor(options: ShardLoadsOptions) {
@@ -125,11 +129,18 @@ export class ShardLoads {
   }
 
   /** The caller reports the end of its load, whether or not its value can be stored. */
-  returned({ namespace, lease, loaded }: FillRequest, now: Instant): void {
-    const id = this.#options.store.resolve(namespace)?.id;
-    const origin = id && this.#options.origins.of(id);
+  returned(fill: FillRequest): void {
+    const { store, loadEnds } = this.#options;
+    const namespace = store.resolve(fill.namespace)?.id;
+    if (namespace === undefined) return;
+    const ended = { namespace, load: this.#nameOf(fill, fill.lease), how: endOf(fill.loaded) };
     // ⚑ permit-returns-with-load
-    origin?.end(this.#nameOf(lease), endOf(loaded), now);
+    loadEnds.report(ended, this.#former);
+  }
+
+  /** Another node leads the shard, or none. */
+  follow(primary: NodeId | undefined): void {
+    this.#former = primary ?? this.#former;
   }
 
   /**
@@ -256,7 +267,7 @@ export class ShardLoads {
       const stamp = append([right.record], now);
       // Until the caller is told, its time has not begun.
       const until = after(now, 2 * limits.loadLeaseMsMax);
-      origin?.begin(this.#nameOf(stamp), this.#addressOf(request), until, now);
+      origin?.begin(this.#nameOf(request, stamp), this.#addressOf(request), until, now);
       const leading = { lease: { stamp, leaseMs }, ...reply, loadStamp: stamp };
       return { kind: "answer", reply: leading, need, given: { request, lease: stamp, origin } };
     }
@@ -305,7 +316,8 @@ export class ShardLoads {
       respond: (answer) => {
         const now = later(call.now, this.#now);
         const until = after(now, loadMsMax(lease?.leaseMs ?? 0, settings) + tickMs);
-        if (answer.ok) given.origin?.announced(this.#nameOf(given.lease), until, now);
+        if (answer.ok)
+          given.origin?.announced(this.#nameOf(given.request, given.lease), until, now);
         else this.#takeBack(given, now);
         call.respond(answer);
       },
@@ -314,7 +326,7 @@ export class ShardLoads {
 
   /** The caller will never hear of its lease, and others would wait for a load that nobody does. */
   #takeBack(given: Given, now: Instant): void {
-    given.origin?.end(this.#nameOf(given.lease), "unused", now);
+    given.origin?.end(this.#nameOf(given.request, given.lease), "unused", now);
     this.#undelivered.push(given);
   }
 
@@ -445,12 +457,12 @@ export class ShardLoads {
     return keyAddress(this.#options.shard, hash);
   }
 
-  /** Names a load among those of the whole process. */
-  #nameOf(stamp: number): string {
-    return `${this.#options.shard} ${stamp}`;
+  /** Names a load on all nodes. Its shard is no part of that: it may be split or merged. */
+  #nameOf(request: LoadRequest | FillRequest, stamp: number): string {
+    return `${this.#hashOf(request)} ${stamp}`;
   }
 
-  #hashOf({ namespace, key }: LoadRequest): number {
+  #hashOf({ namespace, key }: LoadRequest | FillRequest): number {
     const { store } = this.#options;
     const id = store.resolve(namespace)?.id ?? (0 as NamespaceId);
     return store.hashOf({ namespace: id, key });

@@ -41,6 +41,7 @@ import { Allowances } from "./allowances.js";
 import { type NamespaceNews, namespaceNews } from "./config-records.js";
 import type { HotKeys } from "./hot-keys/hot-keys.js";
 import { IncomingFrames } from "./incoming-frames.js";
+import type { LoadEnds } from "./load-ends.js";
 import { join, joiningsOf } from "./merged-copies.js";
 import { PairFrames } from "./pair-frames.js";
 import { Reclaimer } from "./reclaimer.js";
@@ -58,6 +59,7 @@ export type ShardTableOptions = {
   readonly trustsOutages: boolean;
   readonly hotKeys: HotKeys;
   readonly origins: Origins;
+  readonly loadEnds: LoadEnds;
   readonly transport: PeerTransport;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -553,7 +555,7 @@ export class ShardTable {
     state: ControlState,
     from: Pick<ShardDriverOptions, "origin" | "merged" | "restored"> = {},
   ): ShardDriver {
-    const { self, metrics, hasLease, mapVersion, trustsOutages, origins } = this.#options;
+    const { self, metrics, hasLease, mapVersion, trustsOutages, origins, loadEnds } = this.#options;
     const { shard } = store;
     const driver = new ShardDriver({
       shard,
@@ -572,6 +574,7 @@ export class ShardTable {
       loadWaiters: this.#loadWaiters,
       hotKeys: this.#options.hotKeys,
       origins,
+      loadEnds,
       hasLease,
       mapVersion,
       copyOf: (other) => this.#drivers.get(other),

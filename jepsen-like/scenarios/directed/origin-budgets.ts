@@ -2,6 +2,7 @@
 // that is slow or never answers, and the loss of the whole cache.
 
 import type { NamespaceRecord } from "../../../src/control/state/control-state.js";
+import type { Shard } from "../../../src/model/shard-map.js";
 import { type CallEnd, SimCaller } from "../../world/sim/sim-caller.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
@@ -33,6 +34,10 @@ function lent(stage: Stage): number {
 
 function heldBy({ running }: SimNode): number {
   return running?.driver.origin(namespace)?.report.held ?? 0;
+}
+
+function runningAt({ running }: SimNode): number {
+  return running?.driver.origin(namespace)?.running ?? 0;
 }
 
 /** Many callers at once, and what their calls came to. */
@@ -96,9 +101,6 @@ const fewerThanNodes: Directed = {
   rule: "PROTOCOL §C5 nodes take turns if there are fewer permits than nodes that want one",
   script(stage) {
     open(stage, { origin_concurrency: "1" });
-    // The leader levels the primaries first: a load that runs while its shard is handed over keeps
-    // its permit until its time is up.
-    stage.runFor(6000);
     stage.cluster.origin.loadMs = 10;
     const crowd = new Crowd(stage, 60);
     // More than one turn's work at each node.
@@ -108,6 +110,41 @@ const fewerThanNodes: Directed = {
     demandWithin(stage, 1);
   },
 };
+
+/** Loads run while all shards change, and their permits are free soon after their ends. */
+function loadsDuring(change: string, begin: (stage: Stage, shard: Shard) => void): Directed {
+  return {
+    name: `origin-loads-during-${change}`,
+    rule: "PROTOCOL §C5 a permit comes back with its load, whichever shard and node hear of the end",
+    script(stage) {
+      open(stage, { origin_concurrency: "30", origin_timeout: "20s" });
+      const { origin, control } = stage.cluster;
+      origin.loadMs = 4000;
+      const crowd = new Crowd(stage, 12);
+      crowd.ask(12, "slow", 20_000);
+      stage.eventually("all loads", () => origin.running === 12);
+      const { shards } = control.newest;
+      for (const shard of shards) begin(stage, shard);
+      stage.until("new epochs", () =>
+        shards.every(({ id, epoch }) => stage.shard(id).epoch > epoch),
+      );
+      stage.assume(origin.running === 12, "the loads outlast the change");
+      crowd.finish();
+      stage.runFor(500);
+      const taken = stage.others().reduce((loads, node) => loads + runningAt(node), 0);
+      stage.demand(taken === 0, "load", `${taken} permits are still taken`);
+    },
+  };
+}
+
+const handedOver = loadsDuring("hand-over", (stage, { id, primary, inSync }) => {
+  const backup = inSync.find(({ node }) => node !== primary?.node);
+  const to = stage.others().find((node) => node.id === backup?.node);
+  stage.assume(to !== undefined, "a backup in sync");
+  if (to !== undefined) stage.handOver(id, to);
+});
+
+const split = loadsDuring("split", (stage, { id }) => stage.split(id));
 
 const killed: Directed = {
   name: "origin-node-killed",
@@ -219,6 +256,8 @@ const cacheLost: Directed = {
 export const originBudgetScenarios: readonly Directed[] = [
   coldStart,
   fewerThanNodes,
+  handedOver,
+  split,
   killed,
   slow,
   silent,
