@@ -213,7 +213,8 @@ const unacked: Directed = {
       `the caller was told ${answerText(waiting.answer)}`,
     );
     acks.release();
-    stage.runFor(100);
+    // Answers that later ones have overtaken count as lost, so the primary may have to ask again.
+    stage.runFor(400);
     stage.demand(
       answerText(waiting.answer) === "HIT",
       "load",
