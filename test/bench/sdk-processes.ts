@@ -105,6 +105,11 @@ export async function benchProcesses(
       if (round > 0) rates[side].push(ops);
     }
   }
+  if (rates.several.length === 0) {
+    const versions = { holdfast: holdfastVersion() };
+    const record = { processes, ratio: null, ...rates };
+    return { versions, text: "not measured: no round had time", record };
+  }
   const ratio = rounded(median(rates.several.map((ops, at) => ops / (rates.one[at] ?? 0))));
   const right = (head: string) => ({ head, align: "right" as const });
   const text = table(["PROCESSES", "GETS/S", "RATIO", "RUNS"].map(right), [

@@ -77,7 +77,7 @@ async function bench(wish: BenchWish, budget: TimeBudget): Promise<BenchResult> 
   const memory = measured.map(({ memoryMib }) => memoryMib);
   const ratios = {
     alive: rounded(alive),
-    memoryGrowth: rounded((memory.at(-1) ?? 0) / (memory[1] ?? 0)),
+    memoryGrowth: memory.length < 3 ? null : rounded((memory.at(-1) ?? 0) / (memory[1] ?? 0)),
     receipt: rounded(after.p50Ms / before.p50Ms),
   };
   return {
@@ -148,11 +148,13 @@ function receiptTable(times: Readonly<Record<string, Summary>>): string {
   return table([{ head: "RECEIPTS" }, right("P50 ms"), right("P99")], cells);
 }
 
-function ratioTable(ratios: Readonly<Record<keyof typeof targets, number>>): string {
+function ratioTable(ratios: Readonly<Record<keyof typeof targets, number | null>>): string {
   const cells = (Object.keys(targets) as (keyof typeof targets)[]).map((name) => {
     const [value, target] = [ratios[name], targets[name]];
+    const wanted = `${name === "alive" ? "≥" : "≤"} ${target}`;
+    if (value === null) return [name, "not measured", wanted, ""];
     const isMet = name === "alive" ? value >= target : value <= target;
-    return [name, value, `${name === "alive" ? "≥" : "≤"} ${target}`, isMet ? "yes" : "NO"];
+    return [name, value, wanted, isMet ? "yes" : "NO"];
   });
   return table([{ head: "FIGURE" }, right("VALUE"), right("TARGET"), { head: "MET" }], cells);
 }
