@@ -68,7 +68,7 @@ export class LiveOrder implements EvictionOrder {
   /** Created for the first item, since most shards of most namespaces never have one. */
   #made: PolicyOrder | undefined = undefined;
   /** The previous order, as long as it has items. */
-  #old: EvictionOrder | undefined = undefined;
+  #old: PolicyOrder | undefined = undefined;
   /**
    * Uses that the order was not told of yet. It is before anything else happens that depends on
    * them. Created when there are many items.
@@ -165,7 +165,7 @@ export class LiveOrder implements EvictionOrder {
 
   /** See {@link PolicyOrder.spare}. */
   spare(item: Handle): void {
-    this.#order().spare?.(item);
+    this.#orderOf(item).spare?.(item);
   }
 
   remove(item: Handle, evicted: boolean): void {
@@ -263,7 +263,7 @@ export class LiveOrder implements EvictionOrder {
     return (this.#items.mark(item) & sideBit) !== this.#side.bit;
   }
 
-  #orderOf(item: Handle): EvictionOrder {
+  #orderOf(item: Handle): PolicyOrder {
     return this.#old !== undefined && this.#isOld(item) ? this.#old : this.#order();
   }
 }
