@@ -273,6 +273,9 @@ function applyClean(state: ShardState, record: CleanRecord, sequence: Sequence):
       state.take(item, false);
     } else if (row.expiresAt !== 0) state.touch(namespace, item, row.expiresAt);
   }
+  // They may have kept a shrunken budget exceeded.
+  const used = state.used(id);
+  if (used !== undefined) state.suspect(used);
 }
 
 function applyDelete(

@@ -30,7 +30,7 @@ function lackingBytes(namespace: Namespace, growth: number): number {
   const { budget } = namespace;
   // A write that needs as much itself takes the room that is being made.
   const wanted = growth < budget.wanted.bytes ? budget.wanted.bytes : 0;
-  return budget.held.bytes + growth + wanted - budget.share.bytes;
+  return budget.held.bytes + growth + wanted - budget.bytesMax;
 }
 
 /** The same for items. Minus infinity without a limit on items. */
@@ -116,10 +116,14 @@ function overflowOf(state: ShardState, namespace: Namespace, max: number): reado
   if (!budget.isCommon && state.waitingItems !== undefined) return noEvictions;
   const { bytes, items } = budget.surplus(namespace.config.maxItems > 0);
   const lack = { bytes, items, own: namespace.ownSurplus() };
-  const victims = new Victims({ state, namespace }, lack, noItems, max);
+  // The last item may exceed the node's part, and a write that waits may be about to replace it.
+  const keepsOne = budget.isCommon && lack.own <= 0 && budget.shortBy === 0;
+  const most = keepsOne ? Math.min(max, budget.held.items - 1) : max;
+  const victims = new Victims({ state, namespace }, lack, noItems, most);
   victims.takeColdest(0 as ShardTime);
   budget.shortBy = Math.max(0, budget.shortBy - (bytes - lack.bytes));
-  budget.isBehind ||= victims.areCutShort && victims.hasMetStrays;
+  const hasClean = state.dirty.sizeOf(namespace.id).items < namespace.heldItems();
+  budget.isBehind ||= victims.areCutShort && (victims.hasMetStrays || hasClean);
   // Nothing more can or must leave here.
   if (victims.evictions.length < max && !victims.areCutShort) namespace.ownWanted = 0;
   return victims.evictions;

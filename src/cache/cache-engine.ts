@@ -86,6 +86,8 @@ export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine
       return memory.budgets.crowded.size > 0;
     },
     endCrowding: () => memory.budgets.settle(),
+    reassign: (change) => memory.budgets.reassign(change),
+    endOverdrafts: () => memory.budgets.endOverdrafts(),
     curves: memory.samplers,
     past: () => past.all(),
     bytesUsed: () => memory.bytes,

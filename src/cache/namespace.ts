@@ -310,8 +310,11 @@ export class Namespace {
     if (maxItemBytes > 0 && maxItemBytes < bytes) {
       return { bytes: maxItemBytes, limit: "max_item_bytes" };
     }
-    if (isCommon) return { bytes, limit: "max_bytes" };
     const short = this.allowance < 1 ? " while memory is short" : "";
+    if (isCommon && this.bytesMax < bytes) {
+      return { bytes: this.bytesMax, limit: `what one shard may have of max_bytes${short}` };
+    }
+    if (isCommon) return { bytes, limit: "max_bytes" };
     return { bytes, limit: `the shard's share of max_bytes${short}` };
   }
 

@@ -35,11 +35,13 @@ export class Budget {
   readonly share = { bytes: 0, items: 0 };
   /** Σ of their items. */
   readonly held = { bytes: 0, items: 0 };
+  /** What they may have beyond their shares for now; see {@link CommonBudgets.reassign}. */
+  overdraft = nothing;
   /** The room that a refused write waits for. */
   wanted = nothing;
   /** Bytes to free although the budget is not full, because the node has no memory left. */
   shortBy = 0;
-  /** Whether its surplus has only stayed because a former primary's items were in the way. */
+  /** Whether its surplus has only stayed because items that may not leave were in the way. */
   isBehind = false;
   /** Finds out what another size would bring. Only common budgets have one. */
   sampler: CurveSampler | undefined = undefined;
@@ -67,15 +69,15 @@ export class Budget {
    * @param isLimited whether the number of items is
    */
   surplus(isLimited: boolean): Amount {
-    const { held, share, shortBy } = this;
+    const { held, bytesMax, shortBy } = this;
     // The waiting write may have become too large for any amount of room.
-    if (this.wanted.bytes > share.bytes) this.wanted = nothing;
+    if (this.wanted.bytes > bytesMax) this.wanted = nothing;
     const { wanted } = this;
     // An item that is larger than this node's part of the budget may stay alone.
     const itemsKept = this.isCommon && wanted === nothing ? 1 : 0;
     if (held.items <= itemsKept) return nothing;
     return {
-      bytes: Math.max(held.bytes + wanted.bytes - share.bytes, shortBy),
+      bytes: Math.max(held.bytes + wanted.bytes - bytesMax, shortBy),
       items: isLimited ? held.items + wanted.items - this.itemsMax : 0,
     };
   }
@@ -86,9 +88,14 @@ export class Budget {
     this.shortBy = 0;
   }
 
+  get bytesMax(): number {
+    return this.share.bytes + this.overdraft.bytes;
+  }
+
   /** A node may keep one item, even if its part of `max_items` is less. */
   get itemsMax(): number {
-    return this.isCommon ? Math.max(1, this.share.items) : this.share.items;
+    const items = this.share.items + this.overdraft.items;
+    return this.isCommon ? Math.max(1, items) : items;
   }
 }
 
@@ -97,6 +104,7 @@ export class CommonBudgets {
   readonly #budgets = new Map<NamespaceId, Budget>();
   /** Those that are exceeded, or where a write waits for room. */
   readonly crowded = new Set<Budget>();
+  readonly #overdrawn = new Set<Budget>();
 
   of(namespace: NamespaceId): Budget {
     let budget = this.#budgets.get(namespace);
@@ -105,6 +113,39 @@ export class CommonBudgets {
       this.#budgets.set(namespace, budget);
     }
     return budget;
+  }
+
+  /**
+   * Runs a change of the shards that the node leads. Shards come and go one by one, so a full one
+   * may be here without the empty ones whose room it uses. The surplus that the change causes
+   * becomes an overdraft, and need not leave. Returns whether any overdraft was set.
+   */
+  reassign(change: () => void): boolean {
+    const exceeded = (): Set<Budget> => new Set([...this.crowded, ...this.#overdrawn]);
+    const before = new Map<Budget, { readonly share: number; readonly due: Amount }>();
+    for (const budget of exceeded()) {
+      const due = less(less(budget.held, budget.share), budget.overdraft);
+      before.set(budget, { share: budget.share.bytes, due });
+    }
+    change();
+    let isSet = false;
+    for (const budget of exceeded()) {
+      const { share, due = nothing } = before.get(budget) ?? {};
+      if (share === budget.share.bytes) continue;
+      budget.overdraft = less(less(budget.held, budget.share), due);
+      this.#overdrawn.add(budget);
+      isSet = true;
+    }
+    return isSet;
+  }
+
+  /** No more shards are expected, so the budgets must be kept again. */
+  endOverdrafts(): void {
+    for (const budget of this.#overdrawn) {
+      budget.overdraft = nothing;
+      this.crowded.add(budget);
+    }
+    this.#overdrawn.clear();
   }
 
   /** Nothing more can or must leave now. */
@@ -129,7 +170,13 @@ export class CommonBudgets {
     }
     this.#budgets.delete(budget.namespace);
     this.crowded.delete(budget);
+    this.#overdrawn.delete(budget);
   }
+}
+
+/** The difference, as far as it is positive. */
+function less(from: Amount, { bytes, items }: Amount): Amount {
+  return { bytes: Math.max(0, from.bytes - bytes), items: Math.max(0, from.items - items) };
 }
 
 /** A shard's share, as far as the nodes' memory allows. `eviction: none` keeps all of it. */

@@ -172,7 +172,8 @@ export class Victims {
     const each = 1 / latecomers.size;
     for (const owner of latecomers) {
       const holder = state.holders[owner];
-      if (holder === undefined || (!isLast && holder.namespace.isExempt())) continue;
+      if (holder === undefined) continue;
+      if (!isLast && (held.items === 0 || holder.namespace.isExempt())) continue;
       const { namespace: late } = holder;
       const { owed } = late.order;
       if (isLast) Object.assign(owed, { bytes: need.bytes * each, items: need.items * each });

@@ -262,14 +262,14 @@ export class ShardDriver {
   }
 
   /**
-   * As primary: logs all namespace configs that the shard lacks.
+   * As primary: logs all namespace configs that the shard lacks. It evicts nothing: a common budget
+   * is wrong until all shards have done so.
    * @param latest the changes since the namespaces were `before`; otherwise the shard compares all
    */
   logConfigs(state: ControlState, now: Instant, latest?: LatestNews): void {
     if (!this.replica.isPrimary()) return;
     const records = this.#configs.take(state, this.#slots(), latest);
     if (records.length > 0) this.#append(records, now);
-    this.trim(now);
   }
 
   /** Whether this copy can answer requests as primary now. */

@@ -90,6 +90,9 @@ const restMs = contactMs / 2;
 /** The most evictions for shrunk budgets in one tick, which take a few milliseconds. */
 const trimsPerTick = 2000;
 
+/** Milliseconds for which a budget may stay exceeded after the last shard has come or left. */
+const overdraftMs = 30_000;
+
 /** A sealed copy: what the next process registers it with, and all of it, part after part. */
 export type SealedShard = {
   readonly copy: SealedCopies["copies"][number];
@@ -117,6 +120,8 @@ export class ShardTable {
   #ticks = 0;
   /** Whether writes that wait for room may try again: items have left, or some time has passed. */
   #isRoomMade = false;
+  /** Until when more shards may come whose shares make up for a surplus; undefined = there is none. */
+  #overdraftUntil: Instant | undefined;
   #losses: ControlState["losses"] = [];
   #state: ControlState = initialControlState;
   readonly #reclaimer: Reclaimer;
@@ -194,6 +199,12 @@ export class ShardTable {
       for (const driver of this.#drivers.values()) driver.changeSettings(next.settings);
     }
     if (next.namespaces !== before.namespaces) this.#options.origins.reconfigure(next, now);
+    this.#reassign(now, () => this.#followMap(next, before, now));
+    if (next.namespaces !== before.namespaces) this.#noteNamespaces(before.namespaces);
+    if (next.nodes !== before.nodes) this.#forgetRemoved(next);
+  }
+
+  #followMap(next: ControlState, before: ControlState, now: Instant): void {
     if (next.shards !== before.shards) this.#mergeAll(next, now);
     // ⚑ fork-before-map
     if (next.shards !== before.shards) this.#forkAll(next);
@@ -202,8 +213,10 @@ export class ShardTable {
         this.#configure(shard, next, now);
       }
     }
-    if (next.namespaces !== before.namespaces) this.#noteNamespaces(before.namespaces);
-    if (next.nodes !== before.nodes) this.#forgetRemoved(next);
+  }
+
+  #reassign(now: Instant, change: () => void): void {
+    if (this.#options.engine.reassign(change)) this.#overdraftUntil = after(now, overdraftMs);
   }
 
   #forgetRemoved({ nodes }: ControlState): void {
@@ -269,7 +282,7 @@ export class ShardTable {
     // Shards may have been merged while it was read.
     if (isReplaced(epochBefore, shard)) this.#options.engine.drop(store.shard);
     else this.#open(store, this.#state, { restored: { copy, now } });
-    if (shard !== undefined) this.#configure(shard, this.#state, now);
+    if (shard !== undefined) this.#reassign(now, () => this.#configure(shard, this.#state, now));
     this.#options.wake();
   }
 
@@ -303,6 +316,10 @@ export class ShardTable {
   /** @param lateMs how late this tick is */
   tick(now: Instant, lateMs: Duration): void {
     if (this.isSealed) return;
+    if (now >= (this.#overdraftUntil ?? Number.POSITIVE_INFINITY) && this.#awaited.size === 0) {
+      this.#overdraftUntil = undefined;
+      this.#options.engine.endOverdrafts();
+    }
     const areAllDue = this.#areAllDue(now);
     if (areAllDue || !this.isAtRest) this.#tickCopies(now, lateMs, areAllDue);
     else this.#quietTicks++;

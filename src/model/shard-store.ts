@@ -462,6 +462,12 @@ export type CacheEngine = {
   /** {@link ShardStore.overflow} has no more to evict in any shard here. */
   endCrowding(): void;
   /**
+   * Runs a change of the shards that the node leads. If common budgets are exceeded by that, no item
+   * has to leave until {@link endOverdrafts}. Returns whether that call is needed.
+   */
+  reassign(change: () => void): boolean;
+  endOverdrafts(): void;
+  /**
    * The part of their shares that the shards here may fill so that all fit into memory: 1 unless
    * memory is short. Call it a few times a second.
    * @param isRoomAwaited whether a copy did not fit and will be tried again

@@ -111,6 +111,14 @@ export class World {
     this.log(this.#store(at), { kind: "dirty", ...item, isGone: false, dedupe: undefined });
   }
 
+  /** The origin has all writes. */
+  clean(): void {
+    for (const store of this.stores) {
+      const items = [...store.dirty(namespace)].map(({ key, version }) => ({ key, version }));
+      this.log(store, { kind: "clean", namespace, items, isDropped: false });
+    }
+  }
+
   /** Splits a shard as if it had all slots. Returns where each key is from now on. */
   split(at: number): (key: string) => number {
     const added = shardId(this.stores.length);

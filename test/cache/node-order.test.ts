@@ -90,6 +90,31 @@ describe("the order of a node", () => {
     expect(world.held().items).toBe(12_000);
   });
 
+  it("passes dirty items while the policy changes twice", () => {
+    for (let dirty = 20; dirty <= 200; dirty += 20) {
+      const world = new World(1, { maxItems: 1000, eviction: "lru" });
+      for (const key of keys("dirty", dirty)) world.dirty(0, key);
+      for (const key of keys("k", 1000 - dirty)) world.set(0, key, 10);
+      for (const eviction of ["lfu", "s3fifo"] as const) {
+        for (const store of world.stores) world.configure(store, { maxItems: 1000, eviction });
+      }
+      for (const key of keys("new", 150)) world.set(0, key, 10);
+      expect(world.held().items).toBe(1000);
+    }
+  });
+
+  it("shrinks although thousands of the coldest items are dirty, and again once they are clean", () => {
+    const world = new World(2, { maxItems: 20_000, eviction: "lru" });
+    for (const [at, key] of keys("dirty", 8000).entries()) world.dirty(at, key);
+    for (const [at, key] of keys("k", 8000).entries()) world.set(at, key, 10);
+    for (const store of world.stores) world.configure(store, { maxItems: 1000, eviction: "lru" });
+    for (let turn = 0; turn < 30; turn++) world.settle();
+    expect([world.held().items, world.engine.isCrowded]).toEqual([8000, false]);
+    world.clean();
+    world.settle();
+    expect(world.held().items).toBe(1000);
+  });
+
   it.each(["lru", "adaptive"] as const)(
     "spares hot items for a large one, under %s",
     (eviction) => {

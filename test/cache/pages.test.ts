@@ -9,6 +9,7 @@ import { ItemRun } from "../../src/model/item-run.js";
 import { isPageKey } from "../../src/model/page-key.js";
 import { type ItemCopy, walkEnd } from "../../src/model/shard-store.js";
 import { slotOfText } from "../../src/model/slot.js";
+import type { StepProgram } from "../../src/model/step.js";
 import { type LoneOptions, LoneShard } from "./lone-shard.js";
 import { deleteRequest, emptyResult, setRequest } from "./requests.js";
 
@@ -55,6 +56,25 @@ describe("pages", () => {
     expect(pagesIn(shard)).toHaveLength(3);
     expect(shard.stats()?.bytes).toBeLessThan(held?.bytes ?? 0);
     shard.store.checkInvariants();
+  });
+
+  it("cannot make their item larger than one shard may be, where it would be evicted", () => {
+    const mib = 1024 * 1024;
+    let count = 0;
+    const steps: StepProgram = (key, items) => {
+      const pages = items.pages(key) ?? items.newPages();
+      pages.write(count++, new Uint8Array(mib));
+      items.set(key, key, { ttl: "none", tags: [], pages });
+      return key;
+    };
+    const config = { shareBytes: 10 * mib, config: { maxBytes: 160 * mib } };
+    const shard = shardWith({ steps, config });
+    shard.store.countFor(true);
+    const grow = step("{k}a");
+    while (count < 50) shard.send(grow);
+    expect(shard.refusal(grow)).toMatch(/ITEM_TOO_LARGE.*one shard may have.* 41943040 bytes/);
+    expect(shard.store.overflow(10)).toEqual([]);
+    expect(shard.stats()?.bytes).toBeGreaterThan(36 * mib);
   });
 
   it("leave with their item, however it leaves, once that is acknowledged", () => {

@@ -44,6 +44,15 @@ describe("shards with a common budget", () => {
     expect(world.held().bytes).toBeLessThanOrEqual(4 * mib);
   });
 
+  it("do not evict the item that a waiting write replaces, when it outgrows the node's part", () => {
+    const world = new World(4, { maxBytes: 12 * mib, eviction: "lru" }, 1 / 3);
+    for (let i = 0; i < 5000; i++) world.set(i, `k${i}`, 10);
+    world.set(1, "large", 3 * mib);
+    expect(world.set(1, "large", 5 * mib)).toBe("apply");
+    expect(world.waits).toBeGreaterThan(0);
+    expect(world.evicted).not.toContain("large");
+  });
+
   it("shrink together, and count only those that the node leads", () => {
     const world = new World(8, { maxBytes: 8 * mib });
     for (let i = 0; i < 4000; i++) world.set(i, `k${i}`, 4000);

@@ -90,6 +90,16 @@ describe("a step", () => {
     );
   });
 
+  it("evicts nothing if its items are too large together, however little they grow", () => {
+    const shard = shardWith({ config: { shareBytes: 4000 } });
+    const keys = Array.from({ length: 10 }, (_, i) => `{k}${i}`);
+    shard.send(setRequest("other", "v"));
+    shard.send(step(`put ${"v".repeat(250)} ${keys.join(" ")}`));
+    const refusal = shard.refusal(step(`put ${"v".repeat(400)} ${keys.join(" ")}`));
+    expect(refusal).toMatch(/OUT_OF_MEMORY.*the step writes 10 items/);
+    expect(shard.present(["other", ...keys])).toHaveLength(11);
+  });
+
   it("is applied whole or not at all by a copy that is short of memory", () => {
     const shard = shardWith({ memory: { pageBytes: 4096, bytesMax: 64 * 1024 } });
     const value = new Uint8Array(12 * 1024);

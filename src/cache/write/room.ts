@@ -39,21 +39,31 @@ export function roomFor(
   const { state, namespace, last, now } = decision;
   const growth = { bytes: 0, items: 0 };
   const replaced: Handle[] = [];
+  let stored = 0;
   /** What is written, which leaves out the pages that stay as they are. */
   let written = pages.reduce((sum, { item }) => sum + item.value.length, 0);
   for (const { key, item, replaced: present } of items) {
     const { value, tags, pages: paged } = item;
     const rare = hasKeptFields(item);
     const bytes = footprintOf({ key: key.length, value: value.length, tags, rare, pages: paged });
-    const refusal = tooNew(state, item) ?? tooLarge(namespace, bytes, paged !== undefined);
+    const grown = present === none ? bytes : bytes - state.items.bytes(present);
+    // Elements can be removed from a collection of any size.
+    const isPaged = paged !== undefined;
+    const isBounded = !isPaged || grown > 0;
+    const refusal =
+      tooNew(state, item) ?? (isBounded ? tooLarge(namespace, bytes, isPaged) : undefined);
     if (refusal !== undefined) return refusal;
     written += bytes - (paged?.footprint ?? 0);
-    growth.bytes += present === none ? bytes : bytes - state.items.bytes(present);
+    stored += bytes;
+    growth.bytes += grown;
     if (present === none) growth.items++;
     else replaced.push(present);
   }
   const demand: Demand = { growth, replaced, now };
-  const tooMuch = items.length > 1 ? exceedsBudget(namespace, growth) : undefined;
+  const tooMuch =
+    items.length > 1
+      ? exceedsBudget(namespace, { bytes: stored, items: items.length }, growth)
+      : undefined;
   if (tooMuch !== undefined) return tooMuch;
   const victims = evictionsFor(state, namespace, demand);
   if (victims === "later") return wait(state, namespace, growth, "many items must leave for it");
@@ -98,7 +108,7 @@ function tooNew({ rules }: ShardState, item: NewItem["item"]): Refusal | undefin
   return refuse(code, message);
 }
 
-/** @param isPaged whether only the namespace's room bounds it, since no change writes all of it */
+/** @param isPaged whether `max_item_bytes` does not apply, since no change writes all of it */
 function tooLarge(namespace: Namespace, bytes: number, isPaged: boolean): Refusal | undefined {
   const most = namespace.itemBytesMax(isPaged);
   if (bytes > most.bytes) {
@@ -111,13 +121,15 @@ function tooLarge(namespace: Namespace, bytes: number, isPaged: boolean): Refusa
 }
 
 /** A step is one record, so all that it writes must fit at the same time. */
-function exceedsBudget(namespace: Namespace, { bytes, items }: Amount): Refusal | undefined {
-  const { share, itemsMax } = namespace.budget;
-  const bytesMax = Math.min(share.bytes, namespace.bytesMax);
+function exceedsBudget(namespace: Namespace, stored: Amount, growth: Amount): Refusal | undefined {
+  const { budget } = namespace;
+  const bytesMax = Math.min(budget.bytesMax, namespace.bytesMax);
   const isLimited = namespace.config.maxItems > 0;
-  if (bytes <= bytesMax && !(isLimited && items > itemsMax)) return undefined;
-  const most = isLimited ? `${itemsMax} items and ${bytesMax} bytes` : `${bytesMax} bytes`;
-  const text = `the step adds ${items} items and ${bytes} bytes in all`;
+  const lacksBytes = growth.bytes > 0 && stored.bytes > bytesMax;
+  const lacksItems = isLimited && growth.items > 0 && stored.items > budget.itemsMax;
+  if (!lacksBytes && !lacksItems) return undefined;
+  const most = isLimited ? `${budget.itemsMax} items and ${bytesMax} bytes` : `${bytesMax} bytes`;
+  const text = `the step writes ${stored.items} items and ${stored.bytes} bytes in all`;
   return refuse("OUT_OF_MEMORY", `${text}; the namespace may have ${most} here`);
 }
 
@@ -130,11 +142,11 @@ function othersMayLeave(namespace: Namespace): boolean {
 /** Refuses a write for now, and has items evicted for it. */
 function wait(state: ShardState, namespace: Namespace, growth: Amount, why: string): Refusal {
   const { budget, bytesMax } = namespace;
-  const { wanted, share } = budget;
+  const { wanted } = budget;
   const itemsMax = namespace.config.maxItems > 0 ? budget.itemsMax : 0;
   if (growth.bytes > wanted.bytes || Math.min(growth.items, itemsMax) > wanted.items) {
     budget.wanted = {
-      bytes: Math.max(wanted.bytes, Math.min(growth.bytes, share.bytes)),
+      bytes: Math.max(wanted.bytes, Math.min(growth.bytes, budget.bytesMax)),
       items: Math.max(wanted.items, Math.min(growth.items, itemsMax)),
     };
   }

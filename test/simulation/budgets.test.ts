@@ -1,0 +1,81 @@
+// The shards of a node share a budget, which is too small for a moment whenever they change one by
+// one. No item may be lost by that.
+import { expect, it } from "vitest";
+import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js";
+import { stopAll } from "../../jepsen-like/scenarios/directed/restarts.js";
+import { Stage } from "../../jepsen-like/scenarios/directed/stage.js";
+import type { SimNode } from "../../jepsen-like/world/sim/sim-node.js";
+
+const shards = [0, 1, 2];
+
+function booted(nodes: number): Stage {
+  const knobs = directedKnobs(1);
+  const settings = { ...knobs.settings, copies: nodes };
+  const stage = new Stage({ seed: 1, knobs: { ...knobs, nodes, voters: nodes, settings } });
+  stage.boot();
+  return stage;
+}
+
+/** Each shard's part is then ten items. */
+function limit(stage: Stage): void {
+  const request = { name: "strict", config: { max_items: "30" }, expectVersion: 0 };
+  const isDone = stage.admin(stage.leader(), "the limit", (admin, options, done) => {
+    admin.setNamespace(request, options, done);
+  });
+  expect(isDone).toBe(true);
+  stage.runFor(1000);
+}
+
+/** Writes 25 items into the first shard, and returns a function that counts those that are left. */
+function fill(stage: Stage): () => number {
+  const keys = Array.from({ length: 25 }, (_, at) => stage.keyIn(0, `k${at}`));
+  for (const key of keys) stage.set(key);
+  return () => keys.filter((key) => stage.get(key) !== undefined).length;
+}
+
+function handOver(stage: Stage, shard: number, to: SimNode): void {
+  stage.handOver(shard, to);
+  stage.until("the hand-over", () => stage.serves(to, shard));
+  stage.runFor(500);
+}
+
+it("keeps what fits a new limit", () => {
+  const stage = booted(1);
+  const left = fill(stage);
+  limit(stage);
+  expect(left()).toBe(25);
+});
+
+it("keeps what fits while a restarted node reads one copy after the other", () => {
+  const stage = booted(1);
+  limit(stage);
+  const left = fill(stage);
+  stopAll(stage);
+  stage.cluster.bootAll();
+  stage.eventually("a whole cluster", () => stage.isWhole());
+  stage.runFor(40_000);
+  expect(left()).toBe(25);
+});
+
+it.each([[shards], [shards.toReversed()]])(
+  "keeps a full shard while the shards %j are handed over, but not for ever without their room",
+  (order) => {
+    const stage = booted(3);
+    limit(stage);
+    const [from, to] = [stage.node(2), stage.node(3)];
+    for (const shard of shards) handOver(stage, shard, from);
+    const left = fill(stage);
+    for (const shard of order) handOver(stage, shard, to);
+    expect(left()).toBe(25);
+    handOver(stage, 1, from);
+    handOver(stage, 2, stage.node(1));
+    // A write meanwhile evicts for itself alone.
+    stage.set(stage.keyIn(0, "one more"));
+    expect(left()).toBe(24);
+    stage.runFor(32_000);
+    // The leader may have levelled the primaries.
+    const led = shards.filter((shard) => stage.serves(stage.primary(0), shard));
+    expect(led.length).toBeLessThan(3);
+    expect(left()).toBe(10 * led.length - 1);
+  },
+);
