@@ -186,7 +186,7 @@ function applyConfig(state: ShardState, record: ConfigRecord, sequence: Sequence
   if (leftover !== undefined && leftover.droppedAt !== 0) state.forget(leftover);
   namespaces.configure({ id, ...settings }, { sequence, counts });
   const used = namespaces.get(id);
-  if (used !== undefined) state.suspect(used);
+  if (used !== undefined) state.suspects.add(used);
 }
 
 function applyDrop(state: ShardState, { namespace: id }: DropRecord, sequence: Sequence): void {
@@ -275,7 +275,7 @@ function applyClean(state: ShardState, record: CleanRecord, sequence: Sequence):
   }
   // They may have kept a shrunken budget exceeded.
   const used = state.used(id);
-  if (used !== undefined) state.suspect(used);
+  if (used !== undefined) state.suspects.add(used);
 }
 
 function applyDelete(

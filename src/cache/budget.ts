@@ -103,7 +103,7 @@ function isAlone({ budget }: Namespace, { growth, replaced }: Demand, evicted: n
  */
 export function overflow(state: ShardState, max: number): readonly Eviction[] {
   const evictions: Eviction[] = [];
-  for (const namespace of state.crowded()) {
+  for (const namespace of state.suspects.crowded()) {
     if (evictions.length >= max) break;
     evictions.push(...overflowOf(state, namespace, max - evictions.length));
   }

@@ -27,6 +27,7 @@ import type { NodeMemory } from "./node-memory.js";
 import { type Handle, none } from "./order/item-access.js";
 import { PageGroups } from "./page-groups.js";
 import { KeyStamps } from "./stamps.js";
+import { Suspects } from "./suspects.js";
 import type { TagOwner } from "./tags/tag-names.js";
 import { TagStamps } from "./tags/tag-stamps.js";
 import { WriteTimes } from "./write-times.js";
@@ -70,6 +71,7 @@ export class ShardState {
   index: HashIndex;
   expirations = new Expirations();
   readonly namespaces: NamespaceTable;
+  readonly suspects: Suspects;
   keyStamps: KeyStamps;
   readonly tags: TagStamps;
   readonly floors: TagFloors<TagOwner>;
@@ -101,8 +103,6 @@ export class ShardState {
   heirFor: ((item: Handle) => ShardState | undefined) | undefined = undefined;
   /** Where {@link withdrawSome} goes on. */
   #withdrawnTo = 0;
-  /** Namespaces that may exceed their shares. */
-  #suspects: Namespace[] = [];
 
   constructor({ shard, limits, memory, rules, holders }: StateBasis) {
     this.shard = shard;
@@ -115,6 +115,7 @@ export class ShardState {
     this.keyStamps = new KeyStamps(limits.keyStampBuckets);
     this.tags = new TagStamps(memory.tags);
     this.namespaces = new NamespaceTable(this);
+    this.suspects = new Suspects(this.namespaces, memory.budgets);
     this.floors = new TagFloors({
       names: memory.tags,
       tags: this.tags,
@@ -495,42 +496,7 @@ export class ShardState {
     // ⚑ released-gives-no-items
     const mayEvict = !this.isReleased;
     this.namespaces.lead(leads, mayEvict);
-    this.suspectAll();
-  }
-
-  /** Marks a namespace that may exceed its budget, or where a write waits for room. */
-  suspect(namespace: Namespace): void {
-    const { budget } = namespace;
-    if (budget.isCommon) {
-      if (namespace.isCrowded()) this.memory.budgets.crowded.add(budget);
-      return;
-    }
-    if (namespace.isSuspect) return;
-    namespace.isSuspect = true;
-    this.#suspects.push(namespace);
-  }
-
-  /** Marks all namespaces, because their shares may have changed. */
-  suspectAll(): void {
-    for (const namespace of this.namespaces.values()) this.suspect(namespace);
-  }
-
-  /** The namespaces here whose budgets are exceeded, or where a write waits for room. */
-  crowded(): readonly Namespace[] {
-    const { crowded } = this.memory.budgets;
-    if (this.#suspects.length === 0 && crowded.size === 0) return this.#suspects;
-    this.#suspects = this.#suspects.filter((namespace) => {
-      const isCrowded = namespace.droppedAt === 0 && namespace.isCrowded();
-      if (!isCrowded) namespace.budget.endWait();
-      namespace.isSuspect = isCrowded && !namespace.budget.isCommon;
-      return namespace.isSuspect;
-    });
-    const suspects = [...this.#suspects];
-    for (const budget of crowded) {
-      const namespace = this.namespaces.get(budget.namespace);
-      if (namespace?.budget === budget && namespace.isCrowded()) suspects.push(namespace);
-    }
-    return suspects;
+    this.suspects.addAll();
   }
 
   /** Removes everything. The items' memory is freed gradually. */
@@ -543,7 +509,7 @@ export class ShardState {
     this.memory.bury(this.index, owners);
     this.index = new HashIndex(this.items, this.memory.segments);
     this.pages.clear();
-    this.#suspects = [];
+    this.suspects.clear();
     this.expirations = new Expirations();
     this.keyStamps = new KeyStamps(this.limits.keyStampBuckets);
     this.tags.clear();
@@ -697,7 +663,7 @@ export class ShardState {
     namespace.grow(Math.sign(after) - Math.sign(before), bytes);
     namespace.large.change(hash, before, after);
     this.memory.bytes += bytes;
-    if (bytes > 0) this.suspect(namespace);
+    if (bytes > 0) this.suspects.add(namespace);
   }
 }
 

@@ -431,7 +431,7 @@ export class CacheShardStore implements ShardStore {
 
   allow(part: number): void {
     this.#state.namespaces.allow(part);
-    this.#state.suspectAll();
+    this.#state.suspects.addAll();
   }
 
   /** The memory that its namespaces use, for {@link allowanceFor}. */

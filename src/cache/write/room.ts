@@ -154,7 +154,7 @@ function wait(state: ShardState, namespace: Namespace, growth: Amount, why: stri
   if (namespace.heldBytes() + growth.bytes > bytesMax) {
     namespace.ownWanted = Math.max(namespace.ownWanted, Math.min(growth.bytes, bytesMax));
   }
-  state.suspect(namespace);
+  state.suspects.add(namespace);
   const refusal = refuse("OVERLOADED", `${why}: room is being made, try again`);
   return { ...refusal, isEarly: true };
 }
