@@ -112,6 +112,13 @@ export const leaseMutants: readonly Mutant[] = [
     seedsMax: 50,
   },
   {
+    name: "takeover-wait-ends-with-the-epoch",
+    rule: "§6.4 noServeBefore ⚑",
+    at: "wait-outlasts-the-epoch",
+    change: replaced("later(bound, seen.leaseEnd(old))", "seen.leaseEnd(old)"),
+    test: "test/control/coordinator-serve-times.test.ts",
+  },
+  {
     name: "grants-not-counted",
     rule: "§4 lease end",
     at: "grants-are-counted",

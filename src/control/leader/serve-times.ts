@@ -112,6 +112,7 @@ function judge(bound: Instant, earlier: Shard, shard: Shard, seen: ServeObservat
   if (shard.takeover === "clean") {
     return sameMember(old, shard.primary) ? bound : longAgo;
   }
+  // ⚑ wait-outlasts-the-epoch
   const earliest = replaced ? later(bound, seen.leaseEnd(old)) : bound;
   // This leader missed a primary in between: its lease is over after a full lease.
   const skipped = shard.ordinal > earlier.ordinal + 1 || shard.primary === undefined;
