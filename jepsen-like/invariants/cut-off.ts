@@ -11,6 +11,8 @@ export type CutOff = {
   readonly shards: ReadonlyMap<number, number>;
   readonly from: number;
   readonly to: number;
+  /** The longest lease that the cluster had meanwhile. */
+  readonly leaseMs: number;
   /** Clients that asked only this node. */
   readonly probes: readonly number[];
 };
@@ -26,14 +28,10 @@ const noticedMs = 50;
  * Checks every operation that began after the lease of a cut-off primary was surely over.
  * @returns how many such operations there were: a run without any proves nothing
  */
-export function checkCutOff(
-  history: History,
-  cutOffs: readonly CutOff[],
-  leaseMs: number,
-): CutOffCounts {
+export function checkCutOff(history: History, cutOffs: readonly CutOff[]): CutOffCounts {
   let answered = 0;
   let refused = 0;
-  for (const { node, shards, from, to, probes } of cutOffs) {
+  for (const { node, shards, from, to, leaseMs, probes } of cutOffs) {
     const overAt = from + leaseMs * drift + noticedMs;
     for (const operation of history.operations) {
       const { answer, client, ending, endedAt, invokedAt, linearizable } = operation;

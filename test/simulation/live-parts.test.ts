@@ -26,17 +26,24 @@ function answers(...given: readonly (readonly [number, number, number])[]): Hist
 }
 
 describe("the check of primaries that are cut off", () => {
-  const cutOff = { node: "n1", shards: new Map([[3, 7]]), from: 5000, to: 9000, probes: [1] };
+  const cutOff = {
+    node: "n1",
+    shards: new Map([[3, 7]]),
+    from: 5000,
+    to: 9000,
+    leaseMs,
+    probes: [1],
+  };
 
   it("lets answers pass within the lease, of the successor, and after the cut was undone", () => {
     const history = answers([5900, 5950, 7], [6500, 6510, 8], [8990, 9010, 7], [9100, 9110, 7]);
-    expect(checkCutOff(history, [cutOff], leaseMs)).toEqual({ answered: 1, refused: 0 });
+    expect(checkCutOff(history, [cutOff])).toEqual({ answered: 1, refused: 0 });
   });
 
   it("finds an answer at the old epoch to what was asked after the lease", () => {
     const history = answers([5900, 5950, 7], [6100, 6110, 7]);
-    expect(() => checkCutOff(history, [cutOff], leaseMs)).toThrow(Violation);
-    expect(() => checkCutOff(history, [cutOff], leaseMs)).toThrow(/I7: n1 answered 30 ms after/);
+    expect(() => checkCutOff(history, [cutOff])).toThrow(Violation);
+    expect(() => checkCutOff(history, [cutOff])).toThrow(/I7: n1 answered 30 ms after/);
   });
 });
 

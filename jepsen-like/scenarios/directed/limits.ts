@@ -43,11 +43,11 @@ function splitBrain(stage: Stage): void {
   }
   stage.assume(written > 20, "another was served long enough");
   const shards = new Map([[shard, epoch]]);
-  demandSilence(stage, { node: primary.id, shards, from, to: stage.now, probes }, leaseMs);
+  demandSilence(stage, { node: primary.id, shards, from, to: stage.now, leaseMs, probes });
   stage.mend([primary], [leader]);
 }
 
-function demandSilence(stage: Stage, cutOff: CutOff, leaseMs: number): void {
+function demandSilence(stage: Stage, cutOff: CutOff): void {
   const { history } = stage.cluster;
   const { from, shards } = cutOff;
   const within = history.operations.filter(
@@ -55,7 +55,7 @@ function demandSilence(stage: Stage, cutOff: CutOff, leaseMs: number): void {
       ending === "ok" && endedAt > from && answer?.epoch === shards.get(answer?.shard ?? -1),
   );
   stage.assume(within.length > 10, "it answered while its lease lasted");
-  checkCutOff(history, [cutOff], leaseMs);
+  checkCutOff(history, [cutOff]);
 }
 
 /** A primary acknowledges an asynchronous write and dies before any copy has it. */

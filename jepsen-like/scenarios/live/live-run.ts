@@ -247,6 +247,7 @@ export class LiveRun {
       workload: this.#workload,
     };
     const [led, before] = await Promise.all([cluster.primaries(), cluster.operator.status()]);
+    const leaseBefore = await cluster.operator.leaseMs();
     const outcome = await nemeses[name](context);
     if (outcome.kind !== "installed") {
       const row = `${name}: ${outcome.why}`;
@@ -275,7 +276,9 @@ export class LiveRun {
         `whole after another ${Math.round(wholeAt - undoneAt)} ms`,
     );
     const sameLeader = before?.leader === after?.leader && before?.term === after?.term;
-    this.#noteCutOff(outcome, { installedAt, undoneAt, sameLeader, led });
+    const leases = [cluster.options.leaseMs, leaseBefore, await cluster.operator.leaseMs()];
+    const leaseMs = Math.max(...leases.map((lease) => lease ?? 0));
+    this.#noteCutOff(outcome, { installedAt, undoneAt, leaseMs, sameLeader, led });
   }
 
   #noteCutOff(
@@ -283,6 +286,7 @@ export class LiveRun {
     seen: {
       readonly installedAt: number;
       readonly undoneAt: number;
+      readonly leaseMs: number;
       readonly sameLeader: boolean;
       readonly led: ReadonlyMap<string, readonly ShardView[]>;
     },
@@ -295,6 +299,7 @@ export class LiveRun {
       shards: new Map((seen.led.get(cutOff.node) ?? []).map(idAndEpoch)),
       from: seen.installedAt,
       to: seen.undoneAt,
+      leaseMs: seen.leaseMs,
       probes: cutOff.probes ?? [],
     });
   }

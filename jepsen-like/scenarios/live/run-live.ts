@@ -55,7 +55,7 @@ export async function runLive(options: LiveOptions): Promise<LiveReport> {
   const coverage = { ...coverageOf(run), ...(await metricsOf(cluster)) };
   judge(() => checkHistory(run.history, workloadNamespaces, factsOf(run)));
   judge(() => {
-    const { answered, refused } = checkCutOff(run.history, run.cutOffs, leaseMs);
+    const { answered, refused } = checkCutOff(run.history, run.cutOffs);
     Object.assign(coverage, { probesAnswered: answered, probesRefused: refused });
   });
   const events = eventsOf(run);

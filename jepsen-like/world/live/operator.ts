@@ -48,6 +48,12 @@ export class Operator implements Disposable {
     return led.sort((a, b) => (b?.appliedIndex ?? 0) - (a?.appliedIndex ?? 0))[0];
   }
 
+  /** The present lease, which a slow machine lengthens; undefined when no node answers. */
+  async leaseMs(): Promise<number | undefined> {
+    const settings = await this.#ask(admin.getCluster, {});
+    return settings && Number(settings.lease);
+  }
+
   /** All shards as of now; undefined when no node answers. */
   async shards(): Promise<readonly ShardView[] | undefined> {
     const reply = await this.#ask(admin.listShards, { ids: [] });
