@@ -3,9 +3,10 @@
 
 import { emptyBytes } from "../base/bytes.js";
 import { counter, message, struct, text, type ValueOf, word } from "../base/shape.js";
-import { after } from "../base/time.js";
+import { after, type Instant } from "../base/time.js";
 import type { Origins } from "../control/origin/origins.js";
 import type { NamespaceId, NodeId } from "../model/ids.js";
+import { limits } from "../model/limits.js";
 import type { Clock } from "../ports/clock.js";
 import type { CallServer, PeerCalls } from "./peer-calls.js";
 
@@ -20,6 +21,8 @@ export type EndedLoad = ValueOf<typeof endedLoadShape>;
 /** Milliseconds for the call. It is not repeated: a permit also returns when its time is up. */
 const callMs = 1000;
 
+const ignore = (): void => undefined;
+
 export type LoadEndsOptions = {
   readonly calls: PeerCalls;
   readonly clock: Clock;
@@ -29,20 +32,35 @@ export type LoadEndsOptions = {
 
 export class LoadEnds {
   readonly #options: LoadEndsOptions;
+  /** Earlier primaries, and until when loads may run that have their permits. */
+  readonly #formers = new Map<NodeId, Instant>();
 
   constructor(options: LoadEndsOptions) {
     this.#options = options;
   }
 
-  /** Frees a load's permit here, or else at the node that led its shard before. */
-  report(ended: EndedLoad, former: NodeId | undefined): void {
+  /** This node leads a shard that the other one led. */
+  tookOverFrom(node: NodeId, now: Instant): void {
+    this.#formers.set(node, after(now, 2 * limits.loadLeaseMsMax));
+  }
+
+  /**
+   * Frees a load's permit here, or else at the nodes that this one has taken shards from. It asks
+   * them all, since the key's shard may have been split or merged since.
+   */
+  report(ended: EndedLoad): void {
+    if (this.#free(ended) !== false) return;
     const { calls, clock } = this.#options;
-    if (this.#free(ended) !== false || former === undefined) return;
-    const payload = endedLoad.encode(ended);
-    const deadline = after(clock.now(), callMs);
-    const decode = (): undefined => undefined;
-    // ⚑ permit-returns-after-hand-over
-    calls.call({ to: former, method: "end-load", payload, deadline, decode }, () => undefined);
+    const now = clock.now();
+    const question = { method: "end-load", deadline: after(now, callMs), decode: ignore } as const;
+    for (const [to, until] of this.#formers) {
+      if (until <= now) {
+        this.#formers.delete(to);
+        continue;
+      }
+      // ⚑ permit-returns-after-hand-over
+      calls.call({ to, payload: endedLoad.encode(ended), ...question }, ignore);
+    }
   }
 
   /** Serves the call of a later primary. */

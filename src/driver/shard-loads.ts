@@ -12,7 +12,7 @@ import type { Origins } from "../control/origin/origins.js";
 import type { CacheError } from "../model/cache-error.js";
 import { type DataRecord, recordsIn } from "../model/data-record.js";
 import type { FillRequest, GetReply, Loaded, LoadRequest } from "../model/data-request.js";
-import type { NamespaceId, NodeId, Sequence, ShardId, ShardTime } from "../model/ids.js";
+import type { NamespaceId, Sequence, ShardId, ShardTime } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import type { Settings } from "../model/settings.js";
 import type { ReadResult, ShardStore } from "../model/shard-store.js";
@@ -112,8 +112,6 @@ export class ShardLoads {
   readonly #woken = new Set<number>();
   /** Leases whose callers could not be told of them. */
   #undelivered: Given[] = [];
-  /** The last other node that led the shard. It may have permits of loads that still run. */
-  #former: NodeId | undefined;
   #now: Instant = longAgo;
 
   constructor(options: ShardLoadsOptions) {
@@ -135,12 +133,7 @@ export class ShardLoads {
     if (namespace === undefined) return;
     const ended = { namespace, load: this.#nameOf(fill, fill.lease), how: endOf(fill.loaded) };
     // ⚑ permit-returns-with-load
-    loadEnds.report(ended, this.#former);
-  }
-
-  /** Another node leads the shard, or none. */
-  follow(primary: NodeId | undefined): void {
-    this.#former = primary ?? this.#former;
+    loadEnds.report(ended);
   }
 
   /**

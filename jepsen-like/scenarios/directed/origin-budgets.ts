@@ -111,10 +111,12 @@ const fewerThanNodes: Directed = {
   },
 };
 
+type Change = (stage: Stage, shard: Shard) => void;
+
 /** Loads run while all shards change, and their permits are free soon after their ends. */
-function loadsDuring(change: string, begin: (stage: Stage, shard: Shard) => void): Directed {
+function loadsDuring(name: string, ...changes: readonly Change[]): Directed {
   return {
-    name: `origin-loads-during-${change}`,
+    name: `origin-loads-during-${name}`,
     rule: "PROTOCOL §C5 a permit comes back with its load, whichever shard and node hear of the end",
     script(stage) {
       open(stage, { origin_concurrency: "30", origin_timeout: "20s" });
@@ -123,12 +125,15 @@ function loadsDuring(change: string, begin: (stage: Stage, shard: Shard) => void
       const crowd = new Crowd(stage, 12);
       crowd.ask(12, "slow", 20_000);
       stage.eventually("all loads", () => origin.running === 12);
-      const { shards } = control.newest;
-      for (const shard of shards) begin(stage, shard);
-      stage.until("new epochs", () =>
-        shards.every(({ id, epoch }) => stage.shard(id).epoch > epoch),
-      );
-      stage.assume(origin.running === 12, "the loads outlast the change");
+      for (const change of changes) {
+        const { shards } = control.newest;
+        for (const shard of shards) change(stage, shard);
+        stage.until("new epochs", () =>
+          shards.every(({ id, epoch }) => stage.shard(id).epoch > epoch),
+        );
+        stage.runFor(200);
+      }
+      stage.assume(origin.running === 12, "the loads outlast the changes");
       crowd.finish();
       stage.runFor(500);
       const taken = stage.others().reduce((loads, node) => loads + runningAt(node), 0);
@@ -137,14 +142,14 @@ function loadsDuring(change: string, begin: (stage: Stage, shard: Shard) => void
   };
 }
 
-const handedOver = loadsDuring("hand-over", (stage, { id, primary, inSync }) => {
+const handOver: Change = (stage, { id, primary, inSync }) => {
   const backup = inSync.find(({ node }) => node !== primary?.node);
   const to = stage.others().find((node) => node.id === backup?.node);
   stage.assume(to !== undefined, "a backup in sync");
   if (to !== undefined) stage.handOver(id, to);
-});
+};
 
-const split = loadsDuring("split", (stage, { id }) => stage.split(id));
+const split: Change = (stage, { id }) => stage.split(id);
 
 const killed: Directed = {
   name: "origin-node-killed",
@@ -256,8 +261,9 @@ const cacheLost: Directed = {
 export const originBudgetScenarios: readonly Directed[] = [
   coldStart,
   fewerThanNodes,
-  handedOver,
-  split,
+  loadsDuring("hand-over", handOver),
+  loadsDuring("split", split),
+  loadsDuring("hand-over-and-split", handOver, split),
   killed,
   slow,
   silent,
