@@ -22,7 +22,7 @@ import { LargeSizes } from "./large-sizes.js";
 import type { NodeMemory } from "./node-memory.js";
 import { type Handle, none } from "./order/item-access.js";
 import { ShardOrder } from "./order/shard-order.js";
-import { type Amount, Budget, shardBytesMax, shareOf } from "./shared-budget.js";
+import { type Amount, Budget, nothing, shardBytesMax, shareOf } from "./shared-budget.js";
 import { type SoftMark, SoftStamps } from "./soft-stamps.js";
 import { InvalidationStamps } from "./stamps.js";
 import type { TagStamps } from "./tags/tag-stamps.js";
@@ -111,7 +111,7 @@ export class Namespace {
     this.order.configure(settings.version, settings.config.eviction);
     this.budget = new Budget(id, false);
     this.share = shareOf(this.#settings, 1);
-    this.bytesMax = shardBytesMax(this.share, 1);
+    this.bytesMax = shardBytesMax(this.share, this.config.maxBytes, 1);
     this.budget.count(this.share, 1);
   }
 
@@ -130,9 +130,14 @@ export class Namespace {
 
   /** Applies a newer config. A change of policy keeps the items and their order. */
   configure(settings: NamespaceSettings): void {
-    this.order.configure(settings.version, settings.config.eviction);
+    const { maxBytes, maxItems, eviction } = settings.config;
+    const hasFewerItems =
+      maxItems > 0 && maxItems < (this.config.maxItems || Number.POSITIVE_INFINITY);
+    // A lower limit applies at once.
+    if (maxBytes < this.config.maxBytes || hasFewerItems) this.budget.overdraw(nothing);
+    this.order.configure(settings.version, eviction);
     this.#settings = this.#memory.views.shared({ id: this.id, ...settings });
-    this.#maySample = sampledPolicies.has(settings.config.eviction);
+    this.#maySample = sampledPolicies.has(eviction);
     this.allow(this.allowance);
   }
 
@@ -142,7 +147,7 @@ export class Namespace {
     budget.count(this.share, -1);
     this.allowance = part;
     this.share = shareOf(this.#settings, part);
-    this.bytesMax = shardBytesMax(this.share, part);
+    this.bytesMax = shardBytesMax(this.share, this.config.maxBytes, part);
     budget.count(this.share, 1);
   }
 

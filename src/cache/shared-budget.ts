@@ -11,10 +11,19 @@ import { sizeClassOf } from "./footprint.js";
 const sharesMax = 4;
 
 /**
- * While memory is short, a shard may have fewer shares: one less for each tenth of the allowance.
+ * Or this part of its namespace, which is the same with 16 shards. Otherwise each split would halve
+ * what a hash tag or a collection may have, and evict the rest.
+ */
+const namespacePartMax = 1 / 4;
+
+/**
+ * When memory lacks this part, a shard may only have its share; until then its limit falls evenly.
  * If all that exceeds a share left at once, large shards would be emptied for a slight shortage.
  */
-const sharesPerShortage = 10;
+const shortageMax = 0.3;
+
+/** Writes may add to an overdraft as much again, up to this part of the budget. */
+const headroomPart = 1 / 8;
 
 /** A shard may always have this many of the largest items. */
 const largestItems = 4;
@@ -35,8 +44,10 @@ export class Budget {
   readonly share = { bytes: 0, items: 0 };
   /** Σ of their items. */
   readonly held = { bytes: 0, items: 0 };
-  /** What they may have beyond their shares for now; see {@link CommonBudgets.reassign}. */
+  /** What they have beyond their shares since shards came or left; see {@link CommonBudgets.reassign}. */
   overdraft = nothing;
+  /** The same with room for writes, which would otherwise evict although more shards are coming. */
+  #extra = nothing;
   /** The room that a refused write waits for. */
   wanted = nothing;
   /** Bytes to free although the budget is not full, because the node has no memory left. */
@@ -88,13 +99,22 @@ export class Budget {
     this.shortBy = 0;
   }
 
+  overdraw(overdraft: Amount): void {
+    const extra = (measure: keyof Amount): number => {
+      const over = overdraft[measure];
+      return over + Math.min(over, Math.floor((this.share[measure] + over) * headroomPart));
+    };
+    this.overdraft = overdraft;
+    this.#extra = { bytes: extra("bytes"), items: extra("items") };
+  }
+
   get bytesMax(): number {
-    return this.share.bytes + this.overdraft.bytes;
+    return this.share.bytes + this.#extra.bytes;
   }
 
   /** A node may keep one item, even if its part of `max_items` is less. */
   get itemsMax(): number {
-    const items = this.share.items + this.overdraft.items;
+    const items = this.share.items + this.#extra.items;
     return this.isCommon ? Math.max(1, items) : items;
   }
 }
@@ -104,7 +124,6 @@ export class CommonBudgets {
   readonly #budgets = new Map<NamespaceId, Budget>();
   /** Those that are exceeded, or where a write waits for room. */
   readonly crowded = new Set<Budget>();
-  readonly #overdrawn = new Set<Budget>();
 
   of(namespace: NamespaceId): Budget {
     let budget = this.#budgets.get(namespace);
@@ -121,19 +140,19 @@ export class CommonBudgets {
    * becomes an overdraft, and need not leave. Returns whether any overdraft was set.
    */
   reassign(change: () => void): boolean {
-    const exceeded = (): Set<Budget> => new Set([...this.crowded, ...this.#overdrawn]);
-    const before = new Map<Budget, { readonly share: number; readonly due: Amount }>();
-    for (const budget of exceeded()) {
-      const due = less(less(budget.held, budget.share), budget.overdraft);
-      before.set(budget, { share: budget.share.bytes, due });
+    const before = new Map<Budget, { readonly over: Amount; readonly overdraft: Amount }>();
+    for (const budget of this.#budgets.values()) {
+      before.set(budget, { over: less(budget.held, budget.share), overdraft: budget.overdraft });
     }
     change();
     let isSet = false;
-    for (const budget of exceeded()) {
-      const { share, due = nothing } = before.get(budget) ?? {};
-      if (share === budget.share.bytes) continue;
-      budget.overdraft = less(less(budget.held, budget.share), due);
-      this.#overdrawn.add(budget);
+    for (const budget of this.#budgets.values()) {
+      const { over = nothing, overdraft = nothing } = before.get(budget) ?? {};
+      const overNow = less(budget.held, budget.share);
+      if (overNow.bytes === over.bytes && overNow.items === over.items) continue;
+      // What was too much for other reasons stays so.
+      budget.overdraw(less(overNow, less(over, overdraft)));
+      this.crowded.add(budget);
       isSet = true;
     }
     return isSet;
@@ -141,11 +160,11 @@ export class CommonBudgets {
 
   /** No more shards are expected, so the budgets must be kept again. */
   endOverdrafts(): void {
-    for (const budget of this.#overdrawn) {
-      budget.overdraft = nothing;
+    for (const budget of this.#budgets.values()) {
+      if (budget.overdraft === nothing) continue;
+      budget.overdraw(nothing);
       this.crowded.add(budget);
     }
-    this.#overdrawn.clear();
   }
 
   /** Nothing more can or must leave now. */
@@ -170,7 +189,6 @@ export class CommonBudgets {
     }
     this.#budgets.delete(budget.namespace);
     this.crowded.delete(budget);
-    this.#overdrawn.delete(budget);
   }
 }
 
@@ -186,7 +204,8 @@ export function shareOf({ config, ...shares }: ResolvedNamespace, allowance: num
 }
 
 /** The most bytes that one shard may have, whatever the others leave. */
-export function shardBytesMax(share: Amount, allowance: number): number {
-  const shares = Math.max(1, sharesMax - sharesPerShortage * (1 - allowance));
-  return Math.max(Math.floor(shares * share.bytes), largestItems * largestItemBytes);
+export function shardBytesMax(share: Amount, maxBytes: number, allowance: number): number {
+  const most = Math.max(sharesMax * share.bytes, namespacePartMax * maxBytes);
+  const beyond = (most - share.bytes) * Math.max(0, 1 - (1 - allowance) / shortageMax);
+  return Math.max(Math.floor(share.bytes + beyond), largestItems * largestItemBytes);
 }

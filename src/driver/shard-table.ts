@@ -43,6 +43,7 @@ import type { HotKeys } from "./hot-keys/hot-keys.js";
 import { IncomingFrames } from "./incoming-frames.js";
 import type { LoadEnds } from "./load-ends.js";
 import { join, joiningsOf } from "./merged-copies.js";
+import { Overdrafts } from "./overdrafts.js";
 import { PairFrames } from "./pair-frames.js";
 import { Reclaimer } from "./reclaimer.js";
 import { RoomWaits } from "./room-waits.js";
@@ -90,9 +91,6 @@ const restMs = contactMs / 2;
 /** The most evictions for shrunk budgets in one tick, which take a few milliseconds. */
 const trimsPerTick = 2000;
 
-/** Milliseconds for which a budget may stay exceeded after the last shard has come or left. */
-const overdraftMs = 30_000;
-
 /** A sealed copy: what the next process registers it with, and all of it, part after part. */
 export type SealedShard = {
   readonly copy: SealedCopies["copies"][number];
@@ -120,8 +118,7 @@ export class ShardTable {
   #ticks = 0;
   /** Whether writes that wait for room may try again: items have left, or some time has passed. */
   #isRoomMade = false;
-  /** Until when more shards may come whose shares make up for a surplus; undefined = there is none. */
-  #overdraftUntil: Instant | undefined;
+  readonly #overdrafts: Overdrafts;
   #losses: ControlState["losses"] = [];
   #state: ControlState = initialControlState;
   readonly #reclaimer: Reclaimer;
@@ -154,6 +151,7 @@ export class ShardTable {
       drain: this.#drain,
       drainSoon: (driver) => this.#dirty.add(driver),
     });
+    this.#overdrafts = new Overdrafts(options.engine);
     this.#events = new ShardEvents(options.logger);
     this.#logMemory = new LogMemory(options.memoryBytes);
     this.#reclaimer = new Reclaimer({
@@ -199,7 +197,9 @@ export class ShardTable {
       for (const driver of this.#drivers.values()) driver.changeSettings(next.settings);
     }
     if (next.namespaces !== before.namespaces) this.#options.origins.reconfigure(next, now);
-    this.#reassign(now, () => this.#followMap(next, before, now));
+    const follow = (): void => this.#followMap(next, before, now);
+    if (this.#changesEpochs(next)) this.#overdrafts.allowFor(follow, now);
+    else follow();
     if (next.namespaces !== before.namespaces) this.#noteNamespaces(before.namespaces);
     if (next.nodes !== before.nodes) this.#forgetRemoved(next);
   }
@@ -215,8 +215,12 @@ export class ShardTable {
     }
   }
 
-  #reassign(now: Instant, change: () => void): void {
-    if (this.#options.engine.reassign(change)) this.#overdraftUntil = after(now, overdraftMs);
+  /** Whether a copy here gets another epoch, with which it may begin or cease to lead. */
+  #changesEpochs({ shards }: ControlState): boolean {
+    for (const { shard, record } of this.#drivers.values()) {
+      if (record?.epoch !== shards[shard]?.epoch) return true;
+    }
+    return false;
   }
 
   #forgetRemoved({ nodes }: ControlState): void {
@@ -282,7 +286,9 @@ export class ShardTable {
     // Shards may have been merged while it was read.
     if (isReplaced(epochBefore, shard)) this.#options.engine.drop(store.shard);
     else this.#open(store, this.#state, { restored: { copy, now } });
-    if (shard !== undefined) this.#reassign(now, () => this.#configure(shard, this.#state, now));
+    if (shard !== undefined) {
+      this.#overdrafts.allowFor(() => this.#configure(shard, this.#state, now), now);
+    }
     this.#options.wake();
   }
 
@@ -316,10 +322,7 @@ export class ShardTable {
   /** @param lateMs how late this tick is */
   tick(now: Instant, lateMs: Duration): void {
     if (this.isSealed) return;
-    if (now >= (this.#overdraftUntil ?? Number.POSITIVE_INFINITY) && this.#awaited.size === 0) {
-      this.#overdraftUntil = undefined;
-      this.#options.engine.endOverdrafts();
-    }
+    if (this.#awaited.size === 0) this.#overdrafts.tick(now);
     const areAllDue = this.#areAllDue(now);
     if (areAllDue || !this.isAtRest) this.#tickCopies(now, lateMs, areAllDue);
     else this.#quietTicks++;

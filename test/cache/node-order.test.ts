@@ -167,7 +167,7 @@ describe("the order of a node", () => {
   });
 
   it("lets a shard at its own maximum evict its coldest, and leaves the others alone", () => {
-    const world = new World(64, { maxBytes: 256 * mib, eviction: "lru" });
+    const world = new World(64, { maxBytes: 128 * mib, eviction: "lru" });
     for (const [at, key] of keys("other", 6300).entries()) world.set(1 + (at % 63), key, 10);
     for (const key of keys("k", 2000)) expect(world.set(0, key, 60_000)).toBe("apply");
     const { items } = world.held(0);

@@ -67,7 +67,7 @@ describe("shards with a common budget", () => {
   });
 
   it("make room for a large item in a shard that has all that one shard may have", () => {
-    const world = new World(64, { maxBytes: 256 * mib });
+    const world = new World(64, { maxBytes: 128 * mib });
     // One shard may have four of the largest items, and the common budget is far from full.
     for (let i = 0; i < 40_000; i++) world.set(0, `k${i}`, 1000);
     const full = world.held(0).bytes;
@@ -88,6 +88,14 @@ describe("shards with a common budget", () => {
     world.settle();
     expect(world.held(0).bytes).toBeLessThanOrEqual(12 * mib);
     expect(world.held(0).bytes).toBeGreaterThan(11 * mib);
+  });
+
+  it("let a shard keep a quarter of the namespace, however often the shards are split", () => {
+    for (const shards of [16, 64]) {
+      const world = new World(shards, { maxBytes: 200 * mib });
+      for (let i = 0; i < 60; i++) world.set(0, `k${i}`, 1_000_000);
+      expect(world.held(0).bytes / mib).toBeCloseTo(49.5, 0);
+    }
   });
 
   it("keep most of what they have when memory is slightly short", () => {

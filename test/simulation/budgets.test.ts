@@ -16,9 +16,9 @@ function booted(nodes: number): Stage {
   return stage;
 }
 
-/** Each shard's part is then ten items. */
-function limit(stage: Stage): void {
-  const request = { name: "strict", config: { max_items: "30" }, expectVersion: 0 };
+/** Each shard's part is then about ten items; the first has nine. */
+function limit(stage: Stage, more: Record<string, string> = {}): void {
+  const request = { name: "strict", config: { max_items: "30", ...more }, expectVersion: 0 };
   const isDone = stage.admin(stage.leader(), "the limit", (admin, options, done) => {
     admin.setNamespace(request, options, done);
   });
@@ -69,13 +69,37 @@ it.each([[shards], [shards.toReversed()]])(
     expect(left()).toBe(25);
     handOver(stage, 1, from);
     handOver(stage, 2, stage.node(1));
-    // A write meanwhile evicts for itself alone.
-    stage.set(stage.keyIn(0, "one more"));
+    // Writes meanwhile have room for an eighth more, which are three items.
+    for (const at of [1, 2, 3, 4]) stage.set(stage.keyIn(0, `more${at}`));
     expect(left()).toBe(24);
     stage.runFor(32_000);
     // The leader may have levelled the primaries.
     const led = shards.filter((shard) => stage.serves(stage.primary(0), shard));
     expect(led.length).toBeLessThan(3);
-    expect(left()).toBe(10 * led.length - 1);
+    expect(left()).toBeLessThanOrEqual(10 * led.length);
+    expect(left()).toBeGreaterThanOrEqual(10 * led.length - 4);
   },
 );
+
+/** One node leads all shards, and hands the full one to a node that leads nothing. */
+function overdrawn(stage: Stage): () => number {
+  for (const shard of shards) handOver(stage, shard, stage.node(2));
+  const left = fill(stage);
+  handOver(stage, 0, stage.node(3));
+  return left;
+}
+
+it("takes writes meanwhile where nothing may be evicted", () => {
+  const stage = booted(3);
+  limit(stage, { eviction: "none" });
+  const left = overdrawn(stage);
+  stage.set(stage.keyIn(0, "one more"));
+  expect(left()).toBe(25);
+});
+
+it("does not put off a new limit", () => {
+  const stage = booted(3);
+  const left = overdrawn(stage);
+  limit(stage);
+  expect(left()).toBe(9);
+});
