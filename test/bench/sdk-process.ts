@@ -28,7 +28,9 @@ export class SubjectProcess implements AsyncDisposable {
       execArgv: ["--import", "tsx"],
       env: { ...process.env, ...env },
     });
-    process.once("exit", () => child.kill("SIGKILL"));
+    const kill = (): void => void child.kill("SIGKILL");
+    process.once("exit", kill);
+    child.once("exit", () => process.off("exit", kill));
     await answerOf(child, kind);
     return new SubjectProcess(child);
   }
@@ -45,6 +47,7 @@ export class SubjectProcess implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    if (this.#child.exitCode !== null || this.#child.signalCode !== null) return;
     const ended = once(this.#child, "exit");
     this.#child.kill("SIGKILL");
     await ended;
