@@ -482,7 +482,7 @@ it("follows a peer to a new address", async () => {
   const a = await startNode(n1);
   const b = await startNode(n2);
   connect(a, b);
-  await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
+  await settled(a, b);
   const moved = await startNode(n2);
   // The process that was left still dials.
   a.transport.onMeeting(() => "beside");

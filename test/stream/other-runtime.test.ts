@@ -1,20 +1,30 @@
 // Under Bun and Deno, sockets go without the short cuts that rely on the insides of Node.js.
-import { afterAll, expect, it, vi } from "vitest";
-import { connect } from "../../src/sdk/index.js";
-import { isNode } from "../../src/stream/lent-bytes.js";
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
+import { expect, it } from "vitest";
+import { home } from "../house/scratch.js";
 import { startOneNode } from "../server/one-node.js";
 
-vi.hoisted(() => Object.assign(process.versions, { bun: "1.3.0" }));
-afterAll(() => void Reflect.deleteProperty(process.versions, "bun"));
-
-it("writes and reads small and large values with plain sockets", async () => {
-  expect(isNode).toBe(false);
-  await using node = await startOneNode();
-  await using client = await connect({ endpoints: [node.address] });
+const application = `
+  process.versions.bun = "1.3.0";
+  const { isNode } = await import("./dist/src/stream/lent-bytes.js");
+  const { connect } = await import("./dist/src/sdk/index.js");
+  const client = await connect({ endpoints: [process.argv[1]], timeoutMs: 20_000 });
   const items = client.namespace("default");
+  const same = [];
   for (const size of [1, 70_000, 900_000]) {
-    const value = Buffer.alloc(size, `${size} `);
+    const value = Buffer.alloc(size, size + " ");
     await items.set("key", value);
-    expect(value.equals((await items.get("key")) ?? Buffer.alloc(0))).toBe(true);
+    same.push(value.equals(await items.get("key")));
   }
+  await client.close();
+  console.log(JSON.stringify({ isNode, same }));
+`;
+
+it("lets a client write and read small and large values with plain sockets", async () => {
+  await using node = await startOneNode();
+  const words = ["--input-type=module", "--eval", application, node.address];
+  const options = { cwd: home, timeout: 60_000 };
+  const { stdout } = await promisify(execFile)(process.execPath, words, options);
+  expect(JSON.parse(stdout)).toEqual({ isNode: false, same: [true, true, true] });
 });
