@@ -51,22 +51,17 @@ export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine
     memory.copies = stores.size;
     return store;
   };
-  const storeOf = (shard: ShardId): CacheShardStore => {
-    const store = stores.get(shard);
-    assert(store !== undefined, () => `shard ${shard} has a store`);
-    return store;
-  };
   return {
     open,
     merge(shard, parts, at) {
-      const sources = parts.map((part) => ({ ...part, store: storeOf(part.shard) }));
+      const sources = parts.map((part) => ({ ...part, store: storeOf(stores, part.shard) }));
       for (const part of parts) stores.delete(part.shard);
       const store = open(shard);
       waiting.push(store.merge(sources, at));
       return store;
     },
     fork(shard, kept, parts) {
-      const store = storeOf(shard);
+      const store = storeOf(stores, shard);
       const children = parts.map((part) => ({ store: open(part.shard), slots: part.slots }));
       waiting.push(store.fork(kept, children));
       return children.map((child) => child.store);
@@ -104,6 +99,12 @@ export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine
       return true;
     },
   };
+}
+
+function storeOf(stores: Contents["stores"], shard: ShardId): CacheShardStore {
+  const store = stores.get(shard);
+  assert(store !== undefined, () => `shard ${shard} has a store`);
+  return store;
 }
 
 type Contents = {

@@ -44,7 +44,7 @@ export class Budget {
   readonly share = { bytes: 0, items: 0 };
   /** Σ of their items. */
   readonly held = { bytes: 0, items: 0 };
-  /** What they have beyond their shares since shards came or left; see {@link CommonBudgets.reassign}. */
+  /** Their surplus from shards that came or left; see {@link CommonBudgets.reassign}. */
   overdraft = nothing;
   /** The same with room for writes, which would otherwise evict although more shards are coming. */
   #extra = nothing;

@@ -462,8 +462,8 @@ export type CacheEngine = {
   /** {@link ShardStore.overflow} has no more to evict in any shard here. */
   endCrowding(): void;
   /**
-   * Runs a change of the shards that the node leads. If common budgets are exceeded by that, no item
-   * has to leave until {@link endOverdrafts}. Returns whether that call is needed.
+   * Runs a change of the shards that the node leads. If common budgets are exceeded by that, no
+   * item has to leave until {@link endOverdrafts}. Returns whether that call is needed.
    */
   reassign(change: () => void): boolean;
   endOverdrafts(): void;

@@ -117,7 +117,7 @@ type Change = (stage: Stage, shard: Shard) => void;
 function loadsDuring(name: string, ...changes: readonly Change[]): Directed {
   return {
     name: `origin-loads-during-${name}`,
-    rule: "PROTOCOL §C5 a permit comes back with its load, whichever shard and node hear of the end",
+    rule: "PROTOCOL §C5 a permit comes back with its load, wherever the end is reported",
     script(stage) {
       open(stage, { origin_concurrency: "30", origin_timeout: "20s" });
       const { origin, control } = stage.cluster;
