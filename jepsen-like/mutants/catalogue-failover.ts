@@ -186,6 +186,14 @@ const failover: readonly Mutant[] = [
     seedsMax: 5,
   },
   {
+    name: "rounds-begin-anew",
+    rule: "§7 a process that joins again numbers its reports on from the old copy's",
+    at: "rounds-outlast-the-copy",
+    change: dropped,
+    scenarios: ["move-to-a-former-copy"],
+    seedsMax: 3,
+  },
+  {
     name: "removed-copy-still-read",
     rule: "§7 an old copy serves no reads until it is dropped",
     at: "removed-copy-is-silent",

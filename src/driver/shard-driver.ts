@@ -49,6 +49,7 @@ import {
 } from "../model/shard-store.js";
 import { slotOf } from "../model/slot.js";
 import type { Metrics } from "../ports/metrics.js";
+import type { RoundCounter } from "../replication/backup.js";
 import type { CatchUpPacer } from "../replication/catch-up-pacer.js";
 import type { Contacts } from "../replication/contacts.js";
 import type { LogMemory } from "../replication/log-memory.js";
@@ -86,6 +87,7 @@ export type ShardDriverOptions = {
   /** Whether items count after an outage of any length. */
   readonly trustsOutages: boolean;
   readonly send: Send;
+  readonly rounds?: RoundCounter;
   /** Limits the catch-up traffic of all copies that this process feeds. */
   readonly pacer: CatchUpPacer;
   /** What all copies that this process feeds tell of their nodes. */
@@ -156,6 +158,7 @@ export class ShardDriver {
       store: options.store,
       settings: { inSyncTimeoutMs: options.settings.inSyncTimeoutMs },
       send: options.send,
+      rounds: options.rounds,
       pacer: options.pacer,
       contacts: options.contacts,
       logMemory: options.logMemory,

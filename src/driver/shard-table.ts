@@ -32,6 +32,7 @@ import type { Logger } from "../ports/logger.js";
 import type { Metrics } from "../ports/metrics.js";
 import type { PeerTransport } from "../ports/peer-transport.js";
 import type { Timers } from "../ports/timers.js";
+import type { RoundCounter } from "../replication/backup.js";
 import { CatchUpPacer } from "../replication/catch-up-pacer.js";
 import { Contacts, contactMs } from "../replication/contacts.js";
 import { LogMemory } from "../replication/log-memory.js";
@@ -102,6 +103,8 @@ export class ShardTable {
   readonly #drivers = new Map<ShardId, ShardDriver>();
   /** Their rows, by shard. */
   readonly #rows: (ShardRow | undefined)[] = [];
+  /** They outlast the copies: a shard may return to this process within one epoch. */
+  readonly #rounds = new Map<ShardId, RoundCounter>();
   readonly #dirty = new WorkList<ShardDriver>();
   readonly #pacer = new CatchUpPacer();
   readonly #contacts = new Contacts();
@@ -577,6 +580,9 @@ export class ShardTable {
   ): ShardDriver {
     const { self, metrics, hasLease, mapVersion, trustsOutages, origins, loadEnds } = this.#options;
     const { shard } = store;
+    const rounds = this.#rounds.get(shard) ?? { round: 0 };
+    // ⚑ rounds-outlast-the-copy
+    this.#rounds.set(shard, rounds);
     const driver = new ShardDriver({
       shard,
       self,
@@ -586,6 +592,7 @@ export class ShardTable {
       settings: state.settings,
       metrics,
       send: this.#frames.add,
+      rounds,
       pacer: this.#pacer,
       contacts: this.#contacts,
       logMemory: this.#logMemory,

@@ -44,7 +44,7 @@ const rangesAhead = 2;
  */
 const unackedBytesMax = 64 * 1024;
 
-/** Counts a copy's resumes over all epochs. */
+/** Counts a process's resumes for a shard, over all epochs and all its copies of that shard. */
 export type RoundCounter = { round: number };
 
 export type BackupOptions = {

@@ -56,6 +56,8 @@ export type ReplicaOptions = {
   readonly merged?: MergedCopy | undefined;
   /** The copy as the node's process before this one left it; the store has its items. */
   readonly restored?: { readonly copy: RestoredCopy; readonly now: Instant } | undefined;
+  /** Shared with the process's earlier copies of the shard, whose messages may still arrive. */
+  readonly rounds?: RoundCounter | undefined;
   /** Shared by all replicas of a process; without it, catch-up has no speed limit. */
   readonly pacer?: CatchUpPacer;
   /** Shared by all replicas of a process; without it, every copy gets heartbeats of its own. */
@@ -78,7 +80,7 @@ export class Replica {
   readonly #copy: ShardCopy;
   readonly #fence = new Fence();
   readonly #outbox: Outbox;
-  readonly #rounds: RoundCounter = { round: 0 };
+  readonly #rounds: RoundCounter;
   readonly #pacer: CatchUpPacer;
   readonly #contacts: Contacts;
   readonly #regionOf: (member: Member) => string | undefined;
@@ -94,6 +96,7 @@ export class Replica {
     this.#self = options.self;
     this.#outbox = new Outbox(options.send);
     this.#settings = resolveSettings(options.settings);
+    this.#rounds = options.rounds ?? { round: 0 };
     this.#pacer = options.pacer ?? new CatchUpPacer(unlimited);
     this.#contacts = options.contacts ?? new Contacts();
     this.#regionOf = options.regionOf ?? (() => undefined);

@@ -244,6 +244,35 @@ const sourceGoesLater: Directed = {
   },
 };
 
+const joinsAgain: Directed = {
+  name: "move-to-a-former-copy",
+  rule: "§7 late reports of a dropped copy do not silence the next copy in the same process",
+  knobs,
+  script(stage) {
+    const cast = begin(stage);
+    const { shard, primary, target } = cast;
+    const reports = stage.hold({ from: target, replication: aboutShard(shard, "resume") });
+    const hasCopy = () => stage.running(target).driver.shard(shard as never) !== undefined;
+    stage.move(shard, target);
+    stage.until("a joining copy", hasCopy);
+    // In another epoch its reports have the next number.
+    const heir = stage.others(primary).find((node) => isInSync(stage, shard, node));
+    if (heir === undefined) throw new Error("unreachable: the shard has a backup");
+    stage.handOver(shard, heir);
+    stage.until("the next epoch", () => stage.serves(heir, shard));
+    stage.runFor(300);
+    stage.cancelMove(shard);
+    stage.until("the end of that copy", () => !hasCopy());
+    stage.move(shard, target);
+    stage.until("another joining copy", hasCopy);
+    stage.runFor(50);
+    stage.assume(stage.serves(heir, shard), "the epoch is still the same");
+    reports.release();
+    stage.eventually("a copy in sync", () => isInSync(stage, shard, target));
+    settled(stage, cast);
+  },
+};
+
 const afterCancelled: Directed = {
   name: "move-after-cancelled",
   rule: "§7 a joining copy of a move stays although there are enough copies",
@@ -338,6 +367,7 @@ export const moveScenarios: readonly Directed[] = [
   targetDiesAlone,
   sourceGoesLater,
   afterCancelled,
+  joinsAgain,
   returnedEmpty,
   targetDrained,
   ...phases.flatMap((phase) =>
