@@ -88,6 +88,8 @@ export class Restart {
     const take = (part: Uint8Array): boolean => {
       if (this.#reading !== reading) return false;
       reading.heardAt = clock.now();
+      // Its shard may have been merged since the last part.
+      if (!shards.isReading) reader.skip();
       try {
         reader.take(part);
         return true;

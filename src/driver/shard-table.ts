@@ -280,15 +280,17 @@ export class ShardTable {
     return this.#options.engine.open(shard);
   }
 
+  /** Whether the store that {@link openAwaited} has given is still wanted. */
+  get isReading(): boolean {
+    return this.#reading !== undefined;
+  }
+
   /** An awaited copy is there: it takes part from now on. */
   restore(store: ShardStore, copy: RestoredCopy, now: Instant): void {
     const shard = this.#state.shards[store.shard];
-    const epochBefore = this.#awaited.get(store.shard) ?? 0;
     this.#awaited.delete(store.shard);
     this.#reading = undefined;
-    // Shards may have been merged while it was read.
-    if (isReplaced(epochBefore, shard)) this.#options.engine.drop(store.shard);
-    else this.#open(store, this.#state, { restored: { copy, now } });
+    this.#open(store, this.#state, { restored: { copy, now } });
     if (shard !== undefined) {
       this.#overdrafts.allowFor(() => this.#configure(shard, this.#state, now), now);
     }
@@ -445,6 +447,11 @@ export class ShardTable {
     }
     this.#drivers.clear();
     this.#rows.length = 0;
+    this.#dropRead();
+  }
+
+  /** Gives up the copy that is being read from the disk, if any. */
+  #dropRead(): void {
     if (this.#reading !== undefined) this.#options.engine.drop(this.#reading);
     this.#reading = undefined;
   }
@@ -520,6 +527,11 @@ export class ShardTable {
 
   /** Joins or drops the copies of merged shards, before any of them uses the new map (ADR 35). */
   #mergeAll(state: ControlState, now: Instant): void {
+    for (const [shard, epoch] of this.#awaited) {
+      if (!isReplaced(epoch, state.shards[shard])) continue;
+      this.#awaited.delete(shard);
+      if (shard === this.#reading) this.#dropRead();
+    }
     const replaced = [...this.#drivers.values()].filter(({ record, shard }) => {
       // ⚑ replaced-copy-goes
       return record !== undefined && isReplaced(record.epoch, state.shards[shard]);

@@ -188,6 +188,11 @@ export class CopyReader {
     }
   }
 
+  /** Skips the rest of the copy that is being read, and leaves its store alone. */
+  skip(): void {
+    this.#store = undefined;
+  }
+
   #begin(next: Head): void {
     if (this.#store !== undefined) throw new DecodeError("a copy has no end");
     this.#store = this.#open(next.shard);

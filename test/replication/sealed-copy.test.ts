@@ -32,6 +32,22 @@ it("has what an invalidation killed that may still be undone", () => {
   expect(store?.walkAll(0, 10_000).items).toHaveLength(2);
 });
 
+it("is left alone from the part on at which it is skipped", () => {
+  const { driver, send } = primary();
+  send(setRequest("plain", "v", { namespace: "loose", identity: identityOf("c", 1) }));
+  const store = createCacheEngine().open(shardId(0));
+  const restored: ShardStore[] = [];
+  const reader = new CopyReader(
+    () => store,
+    (whole) => restored.push(whole),
+  );
+  for (const part of driver.seal(instant(20)) ?? []) {
+    reader.take(part);
+    reader.skip();
+  }
+  expect([restored, store.walkAll(0, 10_000).items.length]).toEqual([[], 0]);
+});
+
 it("rewinds to its last invalidation of a tag, and no further", () => {
   const { driver, send } = primary();
   const namespace = "loose";

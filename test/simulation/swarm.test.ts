@@ -3,6 +3,7 @@ import { expect, it } from "vitest";
 import { runJobs } from "../../jepsen-like/pool/seed-pool.js";
 import { addCoverage, noCoverage } from "../../jepsen-like/scenarios/coverage.js";
 import { planOf } from "../../jepsen-like/scenarios/plan.js";
+import { firstFailure } from "./seeds.js";
 
 /** So many seeds in a row reach everything that the suite is there to provoke. */
 const seeds = 150;
@@ -20,4 +21,8 @@ it(`keeps every invariant over ${seeds} seeds of all faults, and the faults bite
   });
   expect(failures.join("\n\n")).toBe("");
   expect(Object.entries(reached).filter(([, count]) => count === 0)).toEqual([]);
+});
+
+it("drops a kept copy that is being read when a merge gives its id to another shard", () => {
+  expect(firstFailure(2_612_271_547, 1)).toBeUndefined();
 });
