@@ -49,7 +49,7 @@ export class LoadEnds {
    * them all, since the key's shard may have been split or merged since.
    */
   report(ended: EndedLoad): void {
-    if (this.#free(ended) !== false) return;
+    if (this.#free(ended)) return;
     const { calls, clock } = this.#options;
     const now = clock.now();
     const question = { method: "end-load", deadline: after(now, callMs), decode: ignore } as const;
@@ -69,9 +69,9 @@ export class LoadEnds {
     reply(emptyBytes);
   };
 
-  /** Whether this node had the permit; undefined if the origin has no budget. */
-  #free({ namespace, load, how }: EndedLoad): boolean | undefined {
+  /** Whether this node had the permit. */
+  #free({ namespace, load, how }: EndedLoad): boolean {
     const { origins, clock } = this.#options;
-    return origins.of(namespace)?.end(load, how, clock.now());
+    return origins.of(namespace)?.end(load, how, clock.now()) ?? false;
   }
 }

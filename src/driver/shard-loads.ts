@@ -128,9 +128,9 @@ export class ShardLoads {
 
   /** The caller reports the end of its load, whether or not its value can be stored. */
   returned(fill: FillRequest): void {
-    const { store, loadEnds } = this.#options;
+    const { store, origins, loadEnds } = this.#options;
     const namespace = store.resolve(fill.namespace)?.id;
-    if (namespace === undefined) return;
+    if (namespace === undefined || origins.of(namespace) === undefined) return;
     const ended = { namespace, load: this.#nameOf(fill, fill.lease), how: endOf(fill.loaded) };
     // ⚑ permit-returns-with-load
     loadEnds.report(ended);
