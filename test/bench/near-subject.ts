@@ -78,8 +78,7 @@ async function run(subject: Subject, { ms, awaited }: NearLoad): Promise<NearRes
     await nextTurn();
   }
   const missed = reads - (subject.hits() - before);
-  // Each key is read from the node again after `near_max_ttl_ms`.
-  if (missed > keyCount) throw new Error(`${missed} of ${reads} reads were no hits`);
+  if (missed > 0) throw new Error(`${missed} of ${reads} reads were no hits`);
   return { opsPerSecond: Math.round((reads * 1000) / busyMs) };
 }
 

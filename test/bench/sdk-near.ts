@@ -21,6 +21,10 @@ export async function measureNear(
 ): Promise<NearRow[]> {
   say("near: hits beside lru-cache");
   await using cluster = await BenchCluster.start({ nodes: 1, basePort: wish.basePort });
+  // A full run outlasts the usual minute, after which values would be read from the node again.
+  const { admin } = cluster.client;
+  const { index } = await admin.setNamespace("default", { near_max_ttl_ms: "1h" });
+  await admin.waitEffective("default", index);
   await using subjects = new Together();
   const rows: [SubjectProcess, NearRow][] = [];
   for (const kind of ["near", "lru-cache"] as const) {

@@ -77,6 +77,14 @@ describe("pages", () => {
     expect(shard.stats()?.bytes).toBeGreaterThan(36 * mib);
   });
 
+  it("can be removed from an item that is larger than its budget has become", () => {
+    const shard = shardWith({ config: { config: { eviction: "none" } } });
+    fill(shard, "{k}a", 30);
+    shard.configure({ version: 99, shareBytes: 100, config: { eviction: "none" } });
+    expect(shard.refusal(step("note 30 {k}a"))).toContain("ITEM_TOO_LARGE");
+    expect(run(shard, "drop {k}a")).toMatch(/^3,4,/);
+  });
+
   it("leave with their item, however it leaves, once that is acknowledged", () => {
     const shard = shardWith();
     const ways: Record<string, () => unknown> = {

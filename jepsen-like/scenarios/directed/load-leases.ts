@@ -6,7 +6,6 @@ import type { DataRequest, FillRequest, LoadRequest } from "../../../src/model/d
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import {
-  aboutShard,
   answerText,
   call,
   castOf,
@@ -204,7 +203,8 @@ const unacked: Directed = {
     const request = loadRequest(item, { waitMs: 1500 });
     const waiting = send(stage, primary, { kind: "data", request, epoch: 0 });
     stage.runFor(20);
-    const acks = stage.hold({ to: primary, replication: aboutShard(shard, "ack") });
+    // All frames: an answer that a later one has overtaken would count as lost.
+    const acks = stage.hold({ to: primary, kind: "replication" });
     send(stage, primary, { kind: "data", request: fillRequest(item, stamp), epoch: 0 });
     stage.runFor(60);
     stage.demand(
@@ -213,8 +213,7 @@ const unacked: Directed = {
       `the caller was told ${answerText(waiting.answer)}`,
     );
     acks.release();
-    // Answers that later ones have overtaken count as lost, so the primary may have to ask again.
-    stage.runFor(400);
+    stage.runFor(100);
     stage.demand(
       answerText(waiting.answer) === "HIT",
       "load",
