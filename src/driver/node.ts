@@ -349,7 +349,7 @@ export class NodeDriver {
 
   /** Grows whenever a write here has to wait for room. */
   get writesInWait(): number {
-    return this.#process?.shards.roomWaits.begun ?? 0;
+    return this.#process?.shards.room.waits.begun ?? 0;
   }
 
   holdsLease(): boolean {

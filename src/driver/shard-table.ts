@@ -44,10 +44,9 @@ import type { HotKeys } from "./hot-keys/hot-keys.js";
 import { IncomingFrames } from "./incoming-frames.js";
 import type { LoadEnds } from "./load-ends.js";
 import { join, joiningsOf } from "./merged-copies.js";
-import { Overdrafts } from "./overdrafts.js";
 import { PairFrames } from "./pair-frames.js";
 import { Reclaimer } from "./reclaimer.js";
-import { RoomWaits } from "./room-waits.js";
+import { RoomMaker } from "./room-maker.js";
 import { ShardDriver, type ShardDriverOptions } from "./shard-driver.js";
 import { ShardEvents } from "./shard-events.js";
 import { LoadWaiters } from "./shard-loads.js";
@@ -89,9 +88,6 @@ const ticksPerAllowance = 10;
 /** Copies that rest get a tick in so many milliseconds: expired items and heartbeats can wait. */
 const restMs = contactMs / 2;
 
-/** The most evictions for shrunk budgets in one tick, which take a few milliseconds. */
-const trimsPerTick = 2000;
-
 /** A sealed copy: what the next process registers it with, and all of it, part after part. */
 export type SealedShard = {
   readonly copy: SealedCopies["copies"][number];
@@ -109,8 +105,7 @@ export class ShardTable {
   readonly #pacer = new CatchUpPacer();
   readonly #contacts = new Contacts();
   readonly #loadWaiters = new LoadWaiters();
-  readonly #trims = { left: trimsPerTick };
-  readonly roomWaits = new RoomWaits();
+  readonly room: RoomMaker;
   /** When to drop copies that the map no longer assigns to this process. */
   readonly #dropAt = new Map<ShardId, Instant>();
   readonly #frames: PairFrames;
@@ -119,9 +114,6 @@ export class ShardTable {
   /** Whether some shards may only fill a part of their shares. */
   #areLimited = false;
   #ticks = 0;
-  /** Whether writes that wait for room may try again: items have left, or some time has passed. */
-  #isRoomMade = false;
-  readonly #overdrafts: Overdrafts;
   #losses: ControlState["losses"] = [];
   #state: ControlState = initialControlState;
   readonly #reclaimer: Reclaimer;
@@ -154,7 +146,7 @@ export class ShardTable {
       drain: this.#drain,
       drainSoon: (driver) => this.#dirty.add(driver),
     });
-    this.#overdrafts = new Overdrafts(options.engine);
+    this.room = new RoomMaker(options.engine, this.#drivers);
     this.#events = new ShardEvents(options.logger);
     this.#logMemory = new LogMemory(options.memoryBytes);
     this.#reclaimer = new Reclaimer({
@@ -201,7 +193,7 @@ export class ShardTable {
     }
     if (next.namespaces !== before.namespaces) this.#options.origins.reconfigure(next, now);
     const follow = (): void => this.#followMap(next, before, now);
-    if (this.#changesEpochs(next)) this.#overdrafts.allowFor(follow, now);
+    if (this.#changesEpochs(next)) this.room.reassign(follow, now);
     else follow();
     if (next.namespaces !== before.namespaces) this.#noteNamespaces(before.namespaces);
     if (next.nodes !== before.nodes) this.#forgetRemoved(next);
@@ -292,7 +284,7 @@ export class ShardTable {
     this.#reading = undefined;
     this.#open(store, this.#state, { restored: { copy, now } });
     if (shard !== undefined) {
-      this.#overdrafts.allowFor(() => this.#configure(shard, this.#state, now), now);
+      this.room.reassign(() => this.#configure(shard, this.#state, now), now);
     }
     this.#options.wake();
   }
@@ -327,7 +319,7 @@ export class ShardTable {
   /** @param lateMs how late this tick is */
   tick(now: Instant, lateMs: Duration): void {
     if (this.isSealed) return;
-    if (this.#awaited.size === 0) this.#overdrafts.tick(now);
+    if (this.#awaited.size === 0) this.room.expireOverdrafts(now);
     const areAllDue = this.#areAllDue(now);
     if (areAllDue || !this.isAtRest) this.#tickCopies(now, lateMs, areAllDue);
     else this.#quietTicks++;
@@ -347,17 +339,15 @@ export class ShardTable {
 
   /** Whether even copies that rest need this tick. The answer costs the same for any number. */
   #areAllDue(now: Instant): boolean {
-    if (!isSameBeat(this.#allTickedAt, now, restMs) || this.#trims.left < trimsPerTick) return true;
-    if (this.roomWaits.length > 0 || this.#dropAt.size > 0) return true;
+    if (!isSameBeat(this.#allTickedAt, now, restMs) || this.room.isBusy) return true;
+    if (this.#dropAt.size > 0) return true;
     return this.#contacts.isAnswerOwed(now, this.#state.settings.heartbeatMs);
   }
 
   /** Lets deadlines of the copies pass, and finds out whether all of them rest. */
   #tickCopies(now: Instant, lateMs: Duration, areAllDue: boolean): void {
     this.#pacer.refill(this.#isStrained(lateMs));
-    this.#trims.left = trimsPerTick;
-    this.roomWaits.expire(now);
-    this.#isRoomMade = this.roomWaits.length > 0;
+    this.room.tick(now);
     if (areAllDue) this.#allTickedAt = now;
     let isAtRest = this.#awaited.size === 0;
     for (const driver of this.#drivers.values()) {
@@ -370,8 +360,7 @@ export class ShardTable {
     }
     this.#reclaimer.tick(1 + this.#quietTicks);
     this.#quietTicks = 0;
-    this.isAtRest = isAtRest && !this.#reclaimer.isBusy && this.#trims.left === trimsPerTick;
-    if (this.roomWaits.length > 0) this.isAtRest = false;
+    this.isAtRest = isAtRest && !this.#reclaimer.isBusy && !this.room.isBusy;
     this.#events.tick(now);
     for (const [shard, at] of this.#dropAt) if (at <= now) this.#drop(shard);
   }
@@ -382,26 +371,10 @@ export class ShardTable {
     for (const address of this.#options.origins.admit(now)) {
       this.#drivers.get(shardOfAddress(address))?.admitLoad(hashOfAddress(address));
     }
-    this.#makeRoom(now);
+    this.room.settle(now);
     // A copy that is marked again in the meantime gets another turn after the others.
     this.#dirty.run(this.#drain);
     this.#frames.send();
-  }
-
-  /** Keeps the budgets that the shards have together, and lets writes that wait for room retry. */
-  #makeRoom(now: Instant): void {
-    const { engine } = this.#options;
-    if (!engine.isCrowded && this.roomWaits.length === 0) return;
-    for (let hasLeft = true; hasLeft && engine.isCrowded && this.#trims.left > 0; ) {
-      hasLeft = false;
-      for (const driver of this.#drivers.values()) if (driver.trim(now)) hasLeft = true;
-      this.#isRoomMade ||= hasLeft;
-    }
-    if (this.#trims.left <= 0) return;
-    engine.endCrowding();
-    if (!this.#isRoomMade) return;
-    this.#isRoomMade = false;
-    this.roomWaits.retry(now);
   }
 
   /** The lease was renewed, so held replies may leave. */
@@ -608,8 +581,8 @@ export class ShardTable {
       pacer: this.#pacer,
       contacts: this.#contacts,
       logMemory: this.#logMemory,
-      trims: this.#trims,
-      roomWaits: this.roomWaits,
+      trims: this.room.trims,
+      roomWaits: this.room.waits,
       loadWaiters: this.#loadWaiters,
       hotKeys: this.#options.hotKeys,
       origins,
