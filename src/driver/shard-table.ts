@@ -283,9 +283,7 @@ export class ShardTable {
     this.#awaited.delete(store.shard);
     this.#reading = undefined;
     this.#open(store, this.#state, { restored: { copy, now } });
-    if (shard !== undefined) {
-      this.room.reassign(() => this.#configure(shard, this.#state, now), now);
-    }
+    if (shard !== undefined) this.#configure(shard, this.#state, now);
     this.#options.wake();
   }
 

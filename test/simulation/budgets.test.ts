@@ -46,11 +46,12 @@ it("keeps what fits a new limit", () => {
   expect(left()).toBe(25);
 });
 
-it("keeps what fits while a restarted node reads one copy after the other", () => {
+it.each([1, 1000])("keeps what fits while a restarted node reads parts in %i ms", (partMs) => {
   const stage = booted(1);
   limit(stage);
   const left = fill(stage);
   stopAll(stage);
+  stage.node(1).disk.partMsMax = partMs;
   stage.cluster.bootAll();
   stage.eventually("a whole cluster", () => stage.isWhole());
   stage.runFor(40_000);
