@@ -89,7 +89,7 @@ export const loadMutants: readonly Mutant[] = [
     rule: "PROTOCOL §C5 a new primary tells the one before of a load's end",
     at: "permit-returns-after-hand-over",
     change: dropped,
-    scenarios: ["origin-loads-during-hand-over"],
+    scenarios: ["origin-loads-during-hand-over", "origin-loads-during-merge"],
     seedsMax: 3,
   },
   {

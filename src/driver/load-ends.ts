@@ -5,9 +5,11 @@ import { emptyBytes } from "../base/bytes.js";
 import { counter, message, struct, text, type ValueOf, word } from "../base/shape.js";
 import { after, type Instant } from "../base/time.js";
 import type { Origins } from "../control/origin/origins.js";
-import type { NamespaceId, NodeId } from "../model/ids.js";
+import type { NamespaceId, NodeId, Slot } from "../model/ids.js";
 import { limits } from "../model/limits.js";
+import type { Shard } from "../model/shard-map.js";
 import type { Clock } from "../ports/clock.js";
+import { FormerPrimaries } from "./former-primaries.js";
 import type { CallServer, PeerCalls } from "./peer-calls.js";
 
 const endedLoadShape = struct({
@@ -24,6 +26,7 @@ const callMs = 1000;
 const ignore = (): void => undefined;
 
 export type LoadEndsOptions = {
+  readonly self: NodeId;
   readonly calls: PeerCalls;
   readonly clock: Clock;
   readonly origins: Origins;
@@ -32,32 +35,25 @@ export type LoadEndsOptions = {
 
 export class LoadEnds {
   readonly #options: LoadEndsOptions;
-  /** Earlier primaries, and until when loads may run that have their permits. */
-  readonly #formers = new Map<NodeId, Instant>();
+  readonly #formers = new FormerPrimaries();
 
   constructor(options: LoadEndsOptions) {
     this.#options = options;
   }
 
-  /** This node leads a shard that the other one led. */
-  tookOverFrom(node: NodeId, now: Instant): void {
-    this.#formers.set(node, after(now, 2 * limits.loadLeaseMsMax));
+  /** Notes who loses slots, for as long as a load may run that has its permit from there. */
+  follow(next: readonly Shard[], before: readonly Shard[], now: Instant): void {
+    this.#formers.follow(next, before, after(now, 2 * limits.loadLeaseMsMax));
   }
 
-  /**
-   * Frees a load's permit here, or else at the nodes that this one has taken shards from. It asks
-   * them all, since the key's shard may have been split or merged since.
-   */
-  report(ended: EndedLoad): void {
+  /** Frees a load's permit here, or else at the nodes that have lately led its key's slot. */
+  report(ended: EndedLoad, slot: Slot): void {
     if (this.#free(ended)) return;
-    const { calls, clock } = this.#options;
+    const { self, calls, clock } = this.#options;
     const now = clock.now();
     const question = { method: "end-load", deadline: after(now, callMs), decode: ignore } as const;
-    for (const [to, until] of this.#formers) {
-      if (until <= now) {
-        this.#formers.delete(to);
-        continue;
-      }
+    for (const to of this.#formers.of(slot, now)) {
+      if (to === self) continue;
       // ⚑ permit-returns-after-hand-over
       calls.call({ to, payload: endedLoad.encode(ended), ...question }, ignore);
     }

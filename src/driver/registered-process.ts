@@ -48,7 +48,7 @@ export function openProcess(member: Member, node: ProcessSurroundings): Register
   const { options, calls, hotKeys, state, leader, raftTerm, voters, submit, send, wake } = node;
   const { clock, timers, transport, logger, metrics } = options.ports;
   const origins = new Origins(new Random(options.seed));
-  const loadEnds = new LoadEnds({ calls, clock, origins, wake });
+  const loadEnds = new LoadEnds({ self: member.node, calls, clock, origins, wake });
   const shards: ShardTable = new ShardTable({
     origins,
     loadEnds,

@@ -103,7 +103,7 @@ export type ShardDriverOptions = {
   readonly hotKeys: HotKeys;
   /** The budgets of the namespaces' origins, for all loads of this process. */
   readonly origins: Origins;
-  readonly loadEnds: Pick<LoadEnds, "report" | "tookOverFrom">;
+  readonly loadEnds: Pick<LoadEnds, "report">;
   /** Whether lease and takeover wait let this node serve the shard as primary at the epoch. */
   readonly hasLease: (shard: ShardId, epoch: Epoch) => boolean;
   /** The map version of this node's control state. */
@@ -239,7 +239,6 @@ export class ShardDriver {
     const newEpoch = this.#record?.epoch !== shard.epoch;
     if (newEpoch) this.predecessorGoneAt = leaseEndOf(shard, state.settings, now);
     const wasPrimary = this.#isPrimary();
-    const former = wasPrimary ? undefined : this.#record?.primary;
     this.#nodes = state.nodes;
     this.#record = shard;
     this.#cutAt = cutOf(state.underWay, shard);
@@ -251,7 +250,6 @@ export class ShardDriver {
     if (newEpoch || !this.#isPrimary()) this.#flushes.beginAnew();
     if (!this.#isPrimary()) this.#configs.retire();
     else {
-      if (former !== undefined) this.#options.loadEnds.tookOverFrom(former.node, now);
       if (newEpoch) this.#noteOutage(state, now);
       if (newEpoch) this.#loads.beginEpoch(shard.takeover, now);
       this.logConfigs(state, now);

@@ -16,6 +16,7 @@ import type { NamespaceId, Sequence, ShardId, ShardTime } from "../model/ids.js"
 import { limits } from "../model/limits.js";
 import type { Settings } from "../model/settings.js";
 import type { ReadResult, ShardStore } from "../model/shard-store.js";
+import { slotOf } from "../model/slot.js";
 import type { Replica } from "../replication/replica.js";
 import type { LoadEnds } from "./load-ends.js";
 import { changedHands, unknownNamespace } from "./refusals.js";
@@ -133,7 +134,7 @@ export class ShardLoads {
     if (namespace === undefined || origins.of(namespace) === undefined) return;
     const ended = { namespace, load: this.#nameOf(fill, fill.lease), how: endOf(fill.loaded) };
     // ⚑ permit-returns-with-load
-    loadEnds.report(ended);
+    loadEnds.report(ended, slotOf(fill.key));
   }
 
   /**

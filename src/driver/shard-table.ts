@@ -200,7 +200,10 @@ export class ShardTable {
   }
 
   #followMap(next: ControlState, before: ControlState, now: Instant): void {
-    if (next.shards !== before.shards) this.#mergeAll(next, now);
+    if (next.shards !== before.shards) {
+      this.#options.loadEnds.follow(next.shards, before.shards, now);
+      this.#mergeAll(next, now);
+    }
     // ⚑ fork-before-map
     if (next.shards !== before.shards) this.#forkAll(next);
     for (const shard of next.shards) {

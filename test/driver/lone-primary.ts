@@ -101,7 +101,7 @@ export function loneDriver(parts: Partial<ShardDriverOptions>): ShardDriver {
     loadWaiters: new LoadWaiters(),
     hotKeys: new HotKeys(() => 0),
     origins: new Origins(new Random(1)),
-    loadEnds: { report: () => undefined, tookOverFrom: () => undefined },
+    loadEnds: { report: () => undefined },
     trustsOutages: false,
     hasLease: () => true,
     mapVersion: () => mapVersion(5),

@@ -6,6 +6,8 @@ import type { Shard } from "../../../src/model/shard-map.js";
 import { type CallEnd, SimCaller } from "../../world/sim/sim-caller.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
+import { merge } from "./merges.js";
+import { handTo } from "./parts.js";
 import type { Stage } from "./stage.js";
 
 const namespace = "behind";
@@ -111,26 +113,32 @@ const fewerThanNodes: Directed = {
   },
 };
 
-type Change = (stage: Stage, shard: Shard) => void;
+type Change = (stage: Stage) => void;
 
-/** Loads run while all shards change, and their permits are free soon after their ends. */
+/** Does the same to every shard, and waits until each has a new epoch. */
+function changeAll(stage: Stage, begin: (shard: Shard) => void): void {
+  const { shards } = stage.cluster.control.newest;
+  for (const shard of shards) begin(shard);
+  stage.until("new epochs", () => shards.every(({ id, epoch }) => stage.shard(id).epoch > epoch));
+}
+
+/** Loads run while shards change, and their permits are free soon after their ends. */
 function loadsDuring(name: string, ...changes: readonly Change[]): Directed {
   return {
     name: `origin-loads-during-${name}`,
     rule: "PROTOCOL §C5 a permit comes back with its load, wherever the end is reported",
     script(stage) {
       open(stage, { origin_concurrency: "30", origin_timeout: "20s" });
-      const { origin, control } = stage.cluster;
+      // Only with two primaries does a merge take loads away from the node that has their permits.
+      const [other] = stage.others(stage.primary(0));
+      if (other !== undefined && stage.primary(1) !== other) handTo(stage, 1, other);
+      const { origin } = stage.cluster;
       origin.loadMs = 4000;
       const crowd = new Crowd(stage, 12);
       crowd.ask(12, "slow", 20_000);
       stage.eventually("all loads", () => origin.running === 12);
       for (const change of changes) {
-        const { shards } = control.newest;
-        for (const shard of shards) change(stage, shard);
-        stage.until("new epochs", () =>
-          shards.every(({ id, epoch }) => stage.shard(id).epoch > epoch),
-        );
+        change(stage);
         stage.runFor(200);
       }
       stage.assume(origin.running === 12, "the loads outlast the changes");
@@ -142,14 +150,16 @@ function loadsDuring(name: string, ...changes: readonly Change[]): Directed {
   };
 }
 
-const handOver: Change = (stage, { id, primary, inSync }) => {
-  const backup = inSync.find(({ node }) => node !== primary?.node);
-  const to = stage.others().find((node) => node.id === backup?.node);
-  stage.assume(to !== undefined, "a backup in sync");
-  if (to !== undefined) stage.handOver(id, to);
+/** Each shard goes on to the next node, so two of these lead to a third one. */
+const handOver: Change = (stage) => {
+  const nodes = stage.others();
+  changeAll(stage, ({ id }) => {
+    const to = nodes[(nodes.indexOf(stage.primary(id)) + 1) % nodes.length];
+    if (to !== undefined) stage.handOver(id, to);
+  });
 };
 
-const split: Change = (stage, { id }) => stage.split(id);
+const split: Change = (stage) => changeAll(stage, ({ id }) => stage.split(id));
 
 const killed: Directed = {
   name: "origin-node-killed",
@@ -262,8 +272,10 @@ export const originBudgetScenarios: readonly Directed[] = [
   coldStart,
   fewerThanNodes,
   loadsDuring("hand-over", handOver),
+  loadsDuring("two-hand-overs", handOver, handOver),
   loadsDuring("split", split),
   loadsDuring("hand-over-and-split", handOver, split),
+  loadsDuring("merge", merge),
   killed,
   slow,
   silent,
