@@ -2,7 +2,7 @@
 
 import { assert } from "../base/assert.js";
 import { spokenVersions } from "../model/cluster-version.js";
-import type { ShardId } from "../model/ids.js";
+import type { NamespaceId, ShardId } from "../model/ids.js";
 import type { CacheEngine } from "../model/shard-store.js";
 import type { StepProgram } from "../model/step.js";
 import { allowanceFor, leastAllowance } from "./allowance.js";
@@ -12,6 +12,7 @@ import { NodeMemory } from "./node-memory.js";
 import { PastCounts } from "./past-counts.js";
 import type { Holder } from "./shard-state.js";
 import { CacheShardStore } from "./shard-store.js";
+import { type Amount, less, nothing, unlimited } from "./shared-budget.js";
 import type { WaitingItems } from "./waiting-items.js";
 
 export type CacheEngineOptions = {
@@ -81,7 +82,7 @@ export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine
       return memory.budgets.crowded.size > 0;
     },
     endCrowding: () => memory.budgets.settle(),
-    reassign: (change) => memory.budgets.reassign(change),
+    reassign: (change) => memory.budgets.reassign(change, (id) => spareOf(stores, id)),
     endOverdrafts: () => memory.budgets.endOverdrafts(),
     curves: memory.samplers,
     past: () => past.all(),
@@ -105,6 +106,25 @@ function storeOf(stores: Contents["stores"], shard: ShardId): CacheShardStore {
   const store = stores.get(shard);
   assert(store !== undefined, () => `shard ${shard} has a store`);
   return store;
+}
+
+/**
+ * The most that writes may add to an overdraft. What is never evicted cannot be paid back, so it
+ * must fit into the room that the node's copies have, whoever leads them.
+ */
+function spareOf(stores: Contents["stores"], id: NamespaceId): Amount {
+  const [share, held] = [{ ...nothing }, { ...nothing }];
+  for (const store of stores.values()) {
+    const view = store.configOf(id);
+    if (view === undefined) continue;
+    if (view.config.eviction !== "none") return unlimited;
+    const { bytes, items } = store.heldOf(id);
+    share.bytes += view.shareBytes;
+    share.items += view.shareItems;
+    held.bytes += bytes;
+    held.items += items;
+  }
+  return less(share, held);
 }
 
 type Contents = {

@@ -52,6 +52,7 @@ import type { PastCounts } from "./past-counts.js";
 import { applyInPlace, decidePlain, findPlain, namespaceOfPlain } from "./plain-items.js";
 import { sampleItems } from "./sample-items.js";
 import { ShardState, type StateBasis } from "./shard-state.js";
+import type { Amount } from "./shared-budget.js";
 import { isRefreshDue, refreshLoadsMax, staleness } from "./stale.js";
 import { Sweeper } from "./sweeper.js";
 import { encodeTables, loadTables } from "./tables-codec.js";
@@ -95,6 +96,11 @@ export class CacheShardStore implements ShardStore {
 
   namespaces(): readonly ResolvedNamespace[] {
     return this.#state.namespaces.views();
+  }
+
+  heldOf(id: NamespaceId): Amount {
+    const used = this.#state.used(id);
+    return { bytes: used?.heldBytes() ?? 0, items: used?.heldItems() ?? 0 };
   }
 
   configOf(id: NamespaceId): ResolvedNamespace | undefined {

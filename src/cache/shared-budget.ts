@@ -3,6 +3,7 @@
 
 import type { NamespaceId } from "../model/ids.js";
 import { limits } from "../model/limits.js";
+import type { StoredConfig } from "../model/namespace-config.js";
 import type { ResolvedNamespace } from "../model/shard-store.js";
 import type { CurveSampler } from "./curve/curve-sampler.js";
 import { sizeClassOf } from "./footprint.js";
@@ -35,6 +36,11 @@ export type Amount = { readonly bytes: number; readonly items: number };
 
 export const nothing: Amount = { bytes: 0, items: 0 };
 
+export const unlimited: Amount = {
+  bytes: Number.POSITIVE_INFINITY,
+  items: Number.POSITIVE_INFINITY,
+};
+
 /** What shards may have together, and what they have. */
 export class Budget {
   readonly namespace: NamespaceId;
@@ -48,6 +54,8 @@ export class Budget {
   overdraft = nothing;
   /** The same with room for writes, which would otherwise evict although more shards are coming. */
   #extra = nothing;
+  /** The lowest limits of the namespace that the overdraft has been shrunk for. */
+  #shrunkFor = unlimited;
   /** The room that a refused write waits for. */
   wanted = nothing;
   /** Bytes to free although the budget is not full, because the node has no memory left. */
@@ -99,13 +107,29 @@ export class Budget {
     this.shortBy = 0;
   }
 
-  overdraw(overdraft: Amount): void {
-    const extra = (measure: keyof Amount): number => {
-      const over = overdraft[measure];
-      return over + Math.min(over, Math.floor((this.share[measure] + over) * headroomPart));
-    };
+  /** @param spare the most that writes may add */
+  overdraw(overdraft: Amount, spare: Amount): void {
     this.overdraft = overdraft;
-    this.#extra = { bytes: extra("bytes"), items: extra("items") };
+    this.#shrunkFor = unlimited;
+    this.#extra = amountOf((measure) => {
+      const over = overdraft[measure];
+      const headroom = Math.floor((this.share[measure] + over) * headroomPart);
+      return over + Math.min(over, headroom, spare[measure]);
+    });
+  }
+
+  /** Shrinks the overdraft as the namespace's limits do, once, although every shard tells of it. */
+  followLimits(before: Amount, now: Amount): void {
+    if (this.overdraft === nothing) return;
+    const from = amountOf((measure) => Math.min(before[measure], this.#shrunkFor[measure]));
+    const shrunk = (amount: Amount): Amount =>
+      amountOf((measure) => {
+        const part = now[measure] < from[measure] ? now[measure] / from[measure] : 1;
+        return Math.floor(amount[measure] * part);
+      });
+    this.overdraft = shrunk(this.overdraft);
+    this.#extra = shrunk(this.#extra);
+    this.#shrunkFor = amountOf((measure) => Math.min(now[measure], from[measure]));
   }
 
   get bytesMax(): number {
@@ -138,8 +162,9 @@ export class CommonBudgets {
    * Runs a change of the shards that the node leads. Shards come and go one by one, so a full one
    * may be here without the empty ones whose room it uses. The surplus that the change causes
    * becomes an overdraft, and need not leave. Returns whether any overdraft was set.
+   * @param spareOf the most that writes may add to a namespace's overdraft
    */
-  reassign(change: () => void): boolean {
+  reassign(change: () => void, spareOf: (namespace: NamespaceId) => Amount): boolean {
     const before = new Map<Budget, { readonly over: Amount; readonly overdraft: Amount }>();
     for (const budget of this.#budgets.values()) {
       before.set(budget, { over: less(budget.held, budget.share), overdraft: budget.overdraft });
@@ -151,7 +176,7 @@ export class CommonBudgets {
       const overNow = less(budget.held, budget.share);
       if (overNow.bytes === over.bytes && overNow.items === over.items) continue;
       // What was too much for other reasons stays so.
-      budget.overdraw(less(overNow, less(over, overdraft)));
+      budget.overdraw(less(overNow, less(over, overdraft)), spareOf(budget.namespace));
       this.crowded.add(budget);
       isSet = true;
     }
@@ -162,7 +187,7 @@ export class CommonBudgets {
   endOverdrafts(): void {
     for (const budget of this.#budgets.values()) {
       if (budget.overdraft === nothing) continue;
-      budget.overdraw(nothing);
+      budget.overdraw(nothing, nothing);
       this.crowded.add(budget);
     }
   }
@@ -192,9 +217,17 @@ export class CommonBudgets {
   }
 }
 
+function amountOf(of: (measure: keyof Amount) => number): Amount {
+  return { bytes: of("bytes"), items: of("items") };
+}
+
 /** The difference, as far as it is positive. */
-function less(from: Amount, { bytes, items }: Amount): Amount {
+export function less(from: Amount, { bytes, items }: Amount): Amount {
   return { bytes: Math.max(0, from.bytes - bytes), items: Math.max(0, from.items - items) };
+}
+
+export function limitsOf({ maxBytes, maxItems }: StoredConfig): Amount {
+  return { bytes: maxBytes, items: maxItems === 0 ? unlimited.items : maxItems };
 }
 
 /** A shard's share, as far as the nodes' memory allows. `eviction: none` keeps all of it. */
@@ -203,9 +236,28 @@ export function shareOf({ config, ...shares }: ResolvedNamespace, allowance: num
   return { bytes: Math.floor(shares.shareBytes * part), items: shares.shareItems };
 }
 
-/** The most bytes that one shard may have, whatever the others leave. */
-export function shardBytesMax(share: Amount, maxBytes: number, allowance: number): number {
-  const most = Math.max(sharesMax * share.bytes, namespacePartMax * maxBytes);
-  const beyond = (most - share.bytes) * Math.max(0, 1 - (1 - allowance) / shortageMax);
-  return Math.max(Math.floor(share.bytes + beyond), largestItems * largestItemBytes);
+/**
+ * The most bytes that one shard may have, whatever the others leave.
+ * @param stretch see {@link stretchFor}
+ */
+export function shardBytesMax(
+  settings: ResolvedNamespace,
+  allowance: number,
+  stretch: number,
+): number {
+  const share = shareOf(settings, allowance).bytes;
+  const least = largestItems * largestItemBytes;
+  const most = Math.max(sharesMax * share, namespacePartMax * settings.config.maxBytes, least);
+  const beyond = (stretch * most - share) * Math.max(0, 1 - (1 - allowance) / shortageMax);
+  return Math.max(Math.floor(share + beyond), least);
+}
+
+/**
+ * The factor for the maximum of a shard that has got so many bytes from a split or merge. It is a
+ * power of two, so the next primary finds the same one, however full the shard has become.
+ */
+export function stretchFor(settings: ResolvedNamespace, bytes: number): number {
+  let stretch = 1;
+  while (shardBytesMax(settings, 1, stretch) < bytes) stretch *= 2;
+  return stretch;
 }

@@ -39,9 +39,11 @@ export class RoomMaker {
     if (this.#engine.reassign(change)) this.#overdraftsEnd = after(now, overdraftMs);
   }
 
-  /** Ends overdrafts whose time is up. */
-  expireOverdrafts(now: Instant): void {
-    if (this.#overdraftsEnd === undefined || now < this.#overdraftsEnd) return;
+  /** Ends overdrafts whose time is up. It does not run while copies are read from the disk. */
+  expireOverdrafts(now: Instant, areCopiesAwaited: boolean): void {
+    if (this.#overdraftsEnd === undefined) return;
+    if (areCopiesAwaited) this.#overdraftsEnd = after(now, overdraftMs);
+    if (now < this.#overdraftsEnd) return;
     this.#overdraftsEnd = undefined;
     this.#engine.endOverdrafts();
   }

@@ -320,7 +320,7 @@ export class ShardTable {
   /** @param lateMs how late this tick is */
   tick(now: Instant, lateMs: Duration): void {
     if (this.isSealed) return;
-    if (this.#awaited.size === 0) this.room.expireOverdrafts(now);
+    this.room.expireOverdrafts(now, this.#awaited.size > 0);
     const areAllDue = this.#areAllDue(now);
     if (areAllDue || !this.isAtRest) this.#tickCopies(now, lateMs, areAllDue);
     else this.#quietTicks++;

@@ -142,6 +142,26 @@ export class World {
     return (key) => (slotOf(utf8(key)) <= kept.hi ? at : added);
   }
 
+  /** Merges the first two shards into the first. */
+  merge(config: Partial<NamespaceConfig>): void {
+    const parts = [0, 1].map((at) => {
+      this.become(at, "released");
+      return { shard: shardId(at), slots: this.slotsOf(at), behindMs: 0, lost: [] };
+    });
+    const last = sequence(Math.max(...this.#last.values()));
+    const merged = this.engine.merge(shardId(0), parts, { last, time: now });
+    this.stores[0] = merged;
+    this.#last.set(0, last);
+    this.become(0, "primary");
+    this.configure(merged, config, 2);
+  }
+
+  /** Moves the items of split and merged shards, and evicts what is too much then. */
+  moveItems(): void {
+    while (this.engine.tidy());
+    this.settle();
+  }
+
   settle(): void {
     let evicted = 1;
     while (this.engine.isCrowded && evicted > 0) {

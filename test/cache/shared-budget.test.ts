@@ -98,6 +98,30 @@ describe("shards with a common budget", () => {
     }
   });
 
+  it("let a half keep all that its wider shard had", () => {
+    const world = new World(4, { maxBytes: 160 * mib });
+    for (let i = 0; i < 95; i++) world.set(0, `{tag}${i}`, 1_000_000);
+    const half = world.split(0)("{tag}");
+    world.moveItems();
+    world.set(half, "{tag} one more", 1_000_000);
+    expect(world.held(half).items).toBe(96);
+  });
+
+  it("let a merged shard have what both parts might, and no more after hand-overs", () => {
+    const config = { maxBytes: 200 * mib };
+    const world = new World(64, config);
+    for (let i = 0; i < 80; i++) world.set(i % 2, `k${i}`, 1_000_000);
+    world.merge(config);
+    world.moveItems();
+    expect(world.held(0).items).toBe(80);
+    for (const round of [1, 2, 3]) {
+      world.become(0, "backup");
+      world.become(0, "primary");
+      for (let i = 0; i < 40; i++) world.set(0, `${round} ${i}`, 1_000_000);
+      expect(world.held(0).bytes / mib).toBeCloseTo(2 * 49.75, 0);
+    }
+  });
+
   it("keep most of what they have when memory is slightly short", () => {
     const world = new World(16, { maxBytes: 256 * mib });
     for (let i = 0; i < 10_000; i++) world.set(0, `k${i}`, 6000);

@@ -39,6 +39,17 @@ function handOver(stage: Stage, shard: number, to: SimNode): void {
   stage.runFor(500);
 }
 
+/** A lone node with one full shard begins to read its copies. */
+function restarting(partMs: number) {
+  const stage = booted(1);
+  limit(stage, { max_bytes: "16mb", trusted_outage: "1h" });
+  const left = fill(stage);
+  stopAll(stage);
+  stage.node(1).disk.partMsMax = partMs;
+  stage.cluster.bootAll();
+  return { stage, left };
+}
+
 it("keeps what fits a new limit", () => {
   const stage = booted(1);
   const left = fill(stage);
@@ -46,16 +57,24 @@ it("keeps what fits a new limit", () => {
   expect(left()).toBe(25);
 });
 
-it.each([1, 1000])("keeps what fits while a restarted node reads parts in %i ms", (partMs) => {
-  const stage = booted(1);
-  limit(stage);
-  const left = fill(stage);
-  stopAll(stage);
-  stage.node(1).disk.partMsMax = partMs;
-  stage.cluster.bootAll();
-  stage.eventually("a whole cluster", () => stage.isWhole());
+it.each([1, 1000, 20_000])("keeps what fits while a node reads parts in %i ms", (partMs) => {
+  const { stage, left } = restarting(partMs);
+  stage.eventually("a whole cluster", () => stage.isWhole(), 200_000);
   stage.runFor(40_000);
   expect(left()).toBe(25);
+});
+
+it.each([
+  [{ max_bytes: "15mb" }, 25],
+  [{ max_items: "29" }, 25],
+  // Half of a share of 9, and half of an overdraft of 16 with room for 3 more.
+  [{ max_items: "15" }, 4 + 9],
+])("shrinks an overdraft as far as %j shrinks the limit", (lower, kept) => {
+  const { stage, left } = restarting(2000);
+  stage.until("the full shard", () => stage.serves(stage.node(1), 0));
+  limit(stage, lower);
+  stage.assume(!stage.serves(stage.node(1), 2), "copies are still read");
+  expect(left()).toBe(kept);
 });
 
 it.each([[shards], [shards.toReversed()]])(
@@ -96,6 +115,22 @@ it("takes writes meanwhile where nothing may be evicted", () => {
   const left = overdrawn(stage);
   stage.set(stage.keyIn(0, "one more"));
   expect(left()).toBe(25);
+});
+
+it("takes no more than the limit there, however often the full shard is handed over", () => {
+  const stage = booted(3);
+  limit(stage, { eviction: "none" });
+  overdrawn(stage);
+  let taken = 25;
+  const takes = () => {
+    const key = stage.keyIn(0, `more${taken}`);
+    return stage.ask({ key, action: { f: "set", value: stage.value() } }).ending === "ok";
+  };
+  for (let turn = 0; turn < 6; turn++) {
+    while (takes()) taken++;
+    handOver(stage, 0, stage.primary(0) === stage.node(3) ? stage.node(1) : stage.node(3));
+  }
+  expect(taken).toBe(30);
 });
 
 it("does not put off a new limit", () => {
