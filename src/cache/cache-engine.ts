@@ -12,7 +12,7 @@ import { NodeMemory } from "./node-memory.js";
 import { PastCounts } from "./past-counts.js";
 import type { Holder } from "./shard-state.js";
 import { CacheShardStore } from "./shard-store.js";
-import { type Amount, less, nothing, unlimited } from "./shared-budget.js";
+import { type Amount, less, limitsOf, nothing, unlimited } from "./shared-budget.js";
 import type { WaitingItems } from "./waiting-items.js";
 
 export type CacheEngineOptions = {
@@ -82,7 +82,8 @@ export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine
       return memory.budgets.crowded.size > 0;
     },
     endCrowding: () => memory.budgets.settle(),
-    reassign: (change) => memory.budgets.reassign(change, (id) => spareOf(stores, id)),
+    reassign: (change, areCopiesAwaited) =>
+      memory.budgets.reassign(change, (id) => spareOf(stores, id, areCopiesAwaited)),
     endOverdrafts: () => memory.budgets.endOverdrafts(),
     curves: memory.samplers,
     past: () => past.all(),
@@ -110,21 +111,24 @@ function storeOf(stores: Contents["stores"], shard: ShardId): CacheShardStore {
 
 /**
  * The most that writes may add to an overdraft. What is never evicted cannot be paid back, so it
- * must fit into the room that the node's copies have, whoever leads them.
+ * must fit into the room that the node's copies have, whoever leads them. Those that are still on
+ * the disk may bring all the rest of the namespace.
  */
-function spareOf(stores: Contents["stores"], id: NamespaceId): Amount {
+function spareOf(stores: Contents["stores"], id: NamespaceId, areCopiesAwaited: boolean): Amount {
   const [share, held] = [{ ...nothing }, { ...nothing }];
+  let limits = nothing;
   for (const store of stores.values()) {
     const view = store.configOf(id);
     if (view === undefined) continue;
     if (view.config.eviction !== "none") return unlimited;
+    limits = limitsOf(view.config);
     const { bytes, items } = store.heldOf(id);
     share.bytes += view.shareBytes;
     share.items += view.shareItems;
     held.bytes += bytes;
     held.items += items;
   }
-  return less(share, held);
+  return less(areCopiesAwaited ? limits : share, held);
 }
 
 type Contents = {

@@ -22,14 +22,8 @@ import { LargeSizes } from "./large-sizes.js";
 import type { NodeMemory } from "./node-memory.js";
 import { type Handle, none } from "./order/item-access.js";
 import { ShardOrder } from "./order/shard-order.js";
-import {
-  type Amount,
-  Budget,
-  limitsOf,
-  shardBytesMax,
-  shareOf,
-  stretchFor,
-} from "./shared-budget.js";
+import { ShardMaximum } from "./shard-maximum.js";
+import { type Amount, Budget, limitsOf, shareOf } from "./shared-budget.js";
 import { type SoftMark, SoftStamps } from "./soft-stamps.js";
 import { InvalidationStamps } from "./stamps.js";
 import type { TagStamps } from "./tags/tag-stamps.js";
@@ -91,8 +85,7 @@ export class Namespace {
   share: Amount;
   /** The most that it may have, if other shards leave that much of the common budget. */
   bytesMax = 0;
-  /** How many times the usual maximum that is. */
-  #stretch = 1;
+  readonly #maximum = new ShardMaximum();
   /** The room below `bytesMax` that a refused write waits for, in bytes. */
   ownWanted = 0;
   /** Where its items count: its own budget, or the common one of the shards that the node leads. */
@@ -120,7 +113,7 @@ export class Namespace {
     this.order.configure(settings.version, settings.config.eviction);
     this.budget = new Budget(id, false);
     this.share = shareOf(this.#settings, 1);
-    this.bytesMax = shardBytesMax(this.#settings, 1, 1);
+    this.bytesMax = this.#maximum.bytes(this.#settings, 1);
     this.budget.count(this.share, 1);
   }
 
@@ -139,20 +132,18 @@ export class Namespace {
 
   /** Applies a newer config. A change of policy keeps the items and their order. */
   configure(settings: NamespaceSettings): void {
-    const { maxBytes, eviction } = settings.config;
+    const { eviction } = settings.config;
     const before = this.#settings;
     this.budget.followLimits(limitsOf(before.config), limitsOf(settings.config));
     this.order.configure(settings.version, eviction);
     this.#settings = this.#memory.views.shared({ id: this.id, ...settings });
     this.#maySample = sampledPolicies.has(eviction);
+    this.#maximum.configure(before, this.#settings, this.heldBytes());
     this.allow(this.allowance);
-    const isSplit = settings.shareBytes < before.shareBytes && maxBytes >= before.config.maxBytes;
-    if (isSplit) this.#stretchMaximum();
   }
 
-  /** Lets it keep what it has inherited. */
-  #stretchMaximum(): void {
-    this.#stretch = stretchFor(this.#settings, this.heldBytes());
+  #fitMaximum(): void {
+    this.#maximum.fit(this.#settings, this.heldBytes());
     this.allow(this.allowance);
   }
 
@@ -162,7 +153,7 @@ export class Namespace {
     budget.count(this.share, -1);
     this.allowance = part;
     this.share = shareOf(this.#settings, part);
-    this.bytesMax = shardBytesMax(this.#settings, part, this.#stretch);
+    this.bytesMax = this.#maximum.bytes(this.#settings, part);
     budget.count(this.share, 1);
   }
 
@@ -182,7 +173,7 @@ export class Namespace {
    * @param mayEvict whether it may log records, too
    */
   lead(leads: boolean, mayEvict: boolean): void {
-    if (leads && !this.#leads) this.#stretchMaximum();
+    if (leads && !this.#leads) this.#fitMaximum();
     this.#leads = leads;
     this.#mayEvict = mayEvict;
     this.#isAlone &&= leads;
@@ -236,7 +227,8 @@ export class Namespace {
     this.waiting = waiting;
     for (const source of waiting?.among ?? []) source.#heirs.push(this);
     this.#countAwaited();
-    if (waiting === undefined) this.#stretchMaximum();
+    this.#maximum.inherit(waiting?.among.reduce((sum, { bytes }) => sum + bytes, 0));
+    this.#fitMaximum();
   }
 
   #countAwaited(): void {

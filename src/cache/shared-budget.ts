@@ -2,34 +2,12 @@
 // shard may use more than its share, so that large items fit and rarely used shards waste nothing.
 
 import type { NamespaceId } from "../model/ids.js";
-import { limits } from "../model/limits.js";
 import type { StoredConfig } from "../model/namespace-config.js";
 import type { ResolvedNamespace } from "../model/shard-store.js";
 import type { CurveSampler } from "./curve/curve-sampler.js";
-import { sizeClassOf } from "./footprint.js";
-
-/** A shard may have this many times its share, since its copies stand on other nodes. */
-const sharesMax = 4;
-
-/**
- * Or this part of its namespace, which is the same with 16 shards. Otherwise each split would halve
- * what a hash tag or a collection may have, and evict the rest.
- */
-const namespacePartMax = 1 / 4;
-
-/**
- * When memory lacks this part, a shard may only have its share; until then its limit falls evenly.
- * If all that exceeds a share left at once, large shards would be emptied for a slight shortage.
- */
-const shortageMax = 0.3;
 
 /** Writes may add to an overdraft as much again, up to this part of the budget. */
 const headroomPart = 1 / 8;
-
-/** A shard may always have this many of the largest items. */
-const largestItems = 4;
-
-const largestItemBytes = sizeClassOf(limits.valueBytesMax + limits.keyBytesMax);
 
 /** Bytes and items. */
 export type Amount = { readonly bytes: number; readonly items: number };
@@ -234,30 +212,4 @@ export function limitsOf({ maxBytes, maxItems }: StoredConfig): Amount {
 export function shareOf({ config, ...shares }: ResolvedNamespace, allowance: number): Amount {
   const part = config.eviction === "none" ? 1 : allowance;
   return { bytes: Math.floor(shares.shareBytes * part), items: shares.shareItems };
-}
-
-/**
- * The most bytes that one shard may have, whatever the others leave.
- * @param stretch see {@link stretchFor}
- */
-export function shardBytesMax(
-  settings: ResolvedNamespace,
-  allowance: number,
-  stretch: number,
-): number {
-  const share = shareOf(settings, allowance).bytes;
-  const least = largestItems * largestItemBytes;
-  const most = Math.max(sharesMax * share, namespacePartMax * settings.config.maxBytes, least);
-  const beyond = (stretch * most - share) * Math.max(0, 1 - (1 - allowance) / shortageMax);
-  return Math.max(Math.floor(share + beyond), least);
-}
-
-/**
- * The factor for the maximum of a shard that has got so many bytes from a split or merge. It is a
- * power of two, so the next primary finds the same one, however full the shard has become.
- */
-export function stretchFor(settings: ResolvedNamespace, bytes: number): number {
-  let stretch = 1;
-  while (shardBytesMax(settings, 1, stretch) < bytes) stretch *= 2;
-  return stretch;
 }

@@ -35,8 +35,9 @@ export class RoomMaker {
   }
 
   /** Runs a change by which copies may begin or cease to lead. */
-  reassign(change: () => void, now: Instant): void {
-    if (this.#engine.reassign(change)) this.#overdraftsEnd = after(now, overdraftMs);
+  reassign(change: () => void, now: Instant, areCopiesAwaited: boolean): void {
+    const isSet = this.#engine.reassign(change, areCopiesAwaited);
+    if (isSet) this.#overdraftsEnd = after(now, overdraftMs);
   }
 
   /** Ends overdrafts whose time is up. It does not run while copies are read from the disk. */

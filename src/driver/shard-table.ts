@@ -193,7 +193,7 @@ export class ShardTable {
     }
     if (next.namespaces !== before.namespaces) this.#options.origins.reconfigure(next, now);
     const follow = (): void => this.#followMap(next, before, now);
-    if (this.#changesEpochs(next)) this.room.reassign(follow, now);
+    if (this.#changesEpochs(next)) this.room.reassign(follow, now, this.#awaited.size > 0);
     else follow();
     if (next.namespaces !== before.namespaces) this.#noteNamespaces(before.namespaces);
     if (next.nodes !== before.nodes) this.#forgetRemoved(next);

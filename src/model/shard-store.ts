@@ -464,8 +464,9 @@ export type CacheEngine = {
   /**
    * Runs a change of the shards that the node leads. If common budgets are exceeded by that, no
    * item has to leave until {@link endOverdrafts}. Returns whether that call is needed.
+   * @param areCopiesAwaited whether more copies, and their room, are about to be read from the disk
    */
-  reassign(change: () => void): boolean;
+  reassign(change: () => void, areCopiesAwaited: boolean): boolean;
   endOverdrafts(): void;
   /**
    * The part of their shares that the shards here may fill so that all fit into memory: 1 unless

@@ -120,6 +120,33 @@ describe("shards with a common budget", () => {
       for (let i = 0; i < 40; i++) world.set(0, `${round} ${i}`, 1_000_000);
       expect(world.held(0).bytes / mib).toBeCloseTo(2 * 49.75, 0);
     }
+    // With twice the budget, that is what any shard may have.
+    const roomy = { maxBytes: 400 * mib };
+    for (const store of world.stores.slice(2)) world.configure(store, roomy);
+    for (const store of world.stores.slice(0, 1)) world.configure(store, roomy, 2);
+    for (let i = 0; i < 40; i++) world.set(0, `more${i}`, 1_000_000);
+    expect(world.held(0).bytes / mib).toBeCloseTo(2 * 49.75, 0);
+  });
+
+  it("give a half no more because it was written while its items moved", () => {
+    const world = new World(64, { maxBytes: 160 * mib });
+    for (let i = 0; i < 50; i++) world.set(0, `{tag}${i}`, 1_000_000);
+    const half = world.split(0)("{tag}");
+    for (let i = 50; i < 55; i++) world.set(half, `{tag}${i}`, 1_000_000);
+    world.moveItems();
+    for (let i = 55; i < 120; i++) world.set(half, `{tag}${i}`, 1_000_000);
+    expect(world.held(half).bytes / mib).toBeCloseTo(39.5, 0);
+  });
+
+  it.each(["lru", "none"] as const)("keep a lower limit in a hand-over, under %s", (eviction) => {
+    const world = new World(64, { maxBytes: 200 * mib, eviction });
+    world.become(0, "backup");
+    for (let i = 0; i < 49; i++) world.copy(0, `k${i}`, 1_000_000);
+    const { bytes } = world.held(0);
+    for (const store of world.stores) world.configure(store, { maxBytes: 160 * mib, eviction });
+    world.become(0, "primary");
+    for (let i = 0; i < 60; i++) world.set(0, `more${i}`, 1_000_000);
+    expect(world.held(0).bytes / mib).toBeCloseTo(eviction === "none" ? bytes / mib : 39.5, 0);
   });
 
   it("keep most of what they have when memory is slightly short", () => {

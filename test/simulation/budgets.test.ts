@@ -40,9 +40,9 @@ function handOver(stage: Stage, shard: number, to: SimNode): void {
 }
 
 /** A lone node with one full shard begins to read its copies. */
-function restarting(partMs: number) {
+function restarting(partMs: number, more: Record<string, string> = {}) {
   const stage = booted(1);
-  limit(stage, { max_bytes: "16mb", trusted_outage: "1h" });
+  limit(stage, { max_bytes: "16mb", trusted_outage: "1h", ...more });
   const left = fill(stage);
   stopAll(stage);
   stage.node(1).disk.partMsMax = partMs;
@@ -114,6 +114,15 @@ it("takes writes meanwhile where nothing may be evicted", () => {
   limit(stage, { eviction: "none" });
   const left = overdrawn(stage);
   stage.set(stage.keyIn(0, "one more"));
+  expect(left()).toBe(25);
+});
+
+it("takes them there while a restarted node reads its other copies, too", () => {
+  const { stage, left } = restarting(2000, { eviction: "none" });
+  stage.until("the full shard", () => stage.serves(stage.node(1), 0));
+  const action = { f: "set", value: stage.value() } as const;
+  expect(stage.ask({ key: stage.keyIn(0, "one more"), action }).ending).toBe("ok");
+  stage.assume(!stage.serves(stage.node(1), 1), "copies are still read");
   expect(left()).toBe(25);
 });
 
