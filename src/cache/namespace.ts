@@ -133,18 +133,26 @@ export class Namespace {
   /** Applies a newer config. A change of policy keeps the items and their order. */
   configure(settings: NamespaceSettings): void {
     const { eviction } = settings.config;
-    const before = this.#settings;
-    this.budget.followLimits(limitsOf(before.config), limitsOf(settings.config));
+    this.#followMaximum();
+    this.#maximum.noteSurplus(this.heldBytes());
+    this.budget.followLimits(limitsOf(this.config), limitsOf(settings.config));
     this.order.configure(settings.version, eviction);
     this.#settings = this.#memory.views.shared({ id: this.id, ...settings });
     this.#maySample = sampledPolicies.has(eviction);
-    this.#maximum.configure(before, this.#settings, this.heldBytes());
     this.allow(this.allowance);
   }
 
-  #fitMaximum(): void {
-    this.#maximum.fit(this.#settings, this.heldBytes());
+  /** Learns its maximum from what its primary has sent. */
+  #followMaximum(): void {
+    if (this.#leads || this.waiting !== undefined) return;
+    this.#maximum.follow(this.#settings, this.bytes);
     this.allow(this.allowance);
+  }
+
+  /** How many of its bytes count for the maximum of the shards that a split or merge makes. */
+  #bequest(): number {
+    this.#followMaximum();
+    return Math.min(this.bytes, this.#maximum.bytes(this.#settings, 1));
   }
 
   /** Limits it to this part of its share. A namespace that never evicts keeps all of it. */
@@ -173,7 +181,8 @@ export class Namespace {
    * @param mayEvict whether it may log records, too
    */
   lead(leads: boolean, mayEvict: boolean): void {
-    if (leads && !this.#leads) this.#fitMaximum();
+    if (leads) this.#followMaximum();
+    else if (this.#leads) this.#maximum.noteSurplus(this.heldBytes());
     this.#leads = leads;
     this.#mayEvict = mayEvict;
     this.#isAlone &&= leads;
@@ -227,8 +236,13 @@ export class Namespace {
     this.waiting = waiting;
     for (const source of waiting?.among ?? []) source.#heirs.push(this);
     this.#countAwaited();
-    this.#maximum.inherit(waiting?.among.reduce((sum, { bytes }) => sum + bytes, 0));
-    this.#fitMaximum();
+    if (waiting === undefined) {
+      this.#maximum.noteSurplus(this.bytes);
+      return;
+    }
+    const inherited = waiting.among.reduce((sum, source) => sum + source.#bequest(), 0);
+    this.#maximum.fit(this.#settings, inherited);
+    this.allow(this.allowance);
   }
 
   #countAwaited(): void {

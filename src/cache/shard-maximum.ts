@@ -21,53 +21,42 @@ const shortageMax = 0.3;
 /** A shard may always have four of the largest items. */
 const leastBytes = 4 * sizeClassOf(limits.valueBytesMax + limits.keyBytesMax);
 
-function bytesMax(settings: ResolvedNamespace, allowance: number, factor: number): number {
-  const share = shareOf(settings, allowance).bytes;
-  const usual = Math.max(
-    sharesMax * share,
-    namespacePartMax * settings.config.maxBytes,
-    leastBytes,
-  );
-  const beyond = (factor * usual - share) * Math.max(0, 1 - (1 - allowance) / shortageMax);
-  return Math.max(Math.floor(share + beyond), leastBytes);
+/** What the narrowest shard may have of a namespace with this `max_bytes`. */
+function usualBytes(maxBytes: number): number {
+  return Math.max(namespacePartMax * maxBytes, leastBytes);
 }
 
 export class ShardMaximum {
-  /** A power of two, so a new copy finds it again from the contents, however full they are. */
+  /** A power of two, so that copies agree although their contents differ a little. */
   #factor = 1;
-  /** The most bytes that it is doubled for; undefined = the copy can only go by its contents. */
-  #rightful: number | undefined = undefined;
-  /** Whether it is still open how many of these will come. */
-  #isInheriting = false;
+  /** The `max_bytes` that it was doubled under. A higher one does not raise the doubled maximum. */
+  #doubledUnder = 0;
+  /** Contents up to so many bytes prove nothing: they may be a surplus that has yet to leave. */
+  #surplusUpTo = 0;
 
   bytes(settings: ResolvedNamespace, allowance: number): number {
-    return bytesMax(settings, allowance, this.#factor);
+    const { maxBytes } = settings.config;
+    const share = shareOf(settings, allowance).bytes;
+    const doubled = this.#factor * usualBytes(Math.min(maxBytes, this.#doubledUnder));
+    const most = Math.max(sharesMax * share, usualBytes(maxBytes), doubled);
+    const beyond = (most - share) * Math.max(0, 1 - (1 - allowance) / shortageMax);
+    return Math.max(Math.floor(share + beyond), leastBytes);
   }
 
-  /** A split or merge may bring so many bytes; undefined = all have come. */
-  inherit(bytes: number | undefined): void {
-    this.#isInheriting = bytes !== undefined;
-    this.#rightful = bytes ?? this.#rightful;
-  }
-
-  /** Chooses the least factor with which the shard keeps what it rightfully holds. */
-  fit(settings: ResolvedNamespace, held: number): void {
-    const rightful = this.#rightful ?? held;
-    const kept = this.#isInheriting ? rightful : Math.min(held, rightful);
+  /** Doubles the usual maximum until so many bytes fit. */
+  fit({ config }: ResolvedNamespace, bytes: number): void {
+    this.#doubledUnder = config.maxBytes;
     this.#factor = 1;
-    while (this.bytes(settings, 1) < kept) this.#factor *= 2;
-    if (!this.#isInheriting) this.#rightful = this.bytes(settings, 1);
+    while (this.#factor * usualBytes(config.maxBytes) < bytes) this.#factor *= 2;
   }
 
-  /** Follows a new config. What exceeds a lower `max_bytes` is no reason to double. */
-  configure(before: ResolvedNamespace, now: ResolvedNamespace, held: number): void {
-    // A copy that is still being filled must not conclude too early that its shard is a usual one.
-    if (this.#rightful === undefined && held <= this.bytes(now, 1)) return;
-    if (now.config.maxBytes >= before.config.maxBytes) {
-      this.fit(now, held);
-      return;
-    }
-    this.fit(before, held);
-    this.#rightful = this.bytes(now, 1);
+  /** Its primary has let this copy hold so much, and may know of a merge that it has missed. */
+  follow(settings: ResolvedNamespace, held: number): void {
+    if (held > Math.max(this.bytes(settings, 1), this.#surplusUpTo)) this.fit(settings, held);
+  }
+
+  /** Whatever these contents exceed the maximum by is no reason to double it. */
+  noteSurplus(held: number): void {
+    this.#surplusUpTo = held;
   }
 }

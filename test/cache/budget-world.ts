@@ -119,8 +119,11 @@ export class World {
     }
   }
 
-  /** Splits a shard as if it had all slots. Returns where each key is from now on. */
-  split(at: number): (key: string) => number {
+  /**
+   * Splits a shard as if it had all slots. Returns where each key is from now on.
+   * @param changes come with the halves' shares
+   */
+  split(at: number, changes: Partial<NamespaceConfig> = {}): (key: string) => number {
     const added = shardId(this.stores.length);
     const [kept, rest] = [
       { lo: slot(0), hi: slot(slotCount / 2 - 1) },
@@ -137,7 +140,8 @@ export class World {
     for (const half of [at, added]) {
       const shares = { shareBytes: shareBytes / 2, shareItems: shareItems / 2 };
       this.become(half, "primary");
-      this.log(this.#store(half), configRecord({ ...shares, config, version: ++this.#version }));
+      const settings = { ...shares, config: { ...config, ...changes }, version: ++this.#version };
+      this.log(this.#store(half), configRecord(settings));
     }
     return (key) => (slotOf(utf8(key)) <= kept.hi ? at : added);
   }
