@@ -54,12 +54,14 @@ function mergeNamespaces(merged: ShardState, parts: readonly MergedState[], last
   }
   const next = { sequence: (last + 1) as Sequence, counts: false };
   for (const { state } of parts) {
-    for (const { id, loadMs, droppedAt } of [...state.namespaces.values()]) {
+    for (const { id, loadMs, droppedAt, settings } of [...state.namespaces.values()]) {
       const namespace = droppedAt === 0 ? merged.namespace(id) : undefined;
       if (namespace === undefined) continue;
       namespace.loadMs = Math.max(namespace.loadMs, loadMs);
+      // The part keeps its share, which decides how much it may pass on.
+      const view = { ...namespace.settings, shareBytes: settings.shareBytes };
       // ⚑ merged-parts-are-flushed
-      state.namespaces.configure(namespace.settings, next);
+      state.namespaces.configure(view, next);
     }
   }
 }

@@ -77,6 +77,19 @@ describe("the maximum of a shard", () => {
     expect(world.held(quarter).bytes / mib).toBeCloseTo(39.5, 0);
   });
 
+  it("keeps all of a wide shard that is merged with a narrow one", () => {
+    const config = { maxBytes: 200 * mib };
+    const world = new World(64, config);
+    for (const store of world.stores.slice(0, 2)) {
+      world.configure(store, config, store.shard === 0 ? 8 : 1);
+    }
+    write(world, 95);
+    write(world, 45, 1);
+    world.merge(config);
+    world.moveItems();
+    expect(world.held(0).items).toBe(140);
+  });
+
   it("keeps what a half has when its first record also lowers the limit a little", () => {
     const world = new World(4, { maxBytes: 160 * mib });
     write(world, 95);
