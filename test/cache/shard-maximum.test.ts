@@ -1,6 +1,8 @@
 // A doubled maximum of a shard: new limits, further splits, and copies that must agree on it.
 import { describe, expect, it } from "vitest";
+import { shardId, slot } from "../../src/model/ids.js";
 import type { EvictionPolicy } from "../../src/model/namespace-config.js";
+import { slotCount } from "../../src/model/slot.js";
 import { World } from "./budget-world.js";
 
 const mib = 1024 * 1024;
@@ -77,6 +79,16 @@ describe("the maximum of a shard", () => {
     expect(world.held(quarter).bytes / mib).toBeCloseTo(39.5, 0);
   });
 
+  it("is not doubled by a take-over for what was written while items moved", () => {
+    const world = new World(64, { maxBytes: 160 * mib });
+    write(world, 50);
+    const half = world.split(0)("{tag}");
+    world.become(half, "backup");
+    copy(world, 5, half);
+    world.moveItems();
+    expect(itemsAfterTakeOver(world, half)).toBe(39);
+  });
+
   it("keeps all of a wide shard that is merged with a narrow one", () => {
     const config = { maxBytes: 200 * mib };
     const world = new World(64, config);
@@ -127,6 +139,35 @@ describe("a backup that takes over keeps what its primary had", () => {
     limit(world, 192);
     copy(world, 27);
     expect(itemsAfterTakeOver(world)).toBe(76);
+  });
+
+  it("although it has seen no merge, and the limit fell a little", () => {
+    const world = new World(64, { maxBytes: 200 * mib });
+    world.become(0, "backup");
+    copy(world, 80);
+    limit(world, 192);
+    expect(itemsAfterTakeOver(world)).toBe(80);
+  });
+
+  it("although it has seen no merge, and was split while it followed", () => {
+    const world = new World(64, { maxBytes: 200 * mib });
+    world.become(0, "backup");
+    copy(world, 80);
+    const last = slot(slotCount - 1);
+    const other = { shard: shardId(64), slots: { lo: last, hi: last } };
+    world.engine.fork(shardId(0), { lo: slot(0), hi: slot(last - 1) }, [other]);
+    world.moveItems();
+    expect(itemsAfterTakeOver(world)).toBe(80);
+  });
+
+  it("although it had more once, and evicted that for a lower limit", () => {
+    const world = new World(64, { maxBytes: 200 * mib });
+    write(world, 60);
+    limit(world, 160);
+    world.settle();
+    world.become(0, "backup");
+    copy(world, 6);
+    expect(itemsAfterTakeOver(world)).toBe(45);
   });
 
   it("although it has seen no merge, and led before while the shard had little", () => {
