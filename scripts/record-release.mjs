@@ -2,13 +2,15 @@
 // pass. Add its commit to test/compat/releases.json first; then `node scripts/record-release.mjs
 // COMMIT` fills test/compat/COMMIT. It runs the release's own code in a temporary checkout.
 import { spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 
 const root = resolve(dirname(fileURLToPath(import.meta.url)), "..");
 const recorders = ["record-bytes.ts", "record-logs.ts", "record-surfaces.ts", "record-stores.ts"];
+/** The samples of a version may be written after its release, so they come from this checkout. */
+const samples = ["samples", "byte-files.ts", "formats.ts"];
 
 function run(command, args, cwd = root) {
   const result = spawnSync(command, args, { cwd, encoding: "utf8" });
@@ -23,6 +25,10 @@ function record({ commit, clusterVersion }) {
   try {
     symlinkSync(join(root, "node_modules"), join(checkout, "node_modules"));
     run("node", ["scripts/prepare.mjs"], checkout);
+    for (const name of samples) {
+      const path = join("test/compat", name);
+      cpSync(join(root, path), join(checkout, path), { recursive: true });
+    }
     const folder = join(root, "test/compat", commit.slice(0, 7));
     mkdirSync(folder, { recursive: true });
     for (const recorder of recorders) {

@@ -3,7 +3,7 @@
 // Until then, an older release may be started again on any node. It decodes strictly and hashes its
 // state, so nothing that it does not know may be written, sent or decided. To add something:
 //
-// - a field or a kind described by base/shape.ts: `since(3, …)`, `kindSince(3, …)`;
+// - a field or a kind described by base/shape.ts: `since(4, …)`, `kindSince(4, …)`;
 // - another outcome of `apply` for a known command: check `draft.clusterVersion`;
 // - a request that needs the new version: refuse it with {@link needsVersion}.
 
@@ -19,7 +19,7 @@ export type SpokenVersions = {
 };
 
 /** The first release began at 1, and its clusters are still upgraded directly. */
-export const spokenVersions: SpokenVersions = { oldest: 1, newest: 3 };
+export const spokenVersions: SpokenVersions = { oldest: 1, newest: 4 };
 
 export function speaks(spoken: SpokenVersions, version: ClusterVersion): boolean {
   return spoken.oldest <= version && version <= spoken.newest;

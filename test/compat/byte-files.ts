@@ -6,6 +6,7 @@ import { recordSamples } from "./samples/records.js";
 import { secondSamples } from "./samples/second.js";
 import { serviceSamples } from "./samples/service.js";
 import { streamSamples } from "./samples/streams.js";
+import { thirdSamples } from "./samples/third.js";
 
 type Samples = Readonly<Record<string, Readonly<Record<string, unknown>>>>;
 
@@ -13,6 +14,7 @@ type Samples = Readonly<Record<string, Readonly<Record<string, unknown>>>>;
 export const samplesByVersion: readonly Samples[] = [
   { ...controlSamples, ...raftSamples, ...recordSamples, ...serviceSamples, ...streamSamples },
   secondSamples,
+  thirdSamples,
 ];
 
 /** An example by its format and name, and the version that it was written for. */

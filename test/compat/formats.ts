@@ -24,6 +24,7 @@ import { decodeDataRecord, encodeDataRecord } from "../../src/model/data-record-
 import { shardId } from "../../src/model/ids.js";
 import { ItemRun } from "../../src/model/item-run.js";
 import { namespaceConfig } from "../../src/model/namespace-config.js";
+import { relayAnswer, relayQuestion } from "../../src/model/relay.js";
 import { SessionToken } from "../../src/model/session-token.js";
 import { decodeMessage, encodeMessage } from "../../src/raft/codec.js";
 import { decodeMembership, encodeMembership } from "../../src/raft/membership.js";
@@ -45,7 +46,12 @@ import { transferAnswer } from "../../src/service/admin/transfer-report.js";
 import { positionAnswer, positionQuestion } from "../../src/service/copy-reads.js";
 import { forwardAnswer, forwardFormats, forwardQuestion } from "../../src/service/forward.js";
 import { invalidateAnswer, invalidateQuestion } from "../../src/service/invalidation/fan-out.js";
-import { reachAnswer, reachQuestion } from "../../src/service/invalidation/reach-message.js";
+import {
+  decodeQuestion,
+  encodeQuestion,
+  reachAnswer,
+  reachQuestion,
+} from "../../src/service/invalidation/reach-message.js";
 import { traceAnswer, traceQuestion } from "../../src/service/invalidation/receipts.js";
 import { answerFormat, callFormat } from "./call-formats.js";
 
@@ -103,8 +109,7 @@ function withoutBytes(frame: ReplicationFrame): ReplicationFrame {
   const messages = frame.messages.map((message) =>
     message.kind === "append" ? { ...message, records: [...message.records].map(bare) } : message,
   );
-  const { from, to, allowance } = frame;
-  return { from, to, allowance, messages };
+  return { ...frame, messages };
 }
 
 /** Samples have the items of a walk as a list. */
@@ -178,6 +183,10 @@ export const formats: Readonly<Record<string, Format>> = {
   "forward-answer": forwardAnswer,
   "forward-2": forwardFormats[1].question,
   "forward-answer-2": forwardFormats[1].answer,
+  "forward-3": forwardFormats[2].question,
+  "forward-answer-3": forwardFormats[2].answer,
+  "import-question": relayQuestion,
+  "import-answer": relayAnswer,
   "submit-answer": { encode: encodeSubmitAnswer, decode: decodeSubmitAnswer },
   "voter-wish": controlPlaneWish,
   "voter-answer": voterAnswer,
@@ -189,6 +198,7 @@ export const formats: Readonly<Record<string, Format>> = {
   status: nodeReport,
   transfers: transferAnswer,
   reach: reachQuestion,
+  "reach-3": { encode: encodeQuestion, decode: decodeQuestion },
   "reach-answer": reachAnswer,
   "receipt-question": traceQuestion,
   receipt: traceAnswer,

@@ -1,6 +1,6 @@
-// `npm run check:upgrade`: a cluster of a released version is upgraded to this checkout while
-// clients of both use it, and another one is taken back before its cluster version is raised. Ends
-// with 0 only when no client saw an error that it did not overcome, and nothing was lost.
+// `npm run check:upgrade`: a cluster of each release is upgraded to this checkout, rolled back
+// before its cluster version is raised, and upgraded again, while clients of both versions use it.
+// Exits with 0 only when no client saw an error that it did not overcome, and nothing was lost.
 import { parseArgs } from "node:util";
 import { spokenVersions } from "../../../src/model/cluster-version.js";
 import * as sdk from "../../../src/sdk/index.js";
@@ -58,12 +58,8 @@ type Stage = {
   readonly step: (name: string, work: () => Promise<unknown>) => Promise<void>;
 };
 
-/** Begins a cluster of a release, with clients of both versions, and takes it through a course. */
-async function run(
-  release: Release,
-  report: Report,
-  course: (stage: Stage) => Promise<void>,
-): Promise<void> {
+/** Starts a cluster of a release, with clients of both versions, and takes it through all steps. */
+async function run(release: Release, report: Report): Promise<void> {
   const name = release.commit.slice(0, 7);
   const loads: WatchfulLoad[] = [];
   const old = buildOf(release.commit);
@@ -80,7 +76,8 @@ async function run(
       loads.push(await WatchfulLoad.start("released-client", released, cluster.endpoints));
       loads.push(await WatchfulLoad.start("new-client", sdk, cluster.endpoints));
     });
-    await course({ cluster, loads, old, step });
+    await goBack({ cluster, loads, old, step });
+    await upgrade({ cluster, loads, old, step });
     await step("everything is there", () => Promise.all(loads.map((load) => load.stop())));
   } finally {
     for (const load of loads) report.take(load);
@@ -146,14 +143,12 @@ async function main(): Promise<void> {
   }
   const { values } = parseArgs({ options: { json: { type: "boolean", default: false } } });
   const report = new Report();
-  // The oldest and the newest: what holds for both holds for those between.
-  const tested = new Set([releases[0], releases.at(-1)]);
   try {
-    for (const release of tested) {
-      if (release === undefined) continue;
-      await run(release, report, upgrade);
-      await run(release, report, goBack);
-    }
+    // A build blocks this process, so none may begin while clients run.
+    for (const { commit } of releases) buildOf(commit);
+    // The steps mostly wait for leases and pauses, so the clusters run concurrently.
+    const results = await Promise.allSettled(releases.map((release) => run(release, report)));
+    for (const result of results) if (result.status === "rejected") throw result.reason;
   } catch (error) {
     if (report.errors.length === 0) report.errors.push(String(error));
   }
