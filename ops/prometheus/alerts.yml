@@ -64,6 +64,12 @@ groups:
         annotations:
           summary: A failover has lost writes
           runbook: Run `cachectl losses` for the shards; use write_concern=insync for namespaces that cannot bear it.
+      - alert: HoldfastInvalidItemsDropped
+        expr: increase(holdfast_invalid_items_dropped_total[10m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} dropped items with invalid tags that an older release stored"
+          runbook: Its log names the shards; fix the client that sends HOLDFAST.SET with empty, overlong or more than 16 tags.
       - alert: HoldfastMemoryShort
         expr: holdfast_memory_allowance < 1
         for: 5m

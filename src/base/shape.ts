@@ -99,6 +99,7 @@ export function bits16<T extends number = number>(): Shape<T> {
 export const signed: Shape<number> = {
   write: (writer, value) => writer.signed(value),
   read: (reader) => reader.signed(),
+  wrong: (value) => (Number.isSafeInteger(value) ? undefined : "is no safe integer"),
 };
 
 /** Bytes. Reading returns a view of the message. */
@@ -135,7 +136,9 @@ export function sized<T extends { readonly length: number }>(
 ): Shape<T> {
   const wrong = ({ length }: T) =>
     length >= min && length <= max ? undefined : `has length ${length}, not ${min} to ${max}`;
-  return checked({ ...shape, wrong });
+  // The elements of a list check themselves when they are read.
+  const { read } = checked({ ...shape, wrong });
+  return { ...shape, read, wrong: (value) => wrong(value) ?? shape.wrong?.(value) };
 }
 
 /** One of several words, as one byte: its position in the list. Append new words. */
@@ -169,6 +172,7 @@ export function lackable<T>(shape: Shape<T>, absent: T): Lackable<T> {
     ...shape,
     lackable: true,
     write: (writer, value) => shape.write(writer, value ?? absent),
+    wrong: (value) => shape.wrong?.(value ?? absent),
   };
 }
 

@@ -5,7 +5,7 @@ import type { Instant } from "../base/time.js";
 import type { Incarnation, NodeId, ShardId } from "../model/ids.js";
 import type { PlainItem } from "../model/plain-item.js";
 import type { Member } from "../model/shard-map.js";
-import { decodeFrame } from "../replication/codec.js";
+import { decodeFrame, type OnDropped } from "../replication/codec.js";
 import type { ReplicationMessage } from "../replication/message.js";
 import type { Allowances } from "./allowances.js";
 import type { PairFrames } from "./pair-frames.js";
@@ -19,6 +19,7 @@ export type IncomingFramesParts = {
   /** Carries out a copy's effects: at once, or at the end of the turn. */
   readonly drain: (driver: ShardDriver) => void;
   readonly drainSoon: (driver: ShardDriver) => void;
+  readonly onDropped: OnDropped;
 };
 
 export class IncomingFrames {
@@ -31,8 +32,8 @@ export class IncomingFrames {
 
   /** @throws {DecodeError} when the payload is malformed */
   receive(node: NodeId, payload: Uint8Array, now: Instant): void {
-    const { self, frames, allowances } = this.#parts;
-    const frame = decodeFrame(payload, this.#plainItems);
+    const { self, frames, allowances, onDropped } = this.#parts;
+    const frame = decodeFrame(payload, this.#plainItems, onDropped);
     // The message is for an earlier process of this node (I15).
     if (frame.to !== self) return;
     const from: Member = { node, incarnation: frame.from };

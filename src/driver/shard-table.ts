@@ -145,6 +145,7 @@ export class ShardTable {
       allowances: this.#allowances,
       drain: this.#drain,
       drainSoon: (driver) => this.#dirty.add(driver),
+      onDropped: (shard, items) => this.#noteDropped(shard, items),
     });
     this.room = new RoomMaker(options.engine, this.#drivers);
     this.#events = new ShardEvents(options.logger);
@@ -285,6 +286,7 @@ export class ShardTable {
     const shard = this.#state.shards[store.shard];
     this.#awaited.delete(store.shard);
     this.#reading = undefined;
+    if (copy.dropped > 0) this.#noteDropped(store.shard, copy.dropped);
     this.#open(store, this.#state, { restored: { copy, now } });
     if (shard !== undefined) this.#configure(shard, this.#state, now);
     this.#options.wake();
@@ -654,6 +656,13 @@ export class ShardTable {
     for (const dropped of ready.dropped) {
       metrics.count("holdfast_replication_dropped_total", 1, { reason: dropped.reason });
     }
+  }
+
+  #noteDropped(shard: ShardId, items: number): void {
+    const { clock, metrics } = this.#options;
+    metrics.count("holdfast_invalid_items_dropped_total", items);
+    const message = "dropped items with invalid tags that an older release stored";
+    this.#events.note(shard, { level: "warn", message, counts: { items } }, clock.now());
   }
 
   /** Whether a loss still needs this process's report. After a hand-over, none does. */

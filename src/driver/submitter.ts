@@ -15,6 +15,7 @@ import {
   type CommandResult,
   firstVersionOf,
   type LoggedCommand,
+  loggedCommand,
 } from "../control/commands/command.js";
 import type { ControlState } from "../control/state/control-state.js";
 import { CacheError } from "../model/cache-error.js";
@@ -100,7 +101,15 @@ export class Submitter {
 
   /** Submits a command. Calls `done` exactly once, at the deadline at the latest. */
   submit(submission: Submission, done: (submitted: Submitted) => void): void {
-    this.#attempt(submission, false, done);
+    const { command, requestId, by, basisIndex } = submission;
+    // An entry that cannot be decoded would stop the state machine of every node.
+    const wrong = loggedCommand.wrong?.({ command, requestId, by, basisIndex, at: 0 });
+    if (wrong === undefined) {
+      this.#attempt(submission, false, done);
+      return;
+    }
+    const index = this.#options.machine.state.appliedIndex;
+    done({ ok: true, result: { ok: false, index, code: "INVALID_ARGUMENT", message: wrong } });
   }
 
   /**

@@ -35,7 +35,11 @@ export const recordTime = finite<ShardTime>();
 export const itemKey = sized(bytes, 1, limits.keyBytesMax);
 export const itemValue = sized(bytes, 0, limits.valueBytesMax);
 const tag = sized(text(), 1, limits.tagBytesMax);
-const tags = sized(list(tag), 0, limits.tagsPerItemMax);
+/** Reading accepts any tags, so that an invalid item can be skipped (invalid-items.ts). */
+export const itemTags: Shape<readonly string[]> = {
+  ...sized(list(tag), 0, limits.tagsPerItemMax),
+  read: list(text()).read,
+};
 
 export const mutationStatuses = [
   "STORED",
@@ -90,7 +94,7 @@ export type PagesOf = ValueOf<typeof pagesOf>;
 const itemFields = {
   /** Shard time at which it expires; 0 = never. */
   expiresAt: rarely(recordTime, 0 as ShardTime),
-  tags: rarely(tags, []),
+  tags: rarely(itemTags, []),
   /** Milliseconds for which the value may be served stale after it expires. */
   graceMs: rarely(counter(), 0),
   /** The highest version at the origin (source_version condition); 0 = none. */

@@ -4,9 +4,11 @@
 
 import { DecodeError, Reader, Writer } from "../base/binary.js";
 import { viewOf } from "../base/byte-ranges.js";
+import { concatBytes } from "../base/bytes.js";
 import type { Shape, ValueOf } from "../base/shape.js";
 import { expiryBit, insyncBit, itemCopy, type RareFields, rareFields } from "./data-record.js";
 import type { NamespaceId, Sequence, ShardTime } from "./ids.js";
+import { hasInvalidTags } from "./invalid-items.js";
 import { limits } from "./limits.js";
 import { PlainItem } from "./plain-item.js";
 
@@ -19,10 +21,13 @@ export const itemWeight = 40;
 export class ItemRun implements Iterable<ItemCopy> {
   readonly length: number;
   readonly bytes: Uint8Array;
+  /** How many invalid items were left out when it was read. */
+  readonly dropped: number;
 
   /** @param bytes that a store has written, or {@link itemRun} has checked */
-  constructor(length: number, bytes: Uint8Array) {
+  constructor(length: number, bytes: Uint8Array, dropped = 0) {
     this.length = length;
+    this.dropped = dropped;
     this.bytes = bytes;
   }
 
@@ -92,14 +97,28 @@ export class ItemCursor {
   }
 }
 
-/** A run in a message. Reading checks every item, and returns a view of the message. */
+/**
+ * A run in a message. Reading checks every item and returns a view of the message, or a copy
+ * without the invalid items.
+ */
 export const itemRun: Shape<ItemRun> = {
   write: (writer, { length, bytes }) => writer.varint(length).raw(bytes),
   read(reader) {
     const length = reader.varint();
-    const start = reader.offset;
+    let start = reader.offset;
     const cursor = new ItemCursor(reader);
-    for (let left = length; left > 0; left--) cursor.next();
-    return new ItemRun(length, reader.since(start));
+    /** The bytes before each invalid item, back to the previous one. */
+    const valid: Uint8Array[] = [];
+    for (let left = length; left > 0; left--) {
+      const itemAt = reader.offset;
+      cursor.next();
+      if (cursor.rare === undefined || !hasInvalidTags(cursor.rare)) continue;
+      valid.push(reader.since(start).subarray(0, itemAt - start));
+      start = reader.offset;
+    }
+    const dropped = valid.length;
+    const rest = reader.since(start);
+    const bytes = dropped === 0 ? rest : concatBytes([...valid, rest]);
+    return new ItemRun(length - dropped, bytes, dropped);
   },
 };

@@ -57,6 +57,8 @@ export const limits = {
   stepPagesMax: 16_384,
   /** Bytes of keys and values that one step may write: its record must fit into one message. */
   stepBytesMax: 9 * mib,
+  /** The same including tags. The rest of a message is for the lengths and other fields. */
+  taggedStepBytesMax: 11 * mib,
   /** Bytes of a step's result that are remembered for a repetition. */
   stepResultBytesMax: 4 * kib,
   /** Words of one request of the Redis protocol: more would hold up all others for too long. */

@@ -19,6 +19,8 @@ export const metricHelp: Readonly<Record<string, string>> = {
     "1 while the cluster is as `cachectl health` wants it; absent without a leader.",
   holdfast_hot_keys: "Keys that make up a large part of this node's work; see cachectl hotkeys.",
   holdfast_hot_keys_weight: "Their demand as a part of what this node can do; may exceed 1.",
+  holdfast_invalid_items_dropped_total:
+    "Items with invalid tags dropped from checkpoints or replication.",
   holdfast_invalidations_total: "Invalidations of tags and of whole namespaces.",
   holdfast_items_bytes: "Bytes of memory that items use.",
   holdfast_items_held_bytes: "Bytes of memory that the process holds for items.",
@@ -91,6 +93,7 @@ export const metricHelp: Readonly<Record<string, string>> = {
  */
 export const plainTotals: readonly string[] = [
   "holdfast_forwards_total",
+  "holdfast_invalid_items_dropped_total",
   "holdfast_log_lines_lost_total",
   "holdfast_raft_snapshots_total",
   "holdfast_raft_syncs_total",

@@ -3,7 +3,15 @@
 
 import { DecodeError, Reader, Writer } from "../base/binary.js";
 import { bytesIn, viewOf } from "../base/byte-ranges.js";
-import { epoch, type Incarnation, incarnation, shardId, shardTime } from "../model/ids.js";
+import {
+  epoch,
+  type Incarnation,
+  incarnation,
+  type ShardId,
+  shardId,
+  shardTime,
+} from "../model/ids.js";
+import { hasInvalidTags } from "../model/invalid-items.js";
 import { limits } from "../model/limits.js";
 import type { PlainItem } from "../model/plain-item.js";
 import { streamSequence } from "../model/sequence.js";
@@ -31,6 +39,10 @@ export type ReplicationFrame = {
   readonly answer?: Answer | undefined;
   readonly messages: readonly ReplicationMessage[];
 };
+
+/** Is told of items that a message is read without; see model/invalid-items.ts. */
+export type OnDropped = (shard: ShardId, items: number) => void;
+const unreported: OnDropped = () => undefined;
 
 type FrameHead = Omit<ReplicationFrame, "messages">;
 
@@ -91,7 +103,8 @@ export function owned<Message extends ReplicationMessage>(message: Message): Mes
   const writer = new Writer();
   encodeMessage(writer, message);
   const bytes = writer.finish();
-  return decodeMessage(new Reader(bytes), new PlainReader(bytes, viewOf(bytes))) as Message;
+  const plain = new PlainReader(bytes, viewOf(bytes));
+  return decodeMessage(new Reader(bytes), plain, unreported) as Message;
 }
 
 /**
@@ -99,7 +112,11 @@ export function owned<Message extends ReplicationMessage>(message: Message): Mes
  * @param items those of earlier frames, which are used again for plain sets
  * @throws {DecodeError} when the bytes are no frame
  */
-export function decodeFrame(payload: Uint8Array, items: PlainItem[] = []): ReplicationFrame {
+export function decodeFrame(
+  payload: Uint8Array,
+  items: PlainItem[] = [],
+  onDropped = unreported,
+): ReplicationFrame {
   const view = viewOf(payload);
   // Whoever keeps a part copies it by `slice`, which in a Buffer copies nothing.
   const bytes = bytesIn(view, 0, payload.length);
@@ -113,7 +130,7 @@ export function decodeFrame(payload: Uint8Array, items: PlainItem[] = []): Repli
   const parts = reader.varint();
   if (parts === 0 || parts > allowanceParts)
     throw new DecodeError(`allowance of ${parts} thousandths`);
-  const messages = reader.list(() => decodeMessage(reader, plain));
+  const messages = reader.list(() => decodeMessage(reader, plain, onDropped));
   const number = isNumbered ? reader.varint() : 0;
   const answer = isNumbered ? decodeAnswer(reader) : undefined;
   reader.end();
@@ -151,9 +168,13 @@ function encodeMessage(writer: Writer, message: ReplicationMessage): void {
 }
 
 /** @throws {DecodeError} when the bytes are no message */
-function decodeMessage(reader: Reader, plain: PlainReader): ReplicationMessage {
+function decodeMessage(
+  reader: Reader,
+  plain: PlainReader,
+  onDropped: OnDropped,
+): ReplicationMessage {
   const code = reader.next;
-  if (code !== appendCode && code !== ackCode) return rareMessage.read(reader);
+  if (code !== appendCode && code !== ackCode) return decodeRare(reader, onDropped);
   reader.u8();
   const shard = reader.varint();
   if (shard >= limits.shardsMax) throw new DecodeError(`shard ${shard}`);
@@ -178,19 +199,44 @@ function decodeMessage(reader: Reader, plain: PlainReader): ReplicationMessage {
     walked: walkCursor.read(reader),
     acked: streamSequence.read(reader),
     time: shardTime(reader.varint()),
-    records: decodeRecords(reader, plain),
+    records: decodeRecords(reader, plain, shardId(shard), onDropped),
   };
 }
 
-function decodeRecords(reader: Reader, plain: PlainReader): StreamRecord[] {
+function decodeRare(reader: Reader, onDropped: OnDropped): ReplicationMessage {
+  const message = rareMessage.read(reader);
+  if ((message.kind === "chunk" || message.kind === "changes") && message.items.dropped > 0) {
+    onDropped(message.shard, message.items.dropped);
+  }
+  if (message.kind !== "rewind-answer") return message;
+  const answers = message.answers.map((item) => {
+    if (item === undefined || !hasInvalidTags(item)) return item;
+    onDropped(message.shard, 1);
+    return undefined;
+  });
+  return { ...message, answers };
+}
+
+function decodeRecords(
+  reader: Reader,
+  plain: PlainReader,
+  shard: ShardId,
+  onDropped: OnDropped,
+): StreamRecord[] {
   const count = reader.varint();
   if (count > reader.remaining) throw new DecodeError(`${count} records in too few bytes`);
   // An array that grows would take room for sixteen, and most appends have two or three.
   const records = new Array<StreamRecord>(count);
   for (let at = 0; at < count; at++) {
     const item = plain.read(reader.offset);
-    if (item !== undefined) reader.skipTo(item.recordEnd);
-    records[at] = item ?? decodeStreamRecord(reader);
+    if (item !== undefined) {
+      reader.skipTo(item.recordEnd);
+      records[at] = item;
+      continue;
+    }
+    const entry = decodeStreamRecord(reader);
+    if (entry.dropped !== undefined) onDropped(shard, entry.dropped);
+    records[at] = entry;
   }
   return records;
 }

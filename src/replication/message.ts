@@ -30,6 +30,8 @@ export type StreamRecord = {
   readonly record: DataRecord;
   /** The whole record as bytes, if available; see stream-record.ts. */
   readonly encoded?: Uint8Array | undefined;
+  /** How many invalid items were replaced by deletes when it was read. */
+  readonly dropped?: number | undefined;
 };
 
 /** Records in the order of the stream. The primary's stay bytes; see replication-log.ts. */

@@ -57,7 +57,11 @@ type Head = ValueOf<typeof head>;
 type Records = Extract<ReturnType<typeof part.decode>, { kind: "records" }>;
 
 /** The state with which a new process begins a copy, beside its store. */
-export type RestoredCopy = Head & { readonly log: Records };
+export type RestoredCopy = Head & {
+  readonly log: Records;
+  /** How many invalid items were left out; see model/invalid-items.ts. */
+  readonly dropped: number;
+};
 
 /** Bytes of a part, about. */
 const partBytes = 256 * 1024;
@@ -145,6 +149,7 @@ export class CopyReader {
   #tables: Uint8Array[] = [];
   #log: Records = { kind: "records", floor: noSequence, records: [] };
   #items = 0;
+  #dropped = 0;
 
   /**
    * @param open an empty store for the shard; undefined = its copy is not wanted
@@ -178,12 +183,14 @@ export class CopyReader {
         this.#importTables(store);
         store.seed(next.items);
         this.#items += next.items.length;
+        this.#dropped += next.items.dropped;
         return;
       case "records":
         this.#log = part.decode(encoded.slice()) as Records;
         return;
       case "end":
-        if (this.#items !== next.items) throw new DecodeError("items of a copy are missing");
+        if (this.#items + this.#dropped !== next.items)
+          throw new DecodeError("items of a copy are missing");
         this.#end(store);
     }
   }
@@ -199,6 +206,7 @@ export class CopyReader {
     this.#head = next;
     this.#tables = [];
     this.#items = 0;
+    this.#dropped = 0;
   }
 
   /** The tables come first: they name the namespaces of the items. */
@@ -218,6 +226,6 @@ export class CopyReader {
   #end(store: ShardStore): void {
     const copy = this.#head;
     this.#store = undefined;
-    if (copy !== undefined) this.#done(store, { ...copy, log: this.#log });
+    if (copy !== undefined) this.#done(store, { ...copy, log: this.#log, dropped: this.#dropped });
   }
 }

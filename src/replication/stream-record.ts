@@ -5,6 +5,7 @@ import { type Reader, Writer } from "../base/binary.js";
 import type { DataRecord } from "../model/data-record.js";
 import { decodeDataRecord, encodeDataRecord } from "../model/data-record-codec.js";
 import { shardTime } from "../model/ids.js";
+import { countInvalidItems, withoutInvalidItems } from "../model/invalid-items.js";
 import { PlainItem } from "../model/plain-item.js";
 import { streamSequence } from "../model/sequence.js";
 import type { StreamRecord } from "./message.js";
@@ -63,15 +64,17 @@ export function encodeStreamRecord(writer: Writer, entry: StreamRecord): void {
 }
 
 /**
- * Keys and values are views of the reader's bytes.
+ * Keys and values are views of the reader's bytes. Invalid items become deletes, also in the bytes
+ * that are logged and passed on.
  * @throws {DecodeError} when the bytes are no record
  */
 export function decodeStreamRecord(reader: Reader): StreamRecord {
   const start = reader.offset;
-  return {
-    sequence: streamSequence.read(reader),
-    time: shardTime(reader.varint()),
-    record: decodeDataRecord(reader),
-    encoded: reader.since(start),
-  };
+  const sequence = streamSequence.read(reader);
+  const time = shardTime(reader.varint());
+  const record = decodeDataRecord(reader);
+  const dropped = countInvalidItems(record);
+  if (dropped === 0) return { sequence, time, record, encoded: reader.since(start) };
+  const entry = { sequence, time, record: withoutInvalidItems(record) };
+  return { ...entry, encoded: bytesOfRecord(entry), dropped };
 }

@@ -3,6 +3,7 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { Redis } from "ioredis";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { ControlState } from "../../src/control/state/control-state.js";
 import { stateHash } from "../../src/control/state/state-hash.js";
@@ -12,6 +13,7 @@ import { openLogStore } from "../../src/platform/level-log-store.js";
 import { recover } from "../../src/raft/recovery.js";
 import { text } from "../../src/sdk/index.js";
 import { home } from "../house/scratch.js";
+import { invalidItemsFile, invalidTags } from "./invalid-items.js";
 import { filled, readBack } from "./kept-items.js";
 import { folderOf, leftBy, releases } from "./releases.js";
 import { type StoredFacts, unpack } from "./stores.js";
@@ -100,3 +102,26 @@ for (const release of releases) {
     });
   });
 }
+
+it("checkpoints with invalid items lose only those, and report them", async () => {
+  const furnish = (folder: string) => unpack(readFileSync(invalidItemsFile), folder);
+  await using cluster = await MixedCluster.start({
+    build: home,
+    shards: 1,
+    furnish,
+    hasRedis: true,
+  });
+  const { nodes } = await cluster.untilWhole();
+  expect(await readBack(cluster.client, cluster.redisPort)).toEqual(filled);
+  const redis = new Redis(cluster.redisPort, { db: 3 });
+  const keys = Object.keys(invalidTags);
+  const values = await redis.mget(keys.flatMap((key) => [key, `{${key}}later`]));
+  redis.disconnect();
+  expect(values).toEqual(keys.flatMap(() => [null, "valid"]));
+  let dropped = 0;
+  for (const { httpAddress } of nodes) {
+    const metrics = await (await fetch(`http://${httpAddress}/metrics`)).text();
+    dropped += Number(/^holdfast_invalid_items_dropped_total\S* (\d+)/m.exec(metrics)?.[1]);
+  }
+  expect(dropped).toBe(keys.length);
+});

@@ -7,6 +7,7 @@ import { SimTimers } from "../../jepsen-like/world/sim/sim-timers.js";
 import { Random } from "../../src/base/random.js";
 import { after } from "../../src/base/time.js";
 import { encodeControlState } from "../../src/control/codec.js";
+import type { Command } from "../../src/control/commands/command.js";
 import type { ControlState } from "../../src/control/state/control-state.js";
 import { ControlMachine } from "../../src/driver/control-machine.js";
 import { PeerCalls } from "../../src/driver/peer-calls.js";
@@ -143,4 +144,25 @@ it("proposes no command of a cluster version that it has not reached, and stays 
   submitter.submit({ command, ...terms }, (submitted) => ended.push(submitted));
   run(600);
   expect(ended).toMatchObject([{ ok: false }]);
+});
+
+it("rejects a command that no node could decode, and sends it nowhere", () => {
+  const leader = nodeId("n1");
+  const { submitter, asked, clock } = strandedNode([leader], leader);
+  const ended: Submitted[] = [];
+  const commands = [
+    { kind: "change-settings", change: { onHomeLost: "never" } },
+    { kind: "cancel-operation", id: -1, reason: "" },
+  ] as unknown as Command[];
+  for (const command of commands) {
+    const deadline = after(clock.now(), 2000);
+    submitter.submit({ command, requestId: "once", basisIndex: 0, deadline }, (one) =>
+      ended.push(one),
+    );
+  }
+  const rejected = (message: RegExp) => {
+    return { result: { code: "INVALID_ARGUMENT", message: expect.stringMatching(message) } };
+  };
+  expect(ended).toMatchObject([rejected(/onHomeLost is "never"/), rejected(/id is no whole/)]);
+  expect(asked).toEqual([]);
 });

@@ -5,6 +5,7 @@ import { describe, expect, it } from "vitest";
 import { DecodeError, Reader, Writer } from "../../src/base/binary.js";
 import { utf8 } from "../../src/base/bytes.js";
 import { list } from "../../src/base/shape.js";
+import { checkRecords } from "../../src/cache/write/request-check.js";
 import {
   dataRecord,
   hasKeptFields,
@@ -167,19 +168,25 @@ describe("codecs", () => {
     );
   });
 
-  it("refuse what breaks a limit: keys, tags, clients, flags and times", () => {
-    const tag = "t".repeat(limits.tagBytesMax + 1);
+  it("refuse what breaks a limit: keys, values and times", () => {
     const broken: readonly SetRecord[] = [
       { ...plainSet, key: new Uint8Array(0) },
       { ...plainSet, key: new Uint8Array(limits.keyBytesMax + 1) },
       { ...plainSet, value: new Uint8Array(limits.valueBytesMax + 1) },
-      { ...plainSet, tags: new Array<string>(limits.tagsPerItemMax + 1).fill("t") },
-      { ...plainSet, tags: [tag] },
       { ...plainSet, expiresAt: shardTime(Number.POSITIVE_INFINITY) },
     ];
     for (const record of broken) {
       const bytes = bytesOf(encodeDataRecord, record);
       expect(() => decoded(decodeDataRecord, bytes)).toThrow(DecodeError);
+      expect(checkRecords([plainSet, record])?.code).toBe("INVALID_ARGUMENT");
     }
+  });
+
+  it("keep a primary from logging invalid tags, which readers skip", () => {
+    const many = new Array<string>(limits.tagsPerItemMax + 1).fill("t");
+    for (const tags of [many, [""], ["t", "t".repeat(limits.tagBytesMax + 1)]]) {
+      expect(checkRecords([{ ...plainSet, tags }])?.message).toMatch(/tags .*has length/);
+    }
+    expect(checkRecords([{ ...plainSet, tags: many.slice(1) }])).toBeUndefined();
   });
 });

@@ -11,7 +11,7 @@ import { decideBehind } from "./behind.js";
 import { Decision, stillDirty, type Writer } from "./decision.js";
 import { decideFill } from "./fill.js";
 import { decideDelete, decideInvalidation } from "./invalidate.js";
-import { checkIdentity, checkKey, refuse } from "./request-check.js";
+import { checkIdentity, checkKey, checkRecords, refuse } from "./request-check.js";
 import { decideIncrement, decideSet, decideTouch } from "./set.js";
 import { decideStep } from "./step.js";
 
@@ -32,10 +32,12 @@ export function evaluate(
   }
   const decision = new Decision(state, namespace, writer, context);
   const evaluation = decide(decision, request, program);
+  if (evaluation.kind !== "apply") return evaluation;
   const { elsewhere } = decision;
-  return elsewhere.length > 0 && evaluation.kind === "apply"
-    ? { elsewhere, ...evaluation }
-    : evaluation;
+  return (
+    checkRecords(evaluation.records) ??
+    (elsewhere.length > 0 ? { elsewhere, ...evaluation } : evaluation)
+  );
 }
 
 function decide(

@@ -10,6 +10,7 @@ import {
   valueProblem,
 } from "../../model/argument-check.js";
 import type { ErrorCode } from "../../model/cache-error.js";
+import { type DataRecord, dataRecord } from "../../model/data-record.js";
 import type {
   IncrementRequest,
   RequestIdentity,
@@ -76,6 +77,24 @@ export function checkTags(tags: readonly string[]): RequestRefusal | undefined {
 
 export function checkIdentity(identity: RequestIdentity): RequestRefusal | undefined {
   return refusalOf(identityProblem(identity));
+}
+
+/** Checks the tags that a step gives an item. */
+export function checkItemTags(tags: readonly string[]): RequestRefusal | undefined {
+  return refusalOf(tagsProblem(tags));
+}
+
+/**
+ * Checks the records of a write against the bounds of their format, which replicas and the
+ * checkpoint reader enforce. A field that no other check covers is thus still rejected here.
+ */
+export function checkRecords(records: readonly DataRecord[]): RequestRefusal | undefined {
+  for (const record of records) {
+    // The key of an eviction is that of a stored item.
+    const wrong = record.kind === "evict" ? undefined : dataRecord.wrong?.(record);
+    if (wrong !== undefined) return refuse("INVALID_ARGUMENT", `the write is invalid: ${wrong}`);
+  }
+  return undefined;
 }
 
 /** The integer that a value represents as decimal text, or undefined. */

@@ -1,7 +1,8 @@
 // Decides a whole step against the present state, without changing it (PROTOCOL §16). A program
 // reads and writes through a view. The resulting changes become one record.
 
-import { byteText, emptyBytes } from "../../base/bytes.js";
+import { byteText, emptyBytes, utf8Length } from "../../base/bytes.js";
+import { demand } from "../../model/argument-check.js";
 import { CacheError } from "../../model/cache-error.js";
 import { needsVersion } from "../../model/cluster-version.js";
 import {
@@ -29,7 +30,14 @@ import type {
 import { none } from "../order/item-access.js";
 import { pageItem, viewOf } from "../page-edits.js";
 import { type Decision, done, stillDirty, type Target } from "./decision.js";
-import { checkKey, checkTtl, type RequestRefusal, refuse } from "./request-check.js";
+import {
+  checkItemTags,
+  checkKey,
+  checkTtl,
+  checkValue,
+  type RequestRefusal,
+  refuse,
+} from "./request-check.js";
 import { roomFor } from "./room.js";
 import { freshFields } from "./set.js";
 import { DraftPages, tooManyPages } from "./step-pages.js";
@@ -58,6 +66,7 @@ export function decideStep(
     result = program(request.call, view);
     changes = view.changes();
     pages = view.pageChanges();
+    view.demandRoomForTags(changes);
   } catch (error) {
     // Nothing has been changed yet.
     if (error instanceof CacheError) return refusalOf(error);
@@ -182,10 +191,8 @@ class StepView implements StepItems {
 
   set(key: Uint8Array, value: Uint8Array, { ttl, tags, pages }: StepWrite): void {
     const draft = this.#draftForWrite(key);
-    if (value.length > limits.valueBytesMax) {
-      const text = `value has ${value.length} bytes; at most ${limits.valueBytesMax} are allowed`;
-      throw new CacheError("ITEM_TOO_LARGE", text);
-    }
+    const distinct = tags.length < 2 ? tags : [...new Set(tags)];
+    demand(checkValue(value) ?? checkItemTags(distinct));
     // A value that the step replaces again is not in its record.
     this.#count(value.length - (draft.change === "set" ? (draft.item?.value.length ?? 0) : 0));
     const isKept = ttl === "keep" && draft.item !== undefined;
@@ -194,7 +201,7 @@ class StepView implements StepItems {
       : this.#expiryOf(draft, ttl === "keep" ? "default" : ttl);
     draft.kept = isKept
       ? { ...draft.kept, pages: undefined }
-      : { ...this.#plain(), tags: [...new Set(tags)] };
+      : { ...this.#plain(), tags: distinct };
     draft.item = {
       value,
       version: 0 as Sequence,
@@ -286,6 +293,17 @@ class StepView implements StepItems {
     return written;
   }
 
+  /** Tags are in the record too, and a record that fits no message would block every replica. */
+  demandRoomForTags(changes: readonly GroupChange[]): void {
+    let bytes = this.#bytes;
+    for (const change of changes) {
+      if (change.kind === "set") for (const tag of change.tags) bytes += utf8Length(tag);
+    }
+    if (bytes <= limits.taggedStepBytesMax) return;
+    const text = `a step writes at most ${limits.taggedStepBytesMax} bytes, including tags`;
+    throw new CacheError("ITEM_TOO_LARGE", text);
+  }
+
   /** Counts bytes that the step writes. */
   #count(bytes: number): void {
     this.#bytes += bytes;
@@ -316,8 +334,7 @@ class StepView implements StepItems {
     const id = byteText(key);
     const existing = this.#drafts.get(id);
     if (existing !== undefined) return existing;
-    const refusal = checkKey(key);
-    if (refusal !== undefined) throw new CacheError(refusal.code, refusal.message);
+    demand(checkKey(key));
     if (slotOf(key) !== this.#slot) {
       throw new CacheError("INVALID_ARGUMENT", "all keys of a step must be in one slot");
     }
@@ -362,8 +379,7 @@ class StepView implements StepItems {
   }
 
   #expiryOf({ target }: Draft, ttl: TtlChoice): ShardTime {
-    const refusal = checkTtl(ttl);
-    if (refusal !== undefined) throw new CacheError(refusal.code, refusal.message);
+    demand(checkTtl(ttl));
     // A caller that names a time means it.
     return this.#decision.expiry(target, ttl, ttl === "default" ? undefined : 0);
   }

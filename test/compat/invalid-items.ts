@@ -1,0 +1,15 @@
+// Items that release eb621196 accepted from HOLDFAST.SET although its own decoders reject them.
+import { join } from "node:path";
+
+export const acceptingRelease = "eb62119690013b99c00726c48c058c264b4aa59e";
+
+/** Data directories whose checkpoints contain these items, beside those of kept-items.ts. */
+export const invalidItemsFile = join(import.meta.dirname, "eb62119", "invalid-items.br");
+
+/** The tags by key. */
+export const invalidTags: Readonly<Record<string, readonly string[]>> = {
+  many: Array.from({ length: 17 }, (_, at) => `tag-${at}`),
+  empty: ["valid", ""],
+  long: ["x".repeat(257)],
+  huge: ["x".repeat(20_000), "valid"],
+};

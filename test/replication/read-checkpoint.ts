@@ -1,0 +1,43 @@
+// Reads the checkpoint in a data directory as the next process would, without starting one.
+import { Reader } from "../../src/base/binary.js";
+import { createCacheEngine } from "../../src/cache/cache-engine.js";
+import { type ItemCopy, walkEnd } from "../../src/model/shard-store.js";
+import { openCheckpoints } from "../../src/platform/checkpoint-file.js";
+import { CopyReader } from "../../src/replication/sealed-copy.js";
+import { decodeStreamRecord } from "../../src/replication/stream-record.js";
+
+export type Checkpoint = {
+  readonly items: ItemCopy[];
+  /** Invalid items among the stored ones, and in the records of the log. */
+  dropped: number;
+  droppedFromLog: number;
+};
+
+/** @throws {Error} when a part or a record cannot be decoded */
+export async function readCheckpoint(directory: string): Promise<Checkpoint> {
+  const checkpoint: Checkpoint = { items: [], dropped: 0, droppedFromLog: 0 };
+  const engine = createCacheEngine();
+  const reader = new CopyReader(
+    (shard) => engine.open(shard),
+    (store, { dropped, log }) => {
+      checkpoint.dropped += dropped;
+      for (const { encoded } of log.records) {
+        checkpoint.droppedFromLog += decodeStreamRecord(new Reader(encoded)).dropped ?? 0;
+      }
+      for (let at = 0; at < walkEnd; ) {
+        const { items, to } = store.walkAll(at, 1 << 20);
+        checkpoint.items.push(...items);
+        at = to;
+      }
+    },
+  );
+  const take = (part: Uint8Array): boolean => {
+    reader.take(part);
+    return true;
+  };
+  const file = await openCheckpoints(directory);
+  await new Promise<void>((resolve, reject) => {
+    file.read(take, (error) => (error ? reject(new Error(error.message)) : resolve()));
+  });
+  return checkpoint;
+}
