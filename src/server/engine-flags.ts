@@ -18,13 +18,17 @@ const flags = [
   // between requests. Concurrent marking would occupy every processor of a small machine for 50 ms.
   "--heap-growing-percent=100",
   "--no-concurrent-marking",
-  // Small functions are optimized as late as others. V8 would take them first, each with all that
-  // it calls, and a node at rest would spend minutes on compiling what runs five times a second.
-  "--max-bytecode-size-for-early-opt=0",
   // A write passes many small functions. Never change these later: V8 compiles in other threads,
   // and ends the process when a limit changes under them.
   "--max-inlined-bytecode-size=700",
   "--max-inlined-bytecode-size-cumulative=2000",
 ];
+
+// Small functions are optimized as late as others. V8 would take them first, each with all that it
+// calls, and an idle node would spend minutes on compiling what runs five times a second. Later
+// versions have no such rule, and print an error for its flag.
+if (Number.parseInt(process.versions.v8, 10) < 12) {
+  flags.push("--max-bytecode-size-for-early-opt=0");
+}
 
 for (const flag of flags) setFlagsFromString(flag);

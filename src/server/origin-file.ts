@@ -2,6 +2,7 @@
 
 import { CacheError } from "../model/cache-error.js";
 import { type OriginOptions, originSettings } from "../origin/origin-options.js";
+import { address } from "./address.js";
 import { UsageError } from "./flags.js";
 import { readYaml } from "./yaml-file.js";
 
@@ -27,7 +28,7 @@ export function readOriginFile(
     if (error instanceof CacheError) throw new UsageError(`${path}: ${error.message}`);
     throw error;
   }
-  return { options, http };
+  return { options, http: http === undefined ? undefined : address(http, `http in ${path}`) };
 }
 
 /** Fields that are no texts, although a variable of the environment is one. */

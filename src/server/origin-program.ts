@@ -7,7 +7,6 @@ import { checkOrigin } from "../origin/origin-check.js";
 import { type OriginStatus, OriginWorker } from "../origin/origin-worker.js";
 import { openPinoLogger } from "../platform/pino-logger.js";
 import { PrometheusMetrics } from "../platform/prometheus-metrics.js";
-import { address } from "./address.js";
 import { onEndSignal } from "./end-signals.js";
 import { type FlagSpecs, helpText, parseFlags, UsageError } from "./flags.js";
 import { HttpServer } from "./http/server.js";
@@ -69,7 +68,7 @@ async function work({ options, http }: OriginFile): Promise<void> {
       return metrics.text();
     },
   });
-  if (http !== undefined) await server.listen(address("http", http));
+  if (http !== undefined) await server.listen(http);
   onEndSignal(() => {
     const closing = Promise.all([worker.close({ keepsPosition: true }), server.close()]);
     const done = (): void => {

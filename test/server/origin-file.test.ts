@@ -33,6 +33,12 @@ it("needs no more than the cache, the database and the tables", () => {
   });
 });
 
+it("takes an address for probes and metrics", () => {
+  const environment = { DATABASE_URL: "postgres://db/app" };
+  expect(read(`${whole}http: 127.0.0.1:7601`, environment).http).toBe("127.0.0.1:7601");
+  expect(() => read(`${whole}http: local`, environment)).toThrow(/http in .* is "local"/);
+});
+
 it.each([
   [whole, "needs DATABASE_URL, which the environment does not have"],
   [whole.replace("cache:", "cash:"), "cash is unknown; known are cache, postgres"],
