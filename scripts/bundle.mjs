@@ -55,15 +55,17 @@ const withoutKysely = {
   name: "without-kysely",
   setup({ onResolve, onLoad }) {
     onResolve({ filter: /^kysely$/ }, ({ path }) => ({ path, namespace: "absent" }));
-    const contents = "export const DefaultConnectionProvider = undefined;";
+    const contents = "export let DefaultConnectionProvider, SingleConnectionProvider;";
     onLoad({ filter: /./, namespace: "absent" }, () => ({ contents }));
   },
 };
 const watching = {
-  cjs: `require("./client.cjs").watchPools(require("kysely").DefaultConnectionProvider);\n`,
-  esm: `import { DefaultConnectionProvider } from "kysely";
+  cjs: `require("./client.cjs").watchPools(require("kysely").DefaultConnectionProvider);
+require("./client.cjs").watchPinning(require("kysely").SingleConnectionProvider);\n`,
+  esm: `import { DefaultConnectionProvider, SingleConnectionProvider } from "kysely";
 import client from "../client.cjs";
-client.watchPools(DefaultConnectionProvider);\n`,
+client.watchPools(DefaultConnectionProvider);
+client.watchPinning(SingleConnectionProvider);\n`,
 };
 
 const common = {
@@ -86,7 +88,9 @@ async function bundleCode(entries) {
   const lines = entries.map(
     ({ name, code }) => `export * as ${name} from ${JSON.stringify(code)};`,
   );
-  lines.push(`export { watchPools } from "./dist/src/adapters/query/kysely-pools.js";`);
+  lines.push(
+    `export { watchPinning, watchPools } from "./dist/src/adapters/query/kysely-pools.js";`,
+  );
   const stdin = { contents: lines.join("\n"), resolveDir: root };
   const outfile = join(target, "client.cjs");
   const plugins = [...common.plugins, withoutKysely];

@@ -75,6 +75,7 @@ function wrap(
   }
   if (isSingle($client)) throw invalid("Drizzle needs a Pool here, not a single connection");
   const wrapped = new CachedSession(cache, session, new DrizzleQueries(dialect), options);
+  if (!isPool($client)) wrapped.pin();
   return (targets) => wrapped.invalidate(targets);
 }
 
@@ -84,11 +85,21 @@ function isSingle(client: unknown): boolean {
   return typeof escapeIdentifier === "function" || typeof release === "function";
 }
 
+/** Whether the client is known to be a pool. A transaction of Drizzle has no client. */
+function isPool(client: unknown): boolean {
+  const { totalCount, savepoint } = (client ?? {}) as Readonly<Record<string, unknown>>;
+  // The clients of `postgres`, Bun and Neon over HTTP are functions, as are their transactions.
+  return typeof client === "function" ? savepoint === undefined : typeof totalCount === "number";
+}
+
 /** Takes the place of two methods of a session. */
 class CachedSession {
   readonly #prepare: Session["prepareQuery"];
   readonly #queries: DrizzleQueries;
   readonly #cache: QueryCache;
+  readonly #session: Session;
+  /** Why no query of this session is cached. */
+  #pinned: string | undefined;
 
   constructor(
     cache: CacheSource,
@@ -97,11 +108,17 @@ class CachedSession {
     options: QueryCacheOptions,
   ) {
     this.#prepare = session.prepareQuery.bind(session);
+    this.#session = session;
     this.#queries = queries;
     this.#cache = new QueryCache(cache, options, { kind: "drizzle", ask: (sql) => this.#ask(sql) });
     session.prepareQuery = (query, ...more) => this.#prepared(query, more);
     const transact = session.transaction.bind(session);
     session.transaction = (work, ...more) => this.#transaction(transact, work, more);
+  }
+
+  /** The session may be a single connection, with settings, locks or a transaction of its own. */
+  pin(): void {
+    this.#pinned = "its connection may be pinned: give Drizzle a pool";
   }
 
   invalidate({ tables = [], tags = [] }: Invalidation): Promise<void> {
@@ -113,7 +130,7 @@ class CachedSession {
 
   #prepared(query: Text, more: unknown[]): Prepared {
     const prepared = this.#prepare(query, ...more);
-    const { reads, gap, writes } = this.#queries.describe(query);
+    const { reads, gap, bypass, writes } = this.#queries.describe(query);
     const isChange = reads === undefined || !isQuestion(query.sql);
     const [fields, , , mapper, , own] = more as [
       unknown,
@@ -131,7 +148,15 @@ class CachedSession {
       if (isChange || gap !== undefined) this.#cache.notice(text, false);
       if (isChange) return load().finally(() => this.#cache.wrote(writes));
       const isWhole = fields === undefined && mapper === undefined;
-      const read = { name: text, parts: [text, params, isWhole], reads, gap, values: params };
+      const parts = [text, params, isWhole];
+      const read = {
+        name: text,
+        parts,
+        reads,
+        gap,
+        bypass: this.#pinned ?? bypass,
+        values: params,
+      };
       return withOwn(own, () => this.#cache.read(read, async () => plain(await load())));
     };
     return prepared;
@@ -146,6 +171,12 @@ class CachedSession {
     const written: (readonly TableUse[] | undefined)[] = [];
     const watched = (tx: Database): Promise<unknown> => {
       const { session } = tx;
+      if (session === this.#session) {
+        // Drizzle has taken the client for a single connection.
+        this.pin();
+        written.push(undefined);
+        return work(tx);
+      }
       const prepare = session.prepareQuery.bind(session);
       session.prepareQuery = (query, ...rest) => {
         const { sql: name } = query;

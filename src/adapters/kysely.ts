@@ -2,17 +2,19 @@
 // application for all of them. Both see each query with the nodes that Kysely made it of, and
 // transactions and writes, too.
 
-import { DefaultConnectionProvider } from "kysely";
+import { DefaultConnectionProvider, SingleConnectionProvider } from "kysely";
 import type { CacheSource } from "./item-source.js";
 import { type Runnable, cached as withOwnOptions } from "./query/cached.js";
 import {
   CachedConnection,
+  type Compiler,
   type Connection,
   kyselyCache,
   type Lend,
+  watchCompiler,
 } from "./query/kysely-connection.js";
 import { ReserveHooks } from "./query/kysely-hooks.js";
-import { watchPools, withCache } from "./query/kysely-pools.js";
+import { watchPinning, watchPools, withCache } from "./query/kysely-pools.js";
 import type { QueryCache } from "./query/query-cache.js";
 import type { QueryCacheOptions, QueryOptions } from "./query/query-types.js";
 
@@ -21,6 +23,7 @@ export type { Runnable } from "./query/cached.js";
 export type { Explained, QueryCacheOptions, QueryOptions } from "./query/query-types.js";
 
 watchPools(DefaultConnectionProvider);
+watchPinning(SingleConnectionProvider);
 
 /** The parts of Kysely's interfaces that matter here, as versions 0.27 to 0.29 have them. */
 type Driver = {
@@ -72,7 +75,7 @@ export function holdfastCache<Dialect extends KyselyDialect>(
 ): Dialect {
   const made: KyselyDialect = {
     createDriver: () => new CachedDriver(cache, dialect.createDriver() as Driver, options),
-    createQueryCompiler: () => dialect.createQueryCompiler(),
+    createQueryCompiler: () => watchCompiler(dialect.createQueryCompiler() as Compiler),
     createAdapter: () => dialect.createAdapter(),
     createIntrospector: (db) => dialect.createIntrospector(db),
   };

@@ -142,7 +142,8 @@ class CachedClient {
     if (isInside) return run();
     const parts = [model, action, args, dataPath, this.#client._globalOmit];
     const name = `${model}.${action}(${inShort(args)})`;
-    return this.#cache.read({ name, parts, reads: tables }, run);
+    const bypass = this.#tables.unknownIn(model, args);
+    return this.#cache.read({ name, parts, reads: tables, bypass }, run);
   }
 
   #raw(

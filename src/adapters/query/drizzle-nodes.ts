@@ -3,13 +3,23 @@
 
 import type { TableUse } from "./query-types.js";
 import { hasAlternative, listsSources, namesTable, troubleIn } from "./sql-words.js";
+import { nameSet, unknownNode, unknownProperty } from "./unknown-nodes.js";
 
 /** Classes of Drizzle are told by this name: an application may have several copies. */
 const entityKind = Symbol.for("drizzle:entityKind");
 const [nameOf, originalNameOf, schemaOf, isTableOf] = [
   ...["Name", "OriginalName", "Schema", "IsDrizzleTable"],
 ].map((name) => Symbol.for(`drizzle:${name}`)) as [symbol, symbol, symbol, symbol];
+const isEnumOf = Symbol.for("drizzle:isPgEnum");
 const viewConfigOf = Symbol.for("drizzle:ViewBaseConfig");
+
+const selectProperties =
+  nameSet(`withList fields fieldsFlat where having table joins orderBy groupBy
+  limit offset lockingClause distinct setOperators`);
+const joinProperties = nameSet("on table alias joinType lateral");
+const setOperatorProperties = nameSet("type isAll rightSelect limit orderBy offset");
+/** Nodes that read nothing. The table of a column is one of the query's. */
+const leafKinds = ["Column", "Name", "Placeholder"];
 
 type Fields = Readonly<Record<PropertyKey, unknown>>;
 /** A query as its builder describes it. */
@@ -18,6 +28,7 @@ type Config = Fields & { readonly table?: unknown; readonly withList?: readonly 
 type MadeOf = (
   sql: object,
 ) => { readonly kind: "select" | "change"; readonly config: Config } | undefined;
+type Encoder = { mapToDriverValue(value: unknown): unknown };
 type Equalities = Map<string, Map<string, readonly unknown[]>>;
 
 /** A dialect's methods that make SQL of queries. */
@@ -70,7 +81,8 @@ export class DrizzleQueries {
     const collector = new TablesIn((sql) => this.#made.get(sql));
     collector.see(source);
     if (collector.isWriting) return { reads: undefined, writes: undefined };
-    return { reads: collector.uses, gap: collector.trouble, writes: undefined };
+    const { uses: reads, bypass, trouble: gap = bypass } = collector;
+    return { reads, gap, bypass, writes: undefined };
   }
 }
 
@@ -79,6 +91,8 @@ export type DrizzleQuery = {
   readonly reads: readonly TableUse[] | undefined;
   /** Why it may read more. */
   readonly gap?: string | undefined;
+  /** Set when a node is not understood. */
+  readonly bypass?: string | undefined;
   /** undefined = if it changes anything, it may be any table. */
   readonly writes: readonly TableUse[] | undefined;
 };
@@ -87,6 +101,7 @@ export type DrizzleQuery = {
 class TablesIn {
   readonly uses: TableUse[] = [];
   trouble: string | undefined;
+  bypass: string | undefined;
   isWriting = false;
   readonly #madeOf: MadeOf;
 
@@ -95,6 +110,9 @@ class TablesIn {
   }
 
   see(value: unknown): void {
+    if (typeof value === "function" && !(isEnumOf in value)) {
+      this.bypass ??= unknownNode("a function");
+    }
     if (typeof value !== "object" || value === null) return;
     if (Array.isArray(value)) {
       for (const one of value) this.see(one);
@@ -110,24 +128,50 @@ class TablesIn {
     else if (Array.isArray(part["queryChunks"])) this.#chunks(part["queryChunks"]);
     else if (isKind(part, "Subquery")) this.see((part["_"] as Fields)["sql"]);
     else if (isKind(part, "SQL.Aliased")) this.see(part["sql"]);
-    // A column, a value or a name: its table is one of the query's.
-    else if (!isKind(part, "Column") && typeof part["getSQL"] === "function") {
-      const sql: unknown = (part["getSQL"] as () => unknown).call(part);
-      if (!isLeaf(sql, part)) this.see(sql);
-    }
+    else if (isKind(part, "Param")) this.#parameter(part);
+    else if (!leafKinds.some((kind) => isKind(part, kind))) this.#other(part);
+  }
+
+  /** A custom type may turn its value into SQL. */
+  #parameter({ value, encoder }: Fields): void {
+    if (value === null || isKind(value, "Placeholder")) return;
+    const mapped = (encoder as Encoder).mapToDriverValue(value);
+    if (isKind(mapped, "SQL")) this.see(mapped);
+  }
+
+  /** A builder stands for its SQL. An object that is not Drizzle's is sent as a value. */
+  #other(part: Fields): void {
+    const { getSQL } = part;
+    const made: unknown = part.constructor;
+    const kind = (made as Fields | undefined)?.[entityKind];
+    if (typeof getSQL !== "function" && kind === undefined) return;
+    const sql: unknown = typeof getSQL === "function" ? getSQL.call(part) : undefined;
+    if (isKind(sql, "SQL") && !chunksOf(sql)?.includes(part)) this.see(sql);
+    else this.bypass ??= unknownNode(`a node ${kind ?? "without a kind"}`);
+  }
+
+  /** The fields of a selection, which may be grouped in objects to any depth. */
+  #fields(field: unknown): void {
+    if (typeof field !== "object" || field === null) return;
+    const made = (field as Fields)["constructor"];
+    const isNode = typeof made === "function" && entityKind in made;
+    if (isNode) this.see(field);
+    else for (const member of Object.values(field)) this.#fields(member);
   }
 
   /** Conditions of the query may leave only certain rows of a table. */
-  #select({
-    table,
-    joins = [],
-    where,
-    fieldsFlat,
-    fields,
-    withList,
-    lockingClause,
-    ...rest
-  }: Config) {
+  #select(config: Config): void {
+    const {
+      table,
+      joins = [],
+      where,
+      fieldsFlat,
+      fields,
+      withList,
+      lockingClause,
+      ...rest
+    } = config;
+    this.bypass ??= unknownProperty(config, selectProperties);
     if (lockingClause !== undefined) this.trouble ??= "it locks rows";
     const equalities: Equalities = new Map();
     if (!hasAlternative(textOf(where))) collect(where, equalities);
@@ -143,15 +187,17 @@ class TablesIn {
       const only = equalities.get(`${source[nameOf]}`);
       this.uses.push(only === undefined ? tableNameOf(source) : { ...tableNameOf(source), only });
     }
-    for (const join of joined) this.see(join["on"]);
-    const list = fieldsFlat as readonly Fields[] | undefined;
-    this.see(list?.map(({ field }) => field) ?? Object.values((fields ?? {}) as Fields));
-    for (const part of [where, withList, rest["having"], rest["orderBy"], rest["groupBy"]]) {
-      this.see(part);
+    for (const join of joined) {
+      this.bypass ??= unknownProperty(join, joinProperties);
+      this.see(join["on"]);
     }
+    const list = fieldsFlat as readonly Fields[] | undefined;
+    this.#fields(list?.map(({ field }) => field) ?? Object.values((fields ?? {}) as Fields));
+    this.see([where, withList, rest["having"], rest["orderBy"], rest["groupBy"]]);
+    this.see([rest["limit"], rest["offset"]]);
     for (const operator of (rest["setOperators"] ?? []) as readonly Fields[]) {
-      this.see(operator["rightSelect"]);
-      this.see(operator["orderBy"]);
+      this.bypass ??= unknownProperty(operator, setOperatorProperties);
+      this.see(Object.values(operator));
     }
     this.see((rest["distinct"] as Fields | undefined)?.["on"]);
   }
@@ -165,7 +211,8 @@ class TablesIn {
       const text = (chunk as { readonly value: readonly string[] }).value.join("");
       const isAfterTable = this.#isSource(chunks[at - 1]);
       const isBeforeTable = this.#isSource(chunks[at + 1]);
-      this.trouble ??= troubleIn(text, { isAfterTable, isBeforeTable });
+      const isAfterPart = at > 0 && !isKind(chunks[at - 1], "StringChunk");
+      this.trouble ??= troubleIn(text, { isAfterTable, isBeforeTable, isAfterPart });
     }
   }
 
@@ -203,12 +250,6 @@ function isKind(value: unknown, kind: string): boolean {
 
 function isTable(value: unknown): value is Fields {
   return typeof value === "object" && value !== null && isTableOf in value;
-}
-
-/** Names, parameters and texts are SQL that consists of themselves. */
-function isLeaf(sql: unknown, part: object): boolean {
-  const { queryChunks } = (sql ?? {}) as { readonly queryChunks?: readonly unknown[] };
-  return queryChunks?.length === 1 && queryChunks[0] === part;
 }
 
 export function tableNameOf(table: Fields): TableUse {
@@ -263,7 +304,7 @@ function paramOf(value: unknown): unknown {
   if (!isKind(value, "Param")) return typeof value === "object" ? unknownValue : value;
   const { value: given, encoder } = value as {
     readonly value: unknown;
-    readonly encoder: { mapToDriverValue(one: unknown): unknown };
+    readonly encoder: Encoder;
   };
   return typeof given === "object" ? unknownValue : encoder.mapToDriverValue(given);
 }

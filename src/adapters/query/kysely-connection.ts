@@ -17,6 +17,7 @@ export type Connection = {
   executeQuery(query: Compiled, ...more: unknown[]): Promise<Rows>;
   streamQuery(query: Compiled, ...more: unknown[]): AsyncIterableIterator<Rows>;
 };
+export type Compiler = { compileQuery(...args: unknown[]): Compiled };
 /** Does work with a real connection of the pool. */
 export type Lend = <Result>(work: (connection: Connection) => Promise<Result>) => Promise<Result>;
 
@@ -104,15 +105,36 @@ export class Statements {
   }
 }
 
-/** A connection from when it is taken from the pool until it is given back. */
+let compilations = 0;
+const compilationOf = new WeakMap<Compiled, number>();
+
+/**
+ * Numbers the queries of a compiler. A query of the pool is compiled before its connection is
+ * taken, so a later one reveals a pinned connection, whichever copy of Kysely is loaded.
+ */
+export function watchCompiler(compiler: Compiler): Compiler {
+  return {
+    compileQuery(...args) {
+      const compiled = compiler.compileQuery(...args);
+      compilationOf.set(compiled, ++compilations);
+      return compiled;
+    },
+  };
+}
+
+/**
+ * A connection from when it is taken from the pool until it is given back. Only a connection that
+ * was taken for a single statement uses the cache. A pinned one may have settings and locks of its
+ * own, and waiting for another caller's load while holding it can exhaust the pool.
+ */
 export class CachedConnection implements Connection {
   readonly statements: Statements;
   readonly #queries: QueryCache;
   readonly #lend: Lend;
   /** The real one, once it was needed, and how it is given back. */
   #taken: { readonly real: Promise<Connection>; readonly back: () => Promise<void> } | undefined;
-  /** Whether something was run here on which later queries may depend. */
-  #isMarked = false;
+  readonly #takenAfter = compilations;
+  #isPinned = false;
 
   constructor(queries: QueryCache, lend: Lend) {
     this.statements = new Statements(queries);
@@ -120,10 +142,15 @@ export class CachedConnection implements Connection {
     this.#lend = lend;
   }
 
+  /** The application holds this connection: all its statements go to the database. */
+  pin(): void {
+    this.#isPinned = true;
+  }
+
   /** The real connection, for a transaction: what it reads comes from the database. */
   begin(): Promise<Connection> {
     this.statements.isInTransaction = true;
-    this.#isMarked = true;
+    this.pin();
     return this.#real();
   }
 
@@ -137,8 +164,10 @@ export class CachedConnection implements Connection {
     const execute = (real: Connection) => real.executeQuery(query, ...more);
     const described = describe(query);
     const { read } = described;
-    if (read === undefined || this.#isMarked) {
-      this.#isMarked = true;
+    const wasPinned = this.#isPinned || (compilationOf.get(query) ?? 0) > this.#takenAfter;
+    // A second statement proves that the connection is pinned.
+    this.pin();
+    if (read === undefined || wasPinned) {
       return this.statements.run(query, described, async () => execute(await this.#real()));
     }
     if (read.gap !== undefined) this.#queries.notice(query.sql, false);
@@ -154,6 +183,7 @@ export class CachedConnection implements Connection {
   }
 
   async *streamQuery(query: Compiled, ...more: unknown[]): AsyncIterableIterator<Rows> {
+    this.pin();
     yield* (await this.#real()).streamQuery(query, ...more);
   }
 

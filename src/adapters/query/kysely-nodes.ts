@@ -11,6 +11,7 @@ import {
   troubleIn,
   troubleWithCall,
 } from "./sql-words.js";
+import { nameSet, unknownNode, unknownProperty } from "./unknown-nodes.js";
 
 export type Described = {
   /** undefined = it is no query that only reads. */
@@ -23,6 +24,16 @@ type Node = { readonly kind: string } & Readonly<Record<string, unknown>>;
 type Compiled = { readonly sql: string; readonly parameters: readonly unknown[]; query?: unknown };
 /** Values that a condition allows, by table as it is called there, and column. */
 type Equalities = Map<string, Map<string, readonly unknown[]>>;
+
+/** Nodes that read nothing but what their children read. */
+const transparentKinds =
+  nameSet(`AliasNode AndNode BinaryOperationNode CaseNode CastNode CollateNode
+  ColumnNode CommonTableExpressionNode DataTypeNode FetchNode FromNode GroupByItemNode GroupByNode
+  HavingNode IdentifierNode JSONOperatorChainNode JSONPathLegNode JSONPathNode JSONReferenceNode
+  LimitNode ListNode OffsetNode OnNode OperatorNode OrNode OrderByItemNode OrderByNode OverNode
+  ParensNode PartitionByItemNode PartitionByNode SelectAllNode SelectionNode SetOperationNode
+  TupleNode UnaryOperationNode ValueListNode ValuesNode WhenNode WhereNode WithNode`);
+const joinProperties = nameSet("kind joinType table on");
 
 /** The last statements by their text and values, since most of them come again and again. */
 const recent = new Map<string, Described>();
@@ -52,9 +63,10 @@ function describeAnew({ sql, parameters, query }: Compiled): Described {
   switch (node?.kind) {
     case "SelectQueryNode": {
       const tables = new TablesIn(node);
-      if (tables.isWriting) return { read: undefined, writes: "any" };
-      const { uses: reads, trouble: gap } = tables;
-      return { read: { name: sql, parts, reads, gap, values: parameters }, writes: "none" };
+      const { uses: reads, bypass, trouble: gap = bypass } = tables;
+      const isWriting = tables.isWriting || (gap !== undefined && mayWrite(sql));
+      if (isWriting) return { read: undefined, writes: "any" };
+      return { read: { name: sql, parts, reads, gap, bypass, values: parameters }, writes: "none" };
     }
     case "RawNode": {
       if (!isQuestion(sql)) return { read: undefined, writes: mayWrite(sql) ? "any" : "none" };
@@ -80,6 +92,8 @@ class TablesIn {
   readonly #names = new Set<string>();
   /** Why the result may depend on something else. */
   trouble: string | undefined;
+  /** Set when a node is not understood. */
+  bypass: string | undefined;
   isWriting = false;
 
   constructor(node: unknown) {
@@ -115,6 +129,7 @@ class TablesIn {
         return;
       // Its table is one of the query's, maybe by another name.
       case "ReferenceNode":
+        this.#see(node["column"]);
         return;
       case "FunctionNode":
       case "AggregateFunctionNode":
@@ -138,6 +153,8 @@ class TablesIn {
       case "SelectModifierNode":
         if (node["modifier"] !== "Distinct") this.trouble ??= "it locks rows";
         break;
+      default:
+        if (!transparentKinds.has(node.kind)) this.bypass ??= unknownNode(`a node ${node.kind}`);
     }
     for (const name of Object.keys(node)) this.#see(node[name]);
   }
@@ -146,6 +163,7 @@ class TablesIn {
   #select({ from, joins, ...rest }: Node): void {
     const froms = (from as { froms?: readonly Node[] } | undefined)?.froms ?? [];
     const joined = (joins as readonly Node[] | undefined) ?? [];
+    if (from !== undefined) this.#expect(from as Node, "FromNode");
     const sources = [...froms, ...joined.map((join) => join["table"] as Node)];
     const where = (rest["where"] as { where?: Node } | undefined)?.where;
     const equalities: Equalities = new Map();
@@ -164,8 +182,16 @@ class TablesIn {
         equalities.get(name ?? "") ?? (sources.length > 1 ? undefined : equalities.get(""));
       this.#uses.push(only === undefined ? use : { ...use, only });
     }
-    for (const join of joined) this.#see(join["on"]);
+    for (const join of joined) {
+      this.#expect(join, "JoinNode");
+      this.bypass ??= unknownProperty(join, joinProperties);
+      this.#see(join["on"]);
+    }
     for (const name of Object.keys(rest)) if (name !== "kind") this.#see(rest[name]);
+  }
+
+  #expect({ kind }: Node, expected: string): void {
+    if (kind !== expected) this.bypass ??= unknownNode(`a node ${kind}`);
   }
 
   #raw(node: Node): void {
@@ -174,7 +200,7 @@ class TablesIn {
     for (const [at, text] of texts.entries()) {
       const isAfterTable = isTable(parameters[at - 1]);
       const isBeforeTable = isTable(parameters[at]);
-      this.trouble ??= troubleIn(text, { isAfterTable, isBeforeTable });
+      this.trouble ??= troubleIn(text, { isAfterTable, isBeforeTable, isAfterPart: at > 0 });
     }
     this.#see(parameters);
   }

@@ -41,6 +41,24 @@ export function watchPools(made: { readonly prototype: object } | undefined): vo
   };
 }
 
+/**
+ * A driver is not told why a connection is taken. Kysely hands out every pinned one, as in
+ * `db.connection()`, through this class.
+ * @param made Kysely's class SingleConnectionProvider; a bundle without Kysely has none
+ */
+export function watchPinning(made: { readonly prototype: object } | undefined): void {
+  if (made === undefined || watched.has(made)) return;
+  watched.add(made);
+  const prototype = made.prototype as Provider;
+  const provide = prototype.provideConnection;
+  prototype.provideConnection = function (this: Provider, work) {
+    return (provide.bind(this) as Lend)((connection) => {
+      if (connection instanceof CachedConnection) connection.pin();
+      return work(connection);
+    });
+  };
+}
+
 /** The pool of one Kysely. */
 class Pool implements Listener {
   readonly #provide: Lend;

@@ -1,6 +1,7 @@
 // What an operation of Prisma reads or writes, by the models and relations of its client.
 
 import type { TableUse } from "./query-types.js";
+import { nameSet, unknownNode } from "./unknown-nodes.js";
 
 type Fields = Readonly<Record<string, unknown>>;
 type Field = {
@@ -23,6 +24,10 @@ const reads: ReadonlySet<string> = new Set(
     " ",
   ),
 );
+
+/** Names in the arguments of a read, besides those of fields. */
+const keywords = nameSet(`where select include omit orderBy cursor take skip distinct by having
+  relationLoadStrategy AND OR NOT some every none is isNot _count _avg _sum _min _max _all`);
 
 export function isRead(operation: string): boolean {
   return reads.has(operation);
@@ -55,6 +60,30 @@ export class PrismaTables {
     const own = this.#tableOf(model);
     if (uses.has(nameOf(own))) return [...uses.values()];
     return [only === undefined ? own : { ...own, only }, ...uses.values()];
+  }
+
+  /** Why a read bypasses the cache, if {@link of} cannot follow all its arguments. */
+  unknownIn(model: string, args: unknown): string | undefined {
+    const fields = this.#models[model]?.fields;
+    if (fields === undefined) return unknownNode(`the model ${model}`);
+    if (typeof args !== "object" || args === null) return undefined;
+    if (isValue(args)) return unknownNode("an instance of a class as an argument");
+    const isList = Array.isArray(args);
+    const fieldOf = (name: string) => fields.find((one) => one.name === name);
+    for (const [name, value] of Object.entries(args)) {
+      if (value === undefined) continue;
+      const field = fieldOf(name);
+      // A filter on a column, or on the columns of a compound key, stays within its row.
+      const columns = field === undefined && isPlain(value) ? Object.keys(value) : [name];
+      const isOwn = columns.every((column) => /^(?:scalar|enum)$/.test(`${fieldOf(column)?.kind}`));
+      let reason: string | undefined;
+      if (field?.kind === "object") reason = this.unknownIn(field.type, value);
+      else if (field === undefined && (isList || keywords.has(name))) {
+        reason = this.unknownIn(model, value);
+      } else if (!isOwn || columns.length === 0) reason = unknownNode(`"${name}"`);
+      if (reason !== undefined) return reason;
+    }
+    return undefined;
   }
 
   #see(model: string, args: unknown, uses: Map<string, TableUse>, depth: number): void {

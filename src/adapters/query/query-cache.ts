@@ -156,6 +156,7 @@ export class QueryCache {
     options: QueryCacheOptions & QueryOptions,
   ): Promise<Plan | string> {
     if (options.fresh) return "fresh was asked for";
+    if (query.bypass !== undefined) return this.#warn(query.bypass);
     const unkeepable = this.#unkeepable.get(query.name);
     if (unkeepable !== undefined) return unkeepable;
     // Most of the time both are known, and nobody waits.

@@ -23,6 +23,8 @@ export type ReadQuery = {
   readonly reads: readonly TableUse[];
   /** Why the result may depend on more than these; then `name` is the query's SQL. */
   readonly gap?: string | undefined;
+  /** Why it is never cached, even if the application names its tables. */
+  readonly bypass?: string | undefined;
   /** The values that the SQL is sent with. */
   readonly values?: readonly unknown[] | undefined;
 };

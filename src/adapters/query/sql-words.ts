@@ -58,15 +58,18 @@ export type Around = {
   /** Whether a table, or a query in its place, stands before or after it. */
   readonly isAfterTable?: boolean;
   readonly isBeforeTable?: boolean;
+  /** Whether any interpolated part stands before it. */
+  readonly isAfterPart?: boolean;
 };
 
 /** Why the text may depend on something else than its operands; undefined = it does not. */
 export function troubleIn(
   text: string,
-  { isAfterTable = false, isBeforeTable = false }: Around = {},
+  { isAfterTable = false, isBeforeTable = false, isAfterPart = false }: Around = {},
 ): string | undefined {
   // Another table may follow the one that is known.
   if (isAfterTable && /^[\s)]*(?:as\s+)?[\w"]*\s*,/i.test(text)) return "it lists tables in SQL";
+  if (isAfterPart && /^\s*\(/.test(text)) return "it calls a function whose name is interpolated";
   const body = isBeforeTable ? text.replace(/(?:\bfrom|\bjoin)(?:\s+lateral)?[\s(]*$/i, "") : text;
   // It compares, and reads nothing.
   for (const [piece, name, bracket] of body.replace(/\bdistinct\s+from\b/gi, "").matchAll(pieces)) {

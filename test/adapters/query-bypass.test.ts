@@ -1,0 +1,239 @@
+// Queries that must never be cached: those on a pinned connection, and those with a node that the
+// adapter does not understand.
+import { createRequire } from "node:module";
+import { eq, type SQL, sql } from "drizzle-orm";
+import { drizzle } from "drizzle-orm/node-postgres";
+import { customType, integer, PgDialect, pgTable, QueryBuilder } from "drizzle-orm/pg-core";
+import { Kysely, PostgresDialect, sql as raw } from "kysely";
+import pg from "pg";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { holdfastCache } from "../../src/adapters/drizzle.js";
+import { cached, holdfastCache as cachedDialect } from "../../src/adapters/kysely.js";
+import * as prisma from "../../src/adapters/prisma.js";
+import { type DrizzleDialect, DrizzleQueries } from "../../src/adapters/query/drizzle-nodes.js";
+import { describe as describeKysely } from "../../src/adapters/query/kysely-nodes.js";
+import { PrismaTables } from "../../src/adapters/query/prisma-models.js";
+import { eventually } from "../eventually.js";
+import { noPostgres, postgresPrograms } from "../origin/own-postgres.js";
+import { newPrisma } from "./prisma-client.js";
+import { prismaTables } from "./prisma-queries.js";
+import { QueryScene } from "./query-scene.js";
+
+const isMissing = postgresPrograms() === undefined;
+if (isMissing) process.stderr.write(`skipped: queries on pinned connections; ${noPostgres}\n`);
+
+const items = pgTable("items", { id: integer() });
+const others = pgTable("others", { id: integer() });
+type Tables = Record<"items" | "others", { id: number }>;
+
+describe.skipIf(isMissing)("a pinned connection", () => {
+  let scene: QueryScene;
+  let pool: pg.Pool;
+  const untilHit = (run: () => PromiseLike<unknown>) =>
+    eventually(async () => expect(await scene.outcomes(async () => await run())).toEqual(["hit"]));
+  const cacheUses = async (run: () => PromiseLike<unknown>) =>
+    (await scene.outcomes(async () => await run())).filter((one) => /^(?:hit|miss)/.test(one));
+
+  beforeAll(async () => {
+    scene = await QueryScene.start(`${prismaTables};
+      CREATE TABLE items (id int PRIMARY KEY); INSERT INTO items VALUES (1);
+      CREATE SCHEMA tenant; CREATE TABLE tenant.items AS SELECT 2 AS id;
+      CREATE FUNCTION use_schema(text) RETURNS text STABLE
+        AS $$ SELECT set_config('search_path', $1, false) $$ LANGUAGE sql`);
+    pool = new pg.Pool({ connectionString: scene.postgres.url, max: 3 });
+  });
+  afterAll(async () => {
+    await pool?.end();
+    await scene?.[Symbol.asyncDispose]();
+  });
+
+  it.each(["dialect", "cached()"])("of Kysely never uses the cache: %s", async (form) => {
+    const dialect = new PostgresDialect({ pool });
+    const db = new Kysely<Tables>({
+      dialect: form === "dialect" ? cachedDialect(scene.cache, dialect) : dialect,
+    });
+    const through = <Result>(run: () => Promise<Result>) => cached(scene.cache, run, scene.options);
+    const read = (from: Kysely<Tables>) => from.selectFrom("items").select("id").execute();
+    const compiled = db.selectFrom("items").select("id").compile();
+    const pinned: (() => Promise<unknown>)[] = [
+      () => db.connection().execute(read),
+      () => db.connection().execute((one) => one.executeQuery(compiled)),
+      () => db.connection().execute((one) => one.withoutPlugins().transaction().execute(read)),
+      () => db.transaction().execute(read),
+      async () => {
+        const transaction = await db.startTransaction().execute();
+        await read(transaction);
+        await transaction.rollback().execute();
+      },
+      () =>
+        db.connection().execute(async (one) => {
+          await raw`select use_schema('tenant')`.execute(one);
+          const rows = await read(one);
+          await raw`select public.use_schema('"$user", public')`.execute(one);
+          expect(rows).toEqual([{ id: 2 }]);
+        }),
+    ];
+    for (const run of pinned) {
+      await untilHit(() => through(() => read(db)));
+      expect(await cacheUses(() => through(run))).toEqual([]);
+    }
+  });
+
+  it("of another copy of Kysely never uses the cache", async () => {
+    const other = createRequire(import.meta.url)("kysely") as typeof import("kysely");
+    expect(other.Kysely).not.toBe(Kysely);
+    const dialect = cachedDialect(scene.cache, new other.PostgresDialect({ pool }), scene.options);
+    const db = new other.Kysely<Tables>({ dialect });
+    const read = (from: Kysely<Tables>) => from.selectFrom("items").select("id").execute();
+    await untilHit(() => read(db));
+    expect(await cacheUses(() => db.connection().execute(read))).toEqual([]);
+  });
+
+  it("of Drizzle never uses the cache", async () => {
+    const db = holdfastCache(scene.cache, drizzle(pool), scene.options);
+    await untilHit(() => db.select().from(items));
+    const client = await pool.connect();
+    const wrapper = { query: client.query.bind(client) } as pg.Pool;
+    const single = holdfastCache(scene.cache, drizzle(wrapper), scene.options);
+    const pinned = [
+      () => single.select().from(items),
+      () => single.transaction(async (tx) => await tx.select().from(items)),
+      () => db.transaction((tx) => tx.transaction(async (sub) => await sub.select().from(items))),
+      () =>
+        drizzle(pool).transaction(async (tx) => {
+          await holdfastCache(scene.cache, tx, scene.options).select().from(items);
+        }),
+    ];
+    try {
+      for (const run of pinned) expect(await cacheUses(run)).toEqual([]);
+    } finally {
+      client.release();
+    }
+  });
+
+  it("of Prisma never uses the cache", async () => {
+    const db = newPrisma(scene.postgres.url).$extends(
+      prisma.holdfastCache(scene.cache, scene.options),
+    );
+    const count = (from: typeof db) => from.user["count"]?.() as Promise<unknown>;
+    const text = (from: typeof db) => from.$queryRawUnsafe("select id from items");
+    for (const read of [count, text]) {
+      const through = (run: () => Promise<unknown>) =>
+        prisma.cached(scene.cache, run, { tables: ["items"] });
+      await untilHit(() => through(() => read(db)));
+      expect(await cacheUses(() => through(() => db.$transaction(read)))).toEqual([]);
+      expect(await cacheUses(() => through(() => db.$transaction([read(db)])))).toEqual([]);
+    }
+    await db.$disconnect();
+  });
+});
+
+describe("the walker of Drizzle", () => {
+  const dialect = new PgDialect();
+  const queries = new DrizzleQueries(dialect as unknown as DrizzleDialect);
+  const db = new QueryBuilder(dialect);
+  const described = (query: { getSQL(): SQL }) =>
+    queries.describe(dialect.sqlToQuery(query.getSQL()));
+  const all = () => db.select().from(items);
+  const positions: Record<string, (part: SQL<number>) => { getSQL(): SQL }> = {
+    field: (part) => db.select({ part }).from(items),
+    "grouped field": (part) => db.select({ group: { part } }).from(items),
+    "aliased field in a group": (part) => db.select({ group: { part: part.as("p") } }).from(items),
+    where: (part) => all().where(eq(items.id, part)),
+    join: (part) => all().innerJoin(pgTable("third", { id: integer() }), eq(items.id, part)),
+    having: (part) => all().having(eq(items.id, part)),
+    "group by": (part) => all().groupBy(part),
+    "order by": (part) => all().orderBy(part),
+    "distinct on": (part) => db.selectDistinctOn([part]).from(items),
+    limit: (part) => all().limit(part as never),
+    offset: (part) => all().offset(part as never),
+    union: (part) => all().union(db.select({ id: part }).from(items)),
+    "limit of a union": (part) =>
+      all()
+        .union(all())
+        .limit(part as never),
+    subquery: (part) => db.select().from(all().where(eq(items.id, part)).as("sub")),
+    "custom type": (part) => {
+      const id = customType<{ data: number }>({ dataType: () => "int", toDriver: () => part })();
+      const table = pgTable("items", { id });
+      return db.select().from(table).where(eq(table.id, 1));
+    },
+  };
+
+  it.each(Object.entries(positions))("sees a table or an unknown node in: %s", (_name, queryOf) => {
+    const { reads, gap } = described(queryOf(sql`(select count(*) from ${others})`));
+    expect([reads?.some(({ table }) => table === "others"), gap]).toEqual([true, undefined]);
+    class Future {
+      readonly source = others;
+    }
+    Object.assign(Future, { [Symbol.for("drizzle:entityKind")]: "Future" });
+    expect(described(queryOf(sql`${new Future()}`)).bypass).toContain("Future");
+    expect(described(queryOf(sql`${sql.identifier("mine")}()`)).gap).toContain("interpolated");
+  });
+
+  it("bypasses a clause that it does not know", () => {
+    const query = all();
+    Object.assign(query._.config, { window: sql`w` });
+    expect(described(query).bypass).toContain('"window"');
+  });
+});
+
+it("the walker of Kysely bypasses an unknown node in the place of any other", () => {
+  const db = new Kysely<Tables>({ dialect: new PostgresDialect({ pool: {} as pg.Pool }) });
+  const compiled = db
+    .with("some", (from) => from.selectFrom("others").select("id").limit(3))
+    .selectFrom("items")
+    .innerJoin("some", "some.id", "items.id")
+    .select((eb) => [eb.fn.count("items.id").over().as("n"), raw`${eb.val(1)} + 1`.as("two")])
+    .where("items.id", "in", (eb) => eb.selectFrom("others").select("others.id"))
+    .groupBy("items.id")
+    .orderBy("items.id")
+    .compile();
+  let variants = 0;
+  // Each variant has a text of its own, since descriptions are remembered by their text.
+  const readOf = (query: unknown) =>
+    describeKysely({ ...compiled, sql: `${compiled.sql} limit ${++variants}`, query }).read;
+  expect(readOf(compiled.query)).toMatchObject({ gap: undefined, bypass: undefined });
+  const missed: string[] = [];
+  const visit = (node: Record<string, unknown>, root: unknown): void => {
+    for (const [name, value] of Object.entries(node)) {
+      if (typeof value !== "object" || value === null) continue;
+      const child = value as { kind?: string };
+      const { kind } = child;
+      if (kind !== undefined) {
+        child.kind = "FutureNode";
+        if (readOf(root)?.bypass === undefined) missed.push(`${node["kind"]}.${name}: ${kind}`);
+        child.kind = kind;
+      }
+      // These only name a table.
+      if (!/^(?:Table|Reference|CommonTableExpressionName)Node$/.test(`${kind}`))
+        visit(child, root);
+    }
+  };
+  const copy = JSON.parse(JSON.stringify(compiled.query));
+  visit(copy, copy);
+  expect(missed).toEqual([]);
+  expect(variants).toBeGreaterThan(30);
+});
+
+it("the walker of Prisma bypasses unknown arguments at any depth", () => {
+  const scalar = (name: string) => ({ name, kind: "scalar", type: "Int" });
+  const fields = [scalar("a"), scalar("b"), { name: "peers", kind: "object", type: "User" }];
+  const tables = new PrismaTables({ models: { User: { fields } } }, "public", "");
+  const understood = [
+    { where: { a_b: { a: 1, b: 2 }, OR: [{ a: { gt: new Date(0) } }] }, distinct: ["a"] },
+    { select: { _count: { select: { peers: true } } }, orderBy: [{ peers: { _count: "asc" } }] },
+  ];
+  expect(understood.map((args) => tables.unknownIn("User", args))).toEqual([undefined, undefined]);
+  class Filter {
+    readonly peers = { some: {} };
+  }
+  const unknown = [
+    { future: true },
+    { where: new Filter() },
+    { where: { OR: [{ future: { some: {} } }] } },
+    { include: { peers: { select: { future: true } } } },
+  ];
+  expect(unknown.filter((args) => tables.unknownIn("User", args) === undefined)).toEqual([]);
+  expect(tables.unknownIn("Future", {})).toContain("Future");
+});
