@@ -2,13 +2,13 @@
 
 export type { CacheSource } from "./item-source.js";
 export type { NextOptions } from "./next/next-items.js";
+export type { Durations } from "./next/revalidation-records.js";
 export {
   createCacheHandler,
   type HandlerContext,
   type RouteCacheHandler,
   type RouteEntry,
 } from "./next/route-cache.js";
-export type { Durations } from "./next/tag-marks.js";
 export {
   createUseCacheHandler,
   type UseCacheEntry,

@@ -1,8 +1,31 @@
-// The items of a Next.js application. Nothing here rejects: what cannot be cached is rendered.
+// The entries of a Next.js application. Reads and writes never reject: what cannot be cached is
+// rendered. Entries of earlier releases have other keys and no load stamp, and are never read.
 
+import { limits } from "../../model/limits.js";
 import { anyValue } from "../any-value.js";
 import { type CacheSource, ItemSource, isAway } from "../item-source.js";
-import { indexed, indexedMax, itemMsMax, TagMarks } from "./tag-marks.js";
+import { RevalidationQueue } from "./revalidation-queue.js";
+import {
+  applyLegacyRecords,
+  applyRevalidation,
+  type Durations,
+  entryMsMax,
+  type Freshness,
+  freshnessByAge,
+  isOverdue,
+  readRecords,
+} from "./revalidation-records.js";
+import {
+  areUnchanged,
+  type Baseline,
+  currentStamp,
+  deadline,
+  expiryTag,
+  type Items,
+  slotPrefix,
+  staleTag,
+  writeGuards,
+} from "./tag-guards.js";
 
 /** Options of the handlers. */
 export type NextOptions = {
@@ -14,76 +37,210 @@ export type NextOptions = {
 type Stored<Content> = {
   readonly content: Content;
   readonly tags: readonly string[];
-  /** Milliseconds from the beginning of the work on the content until it was stored. */
-  readonly madeInMs: number;
+  /** Milliseconds from the beginning of the render until it was stored. */
+  readonly renderMs: number;
+  readonly stamp: number;
+  readonly ttlMs: number;
 };
 
-/** An item that may be served. */
-export type ServableItem<Content> = Omit<Written<Content>, "expire"> & {
+/** An entry that may be served. */
+export type ServableItem<Content> = Pick<Stored<Content>, "content" | "tags" | "renderMs"> & {
   /** Milliseconds since it was stored. */
   readonly ageMs: number;
-  /** Whether one of its tags wants a new one, while this one may still be served. */
+  /** Whether one of its tags was revalidated, while it may still be served. */
   readonly isStale: boolean;
 };
 
-/** The item that {@link NextItems.write} stores. */
-export type Written<Content> = Stored<Content> & {
+/** What a read leaves for the write of the render that follows it. */
+export type RenderStart = {
+  /** undefined = the read failed, so nothing can show that the result is still valid. */
+  readonly stamp: number | undefined;
+  readonly readerTags: readonly string[];
+  /** When the read ended, by {@link clock}. */
+  readonly at: number;
+};
+
+export type Read<Content> = {
+  readonly item: ServableItem<Content> | undefined;
+  readonly start: RenderStart;
+};
+
+/** The entry that {@link NextItems.write} stores. */
+export type Written<Content> = Pick<Stored<Content>, "content" | "tags" | "renderMs"> & {
   /** Seconds after which it may no longer be served. Default: never. */
   readonly expire?: number | undefined;
 };
 
-/** Pages do not wait longer for the cache: making them anew is faster. */
-const waiting = { timeoutMs: 1000 };
+/** Content whose freshness is in question. */
+export type Candidate = {
+  readonly baseline: Baseline;
+  /** Its own tags and the reader's. Each list has its own guards: all readers share the first. */
+  readonly tagLists: readonly (readonly string[])[];
+  /** Milliseconds since its render began. */
+  readonly ageMs: number;
+  /** Whether it may have been rendered before the baseline. */
+  readonly predatesBaseline?: boolean;
+};
+
+/** Begins the tags that Next.js derives from paths. */
+const pathTag = "_N_T_";
 
 export class NextItems {
   readonly #source: ItemSource<unknown>;
-  readonly marks: TagMarks;
+  readonly #queue: RevalidationQueue;
   readonly #warned = new Set<string>();
 
   constructor(cache: CacheSource, { namespace = "default" }: NextOptions) {
     this.#source = new ItemSource(cache, { namespace, codec: anyValue });
-    this.marks = new TagMarks(this.#source);
+    this.#queue = new RevalidationQueue(async (tags, durations) => {
+      try {
+        await applyRevalidation(await this.#source.items(), tags, durations);
+      } catch (error) {
+        this.#warn("revalidate tags", error);
+        throw error;
+      }
+    });
   }
 
-  /** @param more tags that count for this reader, besides the item's own */
+  /**
+   * @param readerTags tags that count for this reader, besides the entry's own
+   * @param otherwise looks elsewhere when the cluster has no entry
+   */
   async read<Content>(
-    key: string,
-    more: readonly string[],
-  ): Promise<ServableItem<Content> | undefined> {
-    return this.#quietly(`read ${key}`, async () => {
-      const lookup = await (await this.#source.items()).lookup(key, waiting);
-      if (lookup.status !== "HIT") return undefined;
-      const { content, tags, madeInMs } = lookup.value as Stored<Content>;
-      const { ageMs } = lookup;
-      const state = await this.marks.judge([...tags, ...more], ageMs + madeInMs, waiting);
-      if (state === "expired") return undefined;
-      return { content, tags, madeInMs, ageMs, isStale: state === "stale" };
+    name: string,
+    readerTags: readonly string[],
+    otherwise?: (items: Items) => Promise<ServableItem<Content> | undefined>,
+  ): Promise<Read<Content>> {
+    const prefix = slotPrefix(name);
+    const result = await this.attempt(`read ${name}`, async (items) => {
+      const [lookup, stamp] = await Promise.all([
+        items.lookup(keyOf(prefix, name), deadline),
+        currentStamp(items, prefix),
+      ]);
+      let item: ServableItem<Content> | undefined;
+      if (lookup.status === "HIT") {
+        const stored = lookup.value as Stored<Content>;
+        const { content, tags, renderMs, ttlMs } = stored;
+        const freshness = await this.freshness(items, {
+          baseline: { prefix, stamp: stored.stamp, ttlMs },
+          tagLists: [tags, readerTags],
+          ageMs: lookup.ageMs + renderMs,
+        });
+        const isStale = freshness === "stale";
+        if (freshness !== "expired")
+          item = { content, tags, renderMs, ageMs: lookup.ageMs, isStale };
+      } else item = await otherwise?.(items);
+      // The invalidation that was just found, or applied, may be later than the first stamp.
+      const isOutdated = item === undefined ? lookup.status === "HIT" : item.isStale;
+      return { item, stamp: isOutdated ? await currentStamp(items, prefix) : stamp };
+    });
+    return { item: result?.item, start: { stamp: result?.stamp, readerTags, at: clock() } };
+  }
+
+  /**
+   * Stores an entry, unless one of its tags has expired since its render began.
+   * @param start undefined = Next.js has rendered it without a read
+   */
+  async write<Content>(
+    name: string,
+    { expire, content, tags, renderMs }: Written<Content>,
+    start: RenderStart | undefined,
+  ): Promise<void> {
+    if (start !== undefined && start.stamp === undefined) return;
+    const prefix = slotPrefix(name);
+    const ttlMs = Math.min(entryMsMax, Math.ceil((expire ?? Number.POSITIVE_INFINITY) * 1000));
+    await this.attempt(`store ${name}`, async (items) => {
+      const stamp = start?.stamp ?? (await currentStamp(items, prefix));
+      if (start === undefined && renderMs > 0) {
+        if (freshnessByAge(await readRecords(items, tags, true), renderMs) !== "fresh") return;
+      }
+      const stored: Stored<Content> = { content, tags, renderMs, stamp, ttlMs };
+      const guards = guardedTags([tags, start?.readerTags ?? []]).map((list) =>
+        writeGuards(items, { prefix, stamp, ttlMs }, list),
+      );
+      // Without `orDelete`, the old page would be served while each request renders a new one.
+      const options = { ttl: ttlMs, tags: itemTags(tags), loadStamp: stamp, orDelete: true };
+      const entry = items.set(keyOf(prefix, name), stored, { ...options, ...deadline });
+      await Promise.all([...guards, entry]);
     });
   }
 
-  async write<Content>(key: string, written: Written<Content>): Promise<void> {
-    const { expire, ...stored } = written;
-    const ttl = Math.min(itemMsMax, Math.ceil((expire ?? Number.POSITIVE_INFINITY) * 1000));
-    const tags = indexed(written.tags).slice(0, indexedMax);
-    await this.#quietly(`store ${key}`, async () => {
-      const items = await this.#source.items();
-      // Otherwise the old page would be served again and again, while each request makes a new one.
-      await items.set(key, stored, { ttl, tags, orDelete: true, ...waiting });
-    });
+  /**
+   * Makes all entries with one of the tags stale, or expires them if no durations are given.
+   * @throws {CacheError} when the cluster is unavailable and too many tags wait for it already
+   */
+  revalidate(tags: readonly string[], durations?: Durations): Promise<void> {
+    return this.#queue.revalidate(tags, durations);
   }
 
-  /** Tells once of each kind of error that does not pass by itself. */
-  async #quietly<Result>(what: string, work: () => Promise<Result>): Promise<Result | undefined> {
+  /** @throws {CacheError} when the cluster does not respond */
+  async freshness(items: Items, candidate: Candidate): Promise<Freshness> {
+    const { baseline, tagLists, ageMs, predatesBaseline = false } = candidate;
+    const tags = tagLists.flat();
+    if (this.#queue.hasAny(tags)) return "expired";
+    const holds = async (clusterTag: (tag: string) => string, lists = tagLists) => {
+      const results = lists.map((list) => areUnchanged(items, baseline, list.map(clusterTag)));
+      return (await Promise.all(results)).every(Boolean);
+    };
+    const check = () => Promise.all([holds(expiryTag), holds(staleTag)]);
+    const [first, records] = await Promise.all([
+      check(),
+      readRecords(items, tags, predatesBaseline),
+    ]);
+    const hasApplied = await applyLegacyRecords(items, records, ageMs);
+    const [isUnexpired, isFresh] = hasApplied ? await check() : first;
+    const earlier = predatesBaseline ? freshnessByAge(records, ageMs) : "fresh";
+    if (!isUnexpired || earlier === "expired") return "expired";
+    if (isFresh) return earlier;
+    // Without a record, it is not known for how long the entry may be served.
+    const soft = records.filter(({ kind }) => kind === "stale");
+    if (soft.every(isOverdue)) return "expired";
+    const overdue = soft.filter(isOverdue).map(({ tag }) => [tag]);
+    return (await holds(staleTag, overdue)) ? "stale" : "expired";
+  }
+
+  /** Runs work on the cluster. Returns undefined if it fails. */
+  async attempt<Result>(
+    what: string,
+    work: (items: Items) => Promise<Result>,
+  ): Promise<Result | undefined> {
     try {
-      return await work();
+      return await work(await this.#source.items());
     } catch (error) {
-      const { code, message } = error as { code?: string; message?: string };
-      if (isAway(error) || this.#warned.has(`${code}`)) return undefined;
-      this.#warned.add(`${code}`);
-      process.emitWarning(`the cache of Next.js cannot ${what}: ${message}`, "HoldfastWarning");
+      this.#warn(what, error);
       return undefined;
     }
   }
+
+  /** Warns once of each kind of error that is not an outage. */
+  #warn(what: string, error: unknown): void {
+    const { code, message } = error as { code?: string; message?: string };
+    if (isAway(error) || this.#warned.has(`${code}`)) return;
+    this.#warned.add(`${code}`);
+    process.emitWarning(`the cache of Next.js cannot ${what}: ${message}`, "HoldfastWarning");
+  }
+}
+
+/** The lists of the cluster's tags that {@link NextItems.freshness} needs guards for. */
+export function guardedTags(tagLists: Candidate["tagLists"]): string[][] {
+  return tagLists.flatMap((list) => [list.map(expiryTag), list.map(staleTag)]);
+}
+
+/** The prefix identifies the entry; the name is there for operators. */
+function keyOf(prefix: string, name: string): string {
+  return (
+    prefix +
+    name
+      .replace(/^next:/, "")
+      .slice(0, 200)
+      .toWellFormed()
+  );
+}
+
+/** The entry's own item has as many tags as fit, so that an invalidation frees its memory. */
+function itemTags(tags: readonly string[]): string[] {
+  const ownFirst = new Set([...tags.filter((tag) => !tag.startsWith(pathTag)), ...tags]);
+  return [...ownFirst].slice(0, limits.tagsPerItemMax).map(expiryTag);
 }
 
 /** Milliseconds since 1970 on the clock that Next.js compares with. */

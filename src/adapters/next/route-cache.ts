@@ -4,26 +4,21 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { CacheSource } from "../item-source.js";
-import { clock, NextItems, type NextOptions, type ServableItem } from "./next-items.js";
-import type { Durations } from "./tag-marks.js";
+import { BuiltPages } from "./built-pages.js";
+import {
+  clock,
+  NextItems,
+  type NextOptions,
+  type RenderStart,
+  type ServableItem,
+} from "./next-items.js";
+import type { Durations } from "./revalidation-records.js";
+import { type CacheControl, type Content, type RouteContent, tagsOf } from "./route-content.js";
 
 /** The options that Next.js gives a new handler, as far as they matter here. */
 export type HandlerContext = {
   /** The folder `server` of the build. */
   readonly serverDistDir?: string | undefined;
-};
-
-type CacheControl = {
-  /** Seconds; false = never. */
-  readonly revalidate: number | false;
-  readonly expire?: number | undefined;
-};
-
-/** A value of Next.js; `kind` says of which type. */
-type Content = {
-  readonly kind: string;
-  readonly headers?: Readonly<Record<string, unknown>> | undefined;
-  readonly revalidate?: number | undefined;
 };
 
 type ReadContext = {
@@ -54,13 +49,18 @@ export type RouteCacheHandler = {
   resetRequestCache(): void;
 };
 
-type Kept = {
-  readonly value: Content | null;
-  readonly cacheControl?: CacheControl | undefined;
+/** The renders of one key that may be in flight. */
+type Renders = {
+  /** That of the earliest: a write does not say which read it follows. */
+  readonly start: RenderStart;
+  /** Reads that found nothing fresh, and whose write has not come yet. */
+  pending: number;
 };
 
-/** Lists the tags of a page. */
-const tagsHeader = "x-next-cache-tags";
+/** The most keys that a handler remembers. The one for images lives as long as the process. */
+const rendersMax = 10_000;
+/** A render that has not been stored after this time has failed. */
+const renderMsMax = 10 * 60_000;
 
 /**
  * Creates the class for `cacheHandler` in next.config: the default export of the file named there.
@@ -73,85 +73,133 @@ export function createCacheHandler(
   context?: HandlerContext,
 ) => RouteCacheHandler {
   const items = new NextItems(cache, options);
-  const builds = new Builds();
-
-  /** Next.js creates one for every request. */
-  return class HoldfastCacheHandler implements RouteCacheHandler {
-    readonly #build: string | undefined;
-    /** When this request first asked for a key: the work on its content began after that. */
-    readonly #askedAt = new Map<string, number>();
-
+  const builds = new Builds(items);
+  return class HoldfastCacheHandler extends RequestHandler {
     constructor({ serverDistDir }: HandlerContext = {}) {
-      this.#build = builds.idOf(serverDistDir);
-    }
-
-    async get(key: string, context: ReadContext = {}): Promise<RouteEntry | null> {
-      const name = this.#nameOf(key, context.kind === "FETCH");
-      if (name === undefined) return null;
-      if (!this.#askedAt.has(key)) this.#askedAt.set(key, clock());
-      const more = [...(context.tags ?? []), ...(context.softTags ?? [])];
-      const item = await items.read<Kept>(name, more);
-      if (item === undefined) return null;
-      const { value, cacheControl } = item.content;
-      if (item.isStale) return staleEntry(item, context);
-      const lastModified = clock() - item.ageMs;
-      return { value, lastModified, ...(cacheControl && { cacheControl }) };
-    }
-
-    async set(key: string, content: unknown, context: WriteContext = {}): Promise<void> {
-      const value = (content ?? null) as Content | null;
-      const name = this.#nameOf(key, value?.kind === "FETCH");
-      if (name === undefined) return;
-      const now = clock();
-      const madeInMs = Math.ceil(now - (this.#askedAt.get(key) ?? now));
-      this.#askedAt.delete(key);
-      const { cacheControl } = context;
-      await items.write<Kept>(name, {
-        content: { value, cacheControl },
-        tags: [...new Set([...(context.tags ?? []), ...tagsOf(value)])],
-        madeInMs,
-        expire: cacheControl?.expire,
-      });
-    }
-
-    async revalidateTag(tags: string | string[], durations?: Durations): Promise<void> {
-      await items.marks.revalidate(typeof tags === "string" ? [tags] : tags, durations);
-      // Items made from here on are new.
-      this.#askedAt.clear();
-    }
-
-    resetRequestCache(): void {}
-
-    /** Pages belong to a build, whose scripts they load. Data is shared by all builds. */
-    #nameOf(key: string, isData: boolean): string | undefined {
-      if (isData) return `next:data:${key}`;
-      return this.#build && `next:page:${this.#build}:${key}`;
+      super(items, builds.of(serverDistDir));
     }
   };
 }
 
-/** The ids of builds by their folders. */
-class Builds {
-  readonly #ids = new Map<string, string>();
+/** Next.js creates one for every request. */
+class RequestHandler implements RouteCacheHandler {
+  readonly #items: NextItems;
+  readonly #build: BuiltPages | undefined;
+  readonly #renders = new Map<string, Renders>();
+  /** When this request read its page. On-demand revalidation then fetches data without a read. */
+  #pageReadAt: number | undefined;
 
-  /** undefined while there is none: Next.js is building, and keeps its pages in files. */
-  idOf(serverDistDir: string | undefined): string | undefined {
+  constructor(items: NextItems, build: BuiltPages | undefined) {
+    this.#items = items;
+    this.#build = build;
+    build?.register();
+  }
+
+  async get(key: string, context: ReadContext = {}): Promise<RouteEntry | null> {
+    const isData = context.kind === "FETCH";
+    const name = this.#nameOf(key, isData);
+    if (name === undefined) return null;
+    const build = isData ? undefined : this.#build;
+    const tags = [...(context.tags ?? []), ...(context.softTags ?? [])];
+    const { item, start } = await this.#items.read<RouteContent>(
+      name,
+      tags,
+      build && ((items) => build.read(items, key, context)),
+    );
+    if (!isData) this.#pageReadAt = start.at;
+    this.#begin(name, start, item === undefined || isDue(item, context));
+    if (item === undefined) return null;
+    if (item.isStale) return staleEntry(item, context);
+    const { value, cacheControl } = item.content;
+    return { value, lastModified: clock() - item.ageMs, ...(cacheControl && { cacheControl }) };
+  }
+
+  async set(key: string, content: unknown, context: WriteContext = {}): Promise<void> {
+    const value = (content ?? null) as Content | null;
+    const isData = value?.kind === "FETCH";
+    const name = this.#nameOf(key, isData);
+    if (name === undefined) return;
+    const start = this.#end(name);
+    const now = clock();
+    const { cacheControl } = context;
+    const written = {
+      content: { value, cacheControl },
+      tags: [...new Set([...(context.tags ?? []), ...tagsOf(value)])],
+      renderMs: Math.ceil(now - (start?.at ?? (isData ? this.#pageReadAt : undefined) ?? now)),
+      expire: cacheControl?.expire,
+    };
+    await this.#items.write<RouteContent>(name, written, start);
+    // A page that was rendered only because the cluster was unavailable replaces nothing.
+    if (isData || (start !== undefined && start.stamp === undefined)) return;
+    await this.#build?.replace(key, context);
+  }
+
+  async revalidateTag(tags: string | string[], durations?: Durations): Promise<void> {
+    await this.#items.revalidate(typeof tags === "string" ? [tags] : tags, durations);
+    // What this request has only read so far, it renders after the revalidation, if at all.
+    this.#pageReadAt = undefined;
+    for (const [name, { pending }] of this.#renders) if (pending === 0) this.#renders.delete(name);
+  }
+
+  resetRequestCache(): void {}
+
+  /** A fresh entry is remembered too: on-demand revalidation reads it, and then renders. */
+  #begin(name: string, start: RenderStart, willRender: boolean): void {
+    const earlier = this.#renders.get(name);
+    const isInFlight = earlier?.pending && start.at - earlier.start.at < renderMsMax;
+    const renders = isInFlight ? earlier : { start, pending: 0 };
+    if (willRender) renders.pending++;
+    this.#renders.delete(name);
+    this.#renders.set(name, renders);
+    const [oldest = ""] = this.#renders.keys();
+    if (this.#renders.size > rendersMax) this.#renders.delete(oldest);
+  }
+
+  #end(name: string): RenderStart | undefined {
+    const renders = this.#renders.get(name);
+    if (renders !== undefined && --renders.pending <= 0) this.#renders.delete(name);
+    return renders?.start;
+  }
+
+  /** Pages belong to a build, whose scripts they load. Data is shared by all builds. */
+  #nameOf(key: string, isData: boolean): string | undefined {
+    if (isData) return `next:data:${key}`;
+    return this.#build && `next:page:${this.#build.id}:${key}`;
+  }
+}
+
+/** The builds by their folders. */
+class Builds {
+  readonly #items: NextItems;
+  readonly #builds = new Map<string, BuiltPages>();
+
+  constructor(items: NextItems) {
+    this.#items = items;
+  }
+
+  /** undefined while the folder has no build, as in development. */
+  of(serverDistDir: string | undefined): BuiltPages | undefined {
     if (serverDistDir === undefined) return undefined;
-    const cached = this.#ids.get(serverDistDir);
+    const cached = this.#builds.get(serverDistDir);
     if (cached !== undefined) return cached;
     try {
       const id = readFileSync(join(serverDistDir, "..", "BUILD_ID"), "utf8").trim();
-      this.#ids.set(serverDistDir, id);
-      return id;
+      const build = new BuiltPages(this.#items, id, serverDistDir);
+      this.#builds.set(serverDistDir, build);
+      return build;
     } catch {
       return undefined;
     }
   }
 }
 
-function tagsOf(value: Content | null): string[] {
-  const listed = value?.headers?.[tagsHeader];
-  return typeof listed === "string" ? listed.split(",").filter((tag) => tag !== "") : [];
+/** Whether Next.js will render a new entry after reading this one. */
+function isDue(
+  { content, ageMs, isStale }: ServableItem<RouteContent>,
+  read: ReadContext,
+): boolean {
+  const seconds = read.revalidate || content.value?.revalidate || content.cacheControl?.revalidate;
+  return isStale || (typeof seconds === "number" && ageMs >= seconds * 1000);
 }
 
 /**
@@ -159,7 +207,7 @@ function tagsOf(value: Content | null): string[] {
  * given an age above its time to revalidate.
  */
 function staleEntry(
-  { content, ageMs }: ServableItem<Kept>,
+  { content, ageMs }: ServableItem<RouteContent>,
   { revalidate }: ReadContext,
 ): RouteEntry {
   const { value, cacheControl } = content;

@@ -2,8 +2,9 @@
 // directive "use cache".
 
 import type { CacheSource } from "../item-source.js";
-import { clock, NextItems, type NextOptions } from "./next-items.js";
-import type { Durations } from "./tag-marks.js";
+import { clock, NextItems, type NextOptions, type ServableItem } from "./next-items.js";
+import { RenderStarts } from "./render-starts.js";
+import type { Durations } from "./revalidation-records.js";
 
 /** A result as Next.js hands it over. Times are seconds, but for `timestamp`. */
 export type UseCacheEntry = {
@@ -45,29 +46,32 @@ export function createUseCacheHandler(
   const items = new NextItems(cache, options);
   /** Results that this process is about to store. */
   const pending = new Map<string, Promise<void>>();
+  const starts = new RenderStarts();
   const nameOf = (key: string): string => `next:use:${key}`;
 
   const store = async (key: string, coming: Promise<UseCacheEntry>): Promise<void> => {
     const { value, tags, timestamp, stale, expire, revalidate } = await coming;
     // Next.js never serves it from a cache.
     if (expire === 0) return;
+    const start = starts.before(key, timestamp);
     const bytes = Buffer.from(await new Response(value).arrayBuffer());
-    const madeInMs = Math.max(0, Math.ceil(clock() - timestamp));
+    const renderMs = Math.max(0, Math.ceil(clock() - timestamp));
     const content = { bytes, stale, expire, revalidate };
-    await items.write<Kept>(nameOf(key), { content, tags, madeInMs, expire });
+    await items.write<Kept>(nameOf(key), { content, tags, renderMs, expire }, start);
   };
 
   return {
     async get(key, softTags) {
       await pending.get(key);
-      const item = await items.read<Kept>(nameOf(key), softTags);
+      const { item, start } = await items.read<Kept>(nameOf(key), softTags);
+      if (item === undefined || isDue(item)) starts.add(key, start);
       if (item === undefined) return undefined;
       const { bytes, stale, expire, revalidate } = item.content;
       return {
         value: new Blob([new Uint8Array(bytes)]).stream(),
         tags: [...item.tags],
         stale,
-        timestamp: clock() - item.ageMs - item.madeInMs,
+        timestamp: clock() - item.ageMs - item.renderMs,
         expire,
         // Below zero, Next.js serves it once more and makes a new one.
         revalidate: item.isStale ? -1 : revalidate,
@@ -86,7 +90,12 @@ export function createUseCacheHandler(
 
     /** Infinity: `get` itself looks at the tags of the page. */
     getExpiration: () => Promise.resolve(Number.POSITIVE_INFINITY),
-    updateTags: (tags, durations) => items.marks.revalidate(tags, durations),
-    expireTags: (...tags) => items.marks.revalidate(tags.flat()),
+    updateTags: (tags, durations) => items.revalidate(tags, durations),
+    expireTags: (...tags) => items.revalidate(tags.flat()),
   };
+}
+
+/** Whether Next.js may render a new result after reading this one. It looks at its clock later. */
+function isDue({ content, ageMs, renderMs, isStale }: ServableItem<Kept>): boolean {
+  return isStale || ageMs + renderMs + 1000 >= Math.min(content.revalidate, content.expire) * 1000;
 }

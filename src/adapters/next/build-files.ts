@@ -1,0 +1,67 @@
+// The pages that `next build` has left on disk. Next.js does not read them once it has a
+// `cacheHandler`. Their format changes between versions, so its own file cache reads them here.
+
+import { existsSync, promises, readFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { join, resolve, sep } from "node:path";
+import { type RouteContent, tagsOf } from "./route-content.js";
+
+export type BuiltPage = RouteContent & { readonly lastModified: number };
+type FileCache = { get(key: string, context: object): Promise<BuiltPage | null> };
+type Meta = {
+  readonly headers?: Readonly<Record<string, unknown>>;
+  readonly routeCache?: { readonly key?: string };
+};
+
+const fileCacheModule = "next/dist/server/lib/incremental-cache/file-system-cache.js";
+const fs = { ...promises, existsSync, readFileSync };
+
+export class BuildFiles {
+  readonly #folder: string;
+  #cache: FileCache | null | undefined;
+
+  /** @param serverDistDir the folder `server` of the build */
+  constructor(serverDistDir: string) {
+    this.#folder = serverDistDir;
+  }
+
+  /** @param context of the read, as Next.js gives it */
+  async read(key: string, context: object): Promise<BuiltPage | undefined> {
+    if (this.#cache === undefined) this.#cache = this.#open();
+    // It rejects kinds of entries that no build has, and keys outside of its folder.
+    return (await this.#cache?.get(key, context).catch(() => undefined)) ?? undefined;
+  }
+
+  /** The keys and tags of all pages. */
+  async *list(): AsyncGenerator<{ readonly key: string; readonly tags: readonly string[] }> {
+    for (const router of ["app", "pages"]) {
+      const folder = join(this.#folder, router);
+      for (const file of await promises.readdir(folder, { recursive: true }).catch(() => [])) {
+        const stem = file.replace(/\.(?:html|body)$/, "");
+        if (stem === file) continue;
+        const text = await promises
+          .readFile(join(folder, `${stem}.meta`), "utf8")
+          .catch(() => "{}");
+        const meta = JSON.parse(text) as Meta;
+        yield { key: meta.routeCache?.key ?? `/${stem.replaceAll(sep, "/")}`, tags: tagsOf(meta) };
+      }
+    }
+  }
+
+  #open(): FileCache | null {
+    // A build folder may lie outside of the application.
+    for (const from of [this.#folder, process.cwd()]) {
+      let loaded: { default: new (options: object) => FileCache };
+      try {
+        loaded = createRequire(resolve(from, "index.js"))(fileCacheModule);
+      } catch {
+        continue;
+      }
+      const options = { fs, serverDistDir: this.#folder, flushToDisk: false, revalidatedTags: [] };
+      return new loaded.default(options);
+    }
+    const text = `pages from \`next build\` are rendered again: cannot load ${fileCacheModule}`;
+    process.emitWarning(text, "HoldfastWarning");
+    return null;
+  }
+}

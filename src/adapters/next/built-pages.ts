@@ -1,0 +1,119 @@
+// Serves the pages of `next build` from disk until they are invalidated or replaced. All pages of a
+// build share one load stamp, which the first process with access to the cluster stores: the build
+// itself, or else the first instance.
+
+import { BuildFiles } from "./build-files.js";
+import { clock, guardedTags, type NextItems, type ServableItem } from "./next-items.js";
+import { type RouteContent, tagsOf } from "./route-content.js";
+import {
+  areUnchanged,
+  type Baseline,
+  currentStamp,
+  deadline,
+  digest,
+  type Items,
+  slotPrefix,
+} from "./tag-guards.js";
+
+/** How long after its stamp the pages of a build are served. */
+const buildMs = 365 * 24 * 3_600_000;
+/** Stored instead of a stamp that the cluster has lost, along with the invalidations after it. */
+const lost = "lost";
+const pageKinds = ["APP_PAGE", "APP_ROUTE", "PAGES"];
+/** Pages whose guards are written concurrently. */
+const pagesAtOnce = 16;
+
+export class BuiltPages {
+  readonly id: string;
+  readonly #entries: NextItems;
+  readonly #files: BuildFiles;
+  readonly #prefix: string;
+  #hadStamp = false;
+  #registration: Promise<void> | undefined;
+
+  constructor(entries: NextItems, id: string, serverDistDir: string) {
+    this.id = id;
+    this.#entries = entries;
+    this.#files = new BuildFiles(serverDistDir);
+    this.#prefix = slotPrefix(`build:${id}`);
+  }
+
+  /**
+   * Writes the guards of all pages in the background, once. The cluster remembers invalidations for
+   * a few minutes only, and the first visit of a page may come much later.
+   */
+  register(): void {
+    this.#registration ??= this.#entries
+      .attempt("register the pages of the build", (items) => this.#writeGuards(items))
+      .then((isDone) => {
+        if (!isDone) this.#registration = undefined;
+      });
+  }
+
+  /** @throws {CacheError} when the cluster does not respond */
+  async read(
+    items: Items,
+    key: string,
+    context: object,
+  ): Promise<ServableItem<RouteContent> | undefined> {
+    const page = await this.#files.read(key, context);
+    const baseline = page && (await this.#baseline(items));
+    if (page === undefined || baseline === undefined) return undefined;
+    const { value, cacheControl, lastModified } = page;
+    const tags = tagsOf(value);
+    const ageMs = Math.max(0, clock() - lastModified);
+    const tagLists = [[...tags, this.#tagOf(key)]];
+    const candidate = { baseline, tagLists, ageMs, predatesBaseline: true };
+    const freshness = await this.#entries.freshness(items, candidate);
+    if (freshness === "expired") return undefined;
+    const isStale = freshness === "stale";
+    return { content: { value, cacheControl }, tags, renderMs: 0, ageMs, isStale };
+  }
+
+  /** A page was rendered again. The built one must not return when the new one is evicted. */
+  async replace(key: string, context: object): Promise<void> {
+    // A write does not say of which kind the built page is: the new one may be a redirect.
+    const reads = pageKinds.map((kind) => this.#files.read(key, { ...context, kind }));
+    if (!(await Promise.all(reads)).some(Boolean)) return;
+    const tags = [this.#tagOf(key)];
+    const isReplaced = await this.#entries.attempt("replace a built page", async (items) => {
+      const baseline = await this.#baseline(items);
+      return baseline === undefined || !(await areUnchanged(items, baseline, tags));
+    });
+    if (!isReplaced) await this.#entries.revalidate(tags);
+  }
+
+  #tagOf(key: string): string {
+    return `next:built:${digest(`${this.id} ${key}`)}`;
+  }
+
+  async #writeGuards(items: Items): Promise<true> {
+    const baseline = await this.#baseline(items);
+    if (baseline === undefined || process.env["NEXT_PHASE"] === "phase-production-build")
+      return true;
+    const pages = this.#files.list();
+    const work = async (): Promise<void> => {
+      for await (const { key, tags } of pages) {
+        const lists = guardedTags([[...tags, this.#tagOf(key)]]);
+        await Promise.all(lists.map((list) => areUnchanged(items, baseline, list)));
+      }
+    };
+    await Promise.all(Array.from({ length: pagesAtOnce }, work));
+    return true;
+  }
+
+  /** undefined = it is not known which pages are still valid. */
+  async #baseline(items: Items): Promise<Baseline | undefined> {
+    const prefix = this.#prefix;
+    const key = `${prefix}build:${this.id}`;
+    const hadStamp = this.#hadStamp;
+    let stamp = await items.get(key, deadline);
+    if (stamp === undefined) {
+      const first = hadStamp ? lost : await currentStamp(items, prefix);
+      await items.set(key, first, { ifAbsent: true, ttl: buildMs, ...deadline });
+      stamp = await items.get(key, { readMode: "linearizable", ...deadline });
+    }
+    this.#hadStamp = true;
+    return typeof stamp === "number" ? { prefix, stamp, ttlMs: buildMs } : undefined;
+  }
+}

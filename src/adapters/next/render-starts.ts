@@ -1,0 +1,35 @@
+// Finds the read that a result of "use cache" follows. One handler serves all requests, and a write
+// names only the time at which its render began.
+
+import type { RenderStart } from "./next-items.js";
+
+const keysMax = 10_000;
+const startsPerKeyMax = 16;
+/** A render that begins later than this after a read does not follow it. */
+const delayMsMax = 10_000;
+
+export class RenderStarts {
+  /** By key, oldest first. The keys are in the order of their last read. */
+  readonly #starts = new Map<string, RenderStart[]>();
+
+  add(key: string, start: RenderStart): void {
+    const starts = [...(this.#starts.get(key) ?? []), start];
+    if (starts.length > startsPerKeyMax) thin(starts);
+    this.#starts.delete(key);
+    this.#starts.set(key, starts);
+    const [oldest = ""] = this.#starts.keys();
+    if (this.#starts.size > keysMax) this.#starts.delete(oldest);
+  }
+
+  /** The last read that ended before a render began. An earlier read's stamp is safe as well. */
+  before(key: string, timestamp: number): RenderStart | undefined {
+    const start = this.#starts.get(key)?.findLast(({ at }) => at <= timestamp);
+    return start !== undefined && timestamp - start.at <= delayMsMax ? start : undefined;
+  }
+}
+
+/** Drops the read that is closest to its predecessor, which then stands for it. */
+function thin(starts: RenderStart[]): void {
+  const gaps = starts.slice(1, -1).map(({ at }, before) => at - (starts[before]?.at ?? 0));
+  starts.splice(1 + gaps.indexOf(Math.min(...gaps)), 1);
+}

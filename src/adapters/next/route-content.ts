@@ -1,0 +1,25 @@
+// The values that Next.js gives to its `cacheHandler`.
+
+export type CacheControl = {
+  /** Seconds; false = never. */
+  readonly revalidate: number | false;
+  readonly expire?: number | undefined;
+};
+
+/** A value of Next.js; `kind` says of which type. */
+export type Content = {
+  readonly kind: string;
+  readonly headers?: Readonly<Record<string, unknown>> | undefined;
+  readonly revalidate?: number | undefined;
+};
+
+export type RouteContent = {
+  readonly value: Content | null;
+  readonly cacheControl?: CacheControl | undefined;
+};
+
+/** The tags of a page or of a route handler's response. */
+export function tagsOf(value: Pick<Content, "headers"> | null): string[] {
+  const listed = value?.headers?.["x-next-cache-tags"];
+  return typeof listed === "string" ? listed.split(",").filter((tag) => tag !== "") : [];
+}

@@ -1,0 +1,100 @@
+// Asks the cluster whether tags were invalidated since a load stamp. An item has at most 16 tags,
+// fixed when it is written; an entry of Next.js has any number, and each reader adds more. So the
+// tags go on guards: small items in the entry's slot, written with the entry's load stamp. The
+// cluster refuses a guard if one of its tags was invalidated after the stamp, and removes it if one
+// is invalidated later. A guard that was evicted is written again, so eviction loses nothing.
+
+import { createHash } from "node:crypto";
+import { limits } from "../../model/limits.js";
+import type { NamespaceClient } from "../../sdk/index.js";
+
+export type Items = NamespaceClient<unknown>;
+
+/** The moment at which a render began, as a sequence of one shard. */
+export type Baseline = {
+  /** Begins all keys that the stamp is valid for: see {@link slotPrefix}. */
+  readonly prefix: string;
+  readonly stamp: number;
+  /** How long guards are needed. */
+  readonly ttlMs: number;
+};
+
+/** Pages do not wait longer for the cache: rendering them is faster. */
+export const deadline = { timeoutMs: 1000 };
+
+export function digest(text: string): string {
+  return createHash("sha256").update(text, "utf16le").digest("base64url").slice(0, 27);
+}
+
+/** A key prefix with a hash tag. Stamps of different shards cannot be compared. */
+export function slotPrefix(name: string): string {
+  return `next:{${digest(name)}}:`;
+}
+
+/** The current load stamp of a slot. Only a miss has one, so this reads a key that is never set. */
+export async function currentStamp(items: Items, prefix: string): Promise<number> {
+  const lookup = await items.lookup(`${prefix}stamp`, deadline);
+  // A set with the stamp 0 would be unconditional.
+  return Math.max(1, lookup.status === "MISS" ? lookup.loadStamp : lookup.version);
+}
+
+export function isValidTag(tag: string): boolean {
+  return tag !== "" && tag.isWellFormed() && Buffer.byteLength(tag) <= limits.tagBytesMax;
+}
+
+/** The cluster's tag that expires entries. Other programs can name it, if it is a valid one. */
+export function expiryTag(tag: string): string {
+  return isValidTag(tag) ? tag : `next:expired:${digest(tag)}`;
+}
+
+/**
+ * The cluster's tag that makes entries stale. A soft invalidation of the tag itself would not do:
+ * a refused guard does not say whether the invalidation was soft or hard.
+ */
+export function staleTag(tag: string): string {
+  return `next:stale:${digest(tag)}`;
+}
+
+/**
+ * Whether none of the cluster's tags was invalidated after the baseline. The answer may also be
+ * false when the cluster no longer remembers that far back and there is no guard.
+ */
+export async function areUnchanged(
+  items: Items,
+  baseline: Baseline,
+  tags: readonly string[],
+): Promise<boolean> {
+  const results = groupsOf(tags).map(async (group) => {
+    const since = await items.get(keyOf(baseline, group), deadline);
+    if (typeof since === "number" && since <= baseline.stamp) return true;
+    return writeGuard(items, baseline, group);
+  });
+  return (await Promise.all(results)).every(Boolean);
+}
+
+/** Writes the guards of a new entry, while the cluster still remembers its baseline. */
+export async function writeGuards(
+  items: Items,
+  baseline: Baseline,
+  tags: readonly string[],
+): Promise<void> {
+  await Promise.all(groupsOf(tags).map((group) => writeGuard(items, baseline, group)));
+}
+
+async function writeGuard(items: Items, baseline: Baseline, tags: string[]): Promise<boolean> {
+  const { stamp, ttlMs: ttl } = baseline;
+  const options = { tags, loadStamp: stamp, ttl, ...deadline };
+  return (await items.set(keyOf(baseline, tags), stamp, options)).stored;
+}
+
+function keyOf({ prefix }: Baseline, tags: readonly string[]): string {
+  return `${prefix}guard:${digest(JSON.stringify(tags))}`;
+}
+
+function groupsOf(tags: readonly string[]): string[][] {
+  const sorted = [...new Set(tags)].sort();
+  const size = limits.tagsPerItemMax;
+  return Array.from({ length: Math.ceil(sorted.length / size) }, (_, at) =>
+    sorted.slice(at * size, (at + 1) * size),
+  );
+}
