@@ -3,6 +3,7 @@
 
 import { EventEmitter } from "node:events";
 import type { NamespaceClient } from "../sdk/index.js";
+import { accessWarner } from "./access-errors.js";
 import { anyValue } from "./any-value.js";
 import { type CacheSource, ItemSource } from "./item-source.js";
 import { portionMax, portionsOf } from "./key-range.js";
@@ -44,12 +45,15 @@ export class KeyvHoldfast extends EventEmitter {
   declare namespace?: string | undefined;
   readonly #source: ItemSource<unknown>;
   readonly #throws: boolean;
+  /** Keyv hides the errors of its store unless the application listens for them. */
+  readonly #warnIfDenied: (error: unknown) => void;
 
   /** @throws {CacheError} INVALID_ARGUMENT when `cache` is neither a client nor a function */
   constructor(cache: CacheSource, options: KeyvHoldfastOptions = {}) {
     super();
     const { namespace = "default" } = options;
     this.#source = new ItemSource(cache, { namespace, codec: anyValue });
+    this.#warnIfDenied = accessWarner(namespace);
     this.#throws = options.throwOnErrors ?? false;
   }
 
@@ -62,8 +66,8 @@ export class KeyvHoldfast extends EventEmitter {
   /** The values of many keys, in their order. */
   async getMany<Value>(keys: string[]): Promise<(Value | undefined)[]> {
     try {
-      const items = await this.#source.items();
-      return (await items.getMany(keys.map((key) => this.#nameOf(key)))) as (Value | undefined)[];
+      const names = keys.map((key) => this.#nameOf(key));
+      return (await this.#run((items) => items.getMany(names))) as (Value | undefined)[];
     } catch (error) {
       this.#report(error);
       return keys.map(() => undefined);
@@ -76,12 +80,11 @@ export class KeyvHoldfast extends EventEmitter {
    */
   async set(key: string, value: unknown, ttl?: number): Promise<boolean> {
     const tags = this.namespace ? [tagOf(this.namespace)] : [];
-    const items = await this.#source.items();
     // Some libraries pass null.
-    if (typeof ttl === "number" && ttl <= 0) await items.delete(this.#nameOf(key));
+    if (typeof ttl === "number" && ttl <= 0) await this.delete(key);
     else {
       const options = { ttl: ttl ? Math.ceil(ttl) : undefined, tags, orDelete: true };
-      await items.set(this.#nameOf(key), value, options);
+      await this.#run((items) => items.set(this.#nameOf(key), value, options));
     }
     return true;
   }
@@ -101,7 +104,7 @@ export class KeyvHoldfast extends EventEmitter {
 
   /** Returns whether the item existed. */
   async delete(key: string): Promise<boolean> {
-    return (await this.#source.items()).delete(this.#nameOf(key));
+    return this.#run((items) => items.delete(this.#nameOf(key)));
   }
 
   /** Returns whether one of the items existed. */
@@ -120,8 +123,9 @@ export class KeyvHoldfast extends EventEmitter {
   /** Removes the items of Keyv's namespace, or all of the cluster's namespace if Keyv has none. */
   async clear(): Promise<void> {
     const { namespace } = this;
-    const items = await this.#source.items();
-    await (namespace ? items.invalidateTags([tagOf(namespace)]) : items.invalidateAll());
+    await this.#run((items) =>
+      namespace ? items.invalidateTags([tagOf(namespace)]) : items.invalidateAll(),
+    );
   }
 
   /**
@@ -165,6 +169,15 @@ export class KeyvHoldfast extends EventEmitter {
   }
 
   /** @throws the error, if the application wants it */
+  async #run<Result>(work: (items: NamespaceClient<unknown>) => Promise<Result>): Promise<Result> {
+    try {
+      return await work(await this.#source.items());
+    } catch (error) {
+      this.#warnIfDenied(error);
+      throw error;
+    }
+  }
+
   #report(error: unknown): void {
     if (this.#throws) throw error;
     // Without a listener, the event itself would throw.

@@ -3,6 +3,7 @@
 
 import { json, type Lookup, type NamespaceClient } from "../../sdk/index.js";
 import { boardKey, positionKey, type QueryBoard, queriesName } from "../../sdk/query-board.js";
+import { accessWarner } from "../access-errors.js";
 import type { CacheSource } from "../item-source.js";
 import { ItemSource } from "../item-source.js";
 
@@ -19,6 +20,8 @@ export type CachedBoard = QueryBoard & {
 
 export class FollowedTables {
   readonly #source: ItemSource<unknown>;
+  /** Without access, it would seem that no worker runs. */
+  readonly warnIfDenied = accessWarner(queriesName);
   #database = "";
   #board: CachedBoard | undefined;
   #until = 0;
@@ -64,8 +67,9 @@ export class FollowedTables {
         this.#board = { ...(lookup.value as QueryBoard), isOver: false };
         this.#until = askedAt + (lookup.ttlMs ?? 0);
       } else this.#until = 0;
-    } catch {
-      // The cache is away. What is known counts as long as the worker meant it to.
+    } catch (error) {
+      // What is known counts as long as the worker meant it to.
+      this.warnIfDenied(error);
     } finally {
       this.#lookedAt = performance.now();
       this.#looking = undefined;

@@ -213,6 +213,7 @@ export class QueryCache {
     try {
       stored = await this.#items?.getOrLoad(key, loader, options);
     } catch (error) {
+      this.#followed.warnIfDenied(error);
       if (own === undefined && !(error instanceof CacheError)) throw error;
       // The database has all the queries that its budget allows.
       if (own === undefined && (error as CacheError).code === "ORIGIN_BUSY") throw error;
