@@ -123,3 +123,19 @@ export function pageAs(
       .end();
   });
 }
+
+/** A `fetch` for POST requests that trusts this authority. */
+export function postAs(ca: string): typeof fetch {
+  return (url, init) =>
+    new Promise((resolve, reject) => {
+      const headers = init?.headers as Record<string, string>;
+      const tls = { ca: readFileSync(ca), servername: "localhost", agent: false };
+      request(String(url), { method: "POST", headers, ...tls }, async (response) => {
+        const body = Buffer.concat(await response.toArray());
+        const type = { "content-type": response.headers["content-type"] ?? "" };
+        resolve(new Response(body, { status: response.statusCode ?? 500, headers: type }));
+      })
+        .on("error", reject)
+        .end(init?.body);
+    });
+}

@@ -6,6 +6,7 @@ import { randomUUID } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
+import { isAccessError } from "../access-errors.js";
 import { RareOperation } from "../call/operation.js";
 import { type CallOptions, checkCallOptions } from "../call-options.js";
 import { durationOf, type Key, keyBytes, slotOfKey } from "../item-fields.js";
@@ -103,7 +104,8 @@ export class LockCall {
     const renewing = this.#keep(lost, ended.signal);
     try {
       const result = await work({ fence, signal: aborted });
-      if (lost.signal.aborted || performance.now() > this.#until) throw lostError(this.#key);
+      lost.signal.throwIfAborted();
+      if (performance.now() > this.#until) throw lostError(this.#key);
       return result;
     } finally {
       ended.abort();
@@ -161,7 +163,8 @@ export class LockCall {
   /** Renews the lock until the work has ended, or tells that it is lost. */
   async #keep(lost: AbortController, ended: AbortSignal): Promise<void> {
     const { ttlMs } = this.#settings;
-    const lose = (): void => lost.abort(lostError(this.#key));
+    let denial: CacheError | undefined;
+    const lose = (): void => lost.abort(lostError(this.#key, denial));
     let timer: NodeJS.Timeout | undefined;
     const arm = (): void => {
       clearTimeout(timer);
@@ -178,11 +181,13 @@ export class LockCall {
         const timeoutMs = Math.ceil(Math.max(1, Math.min(placeMs, this.#until - asked)));
         const { fence } = await this.#question(renew, 0, { timeoutMs });
         restMs = usualMs;
+        denial = undefined;
         if (fence === 0) lose();
         this.#until = asked + ttlMs * ownShare;
         if (fence > 0 && !lost.signal.aborted) arm();
-      } catch {
-        // The next attempt, or the timer, decides.
+      } catch (error) {
+        // The next attempt, or the timer, decides: the lock is held until then, even without access.
+        if (isAccessError(error)) denial = error;
         restMs = pauseMsMax;
       }
     }
@@ -233,9 +238,10 @@ function textOf(key: Key): string {
   return typeof key === "string" ? `"${key}"` : `of ${key.length} bytes`;
 }
 
-function lostError(key: Key): CacheError {
-  const text = `the lock ${textOf(key)} was lost: it could not be renewed in time`;
-  return new CacheError("CONFLICT", text, { outcome: "indeterminate" });
+function lostError(key: Key, denial?: CacheError): CacheError {
+  const why = denial === undefined ? " in time" : ` (${denial.code}: ${denial.message})`;
+  const text = `the lock ${textOf(key)} was lost: it could not be renewed${why}`;
+  return new CacheError("CONFLICT", text, { outcome: "indeterminate", cause: denial });
 }
 
 function busyError(key: Key, waitMs: number, { ahead }: Answer): CacheError {

@@ -93,6 +93,11 @@ export class FetchLoads<Value> {
     try {
       return await this.#calls.call("CacheService/Get", fields, {}, waitMs);
     } catch (error) {
+      if ((error as CacheError).code === "PERMISSION_DENIED") {
+        // A reader gets no lease, but it gets what is cached.
+        const reply = await this.#calls.call("CacheService/Get", fields.slice(0, 2));
+        if (reply.number(1) === hit || reply.number(1) === negative) return reply;
+      }
       if (strict || ownErrors.test((error as CacheError).code)) throw error;
       return undefined;
     }

@@ -3,6 +3,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { CacheError } from "../../model/cache-error.js";
+import { isAccessError } from "../access-errors.js";
 import { type BackoffOptions, backoffDelay } from "../call/retry-policy.js";
 import type { LoadCalls, LoadHome, LoadQuestion } from "./load-calls.js";
 import { type Claim, hit } from "./load-operations.js";
@@ -81,7 +82,7 @@ export class Claims<Value> {
    * Asks for a value, or for the lease to load it. Returns undefined when the cache is unavailable
    * and the caller may load without it.
    * @param waitMs how long to wait for another caller's load. Default: not at all
-   * @throws {CacheError} errors in the caller's arguments; with `strict`, any error
+   * @throws {CacheError} errors in the caller's arguments or access; with `strict`, any error
    */
   ask(question: LoadQuestion<Value>, waitMs = 0): Promise<Claim<Value> | undefined> {
     return this.#orWithout(question, () => this.#send(question, waitMs));
@@ -142,8 +143,10 @@ export class Claims<Value> {
     const { fallback, now } = this.#home.parts;
     try {
       this.#calls.giveBack(question.key, await this.#calls.claim(question, 0));
-    } catch {
-      fallback.failed(now(), 0);
+    } catch (error) {
+      // The cache is back, and the next caller gets its refusal.
+      if (isAccessError(error)) fallback.worked();
+      else fallback.failed(now(), 0);
     }
   }
 
@@ -185,7 +188,9 @@ export class Claims<Value> {
 
 /** Whether the caller gets this error, instead of loading without the cache. */
 function isFinal(error: unknown, { strict }: { readonly strict: boolean }): boolean {
-  return strict || !(error instanceof CacheError) || ownErrors.has(error.code);
+  return (
+    strict || !(error instanceof CacheError) || ownErrors.has(error.code) || isAccessError(error)
+  );
 }
 
 /** The origin's budget was used up for the caller's whole time. */

@@ -8,6 +8,7 @@ import { CacheError } from "../../model/cache-error.js";
 import type { Slot } from "../../model/ids.js";
 import { slotOf } from "../../model/slot.js";
 import type { Encoded } from "../../wire/request-frames.js";
+import { isAccessError } from "../access-errors.js";
 import { type ItemBytes, itemBytes } from "../call/item-bytes.js";
 import { type Operation, RareOperation } from "../call/operation.js";
 import { OperationRun } from "../call/operation-run.js";
@@ -31,6 +32,9 @@ const lease = cache.v1.GetRequest.LeaseMode.IF_MISS_OR_STALE;
 
 /** How long a caller waits for its own fill. It already has the value. */
 const fillMs = 1000;
+
+/** Milliseconds after which a user who was denied a lease asks again: its roles may change. */
+const deniedMs = 1000;
 
 /** The longest pause, in milliseconds, for a key whose load has failed. */
 const restMs = 1000;
@@ -109,6 +113,8 @@ export class LoadCalls<Value> {
   readonly #home: LoadHome<Value>;
   readonly #warned = new Set<string>();
   readonly #claimant: Claimant<Value>;
+  /** The last refusal of a lease, and until when none is asked for. */
+  #denied: { readonly error: CacheError; readonly until: number } | undefined;
 
   constructor(home: LoadHome<Value>) {
     this.#home = home;
@@ -129,22 +135,60 @@ export class LoadCalls<Value> {
    * Asks for a value, or for the lease to load it. An unreadable value counts as a miss.
    * @param waitMs how long to wait for another caller's load
    */
-  claim({ key, item, settings }: LoadQuestion<Value>, waitMs: number): Promise<Claim<Value>> {
+  claim(question: LoadQuestion<Value>, waitMs: number): Promise<Claim<Value>> {
+    const { key, item, settings } = question;
     const { encodedName: namespace, parts } = this.#home;
+    const denied = this.#denied;
+    if (denied !== undefined && parts.now() < denied.until)
+      return this.#read(question, denied.error);
     const keep = this.#home.keep(key);
     const load = { lease, leaseMs: settings.hardMs, waitMs, acceptStale: true };
     const request = { namespace, item, key, readMode: 0, near: keep !== undefined, load };
     const operation = new LoadOperation(this.#claimant, request, keep);
-    // A caller that could load the value within this time does not wait longer for the cache.
-    const isHasty = settings.hardMs < parts.settings.timeoutMs;
-    const options = isHasty ? { timeoutMs: settings.hardMs } : noOptions;
+    const options = this.#optionsFor(settings);
     return new Promise((resolve, reject) => {
       const answered = (claim: Claim<Value>): void => {
         parts.fallback.worked();
         resolve(claim.status === "UNREADABLE" ? this.#replace(key, claim, options) : claim);
       };
-      new OperationRun(parts, operation, options, answered, reject).begin();
+      const failed = (error: unknown): void => {
+        if (!isAccessError(error) || error.code !== "PERMISSION_DENIED") reject(error);
+        else {
+          this.#denied = { error, until: parts.now() + deniedMs };
+          resolve(this.#read(question, error));
+        }
+      };
+      new OperationRun(parts, operation, options, answered, failed).begin();
     });
+  }
+
+  /** A caller that could load the value within its time does not wait longer for the cache. */
+  #optionsFor({ hardMs }: LoadSettings<Value>): CallOptions {
+    return hardMs < this.#home.parts.settings.timeoutMs ? { timeoutMs: hardMs } : noOptions;
+  }
+
+  /**
+   * Reads without a lease, which needs the role writer.
+   * @throws {CacheError} the denial, if the value is missing and the caller is strict
+   */
+  async #read(question: LoadQuestion<Value>, denial: CacheError): Promise<Claim<Value>> {
+    const { key, item, settings } = question;
+    const { encodedName: namespace, parts } = this.#home;
+    const keep = this.#home.keep(key);
+    const request = { namespace, item, key, readMode: 0, near: keep !== undefined };
+    const operation = new LoadOperation(this.#claimant, request, keep);
+    const claim = await new Promise<Claim<Value>>((resolve, reject) => {
+      const failed = (error: unknown): void => {
+        // Whatever role the user is granted next applies at once.
+        if (isAccessError(error)) this.#denied = undefined;
+        reject(error);
+      };
+      new OperationRun(parts, operation, this.#optionsFor(settings), resolve, failed).begin();
+    });
+    parts.fallback.worked();
+    if (claim.status === "HIT" || claim.status === "NEGATIVE") return claim;
+    if (settings.strict) throw denial;
+    return { status: "MISS", value: undefined, token: undefined, loadStamp: 0, denial };
   }
 
   /** A fresh value gets no lease, so it is removed first. The new value is newer. */
@@ -173,7 +217,7 @@ export class LoadCalls<Value> {
 
   async #store(
     key: Key,
-    { status, token, loadStamp }: Claim<Value>,
+    { status, token, loadStamp, denial }: Claim<Value>,
     loaded: LoaderResult<Value>,
     settings: LoadSettings<Value>,
   ): Promise<boolean> {
@@ -185,6 +229,7 @@ export class LoadCalls<Value> {
     const { ttlMs, graceMs } = value?.given === null ? this.#livesOfNull(settings) : settings;
     const grace = graceMs === undefined ? {} : { graceMs };
     try {
+      if (denial !== undefined) throw denial;
       if (token === undefined) {
         // Without a lease, the load stamp keeps the value out if an invalidation came later, and
         // `ifAbsent` keeps it from replacing a later write.
@@ -205,7 +250,7 @@ export class LoadCalls<Value> {
       const remove = () => this.#remove(key, {});
       const error = isOld ? await withoutOld(reason, this.#home.mayDrop(), remove) : reason;
       const isHeard = parts.events.emit("loadTrouble", { namespace, what: "not-stored", error });
-      if (!isHeard) this.#warn(error);
+      if (!isHeard || isAccessError(error)) this.#warn(error);
       // If the value may still be stored, ending the lease now could overtake the fill.
       const isInDoubt = error instanceof CacheError && error.outcome === "indeterminate";
       if (token !== undefined && !isInDoubt) this.#end(keyBytes(key), token, true);
@@ -231,7 +276,7 @@ export class LoadCalls<Value> {
    * again, and an application without listeners would only notice the load on its origin.
    */
   #warn(error: unknown): void {
-    if (!isUnstorable(error)) return;
+    if (!isUnstorable(error) && !isAccessError(error)) return;
     if (this.#warned.has(error.code)) return;
     this.#warned.add(error.code);
     const what = `getOrLoad cannot store a value in namespace ${this.#home.name}`;

@@ -1,6 +1,7 @@
 // The read that `getOrLoad` sends, and its answer, which may bring a lease to load the value.
 
 import { cache } from "../../gen/messages.js";
+import type { CacheError } from "../../model/cache-error.js";
 import type { Slot } from "../../model/ids.js";
 import type { FrameReader } from "../../wire/frame-reader.js";
 import type { FrameWriter } from "../../wire/frame-writer.js";
@@ -28,6 +29,8 @@ export type Claim<Value> = {
   readonly leaseMs?: number | undefined;
   /** With LOADING: nobody loads the value, since the origin's budget is used up. */
   readonly originBusy?: boolean;
+  /** With MISS: why this user may read but not store the value. */
+  readonly denial?: CacheError;
 };
 
 const plain = new ReplyFrame();
