@@ -26,6 +26,8 @@ import type { EndingSignal, Terminal } from "./terminal.js";
 /** Options before or after any verb. */
 export type GlobalOptions = {
   readonly endpoints: readonly string[] | undefined;
+  /** undefined = as the profile or the environment says. */
+  readonly endpointsOnly: true | undefined;
   readonly output: "table" | "json";
   /** undefined = the verb's own default. */
   readonly timeout: GivenDuration | undefined;
@@ -82,9 +84,9 @@ export class Context implements AsyncDisposable {
 
   /** How to reach the cluster, and with which credentials. */
   get clientOptions(): ConnectOptions {
-    const { endpoints, timeout, proxy } = this.options;
+    const { endpoints, endpointsOnly, timeout, proxy } = this.options;
     const { env } = this.terminal;
-    const plain = { endpoints, timeoutMs: timeout, proxy };
+    const plain = { endpoints, endpointsOnly, timeoutMs: timeout, proxy };
     const name = this.options.profile ?? (env["HOLDFAST_PROFILE"] || undefined);
     // Without a profile, the client looks for credentials in the environment.
     if (name === undefined) return plain;
@@ -94,6 +96,7 @@ export class Context implements AsyncDisposable {
     return {
       ...plain,
       endpoints: endpoints ?? profile.endpoints,
+      endpointsOnly: endpointsOnly ?? profile.endpointsOnly,
       tls: hasTls ? { ca, cert, key } : false,
       token,
     };

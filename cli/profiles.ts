@@ -17,6 +17,7 @@ import { UsageError } from "./exit-code.js";
 
 export type Profile = {
   readonly endpoints?: readonly string[] | undefined;
+  readonly endpointsOnly?: boolean | undefined;
   /** Absolute paths of files in PEM form. */
   readonly ca?: string | undefined;
   readonly cert?: string | undefined;

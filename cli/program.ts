@@ -3,7 +3,8 @@
 
 import { createRequire } from "node:module";
 import { Command, CommanderError, InvalidArgumentError } from "commander";
-import { isEndpoint } from "../src/sdk/index.js";
+import { redactedIn } from "../src/base/redaction.js";
+import { endpointsProblem } from "../src/sdk/options.js";
 import { addBench } from "./commands/bench.js";
 import { addCluster } from "./commands/cluster.js";
 import { addCompletion } from "./commands/completion.js";
@@ -37,6 +38,7 @@ import { choiceOption, durationOption, type RegisterVerb } from "./verb.js";
 
 type ParsedGlobals = {
   readonly endpoints?: readonly string[];
+  readonly endpointsOnly?: true;
   readonly output: "table" | "json";
   readonly json?: boolean;
   readonly timeout?: GivenDuration;
@@ -86,6 +88,7 @@ export function makeProgram(terminal: Terminal, register: RegisterVerb): Command
     .description("Looks at, changes and uses a Holdfast cluster.")
     .version(versionOf(), "-V, --version", "print the version and exit")
     .option("--endpoints <host:port,…>", "nodes to ask (default 127.0.0.1:7401–7403)", endpoints)
+    .option("--endpoints-only", "never connect to the addresses that nodes advertise")
     .option("-o, --output <format>", "table or json", choiceOption(["table", "json"]), "table")
     .option("--json", "the same as -o json")
     .option(
@@ -139,14 +142,15 @@ function versionOf(): string {
 
 function endpoints(text: string): readonly string[] {
   const list = text.split(",").map((part) => part.trim());
-  const wrong = list.find((part) => !isEndpoint(part));
-  if (wrong === undefined) return list;
-  throw new InvalidArgumentError(`"${wrong}" is not host:port.`);
+  const problem = endpointsProblem(list);
+  if (problem === undefined) return list;
+  throw new InvalidArgumentError(`${problem}.`);
 }
 
 function globalsOf(parsed: ParsedGlobals): GlobalOptions {
   return {
     endpoints: parsed.endpoints,
+    endpointsOnly: parsed.endpointsOnly,
     output: parsed.json ? "json" : parsed.output,
     timeout: parsed.timeout,
     namespace: parsed.namespace,
@@ -167,7 +171,10 @@ function report(error: unknown, args: readonly string[], terminal: Terminal): Ex
   const helped = error instanceof CommanderError && error.code === "commander.help";
   const failure = exitOf(helped ? new UsageError("a verb is missing") : error);
   const { red } = coloursFor(terminal.errIsTerminal, terminal.env);
-  const line = oneLine(failure.message);
+  // Keys may contain an "@" too, so other failures hide only what looks like a URL.
+  const words = [...args, ...args.map((arg) => arg.replace(/^--[\w-]+=/, ""))];
+  const secret = failure.code === "USAGE" ? words : words.filter((word) => /:\/|\/\//.test(word));
+  const line = oneLine(redactedIn(failure.message, secret));
   const code = failure.code === "USAGE" ? "" : ` [${failure.code}]`;
   if (!helped) terminal.err(`cachectl: ${red(line)}${code}\n`);
   if (wantsJson(args)) {

@@ -1,7 +1,9 @@
 // `cachectl import`: brings the keys of an old Redis over, once or while applications move.
 
+import { existsSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
 import { type Command, InvalidArgumentError } from "commander";
+import { redacted } from "../../src/base/redaction.js";
 import {
   clusterOf,
   type DatabaseReport,
@@ -78,10 +80,13 @@ async function run(context: Context, source: string, given: FromOptions): Promis
   const { follow = false, replace: replaces = false, ...rest } = given;
   const isServer = source.includes("://");
   if (follow && !isServer) throw new UsageError("--follow needs a server: redis://host:6379");
+  if (!isServer && redacted(source) !== source && !existsSync(source)) {
+    throw new UsageError(`"${source}" is neither a file nor a URL such as redis://host:6379`);
+  }
   if (follow && replaces) throw new UsageError("--replace is for an import without --follow");
   const password = context.terminal.env["REDISCLI_AUTH"] || undefined;
   const options = { ...rest, url: source, password, namespace: context.options.namespace };
-  const cluster = clusterOf(await context.connected(), context.clientOptions);
+  const cluster = clusterOf(await context.connected());
   if (follow)
     return followUntilEnd(context, await Importer.start(options, { ...cluster, isAsked: true }));
   let progress: ProgressBar | undefined;

@@ -23,7 +23,7 @@ export function addProfile(program: Command, register: RegisterVerb): void {
     .description("names for clusters and their credentials, for --profile");
   const add = profile
     .command("add")
-    .description("adds or replaces one, with the nodes of --endpoints")
+    .description("adds or replaces one, with --endpoints and --endpoints-only")
     .argument("<name>")
     .option("--ca <file>", "the cluster's authority")
     .option("--cert <file>", "a client certificate, instead of a token")
@@ -40,8 +40,15 @@ export function addProfile(program: Command, register: RegisterVerb): void {
     }
     const [caPath, certPath, keyPath] = [ca, cert, key].map((path) => path && resolve(path));
     const token = tokenFile === undefined ? undefined : await tokenFrom(context, tokenFile);
-    const { endpoints } = context.options;
-    const added: Profile = { endpoints, ca: caPath, cert: certPath, key: keyPath, token };
+    const { endpoints, endpointsOnly } = context.options;
+    const added: Profile = {
+      endpoints,
+      endpointsOnly,
+      ca: caPath,
+      cert: certPath,
+      key: keyPath,
+      token,
+    };
     const { env } = context.terminal;
     writeProfiles(env, { ...readProfiles(env), [name]: added });
     return context.emit({ name, file: profilesPath(env) }, () => {

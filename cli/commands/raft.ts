@@ -1,7 +1,7 @@
 // `cachectl raft`: the control plane's Raft group as each node sees it, and changes of its members.
 
 import type { Command } from "commander";
-import { CacheError, defaultEndpoints, type RaftView } from "../../src/sdk/index.js";
+import { CacheError, type RaftView } from "../../src/sdk/index.js";
 import type { Context } from "../context.js";
 import { stateColour } from "../output/colour.js";
 import { table } from "../output/table.js";
@@ -39,7 +39,7 @@ type Target = { readonly node: string; readonly address: string };
  * among themselves may not be reachable from here.
  */
 async function viewsOf(context: Context): Promise<readonly (RaftView | Silent)[]> {
-  const endpoints = context.options.endpoints ?? defaultEndpoints;
+  const endpoints = context.client.endpoints;
   const asked = Promise.all(endpoints.map((address) => ask(context, { node: address, address })));
   const status = await context.client.admin.status().catch(() => undefined);
   const first = await asked;

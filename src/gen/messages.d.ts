@@ -12620,6 +12620,12 @@ export namespace cache {
             answeredBy: string;
 
             /**
+             * Whether this node relays Subscribe, Work, Import, RaftStatus and ReloadNode to the node whose id
+             * is in the header `holdfast-node`. Earlier releases ignore that header.
+             */
+            relays: boolean;
+
+            /**
              * Creates a new GetTopologyResponse instance using the specified properties.
              * @param [properties] Properties to set
              * @returns GetTopologyResponse instance
@@ -12668,6 +12674,12 @@ export namespace cache {
 
                 /** GetTopologyResponse answeredBy */
                 answeredBy?: (string|null)|undefined;
+
+                /**
+                 * Whether this node relays Subscribe, Work, Import, RaftStatus and ReloadNode to the node whose id
+                 * is in the header `holdfast-node`. Earlier releases ignore that header.
+                 */
+                relays?: (boolean|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -18378,6 +18378,7 @@ export const cache = $root.cache = (() => {
             GetTopologyResponse.prototype.nodes = $util.emptyArray;
             GetTopologyResponse.prototype.namespaces = $util.emptyArray;
             GetTopologyResponse.prototype.answeredBy = "";
+            GetTopologyResponse.prototype.relays = false;
 
             GetTopologyResponse.create = function(properties) {
                 return new GetTopologyResponse(properties);
@@ -18405,6 +18406,8 @@ export const cache = $root.cache = (() => {
                         $root.cache.v1.NamespaceSummary.encode(message.namespaces[i], writer.uint32(42).fork(), _depth + 1).ldelim();
                 if (message.answeredBy != null && $Object.hasOwnProperty.call(message, "answeredBy") && message.answeredBy !== "")
                     writer.uint32(50).string(message.answeredBy);
+                if (message.relays != null && $Object.hasOwnProperty.call(message, "relays") && message.relays !== false)
+                    writer.uint32(56).bool(message.relays);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -18487,6 +18490,15 @@ export const cache = $root.cache = (() => {
                                 message.answeredBy = value;
                             else
                                 delete message.answeredBy;
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.relays = value;
+                            else
+                                delete message.relays;
                             continue;
                         }
                     }

@@ -167,7 +167,7 @@ export class OriginWorker implements AsyncDisposable {
     const fence = rows && new Fence(rows.database, () => cache.map.clusterId);
     const tasks = new OriginTasks(cache, sourcesOf(settings, rows && fence && { ...rows, fence }));
     const close = () => Promise.all(open.map((one) => one[Symbol.asyncDispose]()));
-    const { dial } = clusterOf(cache, { ...settings.client, proxy: false });
+    const { dial } = clusterOf(cache);
     return new OriginWorker(settings, reports, { cache, databases, tasks, close, dial });
   }
 

@@ -2,6 +2,7 @@
 // creates the namespaces and the operators' client.
 
 import { setTimeout as delay } from "node:timers/promises";
+import type { Client } from "@grpc/grpc-js";
 import type { NodeId } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import { AdminClient } from "./admin/admin-client.js";
@@ -16,6 +17,7 @@ import { dataBackoff, RetryBudget, slowBackoff } from "./call/retry-policy.js";
 import { SecureChannels } from "./call/secure-channel.js";
 import { Turn } from "./call/turn.js";
 import { UnderWay } from "./call/under-way.js";
+import { VerifiedPool } from "./call/verified-pool.js";
 import { bytes, type Codec } from "./codec.js";
 import { type ClientEvents, Events } from "./events.js";
 import {
@@ -75,7 +77,7 @@ function dialingOf({ proxy, security }: ClientSettings): Pick<ChannelPoolParts, 
 function nearCacheOf(
   settings: NearSettings,
   name: string,
-  pool: ChannelPool,
+  pool: VerifiedPool,
   router: Router,
   follows?: (shard: ShardView) => boolean,
 ): NearCache {
@@ -108,7 +110,8 @@ export type Cache = AsyncDisposable &
 export class CacheClient implements AsyncDisposable {
   readonly #settings: ClientSettings;
   readonly #health = new NodeHealth();
-  readonly #pool: ChannelPool;
+  readonly #pool: VerifiedPool;
+  readonly #dialing: Pick<ChannelPoolParts, "make" | "socket">;
   readonly #events = new Events();
   readonly #router: Router;
   readonly #topology: TopologyWatcher;
@@ -136,13 +139,15 @@ export class CacheClient implements AsyncDisposable {
     const settings = resolveOptions(options);
     this.#settings = settings;
     const telemetry = settings.telemetry && new Telemetry(settings.telemetry);
-    const pool = new ChannelPool({
+    this.#dialing = dialingOf(settings);
+    const channels = new ChannelPool({
       trace: telemetry && (() => telemetry.current?.trace),
       health: this.#health,
       now,
       isMember: (address) => this.#present.size === 0 || this.#present.has(address),
-      ...dialingOf(settings),
+      ...this.#dialing,
     });
+    const pool = this.#verified(channels, this.#health);
     this.#pool = pool;
     const router = new Router(settings.endpoints, this.#health, settings);
     const topology = new TopologyWatcher({ pool, router, backoff: slowBackoff, now, sleep });
@@ -217,17 +222,37 @@ export class CacheClient implements AsyncDisposable {
     this.#nearTicks.unref();
   }
 
+  #verified(pool: ChannelPool, health: NodeHealth): VerifiedPool {
+    const { endpoints, endpointsOnly } = this.#settings;
+    const map = (): ClusterMap => this.#router.map;
+    const refresh = (): Promise<void> => this.#topology.refresh();
+    return new VerifiedPool({ pool, endpoints, endpointsOnly, health, now, map, refresh });
+  }
+
+  /**
+   * A verified channel to the node with this advertised address, on a connection of its own. The
+   * caller closes it.
+   * @internal
+   */
+  dial(address: string): Client {
+    const health = new NodeHealth();
+    const channels = new ChannelPool({ health, now, isMember: () => false, ...this.#dialing });
+    return this.#verified(channels, health).soleChannel(address);
+  }
+
   #learned(map: ClusterMap): void {
+    const isOtherCluster = this.#clusterId !== "" && this.#clusterId !== map.clusterId;
+    this.#pool.follow(isOtherCluster);
     this.#near?.settle();
     this.#hot.settle();
-    if (this.#clusterId !== "" && this.#clusterId !== map.clusterId) this.#own.forget();
+    if (isOtherCluster) this.#own.forget();
     this.#clusterId = map.clusterId;
     this.#measured.follow(map);
     this.#follow(map);
     this.#events.emit("topology", { map });
   }
 
-  #hotKeysOf(pool: ChannelPool, router: Router): HotKeys {
+  #hotKeysOf(pool: VerifiedPool, router: Router): HotKeys {
     return new HotKeys({
       near: this.#near,
       open: (namespace, follows) => {
@@ -275,7 +300,7 @@ export class CacheClient implements AsyncDisposable {
       if (this.#prepared.has(address)) continue;
       this.#prepared.add(address);
       const prepare = (): void => {
-        this.#pool.prepare(address);
+        // Verifying the stream connects the channel too.
         if (this.#present.has(address)) this.#streams.prepare(address);
       };
       setTimeout(prepare, Math.random() * preparedWithinMs).unref();
@@ -285,6 +310,11 @@ export class CacheClient implements AsyncDisposable {
   /** The near cache's counters so far; undefined without a near cache. */
   get near(): NearStats | undefined {
     return this.#near?.stats();
+  }
+
+  /** The configured endpoints, from the options or the environment. */
+  get endpoints(): readonly string[] {
+    return this.#settings.endpoints;
   }
 
   /** The shard map as this client knows it now. */

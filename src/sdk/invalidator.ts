@@ -7,12 +7,11 @@ import { CacheError } from "../model/cache-error.js";
 import { limits } from "../model/limits.js";
 import { slotOf } from "../model/slot.js";
 import { failureOf } from "./call/call-failure.js";
-import type { ChannelPool } from "./call/channel-pool.js";
 import type { Detours } from "./call/detours.js";
 import type { Isolation } from "./call/isolation.js";
 import { type GuardParts, unlessOut } from "./call/outage.js";
 import { type BackoffOptions, nextDelay } from "./call/retry-policy.js";
-import { callUnary } from "./call/unary-call.js";
+import { type CallPool, callUnary } from "./call/unary-call.js";
 import { type CallOptions, checkCallOptions, tellRetry, timeoutOf } from "./call-options.js";
 import type { Router } from "./map/router.js";
 import { type Receipt, receiptOf, withRegions } from "./receipt.js";
@@ -24,7 +23,7 @@ export type InvalidateTargets = {
 };
 
 export type InvalidatorParts = GuardParts & {
-  readonly pool: ChannelPool;
+  readonly pool: CallPool;
   readonly router: Router;
   readonly backoff: BackoffOptions;
   readonly isolation?: Pick<Isolation, "entry" | "refused">;

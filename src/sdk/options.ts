@@ -1,6 +1,7 @@
 // The options of `connect`, checked and completed with defaults in one place.
 
 import { randomBytes } from "node:crypto";
+import { redacted } from "../base/redaction.js";
 import { demand, textProblem } from "../model/argument-check.js";
 import { CacheError } from "../model/cache-error.js";
 import { type ClientId, clientId } from "../model/ids.js";
@@ -40,6 +41,11 @@ export type ConnectOptions = SecurityOptions & {
    * those of HOLDFAST_ENDPOINTS in the environment, separated by commas, or 127.0.0.1:7401–7403.
    */
   readonly endpoints?: readonly string[] | undefined;
+  /**
+   * Whether to connect to the endpoints only, and never to the addresses that nodes advertise: for
+   * tunnels, port-forwards and mapped ports. Default: HOLDFAST_ENDPOINTS_ONLY, or false.
+   */
+  readonly endpointsOnly?: boolean | undefined;
   /** The region where this client runs. Default: none. */
   readonly region?: string | undefined;
   /**
@@ -91,6 +97,7 @@ export type ConnectOptions = SecurityOptions & {
 
 const connectNames: Names<ConnectOptions> = {
   endpoints: true,
+  endpointsOnly: true,
   region: true,
   zone: true,
   timeoutMs: true,
@@ -108,6 +115,7 @@ const connectNames: Names<ConnectOptions> = {
 
 export type ClientSettings = {
   readonly endpoints: readonly string[];
+  readonly endpointsOnly: boolean;
   readonly region: string;
   readonly zone: string;
   readonly timeoutMs: number;
@@ -140,7 +148,9 @@ const timerMsMax = 2 ** 31 - 1;
  */
 export function resolveOptions(options: ConnectOptions): ClientSettings {
   if (typeof options !== "object" || options === null) {
-    throw invalid(`options are an object, as { endpoints: ["host:7401"] }; not ${options}`);
+    throw invalid(
+      `options are an object, as { endpoints: ["host:7401"] }; not ${redacted(String(options))}`,
+    );
   }
   warnOfOptions("connect", options, connectNames);
   checkedSwitch("shared", options.shared ?? false);
@@ -154,6 +164,10 @@ export function resolveOptions(options: ConnectOptions): ClientSettings {
   const unique = randomBytes(uniqueBytes).toString("hex");
   return {
     endpoints: checkedEndpoints(options.endpoints ?? endpointsOf(process.env) ?? defaultEndpoints),
+    endpointsOnly: checkedSwitch(
+      "endpointsOnly",
+      options.endpointsOnly ?? endpointsOnlyOf(process.env),
+    ),
     region: options.region ?? "",
     zone: options.zone ?? "",
     timeoutMs: positive("timeoutMs", options.timeoutMs ?? limits.defaultDeadlineMs, timerMsMax),
@@ -196,19 +210,35 @@ function endpointsOf(env: Readonly<Record<string, string | undefined>>): string[
   return text ? text.split(",").map((part) => part.trim()) : undefined;
 }
 
+/** @throws {CacheError} INVALID_ARGUMENT when HOLDFAST_ENDPOINTS_ONLY is neither on nor off */
+function endpointsOnlyOf(env: Readonly<Record<string, string | undefined>>): boolean {
+  const text = env["HOLDFAST_ENDPOINTS_ONLY"]?.trim() ?? "";
+  if (/^(?:1|true|on|yes)$/i.test(text)) return true;
+  if (/^(?:0|false|off|no|)$/i.test(text)) return false;
+  throw invalid(`HOLDFAST_ENDPOINTS_ONLY is true or false, not ${JSON.stringify(text)}`);
+}
+
 /** Whether the text is "host:port" with a port from 1 to 65,535. An IPv6 host needs brackets. */
 export function isEndpoint(text: string): boolean {
-  const match = /^(?:\[[0-9a-fA-F:.]+\]|[^\s:/[\]]+):([0-9]{1,5})$/.exec(text);
+  const match = /^(?:\[[0-9a-fA-F:.]+\]|[^\s:/@[\]]+):([0-9]{1,5})$/.exec(text);
   const port = Number(match?.[1] ?? 0);
   return port >= 1 && port <= 65_535;
+}
+
+/** Names the first entry that is not "host:port", without a password; undefined = there is none. */
+export function endpointsProblem(endpoints: readonly string[]): string | undefined {
+  const wrong = endpoints.findIndex((one) => !isEndpoint(one));
+  if (wrong < 0) return undefined;
+  // A comma in a password splits a URL into several entries.
+  const rest = endpoints.slice(wrong).join(",");
+  return `"${redacted(rest.includes("@") ? rest : String(endpoints[wrong]))}" is not host:port`;
 }
 
 function checkedEndpoints(endpoints: readonly string[]): readonly string[] {
   if (!Array.isArray(endpoints)) throw invalid(`endpoints is a list, as ["host:7401"]`);
   if (endpoints.length === 0) throw invalid("endpoints must name at least one host:port");
-  for (const endpoint of endpoints) {
-    if (!isEndpoint(endpoint)) throw invalid(`endpoint "${endpoint}" is not host:port`);
-  }
+  const problem = endpointsProblem(endpoints);
+  if (problem !== undefined) throw invalid(`endpoint ${problem}`);
   return [...new Set(endpoints)];
 }
 

@@ -8,7 +8,12 @@ type Closable = { close(): Promise<void> };
 type Entry<Client> = { readonly client: Promise<Client>; users: number };
 
 /** The environment may complete the options. */
-const variables = ["HOLDFAST_ENDPOINTS", "HOLDFAST_CA", "HOLDFAST_TOKEN"];
+const variables = [
+  "HOLDFAST_ENDPOINTS",
+  "HOLDFAST_ENDPOINTS_ONLY",
+  "HOLDFAST_CA",
+  "HOLDFAST_TOKEN",
+];
 
 /** Outlives the copies of this module, too. */
 const registryKey = Symbol.for("holdfast.clients");

@@ -57,6 +57,7 @@ import type { Console } from "./console/console.js";
 import { consoleOf } from "./console/console-of.js";
 import { AddressInUseError, busyAddresses } from "./free-ports.js";
 import type { AdminBackend } from "./grpc/admin-handlers.js";
+import type { RelayBackend } from "./grpc/node-relay.js";
 import { GrpcServer } from "./grpc/server.js";
 import { ApiCalls } from "./http/api-calls.js";
 import { CommandDoor } from "./http/command-door.js";
@@ -175,6 +176,7 @@ async function compose(
     admin: { ...backend, reload: () => reload.run() },
     origins,
     imports: { gate: data.imports, redis },
+    relay: relayOf(node, config, tls?.material),
   });
   const shown = consoleOf({ node, backend, meter, guard, isSecure: tls !== undefined });
   const counted = { transport, metrics, meter, syncs, byNamespace: config.namespaceMetrics };
@@ -259,6 +261,19 @@ function commandDoorOf(
 ): CommandDoor {
   const nodes = () => [...node.state.nodes.values()].filter(({ state }) => state !== "GONE");
   return new CommandDoor({ ...parts, nodes, calls: new ApiCalls(grpc.overHttp) });
+}
+
+function relayOf(
+  node: NodeDriver,
+  { id: self, peers }: NodeConfig,
+  material: RelayBackend["material"],
+): RelayBackend {
+  const addressOf: RelayBackend["addressOf"] = (id) => {
+    const member = node.state.nodes.get(id);
+    if (member === undefined || member.state === "GONE") return undefined;
+    return peers.get(id) ?? member.address;
+  };
+  return { self, clusterId: () => node.state.clusterId ?? "", addressOf, material };
 }
 
 function topologyOf(node: NodeDriver): ConstructorParameters<typeof GrpcServer>[0]["topology"] {

@@ -17,7 +17,7 @@ describe.skipIf(!hasRedis)("an import that follows (needs redis-server 7 or newe
   let cache: CacheClient;
   let ours: Redis;
   const run = (...words: string[]) => cachectl(["import", ...words, "--endpoints", door.endpoint]);
-  const cluster = () => clusterOf(cache, { endpoints: [door.endpoint] });
+  const cluster = () => clusterOf(cache);
   const follow = (url: string) => Importer.start({ url }, { ...cluster(), isAsked: true });
   /** On a busy machine a turn may be refused, since requests cannot wait for it. */
   const turn = (...words: string[]) =>

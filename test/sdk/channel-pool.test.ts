@@ -32,16 +32,18 @@ afterEach(() => {
 
 const tries = (): number => node.connections.reduce((sum, one) => sum + (one ?? 0), 0);
 
-it("connects ahead of the first call, and once", () => {
-  pool.prepare("n1");
-  pool.prepare("n1");
+const connect = (): void => void pool.channel("n1").getChannel().getConnectivityState(true);
+
+it("connects once for all calls", () => {
+  connect();
+  connect();
   time.passUntil(100);
   expect(node.linked.size).toBe(1);
   expect(tries()).toBe(1);
 });
 
 it("tries a dead node again and again until it has left the cluster", () => {
-  pool.prepare("n1");
+  connect();
   time.passUntil(100);
   node.alive = false;
   node.disconnect();
@@ -56,11 +58,8 @@ it("tries a dead node again and again until it has left the cluster", () => {
 
 it("tries a node that is not in the cluster only when it is asked for", () => {
   isMember = false;
-  pool.prepare("n1");
-  time.passUntil(100);
-  expect(tries()).toBe(0);
   node.alive = false;
-  pool.channel("n1").getChannel().getConnectivityState(true);
+  connect();
   time.passUntil(60_000);
   expect(tries()).toBe(1);
 });

@@ -206,11 +206,13 @@ describe("a node that hangs", () => {
     const [key = ""] = cluster.keysOn("n1", 1);
     const items = client.namespace("default", { codec: text });
     await items.set(key, "v");
+    const others = cluster.nodes.filter((node) => node.id !== "n1");
+    // A node that hangs before its connection is verified gets no request.
+    for (const { id } of others) await items.set(cluster.keysOn(id, 1)[0] ?? "", "v");
     let open: () => void = () => {};
     cluster.node("n1").gate = new Promise((resolve) => {
       open = resolve;
     });
-    const others = cluster.nodes.filter((node) => node.id !== "n1");
     for (const node of others) node.hung = true;
     const events: string[] = [];
     const asked = items.get(key, { onRetry: (error) => void events.push(error.message) });
@@ -445,6 +447,7 @@ describe("a client", () => {
     const gate = new Promise<void>((resolve) => {
       answer = resolve;
     });
+    await client.namespace("default").get(key);
     // Closing waits a while for an answer, and any node could give it.
     for (const one of cluster.nodes) one.gate = gate;
     const written = client.namespace("default", { codec: text }).set(key, "v");

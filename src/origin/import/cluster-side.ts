@@ -6,9 +6,6 @@ import type { Client, ServiceError } from "@grpc/grpc-js";
 import type { cache } from "../../gen/messages.js";
 import { originServiceDefinition } from "../../gen/services.js";
 import type { CacheClient } from "../../sdk/cache-client.js";
-import { channelTo } from "../../sdk/call/channel-pool.js";
-import { SecureChannels } from "../../sdk/call/secure-channel.js";
-import { type ConnectOptions, resolveOptions } from "../../sdk/options.js";
 import { Connection, Unreachable } from "./connection.js";
 import { RedisServer } from "./redis-server.js";
 
@@ -18,11 +15,8 @@ export type Cluster = {
   readonly dial: (address: string) => Client;
 };
 
-/** @param options those that the client was made with */
-export function clusterOf(cache: CacheClient, options: ConnectOptions): Cluster {
-  const { security, proxy } = resolveOptions(options);
-  const secure = security && new SecureChannels(security);
-  return { cache, dial: (address) => channelTo(address, { proxy, secure }) };
+export function clusterOf(cache: CacheClient): Cluster {
+  return { cache, dial: (address) => cache.dial(address) };
 }
 
 /** See ImportChunk. */

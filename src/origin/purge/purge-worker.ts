@@ -4,9 +4,6 @@
 import { readFileSync } from "node:fs";
 import { rename, writeFile } from "node:fs/promises";
 import { type CacheClient, connect } from "../../sdk/cache-client.js";
-import { channelTo } from "../../sdk/call/channel-pool.js";
-import { SecureChannels } from "../../sdk/call/secure-channel.js";
-import { resolveOptions } from "../../sdk/options.js";
 import { surrogateKeyOf } from "../../sdk/tag-headers.js";
 import { type FeedNews, type FeedPosition, InvalidationFeed } from "./invalidation-feed.js";
 import { type LaneReports, PurgeLane } from "./purge-lane.js";
@@ -48,12 +45,7 @@ export class PurgeWorker implements AsyncDisposable {
   #noting: Promise<void> = Promise.resolve();
   readonly #counts = { purged: 0, failures: 0 };
 
-  private constructor(
-    settings: PurgeSettings,
-    reports: PurgeReports,
-    cache: CacheClient,
-    dial: (address: string) => ReturnType<typeof channelTo>,
-  ) {
+  private constructor(settings: PurgeSettings, reports: PurgeReports, cache: CacheClient) {
     this.#settings = settings;
     this.#reports = reports;
     this.#cache = cache;
@@ -74,7 +66,7 @@ export class PurgeWorker implements AsyncDisposable {
     const positions = Object.entries(isSame ? noted.shards : {});
     this.#feed = new InvalidationFeed({
       cache,
-      dial,
+      dial: (address) => cache.dial(address),
       name: settings.name,
       namespaces: settings.namespaces,
       positions: new Map(positions.map(([shard, position]) => [Number(shard), position])),
@@ -93,11 +85,8 @@ export class PurgeWorker implements AsyncDisposable {
    */
   static async start(options: PurgeOptions, reports: PurgeReports): Promise<PurgeWorker> {
     const settings = purgeSettings(options);
-    const { security } = resolveOptions(settings.client);
-    const secure = security && new SecureChannels(security);
     const cache = await connect(settings.client);
-    const dial = (address: string) => channelTo(address, { proxy: false, secure });
-    return new PurgeWorker(settings, reports, cache, dial);
+    return new PurgeWorker(settings, reports, cache);
   }
 
   status(): PurgeStatus {

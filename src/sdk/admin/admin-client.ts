@@ -11,10 +11,9 @@ import {
 } from "../../gen/services.js";
 import { CacheError } from "../../model/cache-error.js";
 import { failureOf } from "../call/call-failure.js";
-import type { ChannelPool } from "../call/channel-pool.js";
 import { askAround } from "../call/hedged.js";
 import { type BackoffOptions, nextDelay } from "../call/retry-policy.js";
-import { callUnary, checkArrival, type UnaryMethod } from "../call/unary-call.js";
+import { type CallPool, callUnary, checkArrival, type UnaryMethod } from "../call/unary-call.js";
 import { timeoutOf } from "../call-options.js";
 import { type ClusterSettingsView, clusterSettingsOf } from "../map/cluster-view.js";
 import type { Router } from "../map/router.js";
@@ -82,7 +81,7 @@ export type ChangeOptions = AdminOptions & {
 };
 
 export type AdminParts = {
-  readonly pool: ChannelPool;
+  readonly pool: CallPool;
   readonly router: Router;
   readonly backoff: BackoffOptions;
   readonly settings: { readonly timeoutMs: number; readonly attemptsMax: number };

@@ -70,6 +70,10 @@ export function errorOfEnding(ending: Ending, address: string): CacheError {
   const described = describedError(ending.error);
   if (described !== undefined) return described;
   const text = ending.details;
+  if (text.startsWith(unsentPrefix) && ending.code === status.UNAVAILABLE) {
+    const reason = text.slice(unsentPrefix.length);
+    return plain("NO_PRIMARY", "unreachable", `${address} cannot be reached: ${reason}`);
+  }
   switch (ending.code) {
     case status.OK:
       return lostError(address, "the node ended it");
@@ -78,7 +82,7 @@ export function errorOfEnding(ending: Ending, address: string): CacheError {
         ? plain("NO_PRIMARY", "unreachable", `${address} cannot be reached: ${dialFailure(text)}`)
         : plain("INDETERMINATE", "dropped", `connection to ${address} was lost: ${text}`);
     case status.DEADLINE_EXCEEDED:
-      return text.includes("Waiting for LB pick")
+      return text.includes("Waiting for LB pick") || text.startsWith(unsentPrefix)
         ? plain("DEADLINE_EXCEEDED", "silent", `${address} accepted no connection in time`)
         : plain("INDETERMINATE", "silent", `${address} did not answer in time`);
     case status.RESOURCE_EXHAUSTED:
@@ -94,6 +98,14 @@ export function errorOfEnding(ending: Ending, address: string): CacheError {
     default:
       return plain("INDETERMINATE", "dropped", `call to ${address} failed: ${text}`);
   }
+}
+
+/** Marks the statuses of calls that this client held back: grpc-js passes on only their text. */
+const unsentPrefix = "not sent: ";
+
+/** The ending of a call or stream that never left this process. */
+export function unsentEnding(reason: string, code: status = status.UNAVAILABLE): Ending {
+  return { code, details: `${unsentPrefix}${reason}`, isUnsent: true };
 }
 
 /** The connection was lost after the request was sent. */

@@ -137,7 +137,7 @@ export class ChannelPool {
    * @throws {CacheError} SHUTTING_DOWN when the pool is closed
    */
   channel(address: string): Client {
-    if (this.#closed) throw new CacheError("SHUTTING_DOWN", "this client is closed");
+    this.checkOpen();
     const existing = this.#links.get(address);
     if (
       existing !== undefined &&
@@ -148,15 +148,21 @@ export class ChannelPool {
     return this.#open(address, existing).client;
   }
 
+  /** @throws {CacheError} SHUTTING_DOWN when the pool is closed */
+  checkOpen(): void {
+    if (this.#closed) throw new CacheError("SHUTTING_DOWN", "this client is closed");
+  }
+
   /**
    * Opens a request stream, on a socket if the node takes it. Whatever keeps a socket from being
    * made, the channel meets too: it names the cause, and paces further attempts.
+   * @param channel carries the stream if no socket does
    * @throws {CacheError} SHUTTING_DOWN when the pool is closed
    */
-  requestStream(address: string): FrameStream {
+  requestStream(address: string, channel = (): Client => this.channel(address)): FrameStream {
     const { path } = cacheServiceDefinition.session;
     const { socket, health, now } = this.#parts;
-    const call = (): FrameStream => openCall(this.channel(address), path);
+    const call = (): FrameStream => openCall(channel(), path);
     const state = this.channel(address).getChannel().getConnectivityState(false);
     if (socket === undefined || state === connectivityState.TRANSIENT_FAILURE) return call();
     try {
@@ -175,12 +181,6 @@ export class ChannelPool {
     } catch {
       return call();
     }
-  }
-
-  /** Connects to a node that may be needed soon. */
-  prepare(address: string): void {
-    if (this.#closed || this.#links.has(address) || !this.#parts.isMember(address)) return;
-    this.channel(address).getChannel().getConnectivityState(true);
   }
 
   /** Closes the channel to a node that has left the cluster. Only a new request opens it again. */

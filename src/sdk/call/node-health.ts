@@ -43,6 +43,8 @@ export class NodeHealth {
   /** No node is suspect after this time. */
   #suspectUntil = never;
 
+  readonly #excluded = new Set<string>();
+
   /** When any node last answered. */
   answeredAt = never;
 
@@ -77,19 +79,36 @@ export class NodeHealth {
     breaker.openUntil = never;
   }
 
+  /** Addresses that do not lead to their nodes from here. No request probes them. */
+  get excluded(): ReadonlySet<string> {
+    return this.#excluded;
+  }
+
+  exclude(address: string): void {
+    if (this.#excluded.has(address)) return;
+    this.#excluded.add(address);
+    if (this.suspectUntil(address) === never) this.onSuspect(address);
+  }
+
+  /** Returns whether the address was excluded. */
+  include(address: string): boolean {
+    return this.#excluded.delete(address);
+  }
+
   /** Whether any node may be suspect: a quick check before looking at each. */
   anySuspect(now: number): boolean {
-    return now < this.#suspectUntil;
+    return this.#excluded.size > 0 || now < this.#suspectUntil;
   }
 
   /** Whether other nodes should be asked first. */
   isSuspect(address: string, now: number): boolean {
-    return now < this.suspectUntil(address) + untriedMs;
+    return this.#excluded.has(address) || now < this.suspectUntil(address) + untriedMs;
   }
 
   /** Whether a request may go to the node now: the node is healthy, or this request probes it. */
   admits(address: string, now: number): boolean {
     if (!this.isSuspect(address, now)) return true;
+    if (this.#excluded.has(address)) return false;
     const breaker = this.#breakerOf(address);
     if (now < Math.max(breaker.openUntil, breaker.triedUntil)) return false;
     breaker.triedUntil = now + this.#options.silentMs;

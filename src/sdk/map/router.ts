@@ -88,6 +88,11 @@ export class Router {
     return this.#addresses;
   }
 
+  /** The configured endpoints. */
+  get endpoints(): readonly string[] {
+    return this.#endpoints;
+  }
+
   /** The known addresses in this client's region. */
   get nearby(): readonly string[] {
     return this.#addresses.slice(0, this.#nearby);
@@ -101,12 +106,13 @@ export class Router {
   /**
    * Takes a newer map and ignores an older one. Returns false for another cluster's map, which is
    * taken only once nobody else answers.
+   * @param isEverywhere whether every configured endpoint has reported this map's cluster
    */
-  learn(map: ClusterMap, now: number): boolean {
+  learn(map: ClusterMap, now: number, isEverywhere = false): boolean {
     const clusterId = this.#map.clusterId;
     if (clusterId !== "" && map.clusterId !== clusterId) {
       if (map.clusterId === "") return true;
-      if (!this.#isAllThereIs(map.clusterId, now)) return false;
+      if (!isEverywhere && !this.#isAllThereIs(map.clusterId, now)) return false;
       this.#map = emptyMap;
     }
     this.#stranger = undefined;
@@ -271,7 +277,10 @@ export class Router {
     const fresh = order.filter((address) => !tried.has(address));
     const calm = (address: string) =>
       !this.#away.has(address) && !this.#health.isSuspect(address, now);
-    return fresh.find(calm) ?? fresh[0] ?? rest.find(calm) ?? rest[0] ?? "";
+    // A node that has just failed is more promising than an address that does not lead to one.
+    const usable = (address: string) => !this.#health.excluded.has(address);
+    const next = fresh.find(calm) ?? fresh.find(usable) ?? rest.find(calm) ?? rest.find(usable);
+    return next ?? fresh[0] ?? rest[0] ?? "";
   }
 
   /** The address of a shard's primary, or undefined when it is not known. */

@@ -5,6 +5,7 @@ import type { ClientReadableStream } from "@grpc/grpc-js";
 import type { cache } from "../../gen/messages.js";
 import { topologyServiceDefinition } from "../../gen/services.js";
 import { CacheError } from "../../model/cache-error.js";
+import { unsentError } from "../call/call-failure.js";
 import { askAround } from "../call/hedged.js";
 import { type BackoffOptions, backoffDelay, nextDelay } from "../call/retry-policy.js";
 import { type CallPool, callUnary } from "../call/unary-call.js";
@@ -13,7 +14,8 @@ import type { ClusterMap } from "./shard-view.js";
 import { mapAfter, mapOfReply } from "./wire-records.js";
 
 export type TopologyParts = {
-  readonly pool: CallPool;
+  /** Default of `unverified`: the pool itself. */
+  readonly pool: CallPool & { readonly unverified?: CallPool };
   readonly router: Router;
   readonly backoff: BackoffOptions;
   /** Monotonic milliseconds. */
@@ -40,6 +42,7 @@ export class TopologyWatcher {
   #closed = false;
   #reconnect: NodeJS.Timeout | undefined;
   #refresh: NodeJS.Timeout | undefined;
+  #refreshing: Promise<void> | undefined;
   #newestHeardOf = 0;
 
   /** Called with every newer map. */
@@ -50,19 +53,48 @@ export class TopologyWatcher {
   }
 
   /**
-   * Fetches the whole topology.
+   * Fetches the whole topology. Only the configured endpoints can lead to another cluster, and only
+   * while no node of the present one responds.
    * @throws {CacheError} when no node answers within `timeoutMs`
    */
   async fetch(timeoutMs: number = askTimeoutMs): Promise<void> {
     const { pool, router, now } = this.#parts;
-    const reply = await askAround(
-      (address, left, signal) => {
-        const target = { pool, address, timeoutMs: left, signal };
-        return callUnary(topologyServiceDefinition.getTopology, {}, target);
-      },
-      { addresses: router.addresses, hedgeMs, timeoutMs, now },
-    );
-    this.#learn(mapOfReply(reply));
+    const { endpoints, addresses } = router;
+    const others: ClusterMap[] = [];
+    const ask = async (address: string, left: number, signal: AbortSignal): Promise<ClusterMap> => {
+      const isEndpoint = endpoints.includes(address);
+      const target = {
+        pool: (isEndpoint && pool.unverified) || pool,
+        address,
+        timeoutMs: left,
+        signal,
+      };
+      const map = mapOfReply(await callUnary(topologyServiceDefinition.getTopology, {}, target));
+      const { clusterId } = router.map;
+      if (clusterId === "" || map.clusterId === clusterId) return map;
+      if (isEndpoint) others.push(map);
+      throw unsentError(address, "it does not belong to this cluster");
+    };
+    try {
+      // Without a cluster id, other addresses cannot be verified.
+      const asked = router.map.clusterId === "" ? endpoints : addresses;
+      this.#learn(await askAround(ask, { addresses: asked, hedgeMs, timeoutMs, now }));
+    } catch (error) {
+      const other = others.find(({ clusterId }) => clusterId !== "");
+      if (other === undefined || this.#closed) throw error;
+      const agreeing = others.filter(({ clusterId }) => clusterId === other.clusterId);
+      if (!this.#learn(other, agreeing.length === endpoints.length)) throw error;
+    }
+  }
+
+  /** Like {@link fetch}, but concurrent callers share one request, and a failure is ignored. */
+  refresh(): Promise<void> {
+    this.#refreshing ??= this.fetch()
+      .catch(() => undefined)
+      .finally(() => {
+        this.#refreshing = undefined;
+      });
+    return this.#refreshing;
   }
 
   /**
@@ -147,17 +179,22 @@ export class TopologyWatcher {
     if (this.#stream !== stream) return;
     try {
       this.#streamedMap = mapAfter(this.#streamedMap, message);
-      // The node belongs to another cluster. Try the next one.
-      if (!this.#learn(this.#streamedMap)) stream.cancel();
+      const ours = this.#parts.router.map.clusterId;
+      if (ours === "" || this.#streamedMap.clusterId === ours) this.#learn(this.#streamedMap);
+      else {
+        // A proxy has kept the connection while the cluster behind it changed.
+        stream.cancel();
+        void this.refresh();
+      }
     } catch {
       stream.cancel();
     }
   }
 
-  #learn(map: ClusterMap): boolean {
+  #learn(map: ClusterMap, isEverywhere = false): boolean {
     const { router, now } = this.#parts;
     const before = router.map;
-    const isOurs = router.learn(map, now());
+    const isOurs = router.learn(map, now(), isEverywhere);
     if (router.map === before) return isOurs;
     if (router.map.clusterId !== before.clusterId) this.#newestHeardOf = 0;
     this.onChange(router.map);

@@ -24,6 +24,7 @@ import { FrameDoor, type StreamHandler } from "./frame-door.js";
 import { callerOf, guarded, provenNode } from "./guarded.js";
 import { addReflection, HealthService } from "./introspection.js";
 import { traceHandler } from "./invalidate-translation.js";
+import { NodeRelay, type RelayBackend } from "./node-relay.js";
 import { type OriginBackend, OriginStreams } from "./origin-streams.js";
 import type { RequestStreamBackend } from "./request-stream.js";
 import { RequestStreams } from "./request-streams.js";
@@ -42,16 +43,17 @@ export type GrpcServerOptions = {
   readonly admin: NodeBackend;
   readonly origins: OriginBackend;
   readonly imports: ImportBackend;
+  readonly relay: RelayBackend;
   /** Counts the clients' requests. */
   readonly meter: RequestMeter;
   readonly transport: Pick<TcpPeerTransport, "accept">;
 };
 
 /** A server whose services are all behind the guard. */
-function behind(server: Server, guard: DoorGuard): Pick<Server, "addService"> {
+function behind(server: Server, guard: DoorGuard, relay: NodeRelay): Pick<Server, "addService"> {
   return {
     addService: (definition, handlers) =>
-      server.addService(definition, guarded(guard, definition, handlers)),
+      server.addService(definition, guarded(guard, definition, relay.around(definition, handlers))),
   };
 }
 
@@ -94,6 +96,7 @@ export class GrpcServer {
   readonly #port: SharedPort;
   readonly #origins: OriginStreams;
   readonly #imports: ImportStreams;
+  readonly #relay: NodeRelay;
 
   constructor(options: GrpcServerOptions) {
     const { context, transport, meter } = options;
@@ -106,7 +109,8 @@ export class GrpcServer {
     this.#origins = new OriginStreams(context, options.origins);
     this.#imports = new ImportStreams(context, options.imports);
     this.#server = new Server(serverOptions);
-    const server = behind(this.#server, context.guard);
+    this.#relay = new NodeRelay(options.relay);
+    const server = behind(this.#server, context.guard, this.#relay);
     const invalidations = meteredInvalidations(
       options.cache.invalidations,
       meter.door("grpc"),
@@ -178,6 +182,7 @@ export class GrpcServer {
     this.#subscribers.finish();
     this.#origins.finish();
     this.#imports.finish();
+    this.#relay.finish();
     return new Promise((resolve) => {
       const cut = setTimeout(() => {
         this.#server.forceShutdown();

@@ -46,7 +46,7 @@ export function topologyHandlers(
       (_request, _deadline, reply) => {
         const { clusterId, mapVersion, shards, nodes, namespaces } = fullUpdate(current());
         const answeredBy = backend.self;
-        reply.ok({ clusterId, mapVersion, shards, nodes, namespaces, answeredBy });
+        reply.ok({ clusterId, mapVersion, shards, nodes, namespaces, answeredBy, relays: true });
       },
     ),
     watchTopology: serverStream(context, (call: WatchCall) => {

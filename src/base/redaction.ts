@@ -1,0 +1,44 @@
+// Removes passwords from text that users gave, before a message quotes it. A mistyped URL is the
+// one that gets quoted, so nothing here relies on a URL parser, and in doubt more is hidden.
+
+const mask = "***";
+/** Also with a missing colon or slash, or behind a flag or field name. */
+const scheme = /^(?:--[\w-]+=|\w+:(?=[a-z]+:\/))?\s*[a-z][a-z0-9+.-]*(?::[/\\]+|;?\/\/+)/i;
+const secretParameter = /(pass(?:word|wd)?|pwd|secret|token|api[-_]?key)(\s*=).*/is;
+
+/** The text without the credentials of a URL. A user name is hidden too: alone it is a password. */
+export function redacted(text: string): string {
+  const start = scheme.exec(text)?.[0] ?? "";
+  const rest = text.slice(start.length);
+  const at = rest.lastIndexOf("@");
+  const parameter = rest.search(secretParameter);
+  // The "@" may be part of either password.
+  if (parameter >= 0 && parameter < at) return `${start}${mask}`;
+  const location = rest.slice(at + 1).replace(secretParameter, `$1$2${mask}`);
+  if (at >= 0) return `${start}${mask}@${location}`;
+  // Without its "@", a password looks like a malformed port.
+  const isBadPort = start !== "" && /^[^/?#:[]*:(?!\d{1,5}(?:[/?#]|$))./s.test(rest);
+  return `${start}${isBadPort ? mask : location}`;
+}
+
+/**
+ * The message with every quotation of the input {@link redacted}.
+ * @param input text, or lists and objects with text in their keys and values
+ */
+export function redactedIn(message: string, input: unknown): string {
+  const texts = textsIn(input, new Set()).sort((a, b) => b.length - a.length);
+  return texts.reduce((result, text) => {
+    const shown = redacted(text);
+    if (shown === text) return result;
+    const quoted = JSON.stringify(text).slice(1, -1);
+    return result.split(text).join(shown).split(quoted).join(shown);
+  }, message);
+}
+
+/** @param seen YAML's aliases can form cycles */
+function textsIn(input: unknown, seen: Set<unknown>): string[] {
+  if (typeof input === "string") return [input];
+  if (typeof input !== "object" || input === null || seen.has(input)) return [];
+  seen.add(input);
+  return Object.entries(input).flatMap(([key, value]) => [key, ...textsIn(value, seen)]);
+}

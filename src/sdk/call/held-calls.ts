@@ -1,0 +1,168 @@
+// Calls and streams that wait for their connection to be verified. Nothing of them leaves the
+// process before that, so a failure is known to have had no effect.
+
+import { type ChannelInterface, type Deadline, type Metadata, status } from "@grpc/grpc-js";
+import type { Ending, FrameListener, FrameStream } from "../../stream/frame-stream.js";
+import { statusOf } from "../../stream/grpc-stream.js";
+import { unsentEnding } from "./call-failure.js";
+
+/** A call of grpc-js, below serialization. */
+export type RawCall = ReturnType<ChannelInterface["createCall"]>;
+type Listener = Parameters<RawCall["start"]>[1];
+
+/** The longest delay that a Node.js timer supports. */
+const timerMsMax = 2 ** 31 - 1;
+
+export class HeldCall implements RawCall {
+  #call: RawCall | undefined;
+  /** gRPC's streams write their next message only once the previous one was taken. */
+  #queued: ((call: RawCall) => void)[] = [];
+  #listener: Listener | undefined;
+  #headers: Metadata | undefined;
+  #isOver = false;
+  readonly #timer: NodeJS.Timeout | undefined;
+
+  constructor(deadline: Deadline) {
+    const ms = Number(deadline) - Date.now();
+    const late = (): void => this.fail(unsentEnding("no connection", status.DEADLINE_EXCEEDED));
+    if (ms <= timerMsMax) this.#timer = setTimeout(late, ms);
+  }
+
+  /**
+   * Starts the real call, unless this one has ended meanwhile.
+   * @param headers added to the caller's own
+   */
+  release(open: () => RawCall, headers: Readonly<Record<string, string>> = {}): void {
+    if (this.#isOver) return;
+    for (const [name, value] of Object.entries(headers)) this.#headers?.set(name, value);
+    const call = open();
+    clearTimeout(this.#timer);
+    this.#call = call;
+    for (const step of this.#queued.splice(0)) step(call);
+  }
+
+  fail(ending: Ending): void {
+    if (this.#isOver) return;
+    this.#isOver = true;
+    this.#queued = [];
+    clearTimeout(this.#timer);
+    process.nextTick(() => this.#listener?.onReceiveStatus(statusOf(ending)));
+  }
+
+  cancelWithStatus(code: status, details: string): void {
+    if (this.#call === undefined) this.fail({ code, details });
+    else this.#call.cancelWithStatus(code, details);
+  }
+
+  start(metadata: Metadata, listener: Listener): void {
+    this.#listener = listener;
+    this.#headers = metadata;
+    this.#do((call) => call.start(metadata, listener));
+  }
+
+  sendMessageWithContext(...given: Parameters<RawCall["sendMessageWithContext"]>): void {
+    this.#do((call) => call.sendMessageWithContext(...given));
+  }
+
+  startRead(): void {
+    this.#do((call) => call.startRead());
+  }
+
+  halfClose(): void {
+    this.#do((call) => call.halfClose());
+  }
+
+  setCredentials(...given: Parameters<RawCall["setCredentials"]>): void {
+    this.#do((call) => call.setCredentials(...given));
+  }
+
+  getPeer(): string {
+    return this.#call?.getPeer() ?? "unknown";
+  }
+
+  getCallNumber(): number {
+    return this.#call?.getCallNumber() ?? -1;
+  }
+
+  getAuthContext(): ReturnType<RawCall["getAuthContext"]> {
+    return this.#call?.getAuthContext() ?? null;
+  }
+
+  #do(step: (call: RawCall) => void): void {
+    if (this.#call !== undefined) step(this.#call);
+    else if (!this.#isOver) this.#queued.push(step);
+  }
+}
+
+export class HeldStream implements FrameStream {
+  readonly #onClosed: () => void;
+  #stream: FrameStream | undefined;
+  #listener: FrameListener | undefined;
+  /** The writer bounds what it has written and is not taken yet. */
+  #queued: ((stream: FrameStream) => void)[] = [];
+  #isOver = false;
+
+  constructor(onClosed: () => void) {
+    this.#onClosed = onClosed;
+  }
+
+  get isOpen(): boolean {
+    return this.#stream !== undefined;
+  }
+
+  /** Opens the real stream, unless this one has ended meanwhile. */
+  release(open: () => FrameStream): void {
+    if (this.#isOver) return;
+    const stream = open();
+    this.#stream = stream;
+    stream.listen({
+      frame: (bytes) => this.#listener?.frame(bytes),
+      closed: (ending) => this.#closed(ending),
+    });
+    for (const step of this.#queued.splice(0)) step(stream);
+  }
+
+  fail(ending: Ending): void {
+    this.#closed(ending);
+  }
+
+  listen(listener: FrameListener): void {
+    this.#listener = listener;
+  }
+
+  write(frame: Buffer, taken: () => void): void {
+    if (this.#stream !== undefined) this.#stream.write(frame, taken);
+    else this.#do((stream) => stream.write(frame, taken));
+  }
+
+  pause(): void {
+    this.#do((stream) => stream.pause());
+  }
+
+  resume(): void {
+    this.#do((stream) => stream.resume());
+  }
+
+  end(): void {
+    if (this.#stream !== undefined) this.#stream.end();
+    else {
+      const ending = unsentEnding("the stream was closed");
+      process.nextTick(() => this.#closed(ending));
+      this.#isOver = true;
+    }
+  }
+
+  #do(step: (stream: FrameStream) => void): void {
+    if (this.#stream !== undefined) step(this.#stream);
+    else if (!this.#isOver) this.#queued.push(step);
+  }
+
+  #closed(ending: Ending): void {
+    const listener = this.#listener;
+    this.#isOver = true;
+    this.#listener = undefined;
+    this.#queued = [];
+    this.#onClosed();
+    listener?.closed(ending);
+  }
+}

@@ -1,0 +1,94 @@
+// Which node of which cluster is at the other end of each connection. Every release reports both in
+// its topology. An identity is valid for one connection only: another process may accept the next.
+
+import { type Client, connectivityState, type ServiceError, status } from "@grpc/grpc-js";
+import { topologyServiceDefinition } from "../../gen/services.js";
+import type { Ending } from "../../stream/frame-stream.js";
+import { endingOf } from "../../stream/grpc-stream.js";
+import { dialFailure } from "../../wire/dialing.js";
+import { unsentEnding } from "./call-failure.js";
+import type { ChannelPool } from "./channel-pool.js";
+
+export type Identity = {
+  /** Empty = the node has not joined a cluster yet. */
+  readonly clusterId: string;
+  readonly node: string;
+  /** Whether it relays calls to other nodes. */
+  readonly relays: boolean;
+};
+
+/** Milliseconds for connecting and for the response. */
+const identifyMsMax = 5000;
+
+export class Identities {
+  readonly #pool: ChannelPool;
+  readonly #connected = new WeakMap<Client, Identity>();
+  readonly #inFlight = new WeakMap<Client, Promise<Identity | Ending>>();
+
+  constructor(pool: ChannelPool) {
+    this.#pool = pool;
+  }
+
+  /** The identity behind the present connection; undefined = none, or not asked yet. */
+  of(address: string): Identity | undefined {
+    const client = this.#pool.channel(address);
+    return isReady(client) ? this.#connected.get(client) : undefined;
+  }
+
+  /** Asks the node. A failure is described for a call that waited, and so was never sent. */
+  ask(address: string): Promise<Identity | Ending> {
+    const pool = this.#pool;
+    if (pool.isClosed) return Promise.resolve(unsentEnding("this client is closed"));
+    const client = pool.channel(address);
+    const asked = this.#inFlight.get(client) ?? this.#request(client);
+    this.#inFlight.set(client, asked);
+    return asked;
+  }
+
+  #request(client: Client): Promise<Identity | Ending> {
+    const { path, requestSerialize, responseDeserialize } = topologyServiceDefinition.getTopology;
+    return new Promise((resolve) => {
+      const call = client.makeUnaryRequest(
+        path,
+        requestSerialize,
+        responseDeserialize,
+        {},
+        { deadline: Date.now() + identifyMsMax },
+        (error, reply) => {
+          this.#pool.ended(call);
+          this.#inFlight.delete(client);
+          if (error !== null) resolve(failureOf(error));
+          else {
+            const { clusterId = "", answeredBy: node = "", relays = false } = reply ?? {};
+            const identity = { clusterId, node, relays };
+            this.#remember(client, identity);
+            resolve(identity);
+          }
+        },
+      );
+      this.#pool.began(call);
+    });
+  }
+
+  #remember(client: Client, identity: Identity): void {
+    if (!isReady(client)) return;
+    if (!this.#connected.has(client)) {
+      const forget = (): void => void this.#connected.delete(client);
+      const never = Number.POSITIVE_INFINITY;
+      client.getChannel().watchConnectivityState(connectivityState.READY, never, forget);
+    }
+    this.#connected.set(client, identity);
+  }
+}
+
+function isReady(client: Client): boolean {
+  return client.getChannel().getConnectivityState(false) === connectivityState.READY;
+}
+
+function failureOf(error: ServiceError): Ending {
+  const ending = endingOf(error);
+  // The node's own error, such as UNAUTHENTICATED, applies to the waiting call too.
+  if (ending.error !== undefined) return ending;
+  const isLate = ending.code === status.DEADLINE_EXCEEDED;
+  return unsentEnding(isLate ? "it does not respond" : dialFailure(ending.details));
+}

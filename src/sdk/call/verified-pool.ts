@@ -1,0 +1,371 @@
+// The connections of a client, each verified before it carries a request. An advertised address
+// may lead elsewhere from here: nowhere behind a port-forward, or to another cluster behind a
+// tunnel. A call to such an address goes to a configured endpoint that is the same node. Without
+// one, an endpoint relays the calls that only this node can serve. All others fail unsent, and
+// their callers retry at a node that forwards them.
+
+import { type ChannelInterface, Client, credentials } from "@grpc/grpc-js";
+import { adminServiceDefinition } from "../../gen/services.js";
+import type { Ending, FrameStream } from "../../stream/frame-stream.js";
+import { relayedPaths, relayHeader } from "../../wire/relay.js";
+import type { ClusterMap } from "../map/shard-view.js";
+import { unsentEnding } from "./call-failure.js";
+import type { ChannelPool } from "./channel-pool.js";
+import { HeldCall, HeldStream, type RawCall } from "./held-calls.js";
+import { Identities, type Identity } from "./identities.js";
+import type { NodeHealth } from "./node-health.js";
+
+export type VerifiedPoolParts = {
+  /** Belongs to this pool from now on. */
+  readonly pool: ChannelPool;
+  readonly endpoints: readonly string[];
+  /** Whether to connect to no other address. */
+  readonly endpointsOnly: boolean;
+  readonly health: NodeHealth;
+  /** Monotonic milliseconds. */
+  readonly now: () => number;
+  /** The map whose cluster id every connection must report. */
+  readonly map: () => ClusterMap;
+  /** Fetches the map, which may turn out to be another cluster's. Never rejects. */
+  readonly refresh: () => Promise<void>;
+};
+
+/** The address to connect to, or why there is none. */
+type Target = string | Ending;
+
+type Route = { readonly target: Target; readonly headers?: Readonly<Record<string, string>> };
+
+type Search = {
+  readonly target: Promise<Target>;
+  /** The same, but a failure once {@link holdMs} have passed at an address that never worked. */
+  readonly prompt: Promise<Target>;
+};
+
+/** Milliseconds without a response from an advertised address until the endpoints are tried. */
+const directMs = 250;
+/** Milliseconds that a call waits for an advertised address that has never responded. */
+const holdMs = 500;
+/** Milliseconds between two checks of the addresses that could not be used. */
+const recheckMs = 5000;
+/** Milliseconds for which another cluster's node is not asked again. */
+const foreignMs = 1000;
+
+const healthCheckPath = "/grpc.health.v1.Health/Check";
+
+export class VerifiedPool {
+  /** For asking the configured endpoints which cluster is there. */
+  readonly unverified: ChannelPool;
+  readonly #parts: VerifiedPoolParts;
+  readonly #identities: Identities;
+  readonly #clients = new Map<string, Client>();
+  readonly #searches = new Map<string, Search>();
+  /** For advertised addresses that cannot be used: the endpoint that is the same node. */
+  readonly #aliases = new Map<string, string>();
+  /** Addresses that have led to this cluster. A failure there is an ordinary outage. */
+  readonly #proven = new Set<string>();
+  readonly #foreign = new Map<string, { readonly identity: Identity; readonly until: number }>();
+  /** Open request streams, and the address that each was asked for. */
+  readonly #streams = new Map<HeldStream, string>();
+  #isSole = false;
+  #recheck: NodeJS.Timeout | undefined;
+
+  constructor(parts: VerifiedPoolParts) {
+    this.#parts = parts;
+    this.unverified = parts.pool;
+    this.#identities = new Identities(parts.pool);
+  }
+
+  /**
+   * The channel to the node with this advertised address, or to this endpoint.
+   * @throws {CacheError} SHUTTING_DOWN when the pool is closed
+   */
+  channel(address: string): Client {
+    this.unverified.checkOpen();
+    const client = this.#clients.get(address) ?? this.#clientOf(address, () => undefined);
+    this.#clients.set(address, client);
+    return client;
+  }
+
+  /** The only channel of a pool that was made for it. Closing it closes the pool. */
+  soleChannel(address: string): Client {
+    this.#isSole = true;
+    return this.#clientOf(address, () => this.close());
+  }
+
+  /**
+   * Opens a request stream. Its socket is a new connection, so the node is asked again.
+   * @throws {CacheError} SHUTTING_DOWN when the pool is closed
+   */
+  requestStream(address: string): FrameStream {
+    const pool = this.unverified;
+    pool.checkOpen();
+    if (this.#isTrusted(address)) return pool.requestStream(address);
+    const stream = new HeldStream(() => this.#streams.delete(stream));
+    this.#streams.set(stream, address);
+    void this.#search(address).prompt.then((target) => {
+      if (typeof target !== "string") stream.fail(target);
+      else if (pool.isClosed) stream.end();
+      else stream.release(() => pool.requestStream(target, () => this.channel(address)));
+    });
+    return stream;
+  }
+
+  /** Call with every map. @param isOtherCluster whether the client has switched clusters */
+  follow(isOtherCluster: boolean): void {
+    const { health, endpointsOnly } = this.#parts;
+    if (isOtherCluster) {
+      for (const address of [...health.excluded]) health.include(address);
+      for (const state of [this.#aliases, this.#proven, this.#foreign]) state.clear();
+      for (const stream of this.#streams.keys()) stream.end();
+    }
+    if (!endpointsOnly) return;
+    for (const address of this.#untried()) {
+      this.#exclude(address);
+      this.#search(address);
+    }
+  }
+
+  /** Drops all that is known about a node that has left the cluster. */
+  forget(address: string): void {
+    const states = [this.#clients, this.#aliases, this.#proven, this.#foreign];
+    for (const state of states) state.delete(address);
+    this.#parts.health.include(address);
+    this.unverified.forget(address);
+  }
+
+  get headers(): ChannelPool["headers"] {
+    return this.unverified.headers;
+  }
+
+  get isClosed(): boolean {
+    return this.unverified.isClosed;
+  }
+
+  began(call: { cancel(): void }): void {
+    this.unverified.began(call);
+  }
+
+  ended(call: { cancel(): void }): void {
+    this.unverified.ended(call);
+  }
+
+  close(): void {
+    clearTimeout(this.#recheck);
+    this.unverified.close();
+  }
+
+  #clientOf(address: string, close: () => void): Client {
+    const createCall: ChannelInterface["createCall"] = (...given) => this.#call(address, given);
+    // A client needs no more of its channel to make calls.
+    const channelOverride = { createCall, close } as ChannelInterface;
+    return new Client(address, credentials.createInsecure(), { channelOverride });
+  }
+
+  #call(address: string, given: Parameters<ChannelInterface["createCall"]>): RawCall {
+    const [method, deadline] = given;
+    const pool = this.unverified;
+    const open = (target: string): RawCall =>
+      pool
+        .channel(target)
+        .getChannel()
+        .createCall(...given);
+    const usual = this.#aliases.get(address) ?? address;
+    if (!pool.isClosed && (this.#isTrusted(address) || this.#isVerified(address, usual))) {
+      return open(usual);
+    }
+    const call = new HeldCall(deadline);
+    void this.#routeOf(address, method).then(({ target, headers }) => {
+      if (pool.isClosed) call.fail(unsentEnding("this client is closed"));
+      else if (typeof target === "string") call.release(() => open(target), headers);
+      else call.fail(target);
+    });
+    return call;
+  }
+
+  async #routeOf(address: string, method: string): Promise<Route> {
+    const search = this.#search(address);
+    const prompt = await search.prompt;
+    const isForNode = relayedPaths.has(method);
+    const isFinal = typeof prompt === "string" || this.isClosed;
+    if (isFinal || (!isForNode && method !== healthCheckPath)) return { target: prompt };
+    // Operators need the Raft status of a node that has lost its state, and it changes nothing.
+    const isStatus = method === adminServiceDefinition.raftStatus.path;
+    if (isStatus && this.#identityAt(address)?.clusterId === "") return { target: address };
+    // In an ordinary outage, all clients would make the endpoints dial the dead node.
+    const mayRelay = isForNode && this.#parts.health.excluded.has(address);
+    const node = mayRelay ? this.#nodesAt(address)[0] : undefined;
+    if (node === undefined) return { target: await search.target };
+    const relays = this.#endpointsWith((identity) => identity.relays);
+    const target = await firstAddress([search.target, ...relays]);
+    return { target, headers: { [relayHeader]: node } };
+  }
+
+  #isEndpoint(address: string): boolean {
+    return this.#parts.endpoints.includes(address);
+  }
+
+  /** Until a cluster id is known, the endpoints define the cluster. */
+  #isTrusted(address: string): boolean {
+    return this.#parts.map().clusterId === "" && this.#isEndpoint(address);
+  }
+
+  /** Whether the present connection to `target` may carry the calls for `address`. */
+  #isVerified(address: string, target: string): boolean {
+    const identity = this.#identityAt(target);
+    if (identity?.clusterId !== this.#parts.map().clusterId) return false;
+    return target === address || this.#nodesAt(address).includes(identity.node);
+  }
+
+  #identityAt(address: string): Identity | undefined {
+    const isAllowed = !this.#parts.endpointsOnly || this.#isEndpoint(address);
+    return isAllowed ? this.#identities.of(address) : undefined;
+  }
+
+  /** The ids of the nodes that advertise this address. */
+  #nodesAt(address: string): string[] {
+    const nodes = [...this.#parts.map().nodes.values()];
+    return nodes.flatMap((one) => (one.address === address && one.state !== "GONE" ? one.id : []));
+  }
+
+  /** Advertised addresses that nothing is known about yet. */
+  #untried(): string[] {
+    const { map, health } = this.#parts;
+    return [...map().nodes.values()].flatMap(({ address, state }) => {
+      const isTried = this.#proven.has(address) || this.#aliases.has(address);
+      const isOut = state === "GONE" || address === "" || health.excluded.has(address);
+      return isTried || isOut || this.#isEndpoint(address) ? [] : address;
+    });
+  }
+
+  /** Finds out where the calls for an address go. Concurrent calls share one search. */
+  #search(address: string): Search {
+    const running = this.#searches.get(address);
+    if (running !== undefined) return running;
+    let timer: NodeJS.Timeout | undefined;
+    const target = this.#find(address).then((found) => {
+      clearTimeout(timer);
+      this.#searches.delete(address);
+      const { health, now } = this.#parts;
+      // An error of the node itself, such as UNAUTHENTICATED, says nothing against the address.
+      if (typeof found !== "string") {
+        if (found.error === undefined) this.#failed(address);
+      } else if (health.include(address)) health.answered(address, now());
+      return found;
+    });
+    const late = new Promise<Target>((resolve) => {
+      const giveUp = (): void => {
+        if (this.#searches.get(address) !== search || this.#isReliable(address)) return;
+        this.#failed(address);
+        resolve(unsentEnding("it does not respond"));
+      };
+      // If this process was late itself, a response that has arrived is read first.
+      const waitMs = this.#parts.health.excluded.has(address) ? 0 : holdMs;
+      timer = setTimeout(() => setImmediate(giveUp), waitMs).unref();
+    });
+    const search = { target, prompt: Promise.race([target, late]) };
+    this.#searches.set(address, search);
+    return search;
+  }
+
+  /** Whether a failure at this address is an outage of its node, rather than a wrong address. */
+  #isReliable(address: string): boolean {
+    return (this.#proven.has(address) || this.#isEndpoint(address)) && !this.#foreign.has(address);
+  }
+
+  #failed(address: string): void {
+    if (this.isClosed) return;
+    const { health, now } = this.#parts;
+    if (this.#isReliable(address)) {
+      health.unreachable(address, now());
+      return;
+    }
+    this.#exclude(address);
+    // The other advertised addresses probably fail too. Calls must not find that out one by one.
+    if (this.#isSole || health.excluded.size > 1) return;
+    for (const other of this.#untried()) this.#search(other);
+  }
+
+  #exclude(address: string): void {
+    this.#parts.health.exclude(address);
+    this.#recheckLater();
+  }
+
+  #recheckLater(): void {
+    if (this.#recheck !== undefined || this.isClosed) return;
+    this.#recheck = setTimeout(() => {
+      this.#recheck = undefined;
+      const addresses = [...this.#parts.health.excluded, ...this.#aliases.keys()];
+      for (const address of addresses) this.#search(address);
+      if (addresses.length > 0) this.#recheckLater();
+    }, recheckMs).unref();
+  }
+
+  async #find(address: string): Promise<Target> {
+    const { map, refresh, endpointsOnly } = this.#parts;
+    if (this.#isEndpoint(address)) return this.#direct(address);
+    if (map().clusterId === "") await refresh();
+    const direct = endpointsOnly
+      ? Promise.resolve(unsentEnding("it is no configured endpoint, and endpointsOnly is set"))
+      : this.#direct(address);
+    // An endpoint may be a load balancer, so the node's own address is preferred.
+    const early = await Promise.race([direct, this.#aliases.has(address) || pause(directMs)]);
+    if (typeof early === "string") return early;
+    const aliases = this.#endpointsWith(({ node }) => this.#nodesAt(address).includes(node));
+    const found = await firstAddress([direct, ...aliases]);
+    if (typeof found !== "string") this.#aliases.delete(address);
+    else if (found !== address) {
+      this.#aliases.set(address, found);
+      this.#recheckLater();
+    }
+    return found;
+  }
+
+  /** For each endpoint: its address, if it belongs to this cluster and passes the test. */
+  #endpointsWith(test: (identity: Identity) => boolean): Promise<Target>[] {
+    return this.#parts.endpoints.map(async (endpoint) => {
+      const identity = await this.#identities.ask(endpoint);
+      const isOurs = "node" in identity && identity.clusterId === this.#parts.map().clusterId;
+      return isOurs && test(identity) ? endpoint : unsentEnding("another node");
+    });
+  }
+
+  async #direct(address: string): Promise<Target> {
+    const { map, now, refresh } = this.#parts;
+    const recent = this.#foreign.get(address);
+    const isRecent = recent !== undefined && now() < recent.until;
+    const identity = isRecent ? recent.identity : await this.#identities.ask(address);
+    if (!("node" in identity)) return identity;
+    const { clusterId } = map();
+    if (identity.clusterId === clusterId) {
+      this.#proven.add(address);
+      this.#foreign.delete(address);
+      // Streams that went through an endpoint reopen at the node itself.
+      if (this.#aliases.delete(address)) {
+        for (const [stream, to] of this.#streams) if (to === address && stream.isOpen) stream.end();
+      }
+      return address;
+    }
+    if (identity.clusterId === "") return unsentEnding("its node has not joined a cluster");
+    if (!isRecent) this.#foreign.set(address, { identity, until: now() + foreignMs });
+    // The cluster at the endpoints may have been recovered or recreated.
+    if (this.#isEndpoint(address)) void refresh();
+    const ids = `${identity.clusterId} instead of ${clusterId || "none"}`;
+    return unsentEnding(`from here it leads to another cluster (${ids})`);
+  }
+}
+
+function pause(ms: number): Promise<undefined> {
+  return new Promise((resolve) => setTimeout(() => resolve(undefined), ms).unref());
+}
+
+/** The first address that is found, or else the failure of the first search. */
+function firstAddress(searches: readonly Promise<Target>[]): Promise<Target> {
+  return new Promise((resolve) => {
+    const each = searches.map(async (search) => {
+      const target = await search;
+      if (typeof target === "string") resolve(target);
+      return target;
+    });
+    void Promise.all(each).then(([first]) => first !== undefined && resolve(first));
+  });
+}

@@ -1,0 +1,66 @@
+// Real nodes in this process, each of which advertises the address of a forwarder. The nodes reach
+// each other directly, so a test decides what only their clients can reach.
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect } from "vitest";
+import { readNodeConfig } from "../../src/server/node-config.js";
+import { type RunningNode, startNode } from "../../src/server/start-node.js";
+import { eventually } from "../eventually.js";
+import { freePort } from "../server/one-node.js";
+import { Forwarder } from "./forwarder.js";
+
+export type ForwardedNode = {
+  readonly id: string;
+  /** Where it listens. */
+  readonly address: string;
+  readonly advertised: Forwarder;
+};
+
+export type ForwardedCluster = AsyncDisposable & { readonly nodes: readonly ForwardedNode[] };
+
+export async function startForwardedCluster(
+  count: number,
+  flagsOf: (id: string) => Promise<Record<string, string>> = () => Promise.resolve({}),
+): Promise<ForwardedCluster> {
+  const folder = mkdtempSync(join(tmpdir(), "holdfast-forwarded-"));
+  const nodes: ForwardedNode[] = [];
+  for (let at = 1; at <= count; at++) {
+    const address = `127.0.0.1:${await freePort()}`;
+    nodes.push({ id: `n${at}`, address, advertised: await Forwarder.start(address) });
+  }
+  const start = async ({ id, address, advertised }: ForwardedNode): Promise<RunningNode> => {
+    const others = nodes.filter((one) => one.id !== id);
+    const flags = {
+      id,
+      data: join(folder, id),
+      log: join(folder, `${id}.log`),
+      listen: address,
+      http: `127.0.0.1:${await freePort()}`,
+      advertise: advertised.address,
+      voters: nodes.map((one) => `${one.id}@${one.advertised.address}`).join(),
+      peers: others.map((one) => `${one.id}=${one.address}`).join(),
+      shards: "6",
+      // The nodes share this process with their clients, on a machine that may be busy.
+      "lease-ms": "10000",
+      ...(await flagsOf(id)),
+    };
+    return startNode(readNodeConfig(new Map(Object.entries(flags)), "/"), (reason) => {
+      throw new Error(reason);
+    });
+  };
+  const running = await Promise.all(nodes.map(start));
+  await eventually(() => {
+    const served = running.map(({ node }) => node.servingShards().length);
+    expect(Math.min(...served)).toBeGreaterThan(0);
+    expect(served.reduce((sum, one) => sum + one)).toBe(6);
+  });
+  return {
+    nodes,
+    [Symbol.asyncDispose]: async () => {
+      await Promise.all(running.map((one) => one.stop()));
+      for (const { advertised } of nodes) advertised[Symbol.dispose]();
+      rmSync(folder, { recursive: true, force: true });
+    },
+  };
+}
