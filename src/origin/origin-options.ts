@@ -5,8 +5,10 @@ import type { TableMapping } from "../changes/table-mapping.js";
 import { Template } from "../changes/template.js";
 import { CacheError } from "../model/cache-error.js";
 import { namespaceNameProblem } from "../model/namespace-schema.js";
-import { type ConnectOptions, isEndpoint } from "../sdk/options.js";
+import { encodingHint, httpTargetOf } from "../sdk/http-target.js";
+import { type ConnectOptions, endpointsProblem } from "../sdk/options.js";
 import type { SecurityOptions } from "../sdk/security-options.js";
+import { checkedOptions, endpointsOnlyOf } from "./checked-options.js";
 import type { ImportOptions } from "./import/importer.js";
 import { oldAddressOf } from "./import/old-address.js";
 import type { ServiceSettings } from "./service-source.js";
@@ -38,6 +40,8 @@ export type ServiceOptions = {
 export type OriginOptions = {
   /** Nodes of the cache, each "host:port". */
   readonly cache: string | readonly string[];
+  /** As `endpointsOnly` of `connect`. */
+  readonly endpoints_only?: boolean | undefined;
   /** As in `connect`: for a cache that demands credentials. The user needs the role writer. */
   readonly tls?: SecurityOptions["tls"];
   readonly token?: SecurityOptions["token"];
@@ -103,7 +107,7 @@ export type OriginSettings = {
 
 const allowed = [
   ...["cache", "postgres", "publication", "tables", "replicas", "slot", "name"],
-  ...["queries", "services", "connections", "inspect", "tls", "token", "import"],
+  ...["queries", "services", "connections", "inspect", "tls", "token", "import", "endpoints_only"],
 ];
 const connectionsMax = 1000;
 const tableOptionNames = ["namespace", "key", "tags", "value", "follow"];
@@ -114,6 +118,10 @@ const nameMax = 63;
 
 /** @throws {CacheError} INVALID_ARGUMENT naming the field that is wrong */
 export function originSettings(options: OriginOptions): OriginSettings {
+  return checkedOptions(options, settingsOf);
+}
+
+function settingsOf(options: OriginOptions): OriginSettings {
   const given = objectOf("the options", options);
   demandAllowed("", given, allowed);
   const { publication = "holdfast", slot = "holdfast", name = "" } = options;
@@ -137,9 +145,15 @@ export function originSettings(options: OriginOptions): OriginSettings {
   if (!Number.isInteger(connections) || connections < 1 || connections > connectionsMax) {
     throw invalid(`connections is a whole number from 1 to ${connectionsMax}`);
   }
+  const endpointsOnly = endpointsOnlyOf(options.endpoints_only);
   if (typeof inspect !== "boolean") throw invalid("inspect is true or false");
   return {
-    client: { endpoints: endpointsOf(options.cache), tls: options.tls, token: options.token },
+    client: {
+      endpoints: endpointsOf(options.cache),
+      endpointsOnly,
+      tls: options.tls,
+      token: options.token,
+    },
     postgres: isDatabase ? urlOf("postgres", options.postgres) : undefined,
     publication,
     tables,
@@ -202,13 +216,20 @@ function servicesOf(services: unknown): ReadonlyMap<string, ServiceSettings> {
     if (problem !== undefined) throw invalid(`services: ${problem}`);
     const service = objectOf(path, given);
     demandAllowed(`${path}.`, service, ["url", "headers"]);
-    const url = textOf(`${path}.url`, service["url"]);
+    const target = httpTargetOf(textOf(`${path}.url`, service["url"]));
+    const { url = "", authorization } = target ?? {};
     // The key must not choose the host.
     if (!/^https?:\/\/[^/?#{}]+[/?][^{}]*\{key\}[^{}]*$/.test(url)) {
-      throw invalid(`${path}.url is no URL with {key} in its path or query`);
+      throw invalid(`${path}.url is no URL with {key} in its path or query; ${encodingHint}`);
     }
     const headers = Object.entries(objectOf(`${path}.headers`, service["headers"] ?? {}));
     const texts = headers.map(([name, text]) => [name, textOf(`${path}.headers.${name}`, text)]);
+    if (authorization !== undefined) {
+      if (headers.some(([name]) => name.toLowerCase() === "authorization")) {
+        throw invalid(`${path} has a password in its URL and an Authorization header; remove one`);
+      }
+      texts.push(["authorization", authorization]);
+    }
     return [namespace, { url, headers: Object.fromEntries(texts) }] as const;
   });
   return new Map(entries);
@@ -261,8 +282,8 @@ function templateOf(path: string, given: unknown): Template {
 function endpointsOf(given: unknown): readonly string[] {
   const all = typeof given === "string" ? given.split(",").map((one) => one.trim()) : given;
   const endpoints = listOf("cache", all).map((one) => textOf("cache", one));
-  const wrong = endpoints.find((one) => !isEndpoint(one));
-  if (wrong !== undefined) throw invalid(`cache: "${wrong}" is not host:port`);
+  const problem = endpointsProblem(endpoints);
+  if (problem !== undefined) throw invalid(`cache: ${problem}`);
   if (endpoints.length === 0) throw invalid("cache names no node, as cache.internal:7401");
   return endpoints;
 }

@@ -1,6 +1,7 @@
 // Addresses in configurations, "host:port": where a node listens, and where others reach it.
 
 import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
+import { redacted } from "../base/redaction.js";
 import { UsageError } from "./flags.js";
 
 /** These mean every address of a machine. A node can listen on them, but nobody can call them. */
@@ -11,7 +12,7 @@ export function address(text: string, origin: string): string {
   const parts = /^(\[[0-9a-fA-F:]+\]|[A-Za-z0-9._-]+):(\d{1,5})$/.exec(text);
   const port = Number(parts?.[2]);
   if (parts !== null && port <= 65_535) return text;
-  throw new UsageError(`${origin} is "${text}"; it must be host:port`);
+  throw new UsageError(`${origin} is "${redacted(text)}"; it must be host:port`);
 }
 
 /** @throws {UsageError} when other nodes could not connect to the address */

@@ -1,6 +1,7 @@
 // Parses the flags of both programs in this folder: `--name value` or `--name=value`, checked
 // against a table. Every mistake gives an error of one clear line.
 
+import { redacted } from "../base/redaction.js";
 import { DataDirectoryError } from "../platform/data-directory-error.js";
 
 /** A bad flag, file or value. The message is shown to the user as it is. */
@@ -29,7 +30,7 @@ export function parseFlags(words: readonly string[], specs: FlagSpecs): Flags {
   for (let at = 0; at < words.length; at++) {
     const word = words[at] ?? "";
     if (!word.startsWith("--"))
-      throw new UsageError(`unexpected word "${word}"; flags begin with --`);
+      throw new UsageError(`unexpected word "${redacted(word)}"; flags begin with --`);
     const equals = word.indexOf("=");
     const name = word.slice(2, equals < 0 ? undefined : equals);
     const spec = Object.hasOwn(specs, name) ? specs[name] : undefined;

@@ -25,10 +25,13 @@ function parsed(path: string): unknown {
     throw new UsageError(`cannot read ${path}: ${(error as Error).message}`);
   }
   try {
-    return parse(text);
+    // The parser's warnings quote lines of the file, which may hold passwords.
+    return parse(text, { logLevel: "error" });
   } catch (error) {
-    if (!(error instanceof YAMLParseError)) throw error;
-    const [line = ""] = error.message.split("\n", 1);
-    throw new UsageError(`cannot read ${path}: it is not valid YAML; ${line.replace(/:$/, "")}`);
+    // So do its errors, after a colon.
+    const [problem = ""] = (error as Error).message.split(/: |:?\n| at line \d/, 1);
+    const [start] = error instanceof YAMLParseError ? (error.linePos ?? []) : [];
+    const place = start === undefined ? "" : ` at line ${start.line}, column ${start.col}`;
+    throw new UsageError(`cannot read ${path}: it is not valid YAML; ${problem}${place}`);
   }
 }

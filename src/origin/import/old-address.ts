@@ -7,6 +7,7 @@ import { connect as connectSecurely } from "node:tls";
 import { savedText } from "../../base/saved-text.js";
 import { CacheError } from "../../model/cache-error.js";
 import { ServerError } from "../../resp/reply-parser.js";
+import { encodingHint } from "../../sdk/http-target.js";
 import { certificatesIn, keyPairIn, PemError, type PemText } from "../../tls/pem.js";
 import { Connection, messageOf, Unreachable } from "./connection.js";
 import type { Dial } from "./redis-server.js";
@@ -43,7 +44,7 @@ export function oldAddressOf({ url, password, ...files }: OldServerOptions): Old
   const isRedis = /^(?:redis|valkey)s?:$/.test(parsed?.protocol ?? "");
   if (!parsed?.hostname || !isRedis || database === null || parsed.search || parsed.hash) {
     const form = "redis://user:password@host:6379/0, or rediss://… for TLS";
-    throw invalid(`the old server's URL is ${form}; in a password, write # / ? as %23 %2F %3F`);
+    throw invalid(`the old server's URL is ${form}; ${encodingHint}`);
   }
   const isSecure = parsed.protocol.endsWith("ss:") || parsed.protocol === "valkeys:";
   const named = (["ca", "cert", "key"] as const).find((name) => files[name] !== undefined);

@@ -1,6 +1,8 @@
 // Caches in front of an application: how each one is told to forget pages by their tags.
 
+import { redacted } from "../../base/redaction.js";
 import { CacheError } from "../../model/cache-error.js";
+import type { HttpTarget } from "../../sdk/http-target.js";
 
 /** A cache that can forget pages. */
 export type FrontCache = {
@@ -36,14 +38,15 @@ type Request = {
 };
 
 /** @throws {PurgeError} when there is no answer, or a refusal */
-async function send(url: string, request: Request, signal: AbortSignal): Promise<string> {
+async function send(target: HttpTarget, request: Request, signal: AbortSignal): Promise<string> {
+  const { url, authorization } = target;
   const { method, headers = {}, body } = request;
   const json = body === undefined ? {} : { "content-type": "application/json" };
   let response: Response;
   try {
     response = await fetch(url, {
       method,
-      headers: { ...json, ...headers },
+      headers: { ...json, ...(authorization && { authorization }), ...headers },
       signal,
       redirect: "error",
       ...(body === undefined ? {} : { body: JSON.stringify(body) }),
@@ -67,11 +70,11 @@ const headerLengthMax = 6000;
  * Varnish, whose VCL takes `PURGE` with the keys in `xkey-purge` (vmod xkey), or `BAN` with a
  * pattern in `x-ban` that is compared with `Surrogate-Key`.
  */
-export function varnish(url: string, way: "bans" | "xkey"): FrontCache {
+export function varnish(target: HttpTarget, way: "bans" | "xkey"): FrontCache {
   const ask = (method: string, headers: Readonly<Record<string, string>>, signal: AbortSignal) =>
-    send(url, { method, headers }, signal).then(() => undefined);
+    send(target, { method, headers }, signal).then(() => undefined);
   return {
-    name: `varnish ${url}`,
+    name: `varnish ${redacted(target.url)}`,
     tagsMax: 50,
     rate: undefined,
     purge: async (keys, signal) => {
@@ -115,12 +118,15 @@ export type CdnOptions = {
   readonly id: string;
   readonly token: string;
   /** Where its API is. */
-  readonly api: string;
+  readonly api: HttpTarget;
 };
 
 /** Fastly: one service, by its keys. Documented: 256 keys in a request. */
 export function fastly({ id, token, api }: CdnOptions, isSoft: boolean): FrontCache {
-  const service = `${api}/service/${encodeURIComponent(id)}`;
+  const at = (action: string): HttpTarget => ({
+    ...api,
+    url: `${api.url}/service/${encodeURIComponent(id)}/${action}`,
+  });
   const headers = { "fastly-key": token, accept: "application/json" };
   const soft = isSoft ? { "fastly-soft-purge": "1" } : {};
   return {
@@ -129,15 +135,10 @@ export function fastly({ id, token, api }: CdnOptions, isSoft: boolean): FrontCa
     // 100,000 an hour.
     rate: { perSecond: 27, burst: 1000 },
     purge: async (keys, signal) => {
-      if (keys === undefined)
-        await send(`${service}/purge_all`, { method: "POST", headers }, signal);
+      if (keys === undefined) await send(at("purge_all"), { method: "POST", headers }, signal);
       else {
         const body = { surrogate_keys: keys };
-        await send(
-          `${service}/purge`,
-          { method: "POST", headers: { ...headers, ...soft }, body },
-          signal,
-        );
+        await send(at("purge"), { method: "POST", headers: { ...headers, ...soft }, body }, signal);
       }
     },
   };
@@ -148,7 +149,7 @@ export function fastly({ id, token, api }: CdnOptions, isSoft: boolean): FrontCa
  * depends on the plan.
  */
 export function cloudflare({ id, token, api }: CdnOptions, perSecond: number): FrontCache {
-  const url = `${api}/zones/${encodeURIComponent(id)}/purge_cache`;
+  const target = { ...api, url: `${api.url}/zones/${encodeURIComponent(id)}/purge_cache` };
   const headers = { authorization: `Bearer ${token}` };
   return {
     name: `cloudflare ${id}`,
@@ -156,7 +157,7 @@ export function cloudflare({ id, token, api }: CdnOptions, perSecond: number): F
     rate: { perSecond, burst: 25 },
     purge: async (keys, signal) => {
       const body = keys === undefined ? { purge_everything: true } : { tags: keys };
-      const text = await send(url, { method: "POST", headers, body }, signal);
+      const text = await send(target, { method: "POST", headers, body }, signal);
       // It may refuse with status 200.
       if (/"success"\s*:\s*false/.test(text)) throw new PurgeError(text.slice(0, 300));
     },

@@ -2,7 +2,9 @@
 // front it keeps right.
 
 import { parseDuration } from "../../model/quantity.js";
+import { encodingHint, type HttpTarget, httpTargetOf } from "../../sdk/http-target.js";
 import type { ConnectOptions } from "../../sdk/options.js";
+import { checkedOptions, endpointsOnlyOf } from "../checked-options.js";
 import { cloudflare, type FrontCache, fastly, invalid, varnish } from "./front-cache.js";
 import { NginxFiles } from "./nginx-files.js";
 
@@ -29,6 +31,8 @@ export type FrontOptions = {
 export type PurgeOptions = Pick<ConnectOptions, "tls" | "token"> & {
   /** Nodes of the cluster, each "host:port". */
   readonly cache: string | readonly string[];
+  /** As `endpointsOnly` of `connect`. */
+  readonly endpoints_only?: boolean | undefined;
   /** The namespaces whose invalidations count. Default: all. */
   readonly namespaces?: readonly string[] | undefined;
   readonly purge: readonly FrontOptions[];
@@ -61,6 +65,7 @@ const allowed = new Set([
   "name",
   "state",
   "again",
+  "endpoints_only",
 ] as const satisfies readonly (keyof PurgeOptions)[]);
 const frontNames: readonly (keyof FrontOptions)[] = [
   ...(["varnish", "by", "nginx", "fastly", "soft"] as const),
@@ -70,6 +75,10 @@ const usualAgain = "5s";
 
 /** @throws {CacheError} INVALID_ARGUMENT naming the option that is wrong */
 export function purgeSettings(options: PurgeOptions): PurgeSettings {
+  return checkedOptions(options, settingsOf);
+}
+
+function settingsOf(options: PurgeOptions): PurgeSettings {
   for (const name of Object.keys(options)) {
     if (allowed.has(name as keyof PurgeOptions)) continue;
     throw invalid(`${name} is no option; known are ${[...allowed].join(", ")}`);
@@ -87,7 +96,13 @@ export function purgeSettings(options: PurgeOptions): PurgeSettings {
   const namespaces = options.namespaces ?? [];
   if (!Array.isArray(namespaces)) throw invalid("namespaces is a list, as [pages]");
   return {
-    client: { endpoints, tls, token, shared: false },
+    client: {
+      endpoints,
+      endpointsOnly: endpointsOnlyOf(options.endpoints_only),
+      tls,
+      token,
+      shared: false,
+    },
     namespaces,
     fronts: purge.map(frontOf),
     name: textOf("name", name),
@@ -115,6 +130,9 @@ function frontOf(options: FrontOptions): FrontCache {
   const usual = isFastly ? "https://api.fastly.com" : "https://api.cloudflare.com/client/v4";
   const api = urlOf("api", options.api ?? usual);
   if (isFastly) return fastly({ id: textOf("fastly", service), token, api }, options.soft === true);
+  if (api.authorization !== undefined) {
+    throw invalid("api cannot have a password: Cloudflare takes its token in the same header");
+  }
   const perSecond = options.per_second ?? 5;
   if (!(perSecond > 0)) throw invalid(`per_second is a number above 0, not ${perSecond}`);
   return cloudflare({ id: textOf("cloudflare", zone), token, api }, perSecond);
@@ -125,7 +143,9 @@ function textOf(name: string, value: unknown): string {
   throw invalid(`${name} is a text, not ${JSON.stringify(value)}`);
 }
 
-function urlOf(name: string, value: string): string {
-  if (/^https?:\/\/[^/\s]+/.test(textOf(name, value))) return value.replace(/\/+$/, "");
-  throw invalid(`${name} is a URL, as http://127.0.0.1:6081, not ${JSON.stringify(value)}`);
+function urlOf(name: string, value: string): HttpTarget {
+  const target = httpTargetOf(textOf(name, value).replace(/\/+$/, ""));
+  if (target !== undefined) return target;
+  const hint = value.includes("@") ? `; ${encodingHint}` : "";
+  throw invalid(`${name} is a URL, as http://127.0.0.1:6081, not ${JSON.stringify(value)}${hint}`);
 }

@@ -1,8 +1,10 @@
 // Calls of the gRPC API over `fetch`: the next node when one does not answer, and an end for every
 // wait.
 
+import { redacted, redactedIn } from "../../base/redaction.js";
 import type { ErrorCode } from "../../model/cache-error.js";
 import type { CallOptions } from "../call-options.js";
+import { type HttpTarget, httpTargetOf } from "../http-target.js";
 import { CacheError, invalid } from "./fetch-error.js";
 import { encodeMessage, type ProtoField, ProtoMessage } from "./proto-bytes.js";
 
@@ -41,17 +43,21 @@ export class FetchCalls {
   readonly options: FetchOptions;
   /** Namespaces that were written. Their reads ask primaries: a copy may not have it yet. */
   readonly written = new Set<string>();
+  readonly #targets: readonly HttpTarget[];
   #next = 0;
 
   constructor(options: FetchOptions) {
     this.options = options;
-    const { endpoints } = options;
-    const isFine = Array.isArray(endpoints) && endpoints.length > 0;
-    const wrong = isFine ? endpoints.find((one) => !/^https?:\/\/[^/]/.test(one)) : "";
-    if (wrong === undefined) return;
-    throw invalid(
-      `endpoints are URLs, as ["https://cache-1:7501"], not ${JSON.stringify(endpoints)}`,
-    );
+    const { endpoints, token } = options;
+    const given: readonly string[] = Array.isArray(endpoints) ? endpoints : [];
+    this.#targets = given.flatMap((one) => httpTargetOf(String(one)) ?? []);
+    if (given.length === 0 || this.#targets.length < given.length) {
+      const text = `endpoints are URLs, as ["https://cache-1:7501"], not ${JSON.stringify(endpoints)}`;
+      throw invalid(redactedIn(text, JSON.parse(JSON.stringify([endpoints]))));
+    }
+    if (token !== undefined && this.#targets.some(({ authorization }) => authorization)) {
+      throw invalid("give a token or a password in the endpoints, not both");
+    }
   }
 
   /**
@@ -84,8 +90,9 @@ export class FetchCalls {
     leftMs: number,
     caller: AbortSignal | undefined,
   ): Promise<ProtoMessage | CacheError> {
-    const { endpoints, token, fetch: send = fetch } = this.options;
-    const url = (endpoints[this.#next % endpoints.length] ?? "").replace(/\/+$/, "");
+    const { token, fetch: send = fetch } = this.options;
+    const target = this.#targets[this.#next % this.#targets.length];
+    const url = (target?.url ?? "").replace(/\/+$/, "");
     const enough = new AbortController();
     const timer = setTimeout(() => enough.abort(), Math.max(1, leftMs));
     const abort = (): void => enough.abort();
@@ -95,7 +102,7 @@ export class FetchCalls {
       const response = await send(`${url}/cache.v1.${method}`, {
         method: "POST",
         headers: {
-          authorization: `Bearer ${token ?? "none"}`,
+          authorization: target?.authorization ?? `Bearer ${token ?? "none"}`,
           "content-type": "application/proto",
           "x-timeout-ms": `${Math.max(1, Math.ceil(leftMs))}`,
         },
@@ -111,7 +118,9 @@ export class FetchCalls {
     } catch (cause) {
       this.#next++;
       const isOver = enough.signal.aborted;
-      const text = isOver ? "no answer in time" : `${url} cannot be reached: ${String(cause)}`;
+      const text = isOver
+        ? "no answer in time"
+        : `${redacted(url)} cannot be reached: ${String(cause)}`;
       const facts = { outcome: "indeterminate", retryable: !isOver, cause } as const;
       return new CacheError(isOver ? "INDETERMINATE" : "NO_PRIMARY", text, facts);
     } finally {

@@ -1,0 +1,27 @@
+// What the options of all workers have in common.
+
+import { redactedIn } from "../base/redaction.js";
+import { CacheError } from "../model/cache-error.js";
+
+/**
+ * Errors about options quote what is wrong, and a URL with a password can end up in any field.
+ * @throws {CacheError} that of `check`, without the passwords in the options
+ */
+export function checkedOptions<Options, Settings>(
+  options: Options,
+  check: (options: Options) => Settings,
+): Settings {
+  try {
+    return check(options);
+  } catch (error) {
+    if (!(error instanceof CacheError)) throw error;
+    throw new CacheError(error.code, redactedIn(error.message, options));
+  }
+}
+
+/** The field `endpoints_only`, which is text if an environment variable gave it. */
+export function endpointsOnlyOf(given: unknown): boolean | undefined {
+  if (given === undefined || typeof given === "boolean") return given;
+  if (given === "true" || given === "false") return given === "true";
+  throw new CacheError("INVALID_ARGUMENT", "endpoints_only is true or false");
+}

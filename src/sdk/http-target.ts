@@ -1,0 +1,32 @@
+// `fetch` rejects a URL with credentials, and quotes it in its error. They are moved into a header
+// before the URL is used or shown. Runs in edge runtimes too.
+
+export type HttpTarget = {
+  /** Without user and password. */
+  readonly url: string;
+  /** The header for Basic authentication (RFC 7617); undefined = the URL had no credentials. */
+  readonly authorization: string | undefined;
+};
+
+/** For messages about a URL that does not parse. */
+export const encodingHint = "in a password, write # / ? as %23 %2F %3F";
+
+/** undefined = it is no valid HTTP or HTTPS URL. */
+export function httpTargetOf(given: string): HttpTarget | undefined {
+  const [, scheme, credentials, rest] = /^(https?:\/\/)(?:([^/?#]*)@)?([^/].*)$/s.exec(given) ?? [];
+  const url = `${scheme}${rest}`;
+  try {
+    const { username, password } = new URL(url);
+    if (scheme === undefined || username || password) return undefined;
+  } catch {
+    return undefined;
+  }
+  if (!credentials) return { url, authorization: undefined };
+  const pair = credentials.includes(":") ? credentials : `${credentials}:`;
+  // A percent sign without a code stands for itself.
+  const bytes = String.fromCharCode(...new TextEncoder().encode(pair)).replace(
+    /%([0-9a-f]{2})/gi,
+    (_, code: string) => String.fromCharCode(Number.parseInt(code, 16)),
+  );
+  return { url, authorization: `Basic ${btoa(bytes)}` };
+}

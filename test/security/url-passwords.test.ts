@@ -1,0 +1,174 @@
+// Wherever a user gives a URL: its password works, and no message shows it, however it is mistyped.
+import { once } from "node:events";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { createServer, type Server } from "node:http";
+import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { inspect } from "node:util";
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
+import { redacted } from "../../src/base/redaction.js";
+import { type OriginOptions, originSettings } from "../../src/origin/origin-options.js";
+import { type FrontOptions, purgeSettings } from "../../src/origin/purge/purge-options.js";
+import { sourcesOf } from "../../src/origin/sources.js";
+import { connect as connectByFetch } from "../../src/sdk/fetch.js";
+import { resolveOptions } from "../../src/sdk/options.js";
+import { address } from "../../src/server/address.js";
+import { parseFlags } from "../../src/server/flags.js";
+import { readOriginFile } from "../../src/server/origin-file.js";
+import { cachectl } from "../cli/run-cachectl.js";
+
+const cache = "127.0.0.1:7401";
+const folder = mkdtempSync(join(tmpdir(), "holdfast-urls-"));
+let web: Server;
+let host: string;
+let status = 200;
+let authorization: string | undefined;
+
+beforeAll(async () => {
+  web = createServer((request, response) => {
+    ({ authorization } = request.headers);
+    if (status === 0) request.socket.destroy();
+    else response.writeHead(status).end();
+  });
+  await once(web.listen(0, "127.0.0.1"), "listening");
+  host = `127.0.0.1:${(web.address() as AddressInfo).port}`;
+});
+afterEach(() => {
+  vi.restoreAllMocks();
+  vi.unstubAllEnvs();
+});
+afterAll(() => {
+  web.closeAllConnections();
+  web.close();
+  rmSync(folder, { recursive: true });
+});
+
+/** All that a user or a log could get from the action: its text, error or warnings. */
+async function shownBy(action: () => unknown): Promise<string> {
+  const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
+  const outcome = await (async () => action())().then(
+    (result) => (typeof result === "string" ? result : ""),
+    (error: unknown) => error,
+  );
+  return inspect([outcome, warn.mock.calls], { depth: 8 });
+}
+
+const origin = (fields: object) => originSettings({ cache, ...fields } as OriginOptions);
+const frontOf = (front: FrontOptions) => purgeSettings({ cache, purge: [front] }).fronts[0];
+const signal = new AbortController().signal;
+
+describe("a password in an HTTP URL", () => {
+  const users: Readonly<Record<string, (url: string) => unknown>> = {
+    "a service": (url) => {
+      const settings = origin({ services: { shop: { url: `${url}/{key}` } } });
+      return sourcesOf(settings, undefined).get("shop")?.load("k", signal);
+    },
+    "a purge target": async (varnish) => {
+      const front = frontOf({ varnish, by: "xkey" });
+      expect(front?.name).toBe(`varnish http://${host}`);
+      await front?.purge(["k"], signal);
+    },
+    "Fastly's API": (api) => frontOf({ fastly: "s", token: "t", api })?.purge(["k"], signal),
+    "the client for fetch": (url) =>
+      connectByFetch({ endpoints: [url], timeoutMs: 60_000 })
+        .namespace("default")
+        .get("k"),
+  };
+  const passwords = [
+    ["kiwi", "kiwi"],
+    ["kiwi%40%2F%23%3A%25", "kiwi@/#:%"],
+    ["kiwi@{a}:100%", "kiwi@{a}:100%"],
+    ["kiwi%C3%A4ö", "kiwiäö"],
+  ];
+
+  it.each(Object.entries(users))("authenticates at %s, and is not shown", async (_, use) => {
+    for (const [at, [written, meant]] of passwords.entries()) {
+      status = [200, 401, 0][at % 3] ?? 200;
+      authorization = undefined;
+      expect(await shownBy(() => use(`http://us%65r:${written}@${host}`))).not.toContain("kiwi");
+      expect(authorization).toBe(`Basic ${Buffer.from(`user:${meant}`).toString("base64")}`);
+    }
+  });
+
+  it("is rejected where another credential needs the same header", () => {
+    const url = `http://user:kiwi@${host}/{key}`;
+    const headers = { Authorization: "Bearer t" };
+    expect(() => origin({ services: { shop: { url, headers } } })).toThrow(/remove one/);
+    expect(() => frontOf({ cloudflare: "z", token: "t", api: url })).toThrow(/same header/);
+    expect(() => connectByFetch({ endpoints: [url], token: "t" })).toThrow(/not both/);
+  });
+});
+
+describe("a mistyped URL", () => {
+  const schemes = [
+    "http://",
+    "redis://",
+    "postgres://",
+    "redis:/",
+    "redis//",
+    "redis:",
+    " x://",
+    "",
+  ];
+  const middles = ["", "@", "/", "#", "?", ",", " ", '"', "\\", ":", "%"];
+  /** None has a valid port, so nothing is ever connected to. */
+  const urls = schemes.flatMap((scheme) => [
+    ...middles.map((middle) => `${scheme}user:kiwi${middle}plum@127.0.0.1:port/0`),
+    `${scheme}kiwi@127.0.0.1:port`,
+    `${scheme}127.0.0.1:port/db?password=kiwi@plum`,
+    ...(scheme.endsWith("://") ? [`${scheme}user:kiwi`, `${scheme}:kiwi/0`] : []),
+  ]);
+  const inFile = (line: string): unknown => {
+    const path = join(folder, "origin.yaml");
+    writeFileSync(path, `cache: ${cache}\n${line}\n`);
+    return readOriginFile(path, {});
+  };
+  const run = async (...args: string[]): Promise<string> => {
+    const { out, err } = await cachectl([...args, "--json"]);
+    return `${out}${err}`;
+  };
+  const tables = { users: { namespace: "users", key: "{id}" } };
+  const places: Readonly<Record<string, (url: string) => unknown>> = {
+    "the URL of a service": (url) => origin({ services: { shop: { url } } }),
+    "the name of a service": (url) => origin({ services: { [url]: {} } }),
+    postgres: (postgres) => origin({ postgres, tables }),
+    replicas: (url) => origin({ postgres: "postgres://db", tables, replicas: [url] }),
+    "a worker's import": (url) => origin({ import: url }),
+    "a worker's cache": (url) => origin({ cache: url, import: "redis://old" }),
+    "an unknown field": (url) => origin({ [url]: true }),
+    varnish: (varnish) => frontOf({ varnish })?.name,
+    "a CDN's API": (api) => frontOf({ fastly: "s", token: "t", api }),
+    "a list instead of a purge target": (url) => frontOf({ varnish: [url] as never }),
+    "a value in YAML": (url) => inFile(`postgres: ${url}`),
+    "an open quotation in YAML": (url) => inFile(`postgres: "${url}`),
+    "a tag in YAML": (url) => inFile(`postgres: !${url} x`),
+    "an alias in YAML": (url) => inFile(`postgres: *${url}`),
+    "a block header in YAML": (url) => inFile(`postgres: |${url}`),
+    "the SDK's endpoints": (url) => resolveOptions({ endpoints: [url] }),
+    "the SDK's options": (url) => resolveOptions(url as never),
+    "the environment": (url) => vi.stubEnv("HOLDFAST_ENDPOINTS", url) && resolveOptions({}),
+    "the endpoints for fetch": (url) => connectByFetch({ endpoints: [url] }),
+    "a program's address": (url) => address(url, "--join"),
+    "a program's argument": (url) => parseFlags([url], {}),
+    "cachectl --endpoints": (url) => run("--endpoints", url, "status"),
+    "cachectl --endpoints=": (url) => run(`--endpoints=${url}`, "status"),
+    "cachectl's verb": (url) => run(url),
+    "cachectl's unknown flag": (url) => run("status", `--url=${url}`),
+    "cachectl import": (url) => run("import", url, "--endpoints", host, "--timeout", "1ms"),
+  };
+
+  it.each(Object.entries(places))("shows no password as %s", async (_, use) => {
+    for (const url of urls) expect(await shownBy(() => use(url)), url).not.toMatch(/kiwi|plum/);
+  });
+
+  it.each([
+    ["redis:/user:kiwi@old:6379/0", "redis:/***@old:6379/0"],
+    ["postgres://db/shop?password=kiwi", "postgres://db/shop?password=***"],
+    ["http://[::1]:6081/path?q=1", "http://[::1]:6081/path?q=1"],
+    ["localhost:port", "localhost:port"],
+    ["/backups/dump.rdb", "/backups/dump.rdb"],
+  ])("keeps what helps to find the mistake in %s", (given, shown) => {
+    expect(redacted(given)).toBe(shown);
+  });
+});
