@@ -41,14 +41,8 @@ export function addProfile(program: Command, register: RegisterVerb): void {
     const [caPath, certPath, keyPath] = [ca, cert, key].map((path) => path && resolve(path));
     const token = tokenFile === undefined ? undefined : await tokenFrom(context, tokenFile);
     const { endpoints, endpointsOnly } = context.options;
-    const added: Profile = {
-      endpoints,
-      endpointsOnly,
-      ca: caPath,
-      cert: certPath,
-      key: keyPath,
-      token,
-    };
+    const files = { ca: caPath, cert: certPath, key: keyPath };
+    const added: Profile = { endpoints, endpointsOnly, ...files, token };
     const { env } = context.terminal;
     writeProfiles(env, { ...readProfiles(env), [name]: added });
     return context.emit({ name, file: profilesPath(env) }, () => {

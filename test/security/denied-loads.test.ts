@@ -1,4 +1,4 @@
-// Access errors are no outage: `getOrLoad` serves a reader from the cache, and nothing fails silently.
+// Access errors are no outage: a reader is served from the cache, and nothing fails silently.
 import { once } from "node:events";
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
 import { CacheError } from "../../src/model/cache-error.js";

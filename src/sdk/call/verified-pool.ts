@@ -7,6 +7,7 @@
 import { type ChannelInterface, Client, credentials } from "@grpc/grpc-js";
 import { adminServiceDefinition } from "../../gen/services.js";
 import type { Ending, FrameStream } from "../../stream/frame-stream.js";
+import { targetOf } from "../../wire/dialing.js";
 import { relayedPaths, relayHeader } from "../../wire/relay.js";
 import type { ClusterMap } from "../map/shard-view.js";
 import { unsentEnding } from "./call-failure.js";
@@ -158,7 +159,7 @@ export class VerifiedPool {
     const createCall: ChannelInterface["createCall"] = (...given) => this.#call(address, given);
     // A client needs no more of its channel to make calls.
     const channelOverride = { createCall, close } as ChannelInterface;
-    return new Client(address, credentials.createInsecure(), { channelOverride });
+    return new Client(targetOf(address), credentials.createInsecure(), { channelOverride });
   }
 
   #call(address: string, given: Parameters<ChannelInterface["createCall"]>): RawCall {

@@ -186,7 +186,7 @@ export class LockCall {
         this.#until = asked + ttlMs * ownShare;
         if (fence > 0 && !lost.signal.aborted) arm();
       } catch (error) {
-        // The next attempt, or the timer, decides: the lock is held until then, even without access.
+        // The next attempt, or the timer, decides: the lock is held until then anyway.
         if (isAccessError(error)) denial = error;
         restMs = pauseMsMax;
       }
