@@ -60,6 +60,7 @@ const methods = [
   "memory",
   "traffic-with-codes",
   "end-load",
+  "door-rows-4",
 ] as const;
 export type CallMethod = (typeof methods)[number];
 

@@ -17,6 +17,15 @@ import { type Grant, type Role, sameGrant } from "./user.js";
  */
 export type Action = "see" | "read" | "write" | "operate" | "administer" | "peer";
 
+/** What a command or route can read or affect. */
+export type Scope = "connection" | "namespace" | "node" | "cluster";
+
+/**
+ * What a command or route requires. In the scope `namespace` the action must be allowed on the
+ * namespace that the request names, in all others on the cluster. `none` needs no credentials.
+ */
+export type Permission = { readonly scope: Scope; readonly action: Action | "none" };
+
 /** A caller whose credentials were checked. */
 export type Principal =
   | { readonly kind: "user"; readonly name: string; readonly grants: readonly Grant[] }

@@ -253,7 +253,7 @@ export const askForLess = "ask for less at once";
 
 function tooLong(bytesMax: number): CacheError {
   const text = `the reply would have more than ${bytesMax} bytes: ${askForLess}`;
-  return new CacheError("INVALID_ARGUMENT", text);
+  return new CacheError("ITEM_TOO_LARGE", text);
 }
 
 /** The text of a number as Redis writes it. */

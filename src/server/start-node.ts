@@ -161,7 +161,7 @@ async function compose(
   const ports = { ...machinePorts, ...disk, transport, logger, metrics };
   const node = new NodeDriver({ ...nodeOptions(config, opened, ports, onFatal), process });
   const { slots, admin, cache, origins, backend, data, connect } = servicesOf(node, config);
-  const guard = guardOf(tls, () => node.state.users, { logger, metrics });
+  const guard = guardOf(tls, node, { logger, metrics });
   const meter = new RequestMeter((namespace) => node.state.namespaces.has(namespace));
   const bounds = new ClientBounds(config.rates, systemClock);
   const forClients = { meter, guard, bounds, tls, logger };

@@ -6,6 +6,8 @@ import { Redis } from "ioredis";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { mix32 } from "../../src/base/hash.js";
 import { connect } from "../../src/sdk/index.js";
+import { allCommands } from "../../src/server/redis/all-commands.js";
+import { permissionOf } from "../../src/server/redis/permissions.js";
 import { eventually } from "../eventually.js";
 import { freePort } from "../server/one-node.js";
 import { type OneDoor, startOneDoor } from "./one-door.js";
@@ -138,6 +140,41 @@ describe.skipIf(minor === undefined)("beside redis-server", () => {
       lines.push(`MSET {s}a ${text()} {s}b ${text()}`, "LCS {s}a {s}b", "LCS {s}a {s}b IDX");
     }
     expect(await ask(door.proxy, lines)).toEqual(await ask(port, lines));
+  });
+
+  it("runs random transactions of several slots and databases alike", async () => {
+    const random = seeded(60);
+    const pick = <T>(all: readonly T[]): T => all[Math.floor(random() * all.length)] as T;
+    const key = () => `{${pick(["a", "b", "c"])}}${pick([1, 2])}`;
+    const makers = [
+      ...["INCR", "GET", "LPOP", "DEL"].map((name) => () => `${name} ${key()}`),
+      ...["MGET", "DEL", "EXISTS"].map((name) => () => `${name} ${key()} ${key()} ${key()}`),
+      () => `MSET ${key()} 1 ${key()} 2`,
+      () => `RPUSH ${key()} x`,
+      () => `EVAL "return redis.call('INCR', KEYS[1])" 1 ${key()}`,
+      () => `EVAL "return redis.call('INCR', ARGV[1])" 0 ${key()}`,
+      () => `EVALSHA ${"0".repeat(40)} 1 ${key()}`,
+      () => pick(["PING", "DBSIZE", "SELECT 0", "SELECT 1", "UNWATCH", "PUBLISH c m"]),
+    ];
+    const lines = Array.from({ length: 200 }, () => {
+      return ["MULTI", ...Array.from({ length: random() * 10 }, () => pick(makers)()), "EXEC"];
+    }).flat();
+    const alike = (reply: string) => reply.replace(/ script: [0-9a-f]{40}(?:, on @[^.]*\.)?/g, "");
+    const [theirs, ours] = [await ask(port, lines), await ask(door.proxy, lines)];
+    expect(ours.map(alike)).toEqual(theirs.map(alike));
+  });
+
+  it("needs the permission to write for every command that Redis flags as a write", async () => {
+    const theirs = new Redis(port, "127.0.0.1");
+    const table = (await theirs.call("COMMAND")) as [string, number, string[]][];
+    theirs.disconnect();
+    const writes = new Set(
+      table.flatMap(([name, , flags]) => (flags.includes("write") ? name : [])),
+    );
+    const served = allCommands.filter(({ name }) => writes.has(name));
+    expect(served.length).toBeGreaterThan(80);
+    const others = served.filter((command) => permissionOf(command, [])?.action !== "write");
+    expect(others.map(({ name }) => name)).toEqual([]);
   });
 
   it("announces the same events", async () => {

@@ -1,34 +1,12 @@
-// Every command of the Redis protocol asks who calls, as docs/security.md says of the other doors.
+// How Redis clients sign in and out, and what they see then. permissions.test.ts has all commands.
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { connect } from "node:tls";
 import { Redis } from "ioredis";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { allCommands, isOpenCommand } from "../../src/server/redis/all-commands.js";
 import { freePort } from "../server/one-node.js";
 import { type SecureNode, startSecureNode } from "./secure-node.js";
 
-const commands = allCommands.filter((command) => !isOpenCommand(command));
-/** Unknown subcommands are refused as such, whoever calls. */
-const subcommands: Readonly<Record<string, readonly string[]>> = {
-  client: ["list"],
-  config: ["get", "1"],
-  function: ["flush"],
-  "holdfast.lock": ["leave", "1", "1"],
-  memory: ["usage", "1"],
-  module: ["list"],
-  object: ["encoding", "1"],
-  pubsub: ["channels"],
-  script: ["exists", "1"],
-  select: ["0"],
-  slowlog: ["len"],
-  xgroup: ["destroy", "1", "1"],
-  xinfo: ["groups", "1"],
-};
-const requests = commands.map(({ name, arity }) => {
-  const words = Array.from({ length: Math.abs(arity) - 1 }, () => "1");
-  return [name, ...(subcommands[name] ?? words)];
-});
 let secure: SecureNode;
 let port: number;
 
@@ -56,23 +34,6 @@ async function answersTo(words: readonly string[][]): Promise<string[]> {
   const lines = text.split("\r\n").slice(0, -1);
   return lines.map((line) => line.split(" ")[0] ?? "");
 }
-
-it("serves nobody without a token", async () => {
-  const answers = await answersTo(requests);
-  expect(commands.length).toBeGreaterThan(50);
-  // As in Redis, an EXEC that is refused for this ends the transaction.
-  const refusals = commands.map(({ name }) => (name === "exec" ? "-EXECABORT" : "-NOAUTH"));
-  expect(answers).toEqual(refusals);
-});
-
-it("serves a user only in the namespaces of its roles", async () => {
-  const { users } = secure.admin.admin;
-  await users.create("other", [{ role: "reader", namespaces: "others" }]);
-  const { token } = await users.newToken("other");
-  const [signedIn, ...answers] = await answersTo([["AUTH", "other", token], ...requests]);
-  expect(signedIn).toBe("+OK");
-  expect(answers).toEqual(commands.map(() => "-NOPERM"));
-});
 
 it("signs a client out with RESET", async () => {
   const { token } = await secure.admin.admin.users.newToken("admin");
@@ -105,7 +66,7 @@ it("asks for rights on the database that is open when a command runs", async () 
   expect(await answersTo(opened)).toEqual(["+OK", "-NOPERM", "+OK", "$-1", "-NOPERM"]);
   const both = await signIn("both", [reads, { role: "writer", namespaces: "default" }]);
   const answers = await answersTo([both, ["MULTI"], ["SELECT", "5"], get, set, ["EXEC"]]);
-  expect(answers.at(-1)).toBe("-NOPERM");
+  expect(answers.slice(-2)).toEqual(["-NOPERM", "-EXECABORT"]);
   expect(await answersTo([both, ["SELECT", "5"], get])).toEqual(["+OK", "+OK", "$-1"]);
 });
 
@@ -118,7 +79,7 @@ it("shows keys in notifications and in SLOWLOG only to readers of their database
     const tls = { servername: "localhost", ca: readFileSync(secure.authority.ca) };
     return new Redis(port, "127.0.0.1", { username: name, password, tls });
   };
-  const writer = await open("keeper", [{ role: "writer", namespaces: "*" }]);
+  const writer = await open("keeper", [{ role: "admin", namespaces: "*" }]);
   const reader = await open("visitor", [{ role: "reader", namespaces: "default" }]);
   await expect(reader.config("SET", "notify-keyspace-events", "EA")).rejects.toThrow("NOPERM");
   await writer.config("SET", "notify-keyspace-events", "E$", "slowlog-log-slower-than", 0);

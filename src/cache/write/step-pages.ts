@@ -25,7 +25,7 @@ const editHeadBytes = 8;
 
 export function tooManyPages(): CacheError {
   const text = `a step changes at most ${limits.stepPagesMax} pages of collections`;
-  return new CacheError("INVALID_ARGUMENT", `${text}: change fewer elements at once`);
+  return new CacheError("ITEM_TOO_LARGE", `${text}: change fewer elements at once`);
 }
 
 export class DraftPages implements StepPages {

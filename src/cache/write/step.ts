@@ -231,6 +231,13 @@ class StepView implements StepItems {
     return true;
   }
 
+  discard(): void {
+    this.#drafts.clear();
+    this.#bytes = 0;
+    this.#paged = 0;
+    this.awaits = undefined;
+  }
+
   allowManyKeys(): void {
     // Older nodes would not read its record.
     if (this.hasPages) this.#keysMax = limits.longStepChangesMax;
@@ -327,7 +334,7 @@ class StepView implements StepItems {
     }
     if (draft.change === undefined) this.#count(key.length);
     if (this.#drafts.size <= this.#keysMax) return draft;
-    throw new CacheError("INVALID_ARGUMENT", `a step uses at most ${this.#keysMax} keys`);
+    throw new CacheError("ITEM_TOO_LARGE", `a step uses at most ${this.#keysMax} keys`);
   }
 
   #draftOf(key: Uint8Array): Draft {

@@ -1,10 +1,20 @@
 // Reads what a page of the console asks for. Only complete, well-formed actions get through.
 
 import type { IncomingMessage } from "node:http";
+import type { Permission } from "../../model/access.js";
 import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 import type { Viewer } from "./source.js";
 import type { Action } from "./view.js";
+
+/** The permission of each action. All need the role operator, on the cluster or on a namespace. */
+export const actionPermissions: Readonly<Record<Action["kind"], Permission>> = {
+  "fail-over": { scope: "cluster", action: "operate" },
+  drain: { scope: "cluster", action: "operate" },
+  undrain: { scope: "cluster", action: "operate" },
+  "move-memory": { scope: "cluster", action: "operate" },
+  "set-policy": { scope: "namespace", action: "operate" },
+};
 
 const actionKinds = "fail-over, drain, undrain, move-memory and set-policy";
 
@@ -73,7 +83,9 @@ function textsOf(value: unknown): Record<string, string> {
 /** @throws {CacheError} PERMISSION_DENIED when the viewer may not do that */
 export function demandAllowed(action: Action, viewer: Viewer): void {
   const isAllowed =
-    action.kind === "set-policy" ? viewer.mayChange(action.namespace) : viewer.mayOperate;
+    actionPermissions[action.kind].scope === "namespace" && "namespace" in action
+      ? viewer.mayChange(action.namespace)
+      : viewer.mayOperate;
   if (isAllowed) return;
   const who = viewer.name ?? "nobody in particular";
   throw new CacheError("PERMISSION_DENIED", `${who} may not do this; it needs the role operator`);

@@ -3,6 +3,7 @@
 
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { utf8 } from "../../base/bytes.js";
+import type { Permission } from "../../model/access.js";
 import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 import { readBy, seenBy } from "../../model/memory-report.js";
@@ -21,8 +22,13 @@ const streamPath = "/console/stream";
 const actionPath = "/console/action";
 const memoryPath = "/console/memory";
 
-/** The paths that the console answers. */
-export const consolePaths: readonly string[] = [...pagePaths, streamPath, actionPath, memoryPath];
+/** The paths that the console answers. Each action has a further permission of its own. */
+export const consoleRoutes: ReadonlyMap<string, Permission> = new Map<string, Permission>([
+  ...pagePaths.map((path) => [path, { scope: "node", action: "none" }] as const),
+  [streamPath, { scope: "cluster", action: "see" }],
+  [actionPath, { scope: "cluster", action: "see" }],
+  [memoryPath, { scope: "namespace", action: "see" }],
+]);
 
 const statusOf: Readonly<Record<string, number>> = {
   INVALID_ARGUMENT: 400,
@@ -42,7 +48,7 @@ export class Console {
     this.#guard = guard;
   }
 
-  /** Answers a request for one of {@link consolePaths}. */
+  /** Answers a request for one of {@link consoleRoutes}. */
   async answer(request: IncomingMessage, response: ServerResponse, path: string): Promise<void> {
     const { headers, socket, method } = request;
     const visit: Visit = { headers, ...connectionOf(socket), nodes: this.#source.nodes() };

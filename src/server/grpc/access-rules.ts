@@ -1,36 +1,41 @@
-// Who may call which gRPC method. A method without a row here is not served, except for those of
-// AdminService: they are for operators of the whole cluster.
+// The permission of every gRPC method. A node does not start if one of its methods has no rule.
 
-import type { Action, NamespaceView } from "../../model/access.js";
+import type { Action, NamespaceView, Permission } from "../../model/access.js";
 import { CacheError } from "../../model/cache-error.js";
 import { type MemoryReport, readBy, seenBy } from "../../model/memory-report.js";
 
 /** The access that a caller needs for one request. */
 type Need = { readonly action: Action; readonly namespace?: string };
 
-export type AccessRule =
-  /** For everybody, without credentials. */
-  | "open"
-  /** The stream or batch asks for each of its parts. */
-  | "asks for each part"
-  | {
-      readonly needs: (request: never) => Need;
-      /** Removes from the answer what the caller may not see. */
-      readonly hides?: (response: never, seen: NamespaceView) => unknown;
-      /** The same for what shows items, which the caller must be allowed to read. */
-      readonly hidesItems?: (response: never, read: NamespaceView) => unknown;
-    };
+export type AccessRule = Permission & {
+  /**
+   * What one request needs, where that depends on its fields. `each part`: the handler of a stream
+   * or batch checks its messages or items. Default: the declared action, on the cluster.
+   */
+  readonly needs?: ((request: never) => Need) | "each part";
+  /** Removes from the answer what the caller may not see. */
+  readonly hides?: (response: never, seen: NamespaceView) => unknown;
+  /** The same for what shows items, which the caller must be allowed to read. */
+  readonly hidesItems?: (response: never, read: NamespaceView) => unknown;
+};
 
 type Named = { readonly name: string };
 type Spaced = { readonly namespace: string };
 
-const cluster = (action: Action): AccessRule => ({ needs: () => ({ action }) });
+const open: AccessRule = { scope: "node", action: "none" };
+const cluster = (action: Action): AccessRule => ({ scope: "cluster", action });
 const item = (action: Action): AccessRule => ({
+  scope: "namespace",
+  action,
   needs: ({ namespace }: Spaced) => ({ action, namespace }),
 });
 const settings = (action: Action): AccessRule => ({
+  scope: "namespace",
+  action,
   needs: ({ name }: Named) => ({ action, namespace: name }),
 });
+/** @param action the least that a part needs */
+const parts = (action: Action): AccessRule => ({ scope: "namespace", action, needs: "each part" });
 
 type Worker = Readonly<Record<"flushesFor" | "loadsFor" | "writesFor", readonly string[]>> & {
   readonly relaysFor: Readonly<Record<string, number>>;
@@ -43,6 +48,7 @@ type Lists = {
 
 /** One of namespaces or rows about them. */
 const list: AccessRule = {
+  ...cluster("see"),
   needs: ({ name = "" }: Partial<Named>) => {
     return name === "" ? { action: "see" } : { action: "see", namespace: name };
   },
@@ -58,6 +64,7 @@ const list: AccessRule = {
 
 const items: Readonly<Record<string, AccessRule>> = {
   Get: {
+    ...item("read"),
     // A lease to load a value keeps all others from loading it, and its holder fills the value.
     needs: ({ namespace, lease }: Spaced & { readonly lease: number }) => {
       return { action: lease === 0 ? "read" : "write", namespace };
@@ -72,14 +79,14 @@ const items: Readonly<Record<string, AccessRule>> = {
   Lock: item("write"),
   Invalidate: item("write"),
   Scan: item("read"),
-  Batch: "asks for each part",
-  Session: "asks for each part",
+  Batch: parts("read"),
+  Session: parts("read"),
 };
 
 const invalidations: Readonly<Record<string, AccessRule>> = {
-  Subscribe: "asks for each part",
+  Subscribe: parts("read"),
   Trace: {
-    needs: () => ({ action: "see" }),
+    ...cluster("see"),
     hides: (response: Spaced, seen) => {
       if (seen.has(response.namespace)) return response;
       throw new CacheError("NOT_FOUND", "no receipt of a namespace that this user may see");
@@ -100,14 +107,15 @@ const admin: Readonly<Record<string, AccessRule>> = {
   GetNamespace: settings("see"),
   WaitEffective: settings("see"),
   ListNamespaces: list,
-  GetNamespaceStats: list,
+  GetNamespaceStats: { ...list, scope: "namespace" },
   ListHotKeys: {
-    needs: () => ({ action: "see" }),
+    ...cluster("see"),
     hidesItems: (response: { readonly keys: readonly Spaced[] }, read) => {
       return { ...response, keys: response.keys.filter(({ namespace }) => read.has(namespace)) };
     },
   },
   GetMemory: {
+    ...settings("see"),
     // The sizes of prefixes would spell out keys.
     needs: ({ name, prefix }: Named & { readonly prefix: Uint8Array }) => {
       if (name === "") return { action: "see" };
@@ -120,6 +128,20 @@ const admin: Readonly<Record<string, AccessRule>> = {
   SetNamespace: settings("operate"),
   FlushNamespace: settings("operate"),
   DeleteNamespace: settings("operate"),
+  SetNodeState: cluster("operate"),
+  FailoverShard: cluster("operate"),
+  MoveShard: cluster("operate"),
+  SplitShard: cluster("operate"),
+  MergeShards: cluster("operate"),
+  Rebalance: cluster("operate"),
+  ChangeVoters: cluster("operate"),
+  CancelOperation: cluster("operate"),
+  SetCluster: cluster("operate"),
+  UpgradeCluster: cluster("operate"),
+  ListHistory: cluster("operate"),
+  BackUpCluster: cluster("operate"),
+  MoveMemory: cluster("operate"),
+  ReloadNode: { scope: "node", action: "operate" },
   ListUsers: cluster("administer"),
   CreateUser: cluster("administer"),
   DeleteUser: cluster("administer"),
@@ -130,18 +152,18 @@ const admin: Readonly<Record<string, AccessRule>> = {
 
 const services: Readonly<Record<string, Readonly<Record<string, AccessRule>>>> = {
   "cache.v1.CacheService": items,
-  "cache.v1.TopologyService": { GetTopology: list, WatchTopology: "asks for each part" },
+  "cache.v1.TopologyService": { GetTopology: list, WatchTopology: cluster("see") },
   "cache.v1.InvalidationService": invalidations,
   "cache.v1.AdminService": admin,
   "cache.v1.OriginService": {
-    Work: "asks for each part",
-    Import: "asks for each part",
+    Work: parts("write"),
+    Import: parts("write"),
     SampleKeys: item("read"),
     Inspect: item("read"),
     ListFailed: item("read"),
     SettleFailed: item("write"),
     ListWorkers: {
-      needs: () => ({ action: "see" }),
+      ...cluster("see"),
       hides: ({ workers }: { readonly workers: readonly Worker[] }, seen) => ({
         workers: workers.map((worker) => ({
           ...worker,
@@ -157,7 +179,7 @@ const services: Readonly<Record<string, Readonly<Record<string, AccessRule>>>> =
   },
   "cache.v1.PeerService": { Exchange: cluster("peer") },
   // Orchestrators ask without credentials.
-  "grpc.health.v1.Health": { Check: "open", Watch: "open", List: "open" },
+  "grpc.health.v1.Health": { Check: open, Watch: open, List: open },
   "grpc.reflection.v1.ServerReflection": { ServerReflectionInfo: cluster("see") },
   "grpc.reflection.v1alpha.ServerReflection": { ServerReflectionInfo: cluster("see") },
 };
@@ -166,6 +188,5 @@ const services: Readonly<Record<string, Readonly<Record<string, AccessRule>>>> =
 export function accessRuleOf(path: string): AccessRule | undefined {
   const [, service = "", method = ""] = path.split("/");
   const rules = Object.hasOwn(services, service) ? services[service] : undefined;
-  if (rules !== undefined && Object.hasOwn(rules, method)) return rules[method];
-  return rules === admin ? cluster("operate") : undefined;
+  return rules !== undefined && Object.hasOwn(rules, method) ? rules[method] : undefined;
 }

@@ -85,10 +85,8 @@ function behind(
       const { request } = call as AnyCall;
       const caller = admitBy(guard, rule, () => credentialsOf(call as AnyCall), request);
       callers.set(call as object, caller);
-      if (typeof rule === "object") {
-        answer = hiding(answer, rule.hides, rule.hides && guard.view(caller, "see"));
-        answer = hiding(answer, rule.hidesItems, rule.hidesItems && guard.view(caller, "read"));
-      }
+      answer = hiding(answer, rule.hides, rule.hides && guard.view(caller, "see"));
+      answer = hiding(answer, rule.hidesItems, rule.hidesItems && guard.view(caller, "read"));
     } catch (error) {
       const refusal = errorStatus(asCacheError(error));
       if (isStream || send === undefined) (call as AnyCall).emit("error", refusal);
@@ -106,10 +104,11 @@ function admitBy(
   credentials: () => Credentials,
   request: unknown,
 ): Caller {
-  const caller = rule === "open" || guard.isOpen ? anybody : guard.authenticate(credentials());
+  if (rule.action === "none" || guard.isOpen) return anybody;
+  const caller = guard.authenticate(credentials());
   // The handler refuses what does not decode.
-  if (typeof rule !== "object" || request instanceof MalformedRequest) return caller;
-  const { action, namespace } = rule.needs((request ?? {}) as never);
+  if (rule.needs === "each part" || request instanceof MalformedRequest) return caller;
+  const { action, namespace } = rule.needs?.((request ?? {}) as never) ?? { action: rule.action };
   const refusal = guard.mayDo(caller, action, namespace);
   if (refusal !== undefined) throw refusal;
   return caller;

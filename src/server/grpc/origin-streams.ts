@@ -31,11 +31,15 @@ const path = "/cache.v1.OriginService/Work";
 export class OriginStreams {
   readonly #context: CallContext;
   readonly #backend: OriginBackend;
-  readonly #calls = new Set<Call>();
+  /** Each stream, with a function that ends it if its caller has lost a permission. */
+  readonly #calls = new Map<Call, () => void>();
 
   constructor(context: CallContext, backend: OriginBackend) {
     this.#context = context;
     this.#backend = backend;
+    context.guard.onAccessChange(() => {
+      for (const recheck of this.#calls.values()) recheck();
+    });
   }
 
   get handlers(): UntypedServiceImplementation {
@@ -89,11 +93,17 @@ export class OriginStreams {
 
   /** Ends all streams. Their workers connect again elsewhere, or later. */
   finish(): void {
-    for (const call of this.#calls) call.end();
+    for (const call of this.#calls.keys()) call.end();
   }
 
-  /** A worker decides what readers get. @throws {CacheError} PERMISSION_DENIED */
-  #demand(call: Call, worker: cache.v1.OriginWorker): void {
+  /**
+   * A worker decides what readers get, and receives the keys and values of writers.
+   * @throws {CacheError} PERMISSION_DENIED or UNAUTHENTICATED
+   */
+  #demand(call: Call, worker: cache.v1.OriginWorker | undefined): void {
+    const revoked = this.#context.guard.mayDo(callerOf(call), "see");
+    if (revoked !== undefined) throw revoked;
+    if (worker === undefined) return;
     const { loadsFor, writesFor, flushesFor, relaysFor } = worker;
     const imported = Object.keys(relaysFor);
     for (const namespace of new Set([...loadsFor, ...writesFor, ...flushesFor, ...imported])) {
@@ -108,25 +118,35 @@ export class OriginStreams {
       this.#calls.delete(call);
       link.gone();
     };
-    let isAccepted = false;
-    this.#calls.add(call);
+    const fail = (error: unknown): void => {
+      gone();
+      call.emit("error", errorStatus(reported(this.#context, path, error)));
+    };
+    let accepted: cache.v1.OriginWorker | undefined;
+    this.#calls.set(call, () => {
+      try {
+        this.#demand(call, accepted);
+      } catch (error) {
+        fail(error);
+      }
+    });
     for (const event of ["cancelled", "close", "error"]) call.on(event, gone);
     call.on("end", () => {
       gone();
       call.end();
     });
     call.on("data", ({ worker, result }: cache.v1.WorkerMessage) => {
+      if (!this.#calls.has(call)) return;
       try {
         if (worker) {
           this.#demand(call, worker);
-          if (!isAccepted) call.write({});
-          isAccepted = true;
+          if (accepted === undefined) call.write({});
+          accepted = worker;
           link.show(worker);
         }
         if (result) link.ended(result.id, endOf(result));
       } catch (error) {
-        gone();
-        call.emit("error", errorStatus(reported(this.#context, path, error)));
+        fail(error);
       }
     });
   }

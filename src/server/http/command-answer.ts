@@ -12,8 +12,6 @@ export type AnswerOptions = {
   readonly form: AnswerForm;
   /** The number of commands. */
   readonly count: number;
-  /** How many replies come before those, and are shown only if they are errors. */
-  readonly before: number;
   readonly isBase64: boolean;
   /** Whether the replies leave as they are. */
   readonly isRaw: boolean;
@@ -41,7 +39,6 @@ const statusOf: Readonly<Record<string, number>> = {
 export class CommandAnswer extends EventEmitter implements Wire {
   destroyed = false;
   readonly #options: AnswerOptions;
-  /** Replies that came, those before the commands included. */
   #replies = 0;
   /** Of a list: what has not left. */
   #text = "";
@@ -77,9 +74,9 @@ export class CommandAnswer extends EventEmitter implements Wire {
 
   /** The connection has ended before all replies came. */
   end(done: () => void): void {
-    const { form, response, count, before } = this.#options;
+    const { form, response, count } = this.#options;
     if (!this.destroyed && form === "pipeline") {
-      while (!this.destroyed && this.#replies < count + before) this.#addText(cutShort);
+      while (!this.destroyed && this.#replies < count) this.#addText(cutShort);
     } else if (!this.destroyed && form !== "stream") this.#finish(503, cutShort);
     response.end();
     done();
@@ -105,22 +102,18 @@ export class CommandAnswer extends EventEmitter implements Wire {
   resume(): void {}
 
   #add(reply: JsonReply): void {
-    const { form, before } = this.#options;
     const { isError, json } = reply;
-    if (this.#replies < before) {
-      this.#replies++;
-      if (isError) this.#fail(json);
-    } else if (form === "pipeline") this.#addText(itemOf(reply));
+    if (this.#options.form === "pipeline") this.#addText(itemOf(reply));
     else if (isError) this.#fail(json);
     else this.#finish(200, `{"result":${json}}`);
   }
 
   /** Adds an item of a pipeline. */
   #addText(item: string): void {
-    const { before, count, response } = this.#options;
-    const isFirst = this.#replies++ === before;
+    const { count, response } = this.#options;
+    const isFirst = this.#replies++ === 0;
     this.#text += `${isFirst ? "[" : ","}${item}`;
-    if (this.#replies === before + count) this.#finish(200, `${this.#text}]`);
+    if (this.#replies === count) this.#finish(200, `${this.#text}]`);
     else if (this.#text.length > pieceLength) {
       if (!response.headersSent) this.#writeHead(200, noHeaders);
       response.write(this.#text);
@@ -130,8 +123,7 @@ export class CommandAnswer extends EventEmitter implements Wire {
 
   /** Takes the next reply to MULTI, a command that is queued, or EXEC. */
   #step(replies: JsonReplies): void {
-    const { before, count } = this.#options;
-    if (this.#replies++ < before + count + 1) {
+    if (this.#replies++ < this.#options.count + 1) {
       const { isError, json } = replies.next();
       if (isError) this.#refusal ??= json;
       return;
@@ -143,15 +135,11 @@ export class CommandAnswer extends EventEmitter implements Wire {
 
   /** Collects replies that leave as they are. */
   #keep(bytes: Uint8Array, replies: JsonReplies): void {
-    const { before, count } = this.#options;
+    const { count } = this.#options;
     const from = replies.at;
     const { isError, json } = replies.next();
-    if (this.#replies++ < before) {
-      if (isError) this.#fail(json);
-      return;
-    }
     this.#raw.push(bytes.slice(from, replies.at));
-    if (this.#replies < before + count) return;
+    if (++this.#replies < count) return;
     const isRefused = count === 1 && isError;
     const type = { "content-type": "application/octet-stream" };
     this.#finish(isRefused ? statusFor(json) : 200, Buffer.concat(this.#raw), type);
@@ -185,13 +173,12 @@ export class CommandAnswer extends EventEmitter implements Wire {
 
   /** Passes on a message, as the words of the reply with commas between them. */
   #tell(replies: JsonReplies): void {
-    const { response, before } = this.#options;
+    const { response } = this.#options;
     const words = replies.list(({ json }) => {
       return json.startsWith('"') ? String(JSON.parse(json)) : json;
     });
     if (words === undefined) {
-      const { isError, json } = replies.next();
-      if (this.#replies++ < before && !isError) return;
+      const { json } = replies.next();
       if (!response.headersSent) this.#fail(json);
       else this.destroy();
       return;

@@ -9,6 +9,7 @@ import type { ClientBounds } from "../client-bounds.js";
 import { connectionOf, type Reached, strangerOf } from "../console/site.js";
 import { errorOf } from "../redis/data.js";
 import type { RedisDoors } from "../redis/door.js";
+import { CommandError } from "../redis/words.js";
 import type { Caller, DoorGuard } from "../security/guard.js";
 import type { ApiCalls } from "./api-calls.js";
 import { callerOfRequest } from "./caller.js";
@@ -23,7 +24,7 @@ import {
 } from "./command-request.js";
 
 export type CommandDoorOptions = {
-  readonly redis: Pick<RedisDoors, "open" | "memory" | "serves" | "isReadNearby">;
+  readonly redis: Pick<RedisDoors, "open" | "database" | "memory" | "serves" | "isReadNearby">;
   readonly guard: DoorGuard;
   readonly bounds: ClientBounds;
   readonly calls: Pick<ApiCalls, "serves" | "answer">;
@@ -80,7 +81,8 @@ export class CommandDoor {
       this.#run(request, response, caller, readCommands(url, body, isStream));
     } catch (error) {
       if (response.headersSent || response.destroyed) return;
-      if (error instanceof RequestError) refuse(response, 400, error.message);
+      if (error instanceof RequestError || error instanceof CommandError)
+        refuse(response, 400, error.message);
       else if (error instanceof CacheError) refuseCaller(response, error);
       else throw error;
     }
@@ -138,13 +140,17 @@ export class CommandDoor {
     return parts.length === 1 ? (parts[0] as Buffer) : Buffer.concat(parts);
   }
 
+  /** @throws {CommandError | CacheError} before any command runs, if the database cannot be used */
   #run(
     request: IncomingMessage,
     response: ServerResponse,
     caller: Caller,
     { form, commands, database }: Asked,
   ): void {
-    const { redis, bounds } = this.#options;
+    const { redis, bounds, guard } = this.#options;
+    const selected = database === undefined ? undefined : redis.database(database);
+    const denied = selected && guard.mayDo(caller, "read", selected.namespace);
+    if (denied !== undefined) throw denied;
     if (commands.length === 0) {
       send(response, 200, "[]");
       return;
@@ -157,7 +163,6 @@ export class CommandDoor {
       response,
       form,
       count: commands.length,
-      before: database === undefined ? 0 : 1,
       isBase64: headers["upstash-encoding"] === "base64",
       isRaw,
       headers: () => {
@@ -168,7 +173,7 @@ export class CommandDoor {
       },
     });
     const bound = bounds.caller(remoteAddress, caller.name);
-    const visitor = { caller, bound, isBrief: form !== "stream" };
+    const visitor = { caller, bound, isBrief: form !== "stream", ...selected };
     connection = redis.open(answer, `${socket.localAddress}:${socket.localPort}`, visitor);
     if (connection === undefined) {
       refuse(response, 503, "ERR max number of clients reached");
@@ -178,8 +183,7 @@ export class CommandDoor {
     if (typeof seen === "string" && seen !== "")
       connection.past.remember(Buffer.from(seen, "base64url"));
     const all = form === "multi-exec" ? [["MULTI"], ...commands, ["EXEC"]] : commands;
-    const selected = database === undefined ? all : [["SELECT", database], ...all];
-    answer.emit("data", encodeCommands(selected));
+    answer.emit("data", encodeCommands(all));
   }
 }
 

@@ -8,10 +8,10 @@ import {
   type ServerResponse,
 } from "node:http";
 import type { Socket } from "node:net";
-import type { NamespaceView } from "../../model/access.js";
+import type { Action, NamespaceView, Permission } from "../../model/access.js";
 import type { CacheError } from "../../model/cache-error.js";
 import type { OnSocket } from "../../platform/tls-doors.js";
-import { type Console, consolePaths } from "../console/console.js";
+import { type Console, consoleRoutes } from "../console/console.js";
 import { asCacheError } from "../grpc/error-status.js";
 import { type DoorGuard, openGuard } from "../security/guard.js";
 import { callerOfRequest } from "./caller.js";
@@ -36,8 +36,7 @@ export type HttpSources = {
 };
 
 type Page = {
-  /** Whether everybody may see it, without credentials. */
-  readonly isOpen: boolean;
+  readonly permission: Permission;
   /** @param seen the namespaces that the caller may see; undefined = all */
   readonly answer: (
     response: ServerResponse,
@@ -47,11 +46,13 @@ type Page = {
   ) => void | Promise<void>;
 };
 
+const open: Permission = { scope: "node", action: "none" };
+
 /** All pages by path. Orchestrators look at the open ones. */
 export const pages: Readonly<Record<string, Page>> = {
-  "/livez": { isOpen: true, answer: (response) => answer(response, 200, "alive\n") },
+  "/livez": { permission: open, answer: (response) => answer(response, 200, "alive\n") },
   "/readyz": {
-    isOpen: true,
+    permission: open,
     answer: (response, { notReady }) => answerReady(response, notReady()),
   },
   /**
@@ -59,7 +60,7 @@ export const pages: Readonly<Record<string, Page>> = {
    * With `?patience=SECONDS`, a node that is down holds up this process only for so long.
    */
   "/readyz/copies": {
-    isOpen: true,
+    permission: open,
     answer: (response, { notReady, unhealthy }, _seen, query) => {
       const isLate = process.uptime() > Number(query.get("patience") ?? Number.NaN);
       answerReady(response, notReady() ?? unhealthy?.(isLate));
@@ -70,7 +71,7 @@ export const pages: Readonly<Record<string, Page>> = {
    * shows is about the cluster. People who look for the cause get its figures with `?always`.
    */
   "/metrics": {
-    isOpen: false,
+    permission: { scope: "node", action: "see" },
     answer: async (response, { metrics, metricsType, isOutside }, seen, query) => {
       if (isOutside?.() === true && !query.has("always")) {
         response.writeHead(503, "Outside of its cluster (see /readyz, or /metrics?always)");
@@ -181,9 +182,10 @@ async function respond(
     return;
   }
   let seen: NamespaceView | undefined;
-  if (!page.isOpen) {
+  const { action } = page.permission;
+  if (action !== "none") {
     try {
-      seen = admitted(request, sources.guard ?? openGuard);
+      seen = admitted(request, sources.guard ?? openGuard, action);
     } catch (error) {
       refuse(response, asCacheError(error));
       return;
@@ -193,14 +195,18 @@ async function respond(
 }
 
 function isConsole(path: string): boolean {
-  return consolePaths.includes(path);
+  return consoleRoutes.has(path);
 }
 
 /** The namespaces that the caller may see. @throws {CacheError} when it may see nothing */
-function admitted(request: IncomingMessage, guard: DoorGuard): NamespaceView | undefined {
+function admitted(
+  request: IncomingMessage,
+  guard: DoorGuard,
+  action: Action,
+): NamespaceView | undefined {
   if (guard.isOpen) return undefined;
   const caller = callerOfRequest(request, guard);
-  const refusal = guard.mayDo(caller, "see");
+  const refusal = guard.mayDo(caller, action);
   if (refusal !== undefined) throw refusal;
   return guard.view(caller, "see");
 }

@@ -33,6 +33,12 @@ export class ImportStreams {
   constructor(context: CallContext, backend: ImportBackend) {
     this.#context = context;
     this.#backend = backend;
+    context.guard.onAccessChange(() => {
+      for (const [call, { namespace }] of this.#calls) {
+        const denied = context.guard.mayDo(callerOf(call), "write", namespace);
+        if (denied !== undefined) call.emit("error", errorStatus(denied));
+      }
+    });
   }
 
   readonly accept = (call: Call): void => {

@@ -5,10 +5,11 @@ import { CacheError } from "../../model/cache-error.js";
 import type { Logger } from "../../ports/logger.js";
 import { errorReply, type Reply } from "../../resp/reply.js";
 import type { ClientBound } from "../client-bounds.js";
-import { isOpenCommand, unknownCommand } from "./all-commands.js";
+import { unknownCommand } from "./all-commands.js";
 import { type Client, type Command, isClientCommand } from "./client.js";
 import { keysOf, malformed } from "./command.js";
 import { errorOf } from "./data.js";
+import { permissionOf } from "./permissions.js";
 import { CommandError, textOf, upper, type Words } from "./words.js";
 
 export const notSignedIn = "NOAUTH Authentication required.";
@@ -35,7 +36,9 @@ export function refusalOf(
   if (command === undefined) return unknownCommand(name, words.slice(1).map(textOf));
   const wrong = malformed(command, words);
   if (wrong !== undefined) return wrong;
-  if (client.caller === undefined && !isOpenCommand(command)) return notSignedIn;
+  if (client.caller === undefined && permissionOf(command, words)?.action !== "none") {
+    return notSignedIn;
+  }
   if (client.isBrief === true && changesReplies(command, words)) {
     const shown = command.name.toUpperCase();
     return `ERR ${shown} needs a connection of Redis' protocol: over HTTP each request has its own`;
@@ -45,12 +48,19 @@ export function refusalOf(
   return `ERR Can't execute '${command.name}': ${onlySubscribers}`;
 }
 
+/**
+ * Commands that decide how the following ones run. If the rate limit rejected one of them, the rest
+ * of a pipeline would run in the wrong database, or outside its transaction.
+ */
+const neverLimited = new Set(["select", "multi", "discard", "reset"]);
+
 /** Counts a request, or one for each of its keys. Returns the error if that is too many. */
 export function refusalByBound(
   bound: ClientBound,
   command: Command | undefined,
   words: Words,
 ): string | undefined {
+  if (command !== undefined && neverLimited.has(command.name)) return undefined;
   const hasKeys =
     command !== undefined && !isClientCommand(command) && malformed(command, words) === undefined;
   try {

@@ -1,6 +1,6 @@
 // All commands that are served, and what to say of those that are not.
 
-import { type Command, isClientCommand } from "./client.js";
+import type { Command } from "./client.js";
 import { clusterCommands } from "./commands/cluster.js";
 import { connectionCommands } from "./commands/connection.js";
 import { coordinationCommands } from "./commands/coordination.js";
@@ -65,8 +65,4 @@ export function refusedInScripts(name: string): string {
   const instead = advice.get(name);
   if (instead === undefined) return "ERR Unknown Redis command called from script";
   return `${refusal}, and not served by Holdfast: ${instead}`;
-}
-
-export function isOpenCommand(command: Command): boolean {
-  return isClientCommand(command) && command.isOpen === true;
 }

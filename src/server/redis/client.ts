@@ -10,7 +10,7 @@ import type { ClusterView } from "./cluster-view.js";
 import { type Described, helpOf, type ItemCommand, isHelp } from "./command.js";
 import type { CommandStats } from "./command-stats.js";
 import type { Data } from "./data.js";
-import type { Databases } from "./databases.js";
+import type { Database, Databases } from "./databases.js";
 import type { Keyspace } from "./keyspace.js";
 import type { NodeInfo } from "./node-info.js";
 import type { PubSub, Subscriber } from "./pubsub.js";
@@ -24,9 +24,14 @@ import type { WrittenShards } from "./written-shards.js";
 
 /** Commands that wait for EXEC. `failed` = one was refused, so that EXEC refuses all. */
 export type Transaction = {
-  readonly queued: { readonly command: Command; readonly words: Words }[];
+  readonly queued: Queued[];
+  /** The database that is selected after the queued commands. */
+  selected: Database;
   failed: boolean;
 };
+
+/** A command of a transaction, with the database that is selected when it runs. */
+export type Queued = Database & { readonly command: Command; readonly words: Words };
 
 /** A key that the client watches, in the namespace that it had opened. */
 export type WatchedKey = Watched & { readonly namespace: string };
@@ -90,8 +95,10 @@ export type Client = Subscriber & {
   signIn(user: string | undefined, token: string): ErrorReply | undefined;
   /** Leaves it only the rights that it had before it signed in. */
   signOut(): void;
-  /** Why the client may not do this in a namespace. */
-  denial(action: Action, namespace: string): ErrorReply | undefined;
+  /** Why the client may not do this in a namespace, or without one in the cluster. */
+  denial(action: Action, namespace?: string): ErrorReply | undefined;
+  /** Whether it may; cheaper than {@link denial} where the answer is often no. */
+  may(action: Action, namespace?: string): boolean;
   /** Hears how long a result is as soon as it is here, even before it can be sent. */
   received(bytes: number): void;
   /** Ends the connection, once all replies have left. */
@@ -103,8 +110,6 @@ export type ClientCommand = Described & {
   readonly serve: (client: Client, words: Words) => Reply | undefined | Promise<Reply>;
   /** For commands whose client is told what they do: the messages, which `serve` sends. */
   readonly tells?: (client: Client, words: Words) => readonly Reply[];
-  /** Whether it works before the client has signed in. */
-  readonly isOpen?: boolean;
   /** Whether it works while a client of the second version of the protocol is subscribed. */
   readonly isForSubscribers?: boolean;
   /** Whether later requests may begin while only its reply is missing. */
@@ -117,12 +122,6 @@ export type Command = ItemCommand | ClientCommand;
 
 export function isClientCommand(command: Command): command is ClientCommand {
   return "serve" in command;
-}
-
-/** What a command does in the open database. SELECT itself asks about the one that it opens. */
-export function actionOf(command: Command): Action | undefined {
-  if (command.name === "select" || (isClientCommand(command) && command.isOpen)) return undefined;
-  return command.writes ? "write" : "read";
 }
 
 type Row = Pick<ClientCommand, "serve"> & Partial<ClientCommand>;

@@ -12,7 +12,12 @@ export type CommandCounts = { calls: number; us: number; rejected: number; faile
 export type Call = {
   readonly command: Described;
   readonly words: Words;
-  readonly client: { readonly address: string; readonly name: string; readonly namespace: string };
+  readonly client: {
+    readonly address: string;
+    readonly name: string;
+    readonly namespace: string;
+    may(action: "read", namespace: string): boolean;
+  };
   /** As `performance.now` has it. */
   readonly begunAt: number;
 };
@@ -25,8 +30,8 @@ export type SlowEntry = {
   readonly words: Words;
   readonly address: string;
   readonly name: string;
-  /** Only those who may read it see the entry. */
-  readonly namespace: string;
+  /** Only those who may read it see the entry; undefined = those who may read all namespaces. */
+  readonly namespace: string | undefined;
 };
 
 /** What an entry keeps of a command, as in Redis. */
@@ -85,7 +90,9 @@ export class CommandStats {
       command.name === "wait" || "waitMs" in command ? 0 : 1000 * (performance.now() - begunAt);
     counts.us += us;
     if (this.slowUs < 0 || us < this.slowUs || command.name === "exec") return;
-    const { address, name, namespace } = client;
+    const { address, name } = client;
+    // A client without a role in the selected database does not belong to that database's users.
+    const namespace = client.may("read", client.namespace) ? client.namespace : undefined;
     const entry = { id: this.#nextId++, time: Math.floor(Date.now() / 1000), us: Math.round(us) };
     this.slow.unshift({ ...entry, words: keptOf(command, words), address, name, namespace });
     this.slow.length = Math.min(this.slow.length, this.slowLength, entriesMax);

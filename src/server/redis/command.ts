@@ -1,9 +1,12 @@
 // Commands of the Redis protocol are data with one function each. The tables of commands, their
 // help and docs/redis.md follow from it. Commands on items run in a step at the shard's primary.
 
+import type { Problem } from "../../model/argument-check.js";
+import { CacheError } from "../../model/cache-error.js";
+import type { Slot } from "../../model/ids.js";
 import type { Reply } from "../../resp/reply.js";
 import type { Items } from "./items.js";
-import { textOf, upper, type Words, wrongArity } from "./words.js";
+import { crossSlot, textOf, unsupported, upper, type Words, wrongArity } from "./words.js";
 
 /** Where the keys are among the words. `last` counts from the end if it is negative. */
 export type KeyIndexes =
@@ -35,6 +38,9 @@ export type CommandGroup =
   | "tags"
   | "coordination";
 
+/** How a database finds the slot of a key. */
+export type SlotOf = (key: Uint8Array) => Slot;
+
 export type Described = {
   /** In lower case. */
   readonly name: string;
@@ -48,6 +54,11 @@ export type Described = {
   readonly writes?: boolean;
   /** For commands whose second word chooses what to do: those words in lower case, with arity. */
   readonly parts?: Readonly<Record<string, number>>;
+  /**
+   * Lets a transaction fail before its first effect.
+   * @throws {CacheError} when the command would be rejected for its arguments alone
+   */
+  readonly precheck?: (words: Words, slotOf: SlotOf) => void;
 };
 
 /** A command on items of one slot. It runs alone or as a part of a step. */
@@ -121,6 +132,16 @@ export function keyIndexesOf({ keys }: Described, words: Words): number[] {
 
 export function keysOf(command: Described, words: Words): Uint8Array[] {
   return keyIndexesOf(command, words).flatMap((at) => words[at] ?? []);
+}
+
+/** @throws {CacheError} when a check has found a problem */
+export function demand(problem: Problem | undefined): void {
+  if (problem !== undefined) throw new CacheError(problem.code, problem.message);
+}
+
+/** @throws {CacheError} when the keys are in several slots */
+export function demandOneSlot(keys: readonly Uint8Array[], slotOf: SlotOf): void {
+  if (keys.length > 1 && new Set(keys.map(slotOf)).size > 1) throw unsupported(crossSlot);
 }
 
 function fits(arity: number, words: number): boolean {

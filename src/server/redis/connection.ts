@@ -1,7 +1,7 @@
 // One connection: reads requests, runs them in order, and writes the replies in order. Requests of
 // one turn are answered together. Hot path: bench:resp.
 
-import type { Action } from "../../model/access.js";
+import type { Action, NamespaceView } from "../../model/access.js";
 import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 import type { ReadMode } from "../../model/namespace-config.js";
@@ -15,7 +15,6 @@ import type { Caller, DoorGuard } from "../security/guard.js";
 import type { TurnShare } from "../turn-share.js";
 import { failureReply, notSignedIn, refusalByBound, refusalOf } from "./admission.js";
 import {
-  actionOf,
   type Client,
   type Command,
   isClientCommand,
@@ -25,15 +24,19 @@ import {
   type WatchedKey,
 } from "./client.js";
 import type { ClientMemory, Holder } from "./client-memory.js";
+import { isVisible } from "./client-visibility.js";
 import type { ItemCommand } from "./command.js";
 import type { CommandIndex } from "./command-index.js";
 import { type Call, callName } from "./command-stats.js";
 import { errorOf } from "./data.js";
 import { ItemRuns } from "./item-runs.js";
+import type { Viewer } from "./peers.js";
+import { denialOf, readsAnyDatabase } from "./permissions.js";
 import { type Followed, nothingFollowed } from "./pubsub.js";
 import type { QuickAnswers } from "./quick-answers.js";
 import { type Due, RepliesDue } from "./replies-due.js";
 import type { Tracker } from "./tracking.js";
+import { admitToTransaction } from "./transaction-check.js";
 import { Waits } from "./waiting.js";
 import { callerOn, hasRoomForMore, takeLeave, type Visitor, type Wire } from "./wire.js";
 import type { Words } from "./words.js";
@@ -82,10 +85,12 @@ export class Connection implements Client, Holder {
   readonly library = { name: "", version: "" };
   name = "";
   version: RespVersion = 2;
-  database = 0;
+  database: number;
   namespace: string;
   caller: Caller | undefined;
   readonly #firstCaller: Caller | undefined;
+  /** The namespaces that the caller could read at the last check; undefined = all. */
+  #readable: NamespaceView | undefined;
   readsCopies = false;
   transaction: Transaction | undefined;
   isExecuting = false;
@@ -151,12 +156,14 @@ export class Connection implements Client, Holder {
     this.services = services;
     this.waits = new Waits(`${services.data.options.processName}-${id}`);
     this.address = `${socket.remoteAddress}:${socket.remotePort}`;
+    this.database = visitor?.database ?? 0;
     this.namespace = visitor?.namespace ?? services.databases.namespaceOf(0) ?? "";
     this.isImporter = visitor?.isImporter ?? false;
     this.#isOrdered = visitor?.isUnordered !== true;
     this.isBrief = visitor?.isBrief ?? false;
     this.caller = visitor?.caller ?? callerOn(socket, guard);
     this.#firstCaller = this.caller;
+    this.recheckAccess();
     this.#parser.isTrusted = this.caller !== undefined;
     this.#bound = visitor === undefined ? bounds.open(this.caller?.name) : visitor.bound;
     if (socket.borrow === undefined) socket.on("data", (chunk) => this.#take(chunk));
@@ -204,6 +211,20 @@ export class Connection implements Client, Holder {
     if (caller?.name !== this.caller?.name) this.#bound = this.#options.bounds.open(caller?.name);
     this.caller = caller;
     this.#parser.isTrusted = caller !== undefined;
+    this.recheckAccess();
+  }
+
+  /** Stops what the client receives without further requests, if it may no longer read it. */
+  recheckAccess(): void {
+    const { awaited } = this.waits;
+    const denied = awaited && denialOf(this, this.namespace, awaited.command, awaited.words);
+    if (denied !== undefined) this.waits.end(denied);
+    // Silence would leave the client with stale values, or make it miss messages unnoticed.
+    if ((this.isSubscriber || this.tracker !== undefined) && !readsAnyDatabase(this)) this.end();
+    if (this.caller === undefined || !this.may("see")) return;
+    const readable = this.#options.guard.view(this.caller, "read");
+    if (readable !== this.#readable) this.tracker?.forget(null);
+    this.#readable = readable;
   }
 
   push(message: Reply): void {
@@ -220,9 +241,8 @@ export class Connection implements Client, Holder {
     this.#fresh += bytes;
   }
 
-  mayRead(database: number): boolean {
-    const namespace = this.services.databases.namespaceOf(database);
-    return namespace === undefined || this.denial("read", namespace) === undefined;
+  isVisibleTo(viewer: Viewer): boolean {
+    return isVisible(this, viewer);
   }
 
   end(): void {
@@ -232,7 +252,11 @@ export class Connection implements Client, Holder {
     this.#wake();
   }
 
-  denial(action: Action, namespace: string): ErrorReply | undefined {
+  may(action: Action, namespace?: string): boolean {
+    return this.caller !== undefined && this.#options.guard.allows(this.caller, action, namespace);
+  }
+
+  denial(action: Action, namespace?: string): ErrorReply | undefined {
     if (this.caller === undefined) return errorReply(notSignedIn);
     const denied = this.#options.guard.mayDo(this.caller, action, namespace);
     return denied && errorOf(denied);
@@ -406,17 +430,16 @@ export class Connection implements Client, Holder {
       return true;
     }
     const isClients = isClientCommand(command);
-    const action = actionOf(command);
-    const denied = action && this.denial(action, this.namespace);
+    const queue = isClients && command.isImmediate === true ? undefined : this.transaction;
+    const denied = denialOf(this, (queue?.selected ?? this).namespace, command, words);
     if (denied !== undefined) {
-      this.services.stats.rejected(command, denied);
-      this.#answer(denied);
+      this.#refuse(command, denied.text);
       return true;
     }
     this.lastCommand = callName(command, words);
     this.#call = { command, words, client: this, begunAt: performance.now() };
-    if (this.transaction !== undefined && !(isClients && command.isImmediate === true)) {
-      this.#answer(this.#queue(this.transaction, command, words));
+    if (queue !== undefined) {
+      this.#answer(this.#queue(queue, command, words));
       return true;
     }
     const begun = isClients
@@ -441,9 +464,11 @@ export class Connection implements Client, Holder {
       transaction.failed = true;
       return errorReply("ERR the transaction is too long, and will be discarded");
     }
+    const rejection = admitToTransaction(this, transaction, command, words);
+    if (rejection !== undefined) return rejection;
     // The words are views of what has arrived, which must not be kept whole for them.
     const kept = transaction.failed ? [] : words.map((word) => word.slice());
-    transaction.queued.push({ command, words: kept });
+    transaction.queued.push({ command, words: kept, ...transaction.selected });
     this.#kept = keptBytes(this, this.#queuedBytes);
     return { kind: "status", text: "QUEUED" };
   }

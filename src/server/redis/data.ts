@@ -2,9 +2,10 @@
 // primaries, and joins the replies when the keys are in several slots.
 
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { emptyBytes, fromUtf8 } from "../../base/bytes.js";
+import { emptyBytes } from "../../base/bytes.js";
 import { after } from "../../base/time.js";
 import type { Executed } from "../../driver/shard-call.js";
+import { keyProblem } from "../../model/argument-check.js";
 import { CacheError, type ErrorCode, errorTable } from "../../model/cache-error.js";
 import { needsVersion } from "../../model/cluster-version.js";
 import {
@@ -21,7 +22,7 @@ import { noSequence } from "../../model/sequence.js";
 import type { ShardMap } from "../../model/shard-map.js";
 import { slotOf } from "../../model/slot.js";
 import type { Clock } from "../../ports/clock.js";
-import { type ErrorReply, errorReply, ok, type Reply } from "../../resp/reply.js";
+import { type ErrorReply, errorReply, type Reply } from "../../resp/reply.js";
 import type { RespVersion } from "../../resp/reply-writer.js";
 import type { CacheService } from "../../service/cache-service.js";
 import type { OneSlots } from "../../service/one-slots.js";
@@ -29,14 +30,16 @@ import type { Caller } from "../../service/ongoing.js";
 import type { OwnPast } from "../../service/own-past.js";
 import type { ImportGate } from "../import/import-gate.js";
 import { relayStep } from "../import/relayed-steps.js";
-import { type ItemCommand, keyIndexesOf, keysOf } from "./command.js";
+import { demand, type ItemCommand, keysOf } from "./command.js";
 import type { Databases } from "./databases.js";
 import { itemCommand } from "./item-commands.js";
 import { readLong } from "./long-reads.js";
 import type { Notifications } from "./notifications.js";
+import type { Published } from "./peers.js";
+import { commandsOfShare, encodedBytes, joinShares, type Share, sharesOf } from "./spread.js";
 import { decodeResult, encodeCall, type StepCall, type Watched } from "./steps.js";
 import { knowsOwnChanges, type Tracker, type Tracking } from "./tracking.js";
-import { crossSlot, textOf, type Words } from "./words.js";
+import { crossSlot, integerOf, textOf, type Words, withPrefix } from "./words.js";
 
 /** The parts of a client that matter here. */
 export type DataClient = {
@@ -46,6 +49,8 @@ export type DataClient = {
   readonly kind: "cluster" | "proxy";
   /** Its own cache of values; undefined = it does not say that it has one. */
   readonly tracker: Tracker | undefined;
+  /** Why it may not write in a namespace. Default: it may. */
+  denial?(action: "write", namespace: string): ErrorReply | undefined;
   /** Hears how long a result is as soon as it is here, even before it can be sent. */
   received?(bytes: number): void;
   /** What it has written and read; undefined = it reads at primaries only. */
@@ -62,7 +67,7 @@ export type DataClient = {
 
 export type DataOptions = {
   readonly tracking: Pick<Tracking, "keepsNext" | "sends">;
-  readonly publish: (channel: Uint8Array, message: Uint8Array) => void;
+  readonly publish: (message: Published) => void;
   readonly notifications: Pick<Notifications, "announce">;
   readonly cache: Pick<CacheService, "execute">;
   readonly databases: Pick<Databases, "begin" | "isUnused" | "configOf" | "announcesCommands">;
@@ -103,9 +108,12 @@ export type StepHow = {
   readonly isForCopies?: boolean;
 };
 
+/** An error of the cluster, as opposed to an error reply that Redis would give, too. */
+export type Rejection = ErrorReply & { readonly code: ErrorCode };
+
 export type StepAnswer =
   | { readonly isAborted: boolean; readonly replies: readonly Reply[] }
-  | (ErrorReply & { readonly code?: ErrorCode });
+  | (ErrorReply & Partial<Rejection>);
 
 const versionNeeded = 2;
 /** The cluster version from which on collections may be so large that they are read in parts. */
@@ -159,24 +167,16 @@ export class Data {
     words: Words,
     turn?: StepTurn,
   ): Promise<Reply> {
-    const indexes = keyIndexesOf(command, words);
-    const bySlot = new Map<Slot, number[]>();
-    const slotOfKey = this.options.slots.slotsOf(client.namespace);
-    for (const at of indexes) {
-      const slot = slotOfKey(words[at] ?? emptyBytes);
-      const existing = bySlot.get(slot);
-      if (existing === undefined) bySlot.set(slot, [at]);
-      else existing.push(at);
-    }
+    const shares = sharesOf(command, words, this.options.slots.slotsOf(client.namespace));
     const isRead = command.writes !== true;
     // Only primaries know who waits.
     const isForCopies = isRead && client.readMode !== "linearizable" && turn === undefined;
     const how = { isRead, keeps: isRead && this.keepsNext(client), isForCopies, turn };
-    if (bySlot.size > 1) {
+    if (shares.length > 1) {
       if (client.kind === "cluster" || command.spread === undefined) return errorReply(crossSlot);
-      return this.#spread(client, command, words, { how, groups: [...bySlot.values()] });
+      return this.#spread(client, command, words, { how, shares });
     }
-    const key = words[indexes[0] ?? -1] ?? emptyBytes;
+    const key = shares[0]?.key ?? emptyBytes;
     const isInParts = command.isLong === true && !this.#isRelayed(client);
     if (isInParts && this.options.clusterVersion() >= partsSince) {
       return readLong(words, (work) => this.step(client, key, { work, ...how }));
@@ -262,10 +262,8 @@ export class Data {
     // A copy that a failover loses would bring back the value from before it.
     const writeConcern = client.isImporter ? ("insync" as const) : undefined;
     const rest = { isRead, writeConcern, identity: own, readMode, waitMs, waitedMs };
-    if (call.length > callBytesMax) {
-      const text = `ERR a request on one slot has at most ${callBytesMax} bytes`;
-      return { code: "ITEM_TOO_LARGE", ...errorReply(text) };
-    }
+    const tooLong = tooLongForStep(call.length);
+    if (tooLong !== undefined) return tooLong;
     const { tracking, publish } = this.options;
     const answered =
       tracker && isKept ? tracking.sends(tracker, namespace, keeps ? readBy(work) : []) : undefined;
@@ -276,7 +274,7 @@ export class Data {
     const answer = await this.ask(request, client.past, hear, caller);
     if (answer instanceof CacheError || answer.kind !== "step") {
       answered?.();
-      if (answer instanceof CacheError) return { code: answer.code, ...errorOf(answer) };
+      if (answer instanceof CacheError) return errorOf(answer);
       return errorReply("ERR unexpected answer");
     }
     const { isAborted, replies, isChanged, seen, elsewhere, messages, events } = decodeResult(
@@ -298,7 +296,10 @@ export class Data {
     }
     if (isChanged) client.written?.noteFence(namespace, answer.fence);
     for (const event of events) this.options.notifications.announce(namespace, event);
-    for (const { channel, message } of messages) publish(channel, message);
+    // Readers may run read-only scripts, but publishing is a write.
+    const denied = isRead && messages.length > 0 ? client.denial?.("write", namespace) : undefined;
+    if (denied !== undefined) return denied;
+    for (const one of messages) publish({ ...one, namespace, isSharded: false });
     return { isAborted, replies: replies.map((bytes) => ({ kind: "encoded", bytes })) };
   }
 
@@ -357,85 +358,68 @@ export class Data {
     });
   }
 
+  /**
+   * Checks keys before the first of several steps runs.
+   * @throws {CacheError} when a primary would reject one of them
+   */
+  checkKeys(namespace: string, keys: readonly Uint8Array[]): void {
+    const { slots, imports } = this.options;
+    if (imports.relays(namespace)) return;
+    for (const key of keys) demand(keyProblem(slots.stored(namespace, key)));
+  }
+
   /** Runs a command on keys of several slots: each slot is a step of its own. */
   async #spread(
     client: DataClient,
     command: ItemCommand,
     words: Words,
-    {
-      how,
-      groups,
-    }: { readonly how: Omit<StepHow, "work">; readonly groups: readonly (readonly number[])[] },
+    { how, shares }: { readonly how: Omit<StepHow, "work">; readonly shares: readonly Share[] },
   ): Promise<Reply> {
-    const { keys, spread } = command;
-    const step = keys !== undefined && "step" in keys ? keys.step : 1;
-    const name = words[0] ?? emptyBytes;
-    const partsOf = (group: readonly number[]) => group.map((at) => words.slice(at, at + step));
-    const ask = (group: readonly number[]): Promise<StepAnswer> => {
-      const parts = partsOf(group);
-      const commands =
-        spread === "list" ? parts.map((part) => [name, ...part]) : [[name, ...parts.flat()]];
-      const key = words[group[0] ?? -1] ?? emptyBytes;
-      return this.step(client, key, { work: commandsOf(commands), ...how });
+    this.checkKeys(client.namespace, keysOf(command, words));
+    const ask = async (share: Share): Promise<readonly Reply[]> => {
+      const work = commandsOf(commandsOfShare(command, words, share));
+      const answer = await this.step(client, share.key, { work, ...how });
+      return "kind" in answer ? [answer] : answer.replies;
     };
-    const answers: StepAnswer[] = [];
-    for (let from = 0; from < groups.length; from += slotsAtOnce) {
+    const replies: (readonly Reply[])[] = [];
+    for (let from = 0; from < shares.length; from += slotsAtOnce) {
       // Others have their turn in between.
       if (from > 0) await nextTurn();
-      answers.push(...(await Promise.all(groups.slice(from, from + slotsAtOnce).map(ask))));
+      replies.push(...(await Promise.all(shares.slice(from, from + slotsAtOnce).map(ask))));
     }
-    const replies: Uint8Array[][] = [];
-    for (const answer of answers) {
-      if ("kind" in answer) return answer;
-      const encoded = answer.replies.map(encodedBytes);
-      const failed = encoded.find((bytes) => bytes[0] === minus);
-      if (failed !== undefined) return { kind: "encoded", bytes: failed };
-      replies.push(encoded);
-    }
-    if (spread === "ok") return ok;
-    if (spread === "sum") {
-      const sums = replies.map(([bytes]) => Number(fromUtf8(bytes?.subarray(1, -2) ?? emptyBytes)));
-      return sums.reduce((sum, one) => sum + one, 0);
-    }
-    const items = new Map<number, Reply>();
-    for (const [at, group] of groups.entries()) {
-      for (const [i, index] of group.entries()) {
-        // Each is a list of one item, behind its head.
-        const bytes = replies[at]?.[i]?.subarray(listHead) ?? emptyBytes;
-        items.set(index, { kind: "encoded", bytes });
-      }
-    }
-    return [...items].sort(([a], [b]) => a - b).map(([, item]) => item);
+    return joinShares(command, shares, replies);
   }
+}
+
+/** The rejection of a step of so many bytes; undefined = it may be sent. */
+export function tooLongForStep(bytes: number): Rejection | undefined {
+  if (bytes <= callBytesMax) return undefined;
+  const text = `a request on one slot has at most ${callBytesMax} bytes`;
+  return errorOf(new CacheError("ITEM_TOO_LARGE", text));
 }
 
 /** The keys that the work may read. */
 function readBy(work: StepCall["work"]): readonly Uint8Array[] {
-  if (work.kind === "script") return work.keys;
-  if (work.kind === "marks" || work.kind === "copies") return [];
-  const commands = work.kind === "part" ? [work.command] : work.commands;
-  return commands.flatMap((words) => {
-    const command = itemCommand(textOf(words[0] ?? emptyBytes).toLowerCase());
-    return command === undefined || command.writes === true ? [] : keysOf(command, words);
-  });
+  return keysOfWork(work, false);
 }
 
 /** The keys that the work may have changed. */
 function writtenBy(work: StepCall["work"]): readonly Uint8Array[] {
-  if (work.kind === "script") return work.keys;
-  if (work.kind !== "commands") return [];
-  return work.commands.flatMap((words) => {
-    const command = itemCommand(textOf(words[0] ?? emptyBytes).toLowerCase());
-    return command?.writes === true ? keysOf(command, words) : [];
-  });
+  return keysOfWork(work, true);
 }
 
-const minus = 0x2d;
-const listHead = "*1\r\n".length;
-
-function encodedBytes(reply: Reply): Uint8Array {
-  const isEncoded = typeof reply === "object" && reply !== null && "kind" in reply;
-  return isEncoded && reply.kind === "encoded" ? reply.bytes : emptyBytes;
+/** The keys of its scripts, and of those of its commands that write, or that do not. */
+function keysOfWork(work: StepCall["work"], writes: boolean): readonly Uint8Array[] {
+  if (work.kind === "script") return work.keys;
+  if (work.kind === "marks" || work.kind === "copies") return [];
+  const commands = work.kind === "part" ? [work.command] : work.commands;
+  return commands.flatMap((words) => {
+    const name = textOf(words[0] ?? emptyBytes).toLowerCase();
+    if (name.startsWith("evalsha")) return words.slice(3, 3 + integerOf(words[2]));
+    const command = itemCommand(name);
+    const fits = command !== undefined && (command.writes === true) === writes;
+    return fits ? keysOf(command, words) : [];
+  });
 }
 
 /** The text of a reply that is an encoded string; empty = it is none. */
@@ -448,8 +432,6 @@ export function commandsOf(commands: readonly Words[]): StepCall["work"] {
 }
 
 /** A refusal as Redis words it. */
-export function errorOf({ code, message }: CacheError): ErrorReply {
-  // Errors of commands have their first word already.
-  if (/^-?[A-Z][A-Z0-9_]+ /.test(message)) return errorReply(message);
-  return errorReply(`${errorTable[code].redisPrefix} ${message}`);
+export function errorOf({ code, message }: CacheError): Rejection {
+  return { code, ...errorReply(withPrefix(message, errorTable[code].redisPrefix)) };
 }

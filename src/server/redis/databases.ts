@@ -13,12 +13,16 @@ import {
 import type { Clock } from "../../ports/clock.js";
 import type { AdminService } from "../../service/admin/admin-service.js";
 import { announcesCommands } from "./key-events.js";
+import { CommandError, integerOf } from "./words.js";
 
 export type DatabasesOptions = {
   readonly node: Pick<NodeDriver, "state">;
   readonly admin: Pick<AdminService, "change">;
   readonly clock: Clock;
 };
+
+/** A database's number, and its namespace. */
+export type Database = { readonly database: number; readonly namespace: string };
 
 /** The last database that needs no namespace before its first item. */
 const lastFree = 15;
@@ -48,8 +52,22 @@ export class Databases {
     return isFree && clusterVersion >= versionNeeded ? name : undefined;
   }
 
+  /** The database that an argument of SELECT names. @throws {CommandError} when there is none */
+  named(word: Uint8Array | undefined, port: "cluster" | "proxy"): Database {
+    const database = integerOf(word);
+    if (port === "cluster" && database !== 0) {
+      throw new CommandError("ERR SELECT is not allowed in cluster mode");
+    }
+    const namespace = this.namespaceOf(database);
+    if (namespace !== undefined) return { database, namespace };
+    const how = `cachectl namespace create NAME redis_db=${database}`;
+    throw new CommandError(
+      `ERR DB index is out of range: no namespace has redis_db ${database}; ${how}`,
+    );
+  }
+
   /** The namespace of a client's database: another one may have been made since it was selected. */
-  present({ database, namespace }: { database: number; namespace: string }): string {
+  present({ database, namespace }: Database): string {
     if (this.#options.node.state.namespaces.has(namespace)) return namespace;
     return this.namespaceOf(database) ?? namespace;
   }
@@ -60,6 +78,12 @@ export class Databases {
       .filter(({ config }) => config.redisDb > 0)
       .map(({ config, name }) => [config.redisDb, name] as const);
     return [[0, defaultNamespaceName] as const, ...others].sort(([a], [b]) => a - b);
+  }
+
+  /** The namespaces of all databases, including those that have had no item yet. */
+  namespaces(): string[] {
+    const free = Array.from({ length: lastFree }, (_, at) => this.namespaceOf(at + 1) ?? []);
+    return [...new Set([...this.all().map(([, name]) => name), ...free.flat()])];
   }
 
   /** The settings of a namespace, or those that it will have. */

@@ -29,25 +29,26 @@ import { allCommands } from "./all-commands.js";
 import { ChangeFeed } from "./change-feed.js";
 import type { Client, Services } from "./client.js";
 import { ClientMemory } from "./client-memory.js";
+import { isVisible } from "./client-visibility.js";
 import { ClusterView } from "./cluster-view.js";
 import { CommandIndex } from "./command-index.js";
 import { CommandStats } from "./command-stats.js";
 import { lineOf } from "./commands/client.js";
 import { Connection, type SharedParts } from "./connection.js";
 import { Data } from "./data.js";
-import { Databases } from "./databases.js";
+import { type Database, Databases } from "./databases.js";
 import { direct } from "./direct-socket.js";
 import { Keyspace } from "./keyspace.js";
 import { awaitedKeys, NodeInfo } from "./node-info.js";
 import { Notifications } from "./notifications.js";
-import { type DoorQuestion, Peers, type PeersOptions } from "./peers.js";
+import { type DoorQuestion, Peers, type PeersOptions, type Published } from "./peers.js";
 import { PubSub } from "./pubsub.js";
 import { QuickAnswers } from "./quick-answers.js";
 import { ScriptStore } from "./script-store.js";
 import { liveSettings, Settings } from "./settings.js";
 import { Tracking } from "./tracking.js";
 import type { Visitor, Wire } from "./wire.js";
-import { bytesOf } from "./words.js";
+import { bytesOf, textOf } from "./words.js";
 
 export type RedisDoorsOptions = {
   readonly node: NodeDriver;
@@ -110,6 +111,9 @@ export class RedisDoors {
     const usable = Math.max(Math.floor(files / 2), files - otherFiles);
     this.#clientsMax = Math.min(limits.respClientsMax, usable);
     this.#services = this.#createServices();
+    guard.onAccessChange(() => {
+      for (const client of this.#clients.values()) client.recheckAccess();
+    });
   }
 
   /** Listens on "host:port". @throws {Error} when the address cannot be bound */
@@ -176,6 +180,11 @@ export class RedisDoors {
     return this.#shared.index.find(bytes, 0, bytes.length) !== undefined;
   }
 
+  /** The database with this number. @throws {CommandError} when there is none */
+  database(number: string): Database {
+    return this.#services.databases.named(bytesOf(number), "proxy");
+  }
+
   /** Whether copies may answer reads in the namespace. */
   isReadNearby(namespace: string): boolean {
     return this.#services.keyspace.isReadNearby(namespace);
@@ -226,9 +235,10 @@ export class RedisDoors {
       address: () => (this.#open.has("cluster") ? advertised : ""),
       isConnected: (id) => node.options.ports.transport.factsOf(id) !== undefined,
       receive: (question) => this.#receive(question),
-      rows: ({ of, names }) => {
-        if (of !== "client") return this.#services.pubsub.rows(of, names);
-        return [...this.#clients.values()].map((one) => ({ name: bytesOf(lineOf(one)), count: 1 }));
+      rows: ({ of, names, viewer }) => {
+        if (of !== "client") return this.#services.pubsub.rows(of, names, viewer);
+        const visible = [...this.#clients.values()].filter((one) => isVisible(one, viewer));
+        return visible.map((one) => ({ name: bytesOf(lineOf(one)), count: 1 }));
       },
     });
   }
@@ -267,8 +277,7 @@ export class RedisDoors {
       processName: `wait-${bootId}`,
       slots,
       tracking,
-      // Nobody waits for it, and a message that does not arrive is lost.
-      publish: (channel, text) => void pubsub.publish(channel, text, false).catch(() => undefined),
+      publish: (published) => pubsub.send([published]),
       addressOf: (id) => peers.addressOf(id),
       writesInWait: () => node.writesInWait,
       servesHere: (slot) => {
@@ -302,12 +311,14 @@ export class RedisDoors {
     switch (question.kind) {
       case "address":
         return 0;
+      case "messages":
+        return pubsub.deliver(question.messages);
       case "publish":
-        return pubsub.deliver(question.channel, question.message, question.isSharded);
+        return pubsub.deliver([this.#withNamespace(question)]);
       case "publish-all":
-        for (const { channel, message } of question.messages)
-          pubsub.deliver(channel, message, false);
-        return 0;
+        return pubsub.deliver(
+          question.messages.map((one) => this.#withNamespace({ ...one, isSharded: false })),
+        );
       case "script":
         scripts.keep(question.source);
         return 0;
@@ -315,6 +326,14 @@ export class RedisDoors {
         scripts.forget();
         return 0;
     }
+  }
+
+  /** A message of cluster version 3 or lower. Only a keyspace notification names its database. */
+  #withNamespace(published: Omit<Published, "namespace">): Published {
+    const database = /^__key(?:space|event)@(\d+)__:/.exec(textOf(published.channel))?.[1];
+    const { databases } = this.#services;
+    const namespace = database === undefined ? undefined : databases.namespaceOf(Number(database));
+    return { ...published, namespace };
   }
 
   #facts(): ReturnType<ConstructorParameters<typeof NodeInfo>[0]["facts"]> {

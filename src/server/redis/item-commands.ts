@@ -1,6 +1,7 @@
 // All commands on items, by name.
 
-import { type ItemCommand, itemCommands } from "./command.js";
+import { tagsProblem } from "../../model/argument-check.js";
+import { demand, type ItemCommand, itemCommands } from "./command.js";
 import { bitCommands } from "./commands/bits.js";
 import { blockingListCommands, blockingSetCommands } from "./commands/blocking.js";
 import { fieldExpiryCommands } from "./commands/field-expiry.js";
@@ -19,14 +20,14 @@ import { streamGroupCommands } from "./commands/stream-groups.js";
 import { streamInfoCommands } from "./commands/stream-info.js";
 import { streamReadCommands } from "./commands/stream-reads.js";
 import { streamCommands } from "./commands/streams.js";
-import { set, stringCommands } from "./commands/strings.js";
+import { set, setOptions, stringCommands } from "./commands/strings.js";
 import { subsequenceCommands } from "./commands/subsequence.js";
 
 const taggedCommands = itemCommands("tags", {
   "holdfast.set": [
     -3,
     "Writes a string like SET; tags may follow at the end: TAGS a b.",
-    { writes: true, run: set },
+    { writes: true, run: set, precheck: (words) => demand(tagsProblem(setOptions(words, 0).tags)) },
   ],
 });
 

@@ -35,7 +35,7 @@ import { ExpiringHash } from "./paged/expiring-hash.js";
 import { Trees } from "./paged/trees.js";
 import type { SmallHash } from "./small-collections.js";
 import { type StreamTrees, streamTrees, WholeTrees } from "./streams/trees.js";
-import { bytesOf, CommandError, crossSlot, textOf, wrongType } from "./words.js";
+import { bytesOf, CommandError, crossSlot, textOf, unsupported, wrongType } from "./words.js";
 import { Work } from "./work.js";
 
 /** Larger collections are in pages: decoding this much takes as long as changing some pages. */
@@ -135,9 +135,9 @@ export class Items {
     this.#changedByCommand?.get(textOf(key))?.events.push(event);
   }
 
-  /** For keys that only a command's options name. @throws {CommandError} when they are apart */
+  /** For keys that only a command's options name. @throws {CacheError} when they are apart */
   demandSameSlot(key: Uint8Array, other: Uint8Array): void {
-    if (!this.isTogether && slotOf(key) !== slotOf(other)) throw new CommandError(crossSlot);
+    if (!this.isTogether && slotOf(key) !== slotOf(other)) throw unsupported(crossSlot);
   }
 
   /** The state of the keys that commands have read or changed. */
@@ -201,12 +201,12 @@ export class Items {
     return this.#open(key, hashForm);
   }
 
-  /** The same in the form whose fields may expire. @throws {CommandError} during an upgrade */
+  /** The same in the form whose fields may expire. @throws {CacheError} during an upgrade */
   expiringHash(key: Uint8Array): ExpiringHash {
     const hash = this.hash(key);
     if ("trees" in hash) return new ExpiringHash(hash.trees as Trees, this.now);
     if (!this.#items.hasPages) {
-      throw new CommandError("ERR fields can expire once all nodes run this release");
+      throw unsupported("ERR fields can expire once all nodes run this release");
     }
     const trees = this.#newTrees();
     hashForm.fill(trees, hash as SmallHash);

@@ -101,16 +101,18 @@ export class NodeInfo {
    * @param items items of the whole cluster by namespace, for clients that take it for one server;
    * undefined = the client came by the cluster port, and asks each node
    * @param ofDatabase fields that are otherwise in the client's database
+   * @param isShown whether the client may see the size of a namespace
    */
   text(
     names: readonly string[],
     items: ReadonlyMap<string, number> | undefined,
-    ofDatabase: Readonly<Record<string, string>> = {},
+    ofDatabase: Readonly<Record<string, string>>,
+    isShown: (namespace: string) => boolean,
   ): string {
     const wanted = new Set(names.map((name) => name.toLowerCase()));
     const isAll = wanted.has("all") || wanted.has("everything");
     const isUsual = wanted.size === 0 || wanted.has("default");
-    const sections = Object.entries(this.#sections(items)).filter(
+    const sections = Object.entries(this.#sections(items, isShown)).filter(
       ([name]) => isAll || wanted.has(name.toLowerCase()) || (isUsual && name !== "Commandstats"),
     );
     return sections
@@ -123,13 +125,16 @@ export class NodeInfo {
       .join("\r\n");
   }
 
-  #sections(items: ReadonlyMap<string, number> | undefined): Record<string, Fields> {
+  #sections(
+    items: ReadonlyMap<string, number> | undefined,
+    isShown: (namespace: string) => boolean,
+  ): Record<string, Fields> {
     const isCluster = items === undefined;
     const { databases, tracking, stats, facts } = this.#options;
     const now = { ...facts() };
     for (const name of counted) now[name] = Math.max(0, now[name] - (this.#before[name] ?? 0));
     const sizes = databases.all().flatMap(([number, namespace]) => {
-      const keys = (items ?? now.items).get(namespace) ?? 0;
+      const keys = isShown(namespace) ? ((items ?? now.items).get(namespace) ?? 0) : 0;
       return keys === 0 ? [] : [[`db${number}`, `keys=${keys},expires=0,avg_ttl=0`] as const];
     });
     const commands = Array.from(stats.byCommand, ([name, { calls, us, rejected, failed }]) => {

@@ -6,13 +6,14 @@ import type { RemovalCause, RemovalListener } from "../../model/shard-store.js";
 import type { OneSlots } from "../../service/one-slots.js";
 import type { Databases } from "./databases.js";
 import { announces, type KeyEvent } from "./key-events.js";
-import type { Published, PubSub } from "./pubsub.js";
+import type { Published } from "./peers.js";
+import type { PubSub } from "./pubsub.js";
 import { bytesOf } from "./words.js";
 
 export type NotificationsOptions = {
   readonly databases: Pick<Databases, "configOf" | "numberOf">;
   readonly slots: Pick<OneSlots, "shown">;
-  readonly pubsub: Pick<PubSub, "publishAll">;
+  readonly pubsub: Pick<PubSub, "send">;
 };
 
 const eventOfCause: Readonly<Record<RemovalCause, Omit<KeyEvent, "key">>> = {
@@ -53,26 +54,28 @@ export class Notifications implements RemovalListener {
     const letters = databases.configOf(namespace).keyspaceEvents;
     const database = databases.numberOf(namespace);
     if (database === undefined || !announces(letters, letter)) return;
+    const add = (channel: Uint8Array, message: Uint8Array): void =>
+      this.#add({ namespace, channel, message, isSharded: false });
     if (letters.includes("K")) {
-      this.#add(concatBytes([bytesOf(`__keyspace@${database}__:`), key]), bytesOf(name));
+      add(concatBytes([bytesOf(`__keyspace@${database}__:`), key]), bytesOf(name));
     }
-    if (letters.includes("E")) this.#add(bytesOf(`__keyevent@${database}__:${name}`), key);
+    if (letters.includes("E")) add(bytesOf(`__keyevent@${database}__:${name}`), key);
   }
 
-  #add(channel: Uint8Array, message: Uint8Array): void {
+  #add(published: Published): void {
     if (this.#bytes > waitingBytesMax) {
       this.dropped++;
       return;
     }
-    this.#bytes += sizeOf({ channel, message });
-    if (this.#waiting.push({ channel, message }) === 1) setImmediate(() => this.#publish());
+    this.#bytes += sizeOf(published);
+    if (this.#waiting.push(published) === 1) setImmediate(() => this.#publish());
   }
 
   #publish(): void {
     const batch = this.#waiting.splice(0, batchMax);
     for (const one of batch) this.#bytes -= sizeOf(one);
     if (this.#waiting.length > 0) setImmediate(() => this.#publish());
-    this.#options.pubsub.publishAll(batch);
+    this.#options.pubsub.send(batch);
   }
 }
 

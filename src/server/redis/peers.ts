@@ -7,6 +7,8 @@ import {
   flag,
   list,
   message,
+  optional,
+  since,
   struct,
   text,
   union,
@@ -21,6 +23,25 @@ import type { Clock } from "../../ports/clock.js";
 import { askNodes } from "../../service/admin/ask-nodes.js";
 import { textOf } from "./words.js";
 
+/** A message for subscribers. */
+export type Published = {
+  /**
+   * The namespace of the database that the message comes from. Only its readers receive it.
+   * undefined = unknown: below cluster version 4, other nodes do not send it.
+   */
+  readonly namespace: string | undefined;
+  readonly channel: Uint8Array;
+  readonly message: Uint8Array;
+  readonly isSharded: boolean;
+};
+
+/** A user who may not list every connection; see client-visibility.ts. */
+export type Viewer = {
+  readonly user: string;
+  /** The namespaces of the databases that the user may read. */
+  readonly namespaces: readonly string[];
+};
+
 const question = union({
   /** Where is your cluster port? */
   address: struct({}),
@@ -31,6 +52,12 @@ const question = union({
   "forget-scripts": struct({}),
   /** Pass these on to your subscribers. Since cluster version 3. */
   "publish-all": struct({ messages: list(struct({ channel: bytes, message: bytes })) }),
+  /** Pass these on to subscribers who may read their namespace. Since cluster version 4. */
+  messages: struct({
+    messages: list(
+      struct({ namespace: optional(text()), channel: bytes, message: bytes, isSharded: flag }),
+    ),
+  }),
 });
 export type DoorQuestion = ValueOf<typeof question>;
 const doorQuestion = message(question);
@@ -44,13 +71,15 @@ const doorAnswer = message(
 );
 
 /** What the clients of a node follow, or the clients themselves. */
-const rowsQuestion = message(
-  struct({
-    of: word(["channel", "pattern", "shard", "client"]),
-    /** Empty = all. */
-    names: list(bytes),
-  }),
-);
+const rowsFields = struct({
+  of: word(["channel", "pattern", "shard", "client"]),
+  /** Empty = all. */
+  names: list(bytes),
+  /** Only connections that this user may see count; absent = all. */
+  viewer: since(4, optional(struct({ user: text(), namespaces: list(text()) })), undefined),
+});
+const rowsQuestion = message(rowsFields);
+const filteredRowsQuestion = message(rowsFields, undefined, 4);
 export type RowsQuestion = ReturnType<typeof rowsQuestion.decode>;
 const rowsAnswer = message(list(struct({ name: bytes, count: counter() })));
 export type DoorRows = ReturnType<typeof rowsAnswer.decode>;
@@ -84,6 +113,8 @@ const missedMs = 3000;
 const lookMs = 500;
 const versionNeeded = 2;
 const rowsVersion = 3;
+/** The cluster version from which on messages name their namespace, and questions their viewer. */
+const accessVersion = 4;
 
 export class Peers {
   readonly #options: PeersOptions;
@@ -106,6 +137,9 @@ export class Peers {
     const { address, receive, rows } = options;
     options.calls.serve("door-rows", ({ payload, reply }) => {
       reply(rowsAnswer.encode(rows(rowsQuestion.decode(payload))));
+    });
+    options.calls.serve("door-rows-4", ({ payload, reply }) => {
+      reply(rowsAnswer.encode(rows(filteredRowsQuestion.decode(payload))));
     });
     options.calls.serve("door", ({ payload, reply }) => {
       const asked = doorQuestion.decode(payload);
@@ -158,6 +192,17 @@ export class Peers {
     if (unknown.length > 0) await this.#ask({ kind: "address" }, unknown, addressWaitMs);
   }
 
+  /** Sends messages to the subscribers of all other nodes. Resolves with their number. */
+  publish(messages: readonly Published[]): Promise<number> {
+    const [only] = messages;
+    if (this.#options.clusterVersion() >= accessVersion) {
+      return this.tell({ kind: "messages", messages });
+    }
+    // Batches are keyspace notifications, which need cluster version 3 themselves.
+    const isOne = only !== undefined && messages.length === 1;
+    return this.tell(isOne ? { kind: "publish", ...only } : { kind: "publish-all", messages });
+  }
+
   /** Tells all other nodes. Resolves with the number of receivers there. */
   tell(what: DoorQuestion): Promise<number> {
     const others = this.#others();
@@ -176,9 +221,10 @@ export class Peers {
     const all = [...rows(question)];
     const others = this.#others().filter((node) => !this.#silent.has(node));
     if (others.length > 0 && clusterVersion() >= rowsVersion) {
+      const isFiltered = clusterVersion() >= accessVersion;
       const asked = {
-        method: "door-rows",
-        payload: rowsQuestion.encode(question),
+        method: isFiltered ? "door-rows-4" : "door-rows",
+        payload: (isFiltered ? filteredRowsQuestion : rowsQuestion).encode(question),
         deadline: after(clock.now(), answerMs),
         decode: rowsAnswer.decode,
       } as const;

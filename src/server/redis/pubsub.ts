@@ -3,7 +3,7 @@
 
 import { matchesGlob } from "../../model/glob.js";
 import type { Reply } from "../../resp/reply.js";
-import type { DoorRows, Peers } from "./peers.js";
+import type { DoorRows, Peers, Published, Viewer } from "./peers.js";
 import { bytesOf, textOf } from "./words.js";
 
 /** Channels, patterns and sharded channels are apart from each other. */
@@ -20,28 +20,23 @@ export type Subscriber = {
   /** Bytes of the names, with what it costs to keep them. */
   followedBytes: number;
   push(message: Reply): void;
-  /** Whether it may read the keys of a database. */
-  mayRead(database: number): boolean;
+  may(action: "read", namespace: string): boolean;
+  isVisibleTo(viewer: Viewer): boolean;
 };
-
-export type Published = { readonly channel: Uint8Array; readonly message: Uint8Array };
-
-/** The channels of keyspace notifications, which show the keys of a database. */
-const keyChannel = /^__key(?:space|event)@(\d+)__:/;
 
 export function nothingFollowed(): Followed {
   return { channel: new Set(), pattern: new Set(), shard: new Set() };
 }
 
 export class PubSub {
-  readonly #peers: Pick<Peers, "tell" | "rows">;
+  readonly #peers: Pick<Peers, "publish" | "rows">;
   readonly #followers: { readonly [Kind in ChannelKind]: Map<string, Set<Subscriber>> } = {
     channel: new Map(),
     pattern: new Map(),
     shard: new Map(),
   };
 
-  constructor(peers: Pick<Peers, "tell" | "rows">) {
+  constructor(peers: Pick<Peers, "publish" | "rows">) {
     this.#peers = peers;
   }
 
@@ -67,23 +62,25 @@ export class PubSub {
     }
   }
 
-  /** Sends a message to all nodes. Resolves with the number of subscribers that got it. */
-  async publish(channel: Uint8Array, message: Uint8Array, isSharded: boolean): Promise<number> {
-    const here = this.deliver(channel, message, isSharded);
-    return here + (await this.#peers.tell({ kind: "publish", channel, message, isSharded }));
+  /** Sends messages to all nodes. Resolves with the number of subscribers that got them. */
+  async publish(messages: readonly Published[]): Promise<number> {
+    const here = this.deliver(messages);
+    return here + (await this.#peers.publish(messages));
   }
 
-  /** Sends messages to all nodes. Nobody waits for them, and one that does not arrive is lost. */
-  publishAll(messages: readonly Published[]): void {
-    for (const { channel, message } of messages) this.deliver(channel, message, false);
-    this.#peers.tell({ kind: "publish-all", messages }).catch(() => undefined);
+  /** The same without waiting. A message that does not arrive is lost. */
+  send(messages: readonly Published[]): void {
+    this.publish(messages).catch(() => undefined);
   }
 
-  /** Passes a message on to the subscribers here; returns their number. */
-  deliver(channel: Uint8Array, message: Uint8Array, isSharded: boolean): number {
+  /** Passes messages on to the subscribers here; returns their number. */
+  deliver(messages: readonly Published[]): number {
+    return messages.reduce((receivers, one) => receivers + this.#deliver(one), 0);
+  }
+
+  #deliver({ namespace, channel, message, isSharded }: Published): number {
     const name = textOf(channel);
-    const database = keyChannel.exec(name)?.[1];
-    const mayHear = (one: Subscriber) => database === undefined || one.mayRead(Number(database));
+    const mayHear = (one: Subscriber) => namespace === undefined || one.may("read", namespace);
     let receivers = 0;
     for (const one of this.#followers[isSharded ? "shard" : "channel"].get(name) ?? []) {
       if (!mayHear(one)) continue;
@@ -108,20 +105,34 @@ export class PubSub {
     return this.#followers[kind].size;
   }
 
-  /** The names that subscribers here follow, or these names, with their numbers of subscribers. */
-  rows(kind: ChannelKind, names: readonly Uint8Array[]): DoorRows {
+  /**
+   * The names that subscribers here follow, or these names, with their numbers of subscribers.
+   * Only subscribers that the viewer may see count.
+   */
+  rows(kind: ChannelKind, names: readonly Uint8Array[], viewer: Viewer | undefined): DoorRows {
     const followers = this.#followers[kind];
+    const countOf = (name: string): number => {
+      const all = followers.get(name) ?? new Set();
+      return viewer === undefined
+        ? all.size
+        : [...all].filter((one) => one.isVisibleTo(viewer)).length;
+    };
     const all = names.length > 0 ? names.map(textOf) : [...followers.keys()];
-    return all.map((name) => ({ name: bytesOf(name), count: followers.get(name)?.size ?? 0 }));
+    const rows = all.map((name) => ({ name: bytesOf(name), count: countOf(name) }));
+    return names.length > 0 ? rows : rows.filter(({ count }) => count > 0);
   }
 
   /** The same for the subscribers of all nodes. */
-  rowsEverywhere(kind: ChannelKind, names: readonly Uint8Array[]): Promise<DoorRows> {
-    return this.#peers.rows({ of: kind, names });
+  rowsEverywhere(
+    kind: ChannelKind,
+    names: readonly Uint8Array[],
+    viewer: Viewer | undefined,
+  ): Promise<DoorRows> {
+    return this.#peers.rows({ of: kind, names, viewer });
   }
 
-  /** A line for each client of all nodes. */
-  clients(): Promise<DoorRows> {
-    return this.#peers.rows({ of: "client", names: [] });
+  /** A line for each client of all nodes that the viewer may see. */
+  clients(viewer: Viewer | undefined): Promise<DoorRows> {
+    return this.#peers.rows({ of: "client", names: [], viewer });
   }
 }

@@ -68,12 +68,15 @@ const aliases: Readonly<Record<string, string>> = {
 type Client = {
   readonly namespace: string;
   readonly services: { readonly databases: Databases };
-  denial(action: Action, namespace: string): ErrorReply | undefined;
+  denial(action: Action, namespace?: string): ErrorReply | undefined;
+  may(action: Action, namespace?: string): boolean;
 };
 
 /** A setting that has an effect. */
 type LiveSetting = {
   readonly read: (client: Client) => string;
+  /** Why a client may not change it while a namespace is selected; absent = operators may. */
+  readonly denial?: (client: Client, namespace: string) => ErrorReply | undefined;
   /** Why it cannot have a value; absent = it takes whole numbers. */
   readonly problem?: (value: string) => string | undefined;
   /** @throws {CommandError} when that fails */
@@ -94,21 +97,25 @@ function numberSetting<Name extends string>(
   };
 }
 
+function mayChangeEvents(client: Client, namespace: string): boolean {
+  return client.may("write", namespace) || client.may("operate", namespace);
+}
+
 /** `notify-keyspace-events` is the server's in Redis, so it changes all databases of the client. */
 const keyspaceEventsSetting: LiveSetting = {
   read: ({ services, namespace }) =>
     shownLetters(services.databases.configOf(namespace).keyspaceEvents),
+  denial: (client, namespace) =>
+    mayChangeEvents(client, namespace) ? undefined : client.denial("write", namespace),
   problem: (value) =>
     settingOfLetters(value) === undefined
       ? "Invalid event class character. Use 'Ag$lshzxeKEtdn'."
       : undefined,
   write: async (value, client) => {
     const { databases } = client.services;
-    const denied = client.denial("write", client.namespace);
-    if (denied !== undefined) throw new CommandError(denied.text);
     if (databases.isUnused(client.namespace)) await databases.begin(client.namespace);
     for (const [, namespace] of databases.all()) {
-      if (client.denial("write", namespace) !== undefined) continue;
+      if (!mayChangeEvents(client, namespace)) continue;
       const failure = await databases.setKeyspaceEvents(
         namespace,
         settingOfLetters(value) ?? "none",
@@ -153,13 +160,28 @@ export class Settings {
   }
 
   /**
+   * Why a client may not make all of these changes while a namespace is selected.
+   * @param args of CONFIG SET: names and values in turn
+   */
+  denial(args: readonly string[], client: Client, namespace: string): ErrorReply | undefined {
+    for (const [given, value] of pairsOf(args)) {
+      const name = given.toLowerCase();
+      const own = Object.hasOwn(this.#live, name) ? this.#live[name]?.denial : undefined;
+      // Applications set what is true already, which changes nothing for others.
+      if (own === undefined && this.#valueOf(name, client) === value) continue;
+      const denial = own === undefined ? client.denial("operate") : own(client, namespace);
+      if (denial !== undefined) return denial;
+    }
+    return undefined;
+  }
+
+  /**
    * Changes settings, unless one is invalid.
+   * @param args of CONFIG SET: names and values in turn
    * @throws {CommandError} when one cannot be changed so
    */
-  async change(
-    pairs: readonly (readonly [name: string, value: string])[],
-    client: Client,
-  ): Promise<void> {
+  async change(args: readonly string[], client: Client): Promise<void> {
+    const pairs = pairsOf(args);
     for (const [name, value] of pairs) this.#check(name.toLowerCase(), value, client);
     for (const [given, value] of pairs) {
       const name = aliases[given.toLowerCase()] ?? given.toLowerCase();
@@ -188,6 +210,10 @@ export class Settings {
     const where = `(possibly related to argument '${name}')`;
     throw new CommandError(`ERR CONFIG SET failed ${where} - ${problem}`);
   }
+}
+
+function pairsOf(args: readonly string[]): (readonly [name: string, value: string])[] {
+  return args.flatMap((name, at) => (at % 2 === 0 ? [[name, args[at + 1] ?? ""] as const] : []));
 }
 
 function problemOf(

@@ -18,10 +18,8 @@ import {
   type ValueOf,
   within,
 } from "../../base/shape.js";
-import { CacheError } from "../../model/cache-error.js";
 import type { ClusterVersion } from "../../model/cluster-version.js";
 import { behind } from "../../model/one-slot.js";
-import { slotOf } from "../../model/slot.js";
 import type { StepItem, StepItems, StepProgram } from "../../model/step.js";
 import { errorReply, type Reply } from "../../resp/reply.js";
 import { encodeReplies, type RespVersion } from "../../resp/reply-writer.js";
@@ -31,9 +29,14 @@ import { Items, type SeenKey } from "./items.js";
 import { eventsOf, type KeyEvent } from "./key-events.js";
 import { runPipeline } from "./pipeline-step.js";
 import { ScriptBudget } from "./scripts/budget.js";
-import { runScript } from "./scripts/run-script.js";
-import { headOf } from "./scripts/shebang.js";
-import { CommandError, crossSlot, integerOf, textOf, type Words, wrongArity } from "./words.js";
+import {
+  ElsewhereError,
+  type Refusal,
+  runScriptAt,
+  ScriptFailure,
+  type ScriptHost,
+} from "./step-scripts.js";
+import { CommandError, integerOf, textOf, type Words } from "./words.js";
 
 const words = list(bytes);
 /** A key, and how it was when the client began to watch it. */
@@ -68,8 +71,8 @@ const stepCall = struct({
     /** A read of many elements, from one of them on; −1 = all at once. Since cluster version 3. */
     part: struct({ from: signed, most: counter(), command: words }),
     /**
-     * Commands among which some are EVALSHA or EVALSHA_RO, and the scripts that these name. If one
-     * of those fails, nothing has an effect. Since cluster version 3.
+     * Commands among which some are EVALSHA or EVALSHA_RO, and the scripts that these name. One
+     * that fails has no effect, and its error is its reply. Since cluster version 3.
      */
     mixed: struct({ commands: list(words), scripts: list(struct({ source: bytes, sha: text() })) }),
     /** Does nothing, once the copies have all earlier writes. Since cluster version 3. */
@@ -124,7 +127,6 @@ const stepResult = struct({
   events: since(3, list(struct({ letter: text(), name: text(), key: bytes })), []),
 });
 export type StepResult = ValueOf<typeof stepResult>;
-type Message = StepResult["messages"][number];
 const result = message(stepResult);
 /** Only for calls that ask for events. Others begin with a flag, which is lower. */
 const announcedResult = message(stepResult, { what: "a result", format: newestFormat }, 3);
@@ -132,19 +134,6 @@ const announcedResult = message(stepResult, { what: "a result", format: newestFo
 export function decodeResult(payload: Uint8Array): StepResult {
   return (payload[0] === newestFormat ? announcedResult : result).decode(payload);
 }
-
-/** A script without keys begins with one of another slot. */
-class ElsewhereError extends Error {
-  readonly key: Uint8Array;
-
-  constructor(key: Uint8Array) {
-    super("the script belongs to another slot");
-    this.key = key;
-  }
-}
-
-/** The error for a script that calls what is no command on items. */
-type Refusal = (name: string) => string;
 
 /**
  * The program of all nodes.
@@ -157,47 +146,45 @@ export function redisSteps(wall: () => number, refusal: Refusal): StepProgram {
     const isTogether = tag.length > 0;
     if (isTogether) stepItems.allowManyKeys();
     const view = isTogether ? behindTag(stepItems, tag) : stepItems;
-    const items = new Items(view, wall(), {
-      isWatched: isKept,
-      isTogether,
-      isAnnounced,
-      elementsMax,
-    });
-    const isAborted = marks.some(({ key, mark }) => markOf(items.item(key)) !== mark);
-    const messages: Message[] = [];
-    const events: KeyEvent[] = [];
-    let replies: Reply[] = [];
-    let elsewhere: Uint8Array | undefined;
-    try {
-      const budget = () => new ScriptBudget(longMs);
-      const step = { items, messages, events, refusal, version };
-      if (!isAborted) replies = repliesOf(step, work, budget);
-    } catch (error) {
-      if (!(error instanceof ElsewhereError)) throw error;
-      elsewhere = error.key;
+    const options = { isWatched: isKept, isTogether, isAnnounced, elementsMax };
+    const now = wall();
+    const failures = new Map<number, Reply>();
+    let budget: ScriptBudget | undefined;
+    const scripts = { failures, budget: () => (budget ??= new ScriptBudget(longMs)) };
+    for (;;) {
+      const items = new Items(view, now, options);
+      const isAborted = marks.some(({ key, mark }) => markOf(items.item(key)) !== mark);
+      const parts = { items, refusal, version, scripts };
+      const step: Step = { messages: [], events: [], run: (one) => run(step, one), ...parts };
+      let replies: Reply[] = [];
+      let elsewhere: Uint8Array | undefined;
+      try {
+        if (!isAborted) replies = repliesOf(step, work);
+      } catch (error) {
+        if (error instanceof ScriptFailure) {
+          stepItems.discard();
+          continue;
+        }
+        if (!(error instanceof ElsewhereError)) throw error;
+        elsewhere = error.key;
+      }
+      return (isAnnounced ? announcedResult : result).encode({
+        isAborted,
+        replies: encodeReplies(replies, version),
+        isChanged: items.isChanged,
+        seen: isKept ? items.seen() : [],
+        elsewhere,
+        messages: elsewhere === undefined ? step.messages : [],
+        events: step.events,
+      });
     }
-    return (isAnnounced ? announcedResult : result).encode({
-      isAborted,
-      replies: encodeReplies(replies, version),
-      isChanged: items.isChanged,
-      seen: isKept ? items.seen() : [],
-      elsewhere,
-      messages: elsewhere === undefined ? messages : [],
-      events,
-    });
   };
 }
 
 /** A step while it runs, and what it has to tell once it has succeeded. */
-type Step = {
-  readonly items: Items;
-  readonly messages: Message[];
-  readonly events: KeyEvent[];
-  readonly refusal: Refusal;
-  readonly version: RespVersion;
-};
+type Step = ScriptHost & { readonly events: KeyEvent[]; readonly version: RespVersion };
 
-function repliesOf(step: Step, work: StepCall["work"], budget: () => ScriptBudget): Reply[] {
+function repliesOf(step: Step, work: StepCall["work"]): Reply[] {
   const { items } = step;
   switch (work.kind) {
     case "commands":
@@ -213,23 +200,22 @@ function repliesOf(step: Step, work: StepCall["work"], budget: () => ScriptBudge
       return [reply, `${total}`, `${count}`, markOf(items.item(key))];
     }
     case "script":
-      return [runWhole(step, work, budget())];
+      return [runScriptAt(step, work, 0)];
     case "mixed":
-      return runMixed(step, work, budget());
+      return runMixed(step, work);
     case "copies":
       items.awaitCopies();
       return [];
     case "pipeline":
-      return runPipeline(step, work.commands, (one) => run(step, one));
+      return runPipeline(step, work.commands, step.run);
   }
 }
 
 function runMixed(
   step: Step,
   { commands, scripts }: Extract<StepCall["work"], { kind: "mixed" }>,
-  budget: ScriptBudget,
 ): Reply[] {
-  return commands.map((one) => {
+  return commands.map((one, at) => {
     const [name = emptyBytes, hash = emptyBytes, count, ...rest] = one;
     const script = textOf(name).toLowerCase().startsWith("evalsha")
       ? scripts.find(({ sha }) => sha === textOf(hash))
@@ -238,7 +224,7 @@ function runMixed(
     const keys = rest.splice(0, integerOf(count));
     const isRead = textOf(name).toLowerCase() === "evalsha_ro";
     const home = keys[0] ?? emptyBytes;
-    return runWhole(step, { kind: "script", ...script, keys, args: rest, isRead, home }, budget);
+    return runScriptAt(step, { ...script, keys, args: rest, isRead, home }, at);
   });
 }
 
@@ -263,68 +249,6 @@ function run({ items, events }: Step, [name = new Uint8Array(0), ...rest]: Words
   }
 }
 
-/** A script's reply to a command that concerns no items; undefined = it is another command. */
-function ownReply(name: string, words: Words, { items, messages }: Step): Reply | undefined {
-  const [, first, second] = words;
-  if (name === "time" && words.length === 1) {
-    const { wall } = items;
-    return [String(Math.floor(wall / 1000)), String((wall % 1000) * 1000)];
-  }
-  if (name === "ping" && words.length < 3) return first ?? { kind: "status", text: "PONG" };
-  if (name === "echo" && words.length === 2) return first ?? null;
-  if (name !== "publish" || first === undefined || second === undefined) return undefined;
-  messages.push({ channel: first, message: second });
-  // It is sent once the script has succeeded, so nobody knows yet who hears it.
-  return 0;
-}
-
-/** Runs a script. If it fails, the whole step is undone. */
-function runWhole(
-  step: Step,
-  work: Extract<StepCall["work"], { kind: "script" }>,
-  budget: ScriptBudget,
-): Reply {
-  const { items, refusal } = step;
-  const home = slotOf(work.home);
-  const isElsewhere = (key: Uint8Array) => !items.isTogether && slotOf(key) !== home;
-  // Otherwise the first command with keys tells where the script belongs.
-  let isPlaced = work.home.length > 0;
-  try {
-    const isRead = work.isRead || headOf(work.source).isRead;
-    return runScript(work, {
-      budget,
-      call: (one) => {
-        const name = textOf(one[0] ?? new Uint8Array(0)).toLowerCase();
-        const own = ownReply(name, one, step);
-        if (own !== undefined) return own;
-        const command = itemCommand(name);
-        if (command === undefined) {
-          return errorReply(refusal(name));
-        }
-        if (isRead && command.writes === true) {
-          return errorReply("ERR Write commands are not allowed from read-only scripts.");
-        }
-        if (malformed(command, one) === wrongArity(name)) {
-          return errorReply("ERR Wrong number of args calling Redis command from script");
-        }
-        const keys = keysOf(command, one);
-        const other = keys.find(isElsewhere);
-        if (other !== undefined) {
-          const copy = work.borrowed?.find(({ key }) => Buffer.compare(key, other) === 0);
-          if (copy !== undefined && name === "get" && one.length === 2) return copy.value ?? null;
-          if (isPlaced) return errorReply(crossSlot);
-          throw new ElsewhereError(other);
-        }
-        isPlaced ||= keys.length > 0;
-        return run(step, one);
-      },
-    });
-  } catch (error) {
-    if (error instanceof CommandError) throw new CacheError("INVALID_ARGUMENT", error.message);
-    throw error;
-  }
-}
-
 /** The items of a namespace that keeps all of them in one slot, by their names. */
 function behindTag(items: StepItems, tag: Uint8Array): StepItems {
   return {
@@ -337,6 +261,7 @@ function behindTag(items: StepItems, tag: Uint8Array): StepItems {
     expire: (key, ttl) => items.expire(behind(tag, key), ttl),
     pages: (key) => items.pages(behind(tag, key)),
     newPages: () => items.newPages(),
+    discard: () => items.discard(),
     allowManyKeys: () => items.allowManyKeys(),
     awaitCopies: () => items.awaitCopies(),
     wait: ({ keys, line }) => items.wait({ keys: keys.map((key) => behind(tag, key)), line }),

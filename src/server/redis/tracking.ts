@@ -18,8 +18,8 @@ export type Tracker = {
   mode: TrackingMode;
   /** Only with `bcast`: beginnings of keys; empty = all. Names as in {@link textOf}. */
   prefixes: readonly string[];
-  /** Only with `bcast`: it hears of this namespace alone. Default: of all, as with Redis. */
-  readonly namespace?: string | undefined;
+  /** Whether it is notified of changes in a namespace. */
+  follows(namespace: string): boolean;
   /** The number of the client that is told instead; 0 = this one. */
   redirect: number;
   /** Whether it does not want to hear of its own changes. */
@@ -282,19 +282,22 @@ export class Tracking {
     this.#leave(tracker, name);
     // Those that follow beginnings of keys hear of changes in another way.
     if (tracker.mode === "bcast" && changedAt !== Number.POSITIVE_INFINITY) return;
-    tracker.forget([bytesOf(itemNameOf(name).key)]);
+    const { namespace, key } = itemNameOf(name);
+    if (tracker.follows(namespace)) tracker.forget([bytesOf(key)]);
   }
 
   /** Tells everybody to forget everything, as Redis does after FLUSHDB. */
   #forgetAll(namespace: string): void {
+    const notified = new Set([...this.#trackers].filter((tracker) => tracker.follows(namespace)));
     for (const [name, readers] of this.#readers) {
       for (const [tracker, reading] of readers) {
+        if (!notified.has(tracker)) continue;
         if (reading.version === undefined) reading.changedAt = Number.POSITIVE_INFINITY;
         else readers.delete(tracker);
       }
       if (readers.size === 0) this.#readers.delete(name);
     }
-    for (const tracker of this.#trackers) if (hears(tracker, namespace)) this.#clear(tracker);
+    for (const tracker of notified) this.#clear(tracker);
   }
 
   /** Forgets everything of a shard, or only of one namespace in it. */
@@ -307,7 +310,8 @@ export class Tracking {
       if (shards[slotTable[slot] ?? -1]?.id === shard) this.#forget(name);
     }
     for (const tracker of this.#trackers) {
-      if (tracker.mode === "bcast" && hears(tracker, only)) this.#clear(tracker);
+      if (tracker.mode !== "bcast") continue;
+      if (only === undefined || tracker.follows(only)) this.#clear(tracker);
     }
   }
 
@@ -350,11 +354,6 @@ type ChangedKey = {
   readonly record: ShardRecord;
 };
 
-/** @param namespace where something has changed; undefined = anywhere */
-function hears(tracker: Tracker, namespace: string | undefined): boolean {
-  return namespace === undefined || (tracker.namespace ?? namespace) === namespace;
-}
-
 /** Tells a client of changed keys: one message for each beginning that it follows. */
 function tellOfBeginnings(
   { prefixes, forget }: Tracker,
@@ -368,7 +367,7 @@ function tellOfBeginnings(
 }
 
 function tellFollower(tracker: Tracker, all: readonly ChangedKey[]): void {
-  const changed = all.filter(({ namespace }) => hears(tracker, namespace));
+  const changed = all.filter(({ namespace }) => tracker.follows(namespace));
   // Without writes of its own, one message for each beginning is enough.
   if (tracker.own.isEmpty) {
     tellOfBeginnings(tracker, changed);

@@ -41,10 +41,10 @@ export class Waits {
     return this.#present !== undefined;
   }
 
-  /** Ends the present one. Returns false if there is none. */
-  end(how: keyof typeof endings): boolean {
+  /** Ends the present one, in a usual way or with an error. Returns false if there is none. */
+  end(how: keyof typeof endings | ErrorReply): boolean {
     if (this.#present === undefined) return false;
-    this.#present.reply = endings[how];
+    this.#present.reply = typeof how === "string" ? endings[how] : how;
     this.#present.caller.leave();
     return true;
   }
@@ -68,7 +68,14 @@ export class Waits {
     asked: { readonly command: ItemCommand; readonly words: Words; readonly ms: number },
   ): Promise<Reply> {
     const { command, ms } = asked;
-    const present = { caller: new Caller(), reply: undefined as Reply | undefined };
+    const caller = new Caller();
+    let giveUp: ((reply: null) => void) | undefined;
+    const leave = (): void => {
+      // A read takes nothing, so it need not wait until a primary on another node has let it go.
+      if (command.writes !== true) giveUp?.(null);
+      caller.leave();
+    };
+    const present = { caller: { leave }, reply: undefined as Reply | undefined };
     this.#present = present;
     this.awaited = asked;
     const begun = performance.now();
@@ -79,8 +86,12 @@ export class Waits {
       for (let waitedMs = 0; ; waitedMs = Math.ceil(performance.now() - begun)) {
         const left = ms === 0 ? turnMs : Math.min(turnMs, ms - waitedMs);
         if (left <= 0) return timedOut;
-        const turn = { ...this.#turn(), waitMs: left, waitedMs, caller: present.caller };
-        const reply = await data.run(client, command, words, turn);
+        if (present.reply !== undefined) return present.reply;
+        const turn = { ...this.#turn(), waitMs: left, waitedMs, caller };
+        const reply = await new Promise<Reply>((resolve, reject) => {
+          giveUp = resolve;
+          data.run(client, command, words, turn).then(resolve, reject);
+        });
         // What was taken in the same moment belongs to the client all the same.
         if (present.reply !== undefined) return isFound(reply) ? reply : present.reply;
         if (!isNothing(reply)) return reply;

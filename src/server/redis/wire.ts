@@ -33,7 +33,8 @@ export type Visitor = {
   readonly bound: ClientBound | undefined;
   /** Whether the connection lasts for one request only. */
   readonly isBrief: boolean;
-  /** The namespace that it begins in. Default: that of database 0. */
+  /** The database that it begins in, and the namespace. Default: database 0. */
+  readonly database?: number;
   readonly namespace?: string;
   /** Whether it reaches the cluster's own items while the old Redis of an import decides. */
   readonly isImporter?: boolean;

@@ -1,6 +1,8 @@
 // The words of a request: text, numbers, and the errors that clients know.
 
 import { byteText } from "../../base/bytes.js";
+import { CacheError } from "../../model/cache-error.js";
+import { limits } from "../../model/limits.js";
 
 /** The words of a request; the first is the command's name. */
 export type Words = readonly Uint8Array[];
@@ -8,6 +10,29 @@ export type Words = readonly Uint8Array[];
 /** A command refuses: the client gets this text. */
 export class CommandError extends Error {
   override readonly name = "CommandError";
+}
+
+/**
+ * Rejects what Redis would serve. Unlike a {@link CommandError} it undoes the whole step, since the
+ * other commands of a transaction or script rely on this one.
+ * @param text begins with the error's prefix
+ */
+export function unsupported(text: string): CacheError {
+  return new CacheError("INVALID_ARGUMENT", text);
+}
+
+/** The longest string of Redis. */
+const redisStringBytesMax = 512 * 1024 * 1024;
+
+/** @throws {CacheError | CommandError} when no string may be so long, here or in Redis, too */
+export function demandLength(bytes: number, text: string): void {
+  if (bytes <= limits.valueBytesMax) return;
+  throw bytes > redisStringBytesMax ? new CommandError(text) : unsupported(text);
+}
+
+/** The text of an error reply. Errors of commands have their prefix already. */
+export function withPrefix(message: string, prefix: string): string {
+  return /^-?[A-Z][A-Z0-9_]+ /.test(message) ? message : `${prefix} ${message}`;
 }
 
 export const wrongType = "WRONGTYPE Operation against a key holding the wrong kind of value";

@@ -40,7 +40,9 @@ export class Work {
     if (this.#own <= freeElements || this.#spent + this.#own <= this.max) return;
     const text = `ERR this takes more than ${this.max} elements at once, and has had no effect`;
     const setting = "raise max_step_elements of the namespace";
-    throw new CacheError("INVALID_ARGUMENT", `${text}: ${instead}, or ${setting}`);
+    // A transaction that is only too large as a whole may be divided.
+    const code = this.#own > this.max ? "INVALID_ARGUMENT" : "ITEM_TOO_LARGE";
+    throw new CacheError(code, `${text}: ${instead}, or ${setting}`);
   }
 
   /** Counts bytes of elements before they are copied. @throws {CacheError} see {@link spend} */
@@ -48,7 +50,7 @@ export class Work {
     this.#bytes += bytes;
     if (this.#bytes <= bytesMax) return;
     const text = `ERR this reads more than ${bytesMax} bytes, and has had no effect`;
-    throw new CacheError("INVALID_ARGUMENT", `${text}: ${askForLess}`);
+    throw new CacheError("ITEM_TOO_LARGE", `${text}: ${askForLess}`);
   }
 
   /** All elements of a collection; see {@link spend}. */

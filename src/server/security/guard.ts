@@ -70,14 +70,19 @@ export class Caller {
 export const anybody = new Caller(undefined, undefined);
 
 /** The part of the guard that the doors use. */
-export type DoorGuard = Pick<Guard, "isOpen" | "authenticate" | "mayDo" | "view">;
+export type DoorGuard = Pick<
+  Guard,
+  "isOpen" | "authenticate" | "mayDo" | "allows" | "view" | "onAccessChange"
+>;
 
 /** A guard that asks nobody for anything. */
 export const openGuard: DoorGuard = {
   isOpen: true,
   authenticate: () => anybody,
   mayDo: () => undefined,
+  allows: () => true,
   view: () => undefined,
+  onAccessChange: () => undefined,
 };
 
 export class Guard {
@@ -89,6 +94,9 @@ export class Guard {
   readonly #views = new WeakMap<object, Record<"see" | "read", NamespaceView | undefined>>();
   /** The users by the ids of their tokens, for one state of the users. */
   #owners: { readonly users: Users; readonly byToken: ReadonlyMap<string, User> } | undefined;
+  readonly #listeners: (() => void)[] = [];
+  /** The users that the listeners last checked against, and when the next token expires. */
+  #notified: { readonly users: Users; readonly until: number } | undefined;
 
   constructor(options: GuardOptions) {
     this.#options = options;
@@ -152,6 +160,36 @@ export class Guard {
     if (action === "read") caller.readable = namespace;
     if (action === "write") caller.writable = namespace;
     return undefined;
+  }
+
+  /** Whether a caller may do something. Unlike {@link mayDo} it builds no error. */
+  allows(caller: Caller, action: Action, namespace?: string): boolean {
+    if (caller.shown === undefined) return true;
+    const who = this.#check(caller);
+    return !(who instanceof CacheError) && denial(who, action, namespace) === undefined;
+  }
+
+  /**
+   * Calls a listener whenever a caller may have lost a permission. Connections that receive data
+   * without sending requests check their caller again then.
+   */
+  onAccessChange(listener: () => void): void {
+    this.#listeners.push(listener);
+  }
+
+  /** Call it after each change of the control state, and regularly, since tokens expire. */
+  refresh(): void {
+    if (this.isOpen) return;
+    const [users, now] = [this.#options.users(), this.#options.clock.wall()];
+    if (this.#notified?.users === users && now < this.#notified.until) return;
+    let until = Number.POSITIVE_INFINITY;
+    for (const { tokens } of users.values()) {
+      for (const { expiresAt = until } of tokens) {
+        if (expiresAt > now) until = Math.min(until, expiresAt);
+      }
+    }
+    this.#notified = { users, until };
+    for (const listener of this.#listeners) listener();
   }
 
   /**

@@ -1,7 +1,7 @@
 // The security of a node, from its configuration: certificates, doors with TLS, and the guard.
 
+import type { NodeDriver } from "../../driver/node.js";
 import type { CertifiedName } from "../../model/certified-name.js";
-import type { Users } from "../../model/user.js";
 import { systemClock } from "../../platform/system-clock.js";
 import { TlsDoors } from "../../platform/tls-doors.js";
 import { TlsFileError, TlsMaterial } from "../../platform/tls-material.js";
@@ -56,9 +56,16 @@ export async function openTls(
 }
 
 /** The guard of all doors. Without TLS it asks for nothing, since tokens could be read. */
-export function guardOf(tls: NodeTls | undefined, users: () => Users, parts: SecurityParts): Guard {
+export function guardOf(
+  tls: NodeTls | undefined,
+  node: Pick<NodeDriver, "state" | "machine" | "onTick">,
+  parts: SecurityParts,
+): Guard {
   const demand = tls === undefined ? "nobody" : tls.plainToo ? "willing" : "all";
-  return new Guard({ ...parts, demand, users, clock: systemClock });
+  const guard = new Guard({ ...parts, demand, users: () => node.state.users, clock: systemClock });
+  node.machine.listen(() => guard.refresh());
+  node.onTick(() => guard.refresh());
+  return guard;
 }
 
 /**

@@ -1,11 +1,18 @@
 // Commands on the bits of a string. The first bit is the highest of the first byte.
 
 import { emptyBytes } from "../../../base/bytes.js";
-import { limits } from "../../../model/limits.js";
 import type { Reply } from "../../../resp/reply.js";
 import { everyKey, itemCommands } from "../command.js";
 import type { Items } from "../items.js";
-import { bigintOf, CommandError, integerOf, syntaxError, upper, type Words } from "../words.js";
+import {
+  bigintOf,
+  CommandError,
+  demandLength,
+  integerOf,
+  syntaxError,
+  upper,
+  type Words,
+} from "../words.js";
 
 const none = emptyBytes;
 const noOffset = "ERR bit offset is not an integer or out of range";
@@ -23,7 +30,8 @@ function putBit(value: Uint8Array, at: number, bit: number): void {
 /** @throws {CommandError} when no string can have it */
 function offsetOf(word: Uint8Array | undefined): number {
   const offset = Number(bigintOf(word, noOffset));
-  if (offset < 0 || offset >= limits.valueBytesMax * 8) throw new CommandError(noOffset);
+  if (offset < 0) throw new CommandError(noOffset);
+  demandLength((offset + 1) / 8, noOffset);
   return offset;
 }
 
@@ -157,7 +165,8 @@ function fieldOf(type: Uint8Array | undefined, offsetWord: Uint8Array | undefine
   const isCounted = offsetWord?.[0] === "#".charCodeAt(0);
   const given = Number(bigintOf(isCounted ? offsetWord?.subarray(1) : offsetWord, noOffset));
   const at = isCounted ? given * width : given;
-  if (at < 0 || at + width > limits.valueBytesMax * 8) throw new CommandError(noOffset);
+  if (at < 0) throw new CommandError(noOffset);
+  demandLength((at + width) / 8, noOffset);
   return { isSigned: sign === "I", width, at };
 }
 

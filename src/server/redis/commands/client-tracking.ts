@@ -3,6 +3,7 @@
 import { emptyBytes } from "../../../base/bytes.js";
 import { errorReply, ok, type Reply } from "../../../resp/reply.js";
 import type { Client } from "../client.js";
+import { mayControl } from "../client-visibility.js";
 import { OwnChanges } from "../own-changes.js";
 import { invalidation, type Tracker, type TrackingMode } from "../tracking.js";
 import { CommandError, integerOf, syntaxError, textOf, upper, type Words } from "../words.js";
@@ -13,8 +14,14 @@ const forgetChannel = "__redis__:invalidate";
 
 type Wish = Pick<Tracker, "mode" | "prefixes" | "redirect" | "isNoLoop">;
 
+/** The connection that a client may redirect its invalidations to. Its user may have changed. */
+function recipientOf(client: Client, id: number): Client | undefined {
+  const recipient = client.services.clients.get(id);
+  return recipient !== undefined && mayControl(client, recipient) ? recipient : undefined;
+}
+
 /** @throws {CommandError} when the options are malformed or exclude each other */
-function wishOf({ services }: Client, words: Words): Wish {
+function wishOf(client: Client, words: Words): Wish {
   const chosen = new Set<string>();
   const prefixes: string[] = [];
   let redirect = 0;
@@ -25,7 +32,7 @@ function wishOf({ services }: Client, words: Words): Wish {
       prefixes.push(textOf(words[++at] ?? none));
     } else if (option === "REDIRECT" && at + 1 < words.length) {
       redirect = integerOf(words[++at]);
-      if (!services.clients.has(redirect)) {
+      if (recipientOf(client, redirect) === undefined) {
         throw new CommandError("ERR The client ID you want redirect to does not exist");
       }
     } else throw new CommandError(syntaxError);
@@ -97,17 +104,19 @@ export function track(client: Client, words: Words): Reply | Promise<Reply> {
 }
 
 async function begin(client: Client, wish: Wish): Promise<Reply> {
-  const { tracking, clients } = client.services;
+  const { tracking } = client.services;
   let isBroken = false;
   const tracker: Tracker = {
     ...wish,
-    namespace: client.isImporter ? client.namespace : undefined,
+    // As in Redis, a client is notified of keys in all databases, as far as it may read them.
+    follows: (namespace) =>
+      client.may("read", namespace) && (!client.isImporter || namespace === client.namespace),
     own: new OwnChanges(),
     changed: [],
     caching: undefined,
     forget: (keys) => {
       const { redirect } = tracker;
-      const recipient = redirect === 0 ? client : clients.get(redirect);
+      const recipient = redirect === 0 ? client : recipientOf(client, redirect);
       if (recipient === undefined) {
         // The second version has no word for it.
         if (!isBroken && client.version === 3) {
@@ -141,14 +150,16 @@ export function caching({ tracker }: Client, answer: string): Reply {
   return ok;
 }
 
-export function trackingInfo({ tracker, services }: Client): Reply {
+export function trackingInfo(client: Client): Reply {
+  const { tracker } = client;
   const flags = [tracker === undefined ? "off" : "on"];
   if (tracker !== undefined) {
     const { mode, caching: answer, isNoLoop, redirect } = tracker;
     if (mode !== "default") flags.push(mode);
     if (answer !== undefined) flags.push(answer ? "caching-yes" : "caching-no");
     if (isNoLoop) flags.push("noloop");
-    if (redirect !== 0 && !services.clients.has(redirect)) flags.push("broken_redirect");
+    if (redirect !== 0 && recipientOf(client, redirect) === undefined)
+      flags.push("broken_redirect");
   }
   const followsAll = tracker?.mode === "bcast" && tracker.prefixes.length === 0;
   const entries: [Reply, Reply][] = [

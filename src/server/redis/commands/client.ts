@@ -3,10 +3,14 @@
 import { emptyBytes } from "../../../base/bytes.js";
 import { errorReply, ok, type Reply } from "../../../resp/reply.js";
 import { type Client, clientCommands } from "../client.js";
+import { isVisible, mayControl, viewerOf } from "../client-visibility.js";
 import { CommandError, integerOf, syntaxError, textOf, upper, type Words } from "../words.js";
 import { caching, track, trackingInfo } from "./client-tracking.js";
 
 const none = emptyBytes;
+const notOwn = errorReply(
+  "NOPERM the connection belongs to another user; that needs the role operator on *",
+);
 
 /** @throws {CommandError} when it has characters that would break a list of clients */
 export function nameOf(word: Uint8Array | undefined): string {
@@ -116,8 +120,10 @@ function kill(self: Client, words: Words): Reply {
   if (words.length === 3) {
     const address = textOf(words[2] ?? none);
     const match = clients.find((one) => one.address === address);
-    match?.end();
-    return match === undefined ? errorReply("ERR No such client") : ok;
+    if (match === undefined) return errorReply("ERR No such client");
+    if (!mayControl(self, match)) return notOwn;
+    match.end();
+    return ok;
   }
   const filters: Filter[] = [];
   let skipsSelf = true;
@@ -130,8 +136,9 @@ function kill(self: Client, words: Words): Reply {
   const matches = clients.filter(
     (one) => !(skipsSelf && one === self) && filters.every((fits) => fits(one)),
   );
-  for (const one of matches) one.end();
-  return matches.length;
+  const own = matches.filter((one) => mayControl(self, one));
+  for (const one of own) one.end();
+  return own.length === 0 && matches.length > 0 ? notOwn : own.length;
 }
 
 /** Lists the clients of all nodes; over the cluster port, and by their ids, those of this node. */
@@ -146,9 +153,10 @@ async function list(self: Client, words: Words): Promise<Reply> {
   }
   const filters = values.map((value) => filterFor(self, option, value));
   const { clients, pubsub } = self.services;
+  const viewer = viewerOf(self);
   if (option !== "ID" && self.kind === "proxy") {
     const types = values.map((value) => value.toLowerCase());
-    const lines = (await pubsub.clients())
+    const lines = (await pubsub.clients(viewer))
       .map(({ name }) => `${textOf(name)}\n`)
       .filter(
         (line) => types.length === 0 || types.includes(/ flags=P/.test(line) ? "pubsub" : "normal"),
@@ -156,7 +164,7 @@ async function list(self: Client, words: Words): Promise<Reply> {
     return { kind: "text", text: lines.join("") };
   }
   const matches = [...clients.values()].filter(
-    (one) => filters.length === 0 || filters.some((fits) => fits(one)),
+    (one) => isVisible(one, viewer) && (filters.length === 0 || filters.some((fits) => fits(one))),
   );
   return { kind: "text", text: matches.map((one) => `${lineOf(one)}\n`).join("") };
 }
@@ -212,15 +220,14 @@ function client(self: Client, words: Words): Reply | undefined | Promise<Reply> 
   }
 }
 
-function unblock({ services }: Client, [, , id, how]: Words): Reply {
+function unblock(self: Client, [, , id, how]: Words): Reply {
   if (!["", "TIMEOUT", "ERROR"].includes(upper(how))) {
     return errorReply("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
   }
-  return services.clients
-    .get(integerOf(id))
-    ?.waits.end(upper(how) === "ERROR" ? "error" : "timeout") === true
-    ? 1
-    : 0;
+  const blocked = self.services.clients.get(integerOf(id));
+  if (blocked === undefined) return 0;
+  if (!mayControl(self, blocked)) return notOwn;
+  return blocked.waits.end(upper(how) === "ERROR" ? "error" : "timeout") ? 1 : 0;
 }
 
 const parts = {

@@ -4,7 +4,7 @@ import { emptyBytes } from "../../../base/bytes.js";
 import { errorReply, ok, type Reply } from "../../../resp/reply.js";
 import { type Client, clientCommands } from "../client.js";
 import { redisVersion } from "../version.js";
-import { CommandError, integerOf, syntaxError, textOf, upper, type Words } from "../words.js";
+import { CommandError, syntaxError, textOf, upper, type Words } from "../words.js";
 import { clientCommand, nameOf } from "./client.js";
 
 const none = emptyBytes;
@@ -22,19 +22,9 @@ function ping(client: Client, words: Words): Reply | Promise<Reply> {
   return words[1] ?? pong;
 }
 
-/** Opens the database with this number. */
-function select(client: Client, number: number): Reply {
-  if (client.kind === "cluster" && number !== 0) {
-    return errorReply("ERR SELECT is not allowed in cluster mode");
-  }
-  const namespace = client.services.databases.namespaceOf(number);
-  if (namespace === undefined) {
-    const how = `cachectl namespace create NAME redis_db=${number}`;
-    return errorReply(`ERR DB index is out of range: no namespace has redis_db ${number}; ${how}`);
-  }
-  const denied = client.denial("read", namespace);
-  if (denied !== undefined) return denied;
-  client.database = number;
+function select(client: Client, [, number]: Words): Reply {
+  const { database, namespace } = client.services.databases.named(number, client.kind);
+  client.database = database;
   client.namespace = namespace;
   return ok;
 }
@@ -46,15 +36,18 @@ function hello(client: Client, words: Words): Reply {
   }
   if (asked !== 2 && asked !== 3) return errorReply("NOPROTO unsupported protocol version");
   let name: string | undefined;
+  let credentials: Parameters<Client["signIn"]> | undefined;
   for (let at = 2; at < words.length; at++) {
     const option = upper(words[at]);
     if (option === "AUTH" && at + 2 < words.length) {
       const [user, password] = [words[++at] ?? none, words[++at] ?? none].map(textOf);
-      const failure = client.signIn(user, password ?? "");
-      if (failure !== undefined) return failure;
+      credentials = [user, password ?? ""];
     } else if (option === "SETNAME" && at + 1 < words.length) name = nameOf(words[++at]);
     else return errorReply(`ERR Syntax error in HELLO option '${textOf(words[at] ?? none)}'`);
   }
+  // Only now, so that a malformed request leaves the connection with its user.
+  const failure = credentials && client.signIn(...credentials);
+  if (failure !== undefined) return failure;
   if (client.caller === undefined) {
     const how = "HELLO must be called with the client already authenticated";
     return errorReply(`NOAUTH ${how}, otherwise the HELLO <proto> AUTH <user> <pass> option`);
@@ -90,7 +83,7 @@ function reset(self: Client): Reply {
   return { kind: "status", text: "RESET" };
 }
 
-const always = { isOpen: true, isForSubscribers: true } as const;
+const always = { isForSubscribers: true } as const;
 
 const ownCommands = clientCommands("connection", {
   ping: [-1, "Answers PONG, or the message.", { isForSubscribers: true, serve: ping }],
@@ -99,7 +92,6 @@ const ownCommands = clientCommands("connection", {
     -2,
     "Signs in with a token, and the user that it belongs to.",
     {
-      isOpen: true,
       serve: (self, words) => {
         if (words.length > 3) return errorReply(syntaxError);
         const token = textOf(words.at(-1) ?? none);
@@ -107,12 +99,8 @@ const ownCommands = clientCommands("connection", {
       },
     },
   ],
-  hello: [-1, "Chooses the version of the protocol, and signs in.", { isOpen: true, serve: hello }],
-  select: [
-    2,
-    "Opens another database.",
-    { serve: (self, words) => select(self, integerOf(words[1])) },
-  ],
+  hello: [-1, "Chooses the version of the protocol, and signs in.", { serve: hello }],
+  select: [2, "Opens another database.", { serve: select }],
   readonly: [
     1,
     "Allows reads from copies of this node.",

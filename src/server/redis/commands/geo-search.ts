@@ -3,7 +3,7 @@
 import { emptyBytes } from "../../../base/bytes.js";
 import type { Reply } from "../../../resp/reply.js";
 import type { Scores } from "../collection-access.js";
-import { type ItemCommand, itemCommands } from "../command.js";
+import { demandOneSlot, type ItemCommand, itemCommands } from "../command.js";
 import { distanceWithin, type Point, pointOf, rangesAround, type Shape } from "../geohash.js";
 import type { Items } from "../items.js";
 import { scoreOf } from "../score-range.js";
@@ -208,6 +208,19 @@ const aroundMember: Syntax = {
   head: (words, scores) => ({ centre: centreAt(scores, words[2]), area: circleAt(words, 3) }),
 };
 
+/** A search whose options may name a key for its result. */
+function storing(syntax: Syntax): Pick<ItemCommand, "writes" | "run" | "precheck"> {
+  return {
+    writes: true,
+    run: searching({ ...syntax, ownOption: storeOption }),
+    precheck: (words, slotOf) => {
+      const options = words.slice(syntax.optionsAt);
+      const target = options.findLast((_, at) => /^STORE(?:DIST)?$/.test(upper(options[at - 1])));
+      if (target !== undefined) demandOneSlot([words[syntax.keyAt] ?? none, target], slotOf);
+    },
+  };
+}
+
 export const geoSearchCommands = itemCommands("geo", {
   geosearch: [
     -7,
@@ -228,17 +241,9 @@ export const geoSearchCommands = itemCommands("geo", {
       }),
     },
   ],
-  georadius: [
-    -6,
-    "Returns or writes the members around a point.",
-    { writes: true, run: searching({ ...aroundPoint, ownOption: storeOption }) },
-  ],
+  georadius: [-6, "Returns or writes the members around a point.", storing(aroundPoint)],
   georadius_ro: [-6, "Returns the members around a point.", { run: searching(aroundPoint) }],
-  georadiusbymember: [
-    -5,
-    "Returns or writes the members around a member.",
-    { writes: true, run: searching({ ...aroundMember, ownOption: storeOption }) },
-  ],
+  georadiusbymember: [-5, "Returns or writes the members around a member.", storing(aroundMember)],
   georadiusbymember_ro: [
     -5,
     "Returns the members around a member.",

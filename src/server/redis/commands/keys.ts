@@ -12,6 +12,7 @@ import {
   lifetimeOf,
   syntaxError,
   textOf,
+  unsupported,
   upper,
   type Words,
 } from "../words.js";
@@ -77,17 +78,23 @@ function rename(items: Items, from: Uint8Array, to: Uint8Array): boolean {
   return true;
 }
 
-function copy(items: Items, words: Words): Reply {
-  const [, from = none, to = none] = words;
+/** Whether COPY may replace its target. @throws {CacheError} when it names another database */
+function copyReplaces(words: Words): boolean {
   let replaces = false;
   for (let at = 3; at < words.length; at++) {
     const option = upper(words[at]);
     if (option === "REPLACE") replaces = true;
     else if (option === "DB" && at + 1 < words.length) {
       integerOf(words[++at]);
-      throw new CommandError("ERR COPY to another database is not served by Holdfast");
+      throw unsupported("ERR COPY to another database is not served by Holdfast");
     } else throw new CommandError(syntaxError);
   }
+  return replaces;
+}
+
+function copy(items: Items, words: Words): Reply {
+  const [, from = none, to = none] = words;
+  const replaces = copyReplaces(words);
   if (bytesEqual(from, to)) {
     throw new CommandError("ERR source and destination objects are the same");
   }
@@ -245,7 +252,11 @@ export const keyCommands = itemCommands("generic", {
       },
     },
   ],
-  copy: [-3, "Copies a value within its slot.", { writes: true, keys: two, run: copy }],
+  copy: [
+    -3,
+    "Copies a value within its slot.",
+    { writes: true, keys: two, run: copy, precheck: copyReplaces },
+  ],
   object: [
     -2,
     "Tells how a value is stored (ENCODING), and how often it is used (FREQ).",

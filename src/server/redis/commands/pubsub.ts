@@ -4,6 +4,7 @@ import { emptyBytes } from "../../../base/bytes.js";
 import { matchesGlob } from "../../../model/glob.js";
 import type { Reply } from "../../../resp/reply.js";
 import { type Client, type ClientCommand, clientCommands } from "../client.js";
+import { viewerOf } from "../client-visibility.js";
 import type { ChannelKind } from "../pubsub.js";
 import { bytesOf, textOf, upper, type Words } from "../words.js";
 
@@ -56,18 +57,19 @@ function telling(tells: Tells): Pick<ClientCommand, "serve" | "tells" | "isForSu
 
 const publish =
   (isSharded: boolean) =>
-  ({ services }: Client, [, channel = none, message = none]: Words) =>
-    services.pubsub.publish(channel, message, isSharded);
+  ({ services, namespace }: Client, [, channel = none, message = none]: Words) =>
+    services.pubsub.publish([{ namespace, channel, message, isSharded }]);
 
 /** Clients of a cluster ask each node; all others expect the answer for everybody. */
-async function pubsub({ kind: door, services }: Client, words: Words): Promise<Reply> {
+async function pubsub(client: Client, words: Words): Promise<Reply> {
   const name = upper(words[1]);
   const kind = name === "NUMPAT" ? "pattern" : name.startsWith("SHARD") ? "shard" : "channel";
   const isCount = name.endsWith("NUMSUB");
   const names = isCount ? words.slice(2) : [];
   if (isCount && names.length === 0) return [];
-  const { pubsub: hub } = services;
-  const rows = door === "cluster" ? hub.rows(kind, names) : await hub.rowsEverywhere(kind, names);
+  const { pubsub: hub } = client.services;
+  const asked = [kind, names, viewerOf(client)] as const;
+  const rows = client.kind === "cluster" ? hub.rows(...asked) : await hub.rowsEverywhere(...asked);
   if (name === "NUMPAT") return rows.length;
   if (isCount) return rows.flatMap((row): Reply[] => [row.name, row.count]);
   const [, , pattern] = words;

@@ -3,16 +3,15 @@
 import { emptyBytes, utf8 } from "../../../base/bytes.js";
 import { limits } from "../../../model/limits.js";
 import { type ErrorReply, errorReply, ok, type Reply } from "../../../resp/reply.js";
-import { type Client, clientCommands, type Transaction } from "../client.js";
-import type { Described } from "../command.js";
+import { type Client, clientCommands } from "../client.js";
+import type { Described, SlotOf } from "../command.js";
 import { isForUpstash } from "../scripts/shebang.js";
-import type { StepCall } from "../steps.js";
 import {
-  bytesOf,
   CommandError,
   crossSlot,
   integerOf,
   textOf,
+  unsupported,
   upper,
   type Words,
 } from "../words.js";
@@ -22,41 +21,75 @@ const get = utf8("GET");
 const [minus, newline] = [0x2d, 0x0a];
 /** Keys of other slots that a script may read. */
 const borrowedMax = 4;
-const noScript = "NOSCRIPT No matching script. Please use EVAL.";
+export const noScript = "NOSCRIPT No matching script. Please use EVAL.";
 
-/** A script that a client sends. @throws {CommandError} when it is too long */
+/** A request to run a script. */
+export type ScriptCall = {
+  readonly source: Uint8Array;
+  readonly sha: string;
+  readonly keys: Words;
+  readonly args: Words;
+  readonly isRead: boolean;
+};
+
+/** A script that a client sends. @throws {CacheError} when it is too long */
 function sourceIn(word: Uint8Array = none): Uint8Array {
   if (word.length <= limits.respScriptBytesMax) return word;
-  throw new CommandError(`ERR a script has at most ${limits.respScriptBytesMax} bytes`);
+  throw unsupported(`ERR a script has at most ${limits.respScriptBytesMax} bytes`);
 }
 
-/** The script that a request names; undefined = this node does not know it. */
-function scriptIn({ services: { scripts } }: Client, [name = none, word = none]: Words) {
-  const isHash = upper(name).startsWith("EVALSHA");
+/**
+ * Reads EVAL or one of its variants; undefined = this node does not know the script.
+ * @throws {CommandError} when the number of keys is wrong
+ */
+export function scriptCallOf(client: Client, words: Words): ScriptCall | undefined {
+  const { scripts } = client.services;
+  const [first, word = none] = words;
+  const name = upper(first);
+  const isHash = name.startsWith("EVALSHA");
   const sha = isHash ? textOf(word).toLowerCase() : scripts.keep(sourceIn(word));
   const source = isHash ? scripts.get(sha) : word;
-  return source && { source, sha };
+  if (source === undefined) return undefined;
+  const count = integerOf(words[2]);
+  if (count < 0) throw new CommandError("ERR Number of keys can't be negative");
+  if (count > words.length - 3) {
+    throw new CommandError("ERR Number of keys can't be greater than number of args");
+  }
+  const [keys, args] = [words.slice(3, 3 + count), words.slice(3 + count)];
+  return { source, sha, keys, args, isRead: name.endsWith("_RO") };
 }
 
-async function run(client: Client, words: Words, isRead: boolean): Promise<Reply> {
-  const named = scriptIn(client, words);
-  if (named === undefined) return errorReply(noScript);
-  const count = integerOf(words[2]);
-  if (count < 0) return errorReply("ERR Number of keys can't be negative");
-  if (count > words.length - 3) {
-    return errorReply("ERR Number of keys can't be greater than number of args");
-  }
-  const keys = words.slice(3, 3 + count);
-  const args = words.slice(3 + count);
+function keysElsewhere(keys: Words, slotOf: SlotOf): Words {
+  const home = slotOf(keys[0] ?? none);
+  return keys.filter((key) => slotOf(key) !== home);
+}
+
+function mayBorrow({ kind }: Client, source: Uint8Array, keys: Words): boolean {
+  return kind === "proxy" && keys.length <= borrowedMax && isForUpstash(source);
+}
+
+/** Whether a request to run a script is not rejected for the slots of its keys. */
+export function mayUseSeveralSlots(client: Client, words: Words, slotOf: SlotOf): boolean {
+  const [name, word = none, count] = words;
+  const isHash = upper(name).startsWith("EVALSHA");
+  const source = isHash ? client.services.scripts.get(textOf(word).toLowerCase()) : word;
+  if (source === undefined) return false;
+  const keys = words.slice(3, 3 + Number(textOf(count ?? none)));
+  return mayBorrow(client, source, keysElsewhere(keys, slotOf));
+}
+
+async function run(client: Client, words: Words): Promise<Reply> {
+  const call = scriptCallOf(client, words);
+  if (call === undefined) return errorReply(noScript);
   const { data } = client.services;
-  const [key = none] = keys;
-  const slotOfKey = data.options.slots.slotsOf(client.namespace);
-  const others = keys.filter((one) => slotOfKey(one) !== slotOfKey(key));
-  const borrowed = others.length === 0 ? [] : await borrow(client, named.source, others);
-  if (borrowed === undefined) return errorReply(crossSlot);
+  const [key = none] = call.keys;
+  const others = keysElsewhere(call.keys, data.options.slots.slotsOf(client.namespace));
+  const borrowed = others.length === 0 ? [] : await borrow(client, call.source, others);
+  if (borrowed === undefined) throw unsupported(crossSlot);
   if (!Array.isArray(borrowed)) return borrowed;
-  const work = { kind: "script", ...named, keys, args, isRead, home: key, borrowed } as const;
-  const answer = await data.step(client, key, { work, isRead, keeps: data.keepsNext(client) });
+  const work = { kind: "script", ...call, home: key, borrowed } as const;
+  const how = { work, isRead: call.isRead, keeps: data.keepsNext(client) };
+  const answer = await data.step(client, key, how);
   return "kind" in answer ? answer : (answer.replies[0] ?? null);
 }
 
@@ -69,9 +102,7 @@ async function borrow(
   source: Uint8Array,
   keys: Words,
 ): Promise<{ key: Uint8Array; value: Uint8Array | undefined }[] | ErrorReply | undefined> {
-  if (client.kind === "cluster" || keys.length > borrowedMax || !isForUpstash(source)) {
-    return undefined;
-  }
+  if (!mayBorrow(client, source, keys)) return undefined;
   const { data } = client.services;
   const borrowed: { key: Uint8Array; value: Uint8Array | undefined }[] = [];
   for (const key of keys) {
@@ -87,39 +118,9 @@ async function borrow(
   return borrowed;
 }
 
-const writing = (client: Client, words: Words) => run(client, words, false);
-const reading = (client: Client, words: Words) => run(client, words, true);
-
 /** Whether the command runs a script. */
 export function isScript({ group, keys }: Described): boolean {
   return group === "scripting" && keys !== undefined;
-}
-
-/**
- * Commands on items and scripts as the work of one step; undefined = a request names a script that
- * this node does not know or take.
- */
-export function mixedWork(
-  client: Client,
-  queued: Transaction["queued"],
-): StepCall["work"] | undefined {
-  const sources = new Map<string, Uint8Array>();
-  const commands: Words[] = [];
-  for (const { command, words } of queued) {
-    if (!isScript(command)) {
-      commands.push(words);
-      continue;
-    }
-    const [, word = none, count = none] = words;
-    const isTaken = word.length <= limits.respScriptBytesMax && /^[1-9]\d*$/.test(textOf(count));
-    const named = isTaken ? scriptIn(client, words) : undefined;
-    if (named === undefined) return undefined;
-    sources.set(named.sha, named.source);
-    const name = command.writes === true ? "evalsha" : "evalsha_ro";
-    commands.push([bytesOf(name), bytesOf(named.sha), ...words.slice(2)]);
-  }
-  const scripts = [...sources].map(([sha, source]) => ({ sha, source }));
-  return { kind: "mixed", commands, scripts };
 }
 
 async function script(client: Client, words: Words): Promise<Reply> {
@@ -143,12 +144,13 @@ async function script(client: Client, words: Words): Promise<Reply> {
 }
 
 const parts = { load: 3, exists: -3, flush: -2, kill: 2 };
-const counted = { keys: { count: 2 } } as const;
+const byHash = { keys: { count: 2 }, serve: run } as const;
+const bySource = { ...byHash, precheck: ([, source]: Words) => void sourceIn(source) };
 
 export const scriptingCommands = clientCommands("scripting", {
-  eval: [-3, "Runs a script.", { ...counted, writes: true, serve: writing }],
-  evalsha: [-3, "Runs a script by its hash.", { ...counted, writes: true, serve: writing }],
-  eval_ro: [-3, "Runs a script that only reads.", { ...counted, serve: reading }],
-  evalsha_ro: [-3, "Runs a script that only reads, by its hash.", { ...counted, serve: reading }],
+  eval: [-3, "Runs a script.", { ...bySource, writes: true }],
+  evalsha: [-3, "Runs a script by its hash.", { ...byHash, writes: true }],
+  eval_ro: [-3, "Runs a script that only reads.", bySource],
+  evalsha_ro: [-3, "Runs a script that only reads, by its hash.", byHash],
   script: [-2, "Keeps, finds and forgets scripts.", { parts, serve: script }],
 });

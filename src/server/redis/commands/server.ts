@@ -54,8 +54,6 @@ async function flush(client: Client, words: Words, all: readonly string[]): Prom
   const how = upper(words[1]);
   if (words.length > 2 || !["", "SYNC", "ASYNC"].includes(how)) return errorReply(syntaxError);
   for (const namespace of all) {
-    const denied = client.denial("write", namespace);
-    if (denied !== undefined) return denied;
     if (client.services.databases.isUnused(namespace)) continue;
     const done = await client.services.keyspace.invalidate(namespace, "everything");
     if (done instanceof CacheError) return errorOf(done);
@@ -83,11 +81,7 @@ async function config(client: Client, words: Words): Promise<Reply> {
     // SET
     default: {
       if (rest.length % 2 === 1) return errorReply(wrongArity("config|set"));
-      const names = rest.filter((_, at) => at % 2 === 0);
-      await settings.change(
-        names.map((name, at) => [name, rest[2 * at + 1] ?? ""]),
-        client,
-      );
+      await settings.change(rest, client);
       return ok;
     }
   }
@@ -252,7 +246,8 @@ export const serverCommands = clientCommands("server", {
         const items = client.kind === "cluster" ? undefined : await sizes();
         // Job queues warn of any other policy.
         const own = keyspace.evicts(client.namespace) ? {} : { maxmemory_policy: "noeviction" };
-        return { kind: "text", text: info.text(sections, items, own) };
+        const isShown = (namespace: string): boolean => client.may("see", namespace);
+        return { kind: "text", text: info.text(sections, items, own, isShown) };
       },
     },
   ],

@@ -12,11 +12,13 @@ function slowlog(client: Client, words: Words): Reply {
   const { stats } = client.services;
   const action = upper(words[1]);
   if (action === "RESET") {
-    stats.slow = stats.slow.filter(({ namespace }) => client.denial("write", namespace));
+    stats.slow = stats.slow.filter(
+      ({ namespace }) => !client.may("write", namespace) && !client.may("operate", namespace),
+    );
     return ok;
   }
   // Entries show keys and values.
-  const entries = stats.slow.filter(({ namespace }) => !client.denial("read", namespace));
+  const entries = stats.slow.filter(({ namespace }) => client.may("read", namespace));
   if (action === "LEN") return entries.length;
   const count = words[2] === undefined ? usualCount : Number(bigintOf(words[2], noCount));
   if (count < -1) return errorReply(noCount);

@@ -2,7 +2,7 @@
 
 import { emptyBytes } from "../../../base/bytes.js";
 import type { Reply } from "../../../resp/reply.js";
-import { itemCommands } from "../command.js";
+import { demandOneSlot, itemCommands, type SlotOf } from "../command.js";
 import type { Items } from "../items.js";
 import { scoreOf } from "../score-range.js";
 import { SmallList } from "../small-collections.js";
@@ -129,11 +129,16 @@ const sort =
     return list.length;
   };
 
+function precheck(words: Words, slotOf: SlotOf): void {
+  const { store } = wishOf(words, true);
+  if (store !== undefined) demandOneSlot([words[1] ?? none, store], slotOf);
+}
+
 export const sortCommands = itemCommands("generic", {
   sort: [
     -2,
     "Returns or writes the elements of a collection in order.",
-    { writes: true, run: sort(true) },
+    { writes: true, run: sort(true), precheck },
   ],
   sort_ro: [-2, "Returns the elements of a collection in order.", { run: sort(false) }],
 });

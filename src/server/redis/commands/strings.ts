@@ -1,7 +1,6 @@
 // Commands on strings and counters.
 
 import { concatBytes, emptyBytes, utf8 } from "../../../base/bytes.js";
-import { limits } from "../../../model/limits.js";
 import { ok, type Reply } from "../../../resp/reply.js";
 import { everyKey, type ItemCommand, itemCommands } from "../command.js";
 import { decimalOf, sumText } from "../decimals.js";
@@ -9,6 +8,7 @@ import { boundedTtl, type Items, type Ttl } from "../items.js";
 import {
   bigintOf,
   CommandError,
+  demandLength,
   type GivenTime,
   integerOf,
   lifetimeOf,
@@ -145,9 +145,10 @@ function setrange(items: Items, [, key = none, at, part = none]: Words): Reply {
   if (offset < 0) throw new CommandError("ERR offset is out of range");
   const present = items.text(key) ?? none;
   if (part.length === 0) return present.length;
-  if (offset + part.length > limits.valueBytesMax) {
-    throw new CommandError("ERR string exceeds maximum allowed size (proto-max-bulk-len)");
-  }
+  demandLength(
+    offset + part.length,
+    "ERR string exceeds maximum allowed size (proto-max-bulk-len)",
+  );
   const value = new Uint8Array(Math.max(present.length, offset + part.length));
   value.set(present);
   value.set(part, offset);

@@ -4,7 +4,7 @@ import { emptyBytes } from "../../../base/bytes.js";
 import type { Reply } from "../../../resp/reply.js";
 import { itemCommands } from "../command.js";
 import type { Items } from "../items.js";
-import { CommandError, integerOf, syntaxError, upper, type Words } from "../words.js";
+import { CommandError, integerOf, syntaxError, unsupported, upper, type Words } from "../words.js";
 
 /** Words of the table: two strings of 4 KiB, which take some milliseconds. */
 const wordsMax = (4096 + 256) * 128;
@@ -47,7 +47,7 @@ function matchesOf(items: Items, first: Uint8Array, second: Uint8Array): Match[]
   const words = (first.length + 256) * width;
   if (words > wordsMax) {
     const lengths = `${first.length} and ${second.length} bytes`;
-    throw new CommandError(`ERR LCS compares strings of up to 4096 bytes each, not of ${lengths}`);
+    throw unsupported(`ERR LCS compares strings of up to 4096 bytes each, not of ${lengths}`);
   }
   items.work.spend(words / wordsPerElement, "compare fewer strings at once");
   const table = tableOf(first, second, width);

@@ -1,0 +1,228 @@
+// Connections that receive data without sending requests: they get only what their user may read,
+// and nothing once that user has lost its access, whichever way it was lost.
+import { afterAll, afterEach, beforeAll, expect, it, vi } from "vitest";
+import * as services from "../../src/gen/services.js";
+import { eventually } from "../eventually.js";
+import type { PlainClient, Request } from "../redis/plain-client.js";
+import { clientAs } from "./secure-node.js";
+import { databases, grantOf, type SharedCluster, startSharedCluster } from "./shared-cluster.js";
+
+let cluster: SharedCluster;
+
+beforeAll(async () => {
+  cluster = await startSharedCluster();
+  using root = await cluster.redis(cluster.root);
+  await root.call("CONFIG", "SET", "notify-keyspace-events", "E$");
+  await cluster.settled();
+});
+afterEach(() => vi.restoreAllMocks());
+afterAll(() => cluster?.[Symbol.asyncDispose]());
+
+type Listener = { received(): string; hasEnded(): boolean };
+
+/** What clients of Redis send to be notified of the key or channel `name`, or of all. */
+const subscriptions = (name: string): Record<string, Request[]> => ({
+  SUBSCRIBE: [["SUBSCRIBE", name]],
+  PSUBSCRIBE: [["PSUBSCRIBE", "*"]],
+  SSUBSCRIBE: [["SSUBSCRIBE", name]],
+  "keyspace events": [["PSUBSCRIBE", "__keyevent@*"]],
+  TRACKING: [
+    ["HELLO", 3],
+    ["CLIENT", "TRACKING", "ON"],
+    ["GET", name],
+  ],
+  "TRACKING BCAST": [
+    ["HELLO", 3],
+    ["CLIENT", "TRACKING", "ON", "BCAST"],
+  ],
+});
+
+const listenerOf = (client: PlainClient): Listener => ({
+  received: () => JSON.stringify(client.pushed),
+  hasEnded: () => client.isClosed,
+});
+
+/** Every kind of subscriber to `name` in the database of `shop`, on both nodes. */
+async function subscribers(token: string, name: string): Promise<Map<string, Listener>> {
+  const all = new Map<string, Listener>();
+  for (const port of ["proxy", "second"] as const) {
+    for (const [kind, requests] of Object.entries(subscriptions(name))) {
+      const client = await cluster.redis(token, databases.shop, port);
+      await client.pipeline(requests);
+      all.set(`${kind} at ${port}`, listenerOf(client));
+    }
+    const [source, target] = [
+      await cluster.redis(token, 0, port),
+      await cluster.redis(token, 0, port),
+    ];
+    const [id] = await target.pipeline([
+      ["CLIENT", "ID"],
+      ["SUBSCRIBE", "__redis__:invalidate"],
+    ]);
+    await source.call("CLIENT", "TRACKING", "ON", "BCAST", "REDIRECT", `${id}`);
+    all.set(`REDIRECT at ${port}`, listenerOf(target));
+  }
+  const path = `/db/${databases.shop}/subscribe/${name}`;
+  const events = await cluster.http(token, path, new Uint8Array(0), {
+    accept: "text/event-stream",
+  });
+  let text = "";
+  events.on("data", (part) => {
+    text += part;
+  });
+  const received = () => text.replace(`subscribe,${name}`, "");
+  return all.set("HTTP", { received, hasEnded: () => events.closed });
+}
+
+/** Blocked commands, and the streams of workers and importers. */
+async function waiters(token: string, name: string): Promise<Map<string, Listener>> {
+  const all = new Map<string, Listener>();
+  for (const port of ["proxy", "second"] as const) {
+    for (const request of [
+      ["XREAD", "BLOCK", 0, "STREAMS", `${name}-stream`, "0"],
+      ["BLPOP", `${name}-list`, 0],
+    ]) {
+      const client = await cluster.redis(token, databases.shop, port);
+      const id = await client.call("CLIENT", "ID");
+      let reply = "";
+      void client.call(...request).then((answer) => {
+        reply = JSON.stringify(answer);
+      });
+      using root = await cluster.redis(cluster.root, 0, port);
+      await eventually(async () =>
+        expect(await root.call("CLIENT", "LIST", "ID", `${id}`)).toContain("flags=b"),
+      );
+      all.set(`${request[0]} at ${port}`, {
+        received: () => reply,
+        hasEnded: () => /^"-NO(?:PERM|AUTH)/.test(reply),
+      });
+    }
+  }
+  const { node, authority } = cluster.first;
+  const { work, import: importing } = services.originServiceDefinition;
+  for (const [method, opening] of [
+    [work, { worker: { loadsFor: ["shop"] } }],
+    [importing, { namespace: "shop" }],
+  ] as const) {
+    const client = clientAs(node.address, authority.ca, { token });
+    const call = client.makeBidiStreamRequest(
+      method.path,
+      (bytes: Buffer) => bytes,
+      (bytes) => bytes,
+    );
+    let hasEnded = false;
+    call.on("error", () => {
+      hasEnded = true;
+      client.close();
+    });
+    call.write(method.requestSerialize(opening as never));
+    await new Promise((resolve) => call.once("data", resolve));
+    all.set(method.path, { received: () => "", hasEnded: () => hasEnded });
+  }
+  return all;
+}
+
+/** Causes every kind of message about `name`, each of which contains `mark`. */
+async function cause(database: number, name: string, mark: string): Promise<void> {
+  using writer = await cluster.redis(cluster.root, database);
+  await writer.pipeline([
+    ["PUBLISH", name, mark],
+    ["SPUBLISH", name, mark],
+    ["EVAL", "redis.call('PUBLISH', ARGV[1], ARGV[2])", 0, name, mark],
+    ["MULTI"],
+    ["PUBLISH", name, mark],
+    ["SELECT", databases.shop],
+    ["EXEC"],
+    ["SELECT", database],
+    ["SET", mark, 1],
+    ["SET", name, 1],
+    ["XADD", `${name}-stream`, "*", mark, 1],
+    ["RPUSH", `${name}-list`, mark],
+  ]);
+}
+
+const kindsWhere = (all: Map<string, Listener>, holds: (one: Listener) => boolean): string[] =>
+  [...all].filter(([, one]) => holds(one)).map(([kind]) => kind);
+
+it("delivers what comes from a readable database, and nothing else", async () => {
+  const all = await subscribers(await cluster.user("report", ["reader shop"]), "orders");
+  const witnesses = await subscribers(cluster.root, "orders");
+  await cause(databases.pay, "orders", "of-pay");
+  // The default mode of tracking concerns only the key that was read.
+  const unnotified = () => kindsWhere(witnesses, (one) => !one.received().includes("of-pay"));
+  await eventually(() => expect(unnotified()).toEqual(["TRACKING at proxy", "TRACKING at second"]));
+  await cause(databases.shop, "orders", "of-shop");
+  await eventually(() =>
+    expect(kindsWhere(all, (one) => !/orders|of-shop/.test(one.received()))).toEqual([]),
+  );
+  expect(kindsWhere(all, (one) => one.received().includes("of-pay"))).toEqual([]);
+});
+
+it("keeps tracking a key when another team's database is flushed", async () => {
+  using reader = await cluster.redis(
+    await cluster.user("tracker", ["reader shop"]),
+    databases.shop,
+  );
+  using witness = await cluster.redis(cluster.root);
+  for (const client of [reader, witness])
+    await client.pipeline(subscriptions("price")["TRACKING"] ?? []);
+  using writer = await cluster.redis(cluster.root, databases.pay);
+  await writer.call("FLUSHDB");
+  await eventually(() => expect(witness.pushed).toContainEqual(["invalidate", null]));
+  await writer.pipeline([
+    ["SELECT", databases.shop],
+    ["SET", "price", 2],
+  ]);
+  await eventually(() => expect(reader.pushed).toEqual([["invalidate", ["price"]]]));
+});
+
+it("does not let a reader publish from a read-only script", async () => {
+  using reader = await cluster.redis(
+    await cluster.user("scripter", ["reader shop"]),
+    databases.shop,
+  );
+  using subscriber = await cluster.redis(cluster.root);
+  await subscriber.call("SUBSCRIBE", "news");
+  const script = "return redis.call('PUBLISH', 'news', ARGV[1])";
+  expect(await reader.call("EVAL_RO", script, 0, "forged")).toMatch(/^-NOPERM/);
+  await (await cluster.redis(cluster.root)).call("EVAL_RO", script, 0, "real");
+  await eventually(() => expect(subscriber.pushed).toEqual([["message", "news", "real"]]));
+});
+
+const hourMs = 3_600_000;
+const losses: Record<string, (user: string) => unknown> = {
+  revoked: (user) => cluster.admin.users.revoke(user, { tokens: "all" }),
+  deleted: (user) => cluster.admin.users.delete(user),
+  ungranted: (user) => cluster.admin.users.ungrant(user, [grantOf("writer shop")]),
+  expired: () => {
+    const now = Date.now;
+    vi.spyOn(Date, "now").mockImplementation(() => now() + 2 * hourMs);
+  },
+};
+
+it.each(Object.keys(losses))("ends every listener of a user who is %s", async (name) => {
+  const token = await cluster.user(name, ["writer shop"], Date.now() + hourMs);
+  const all = new Map([...(await subscribers(token, name)), ...(await waiters(token, name))]);
+  await losses[name]?.(name);
+  await eventually(() => expect(kindsWhere(all, (one) => !one.hasEnded())).toEqual([]));
+  await cause(databases.shop, name, "later");
+  expect(kindsWhere(all, (one) => one.received().includes("later"))).toEqual([]);
+  using root = await cluster.redis(cluster.root, databases.shop);
+  expect(await root.call("LRANGE", `${name}-list`, 0, -1)).toEqual(["later"]);
+});
+
+it("goes on with the other databases of a user who loses one role", async () => {
+  const all = await subscribers(
+    await cluster.user("moved", ["reader shop", "reader pay"]),
+    "moved",
+  );
+  await cluster.admin.users.ungrant("moved", [grantOf("reader shop")]);
+  await cluster.settled();
+  await cause(databases.shop, "moved", "hidden");
+  await cause(databases.pay, "moved", "shown");
+  const unnotified = () => kindsWhere(all, (one) => !one.received().includes("shown"));
+  await eventually(() => expect(unnotified()).toEqual(["TRACKING at proxy", "TRACKING at second"]));
+  expect(kindsWhere(all, (one) => one.received().includes("hidden"))).toEqual([]);
+  // It will not be notified of what it has cached, so it must drop that.
+  expect(all.get("TRACKING at second")?.received()).toBe('[["invalidate",null]]');
+});

@@ -1,0 +1,357 @@
+// Every Redis command and HTTP route, for every role, over every protocol that carries it. The
+// cases are generated from the declared permissions; those of gRPC are in doors.test.ts.
+import { json, text } from "node:stream/consumers";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { cacheServiceDefinition } from "../../src/gen/services.js";
+import type { Permission } from "../../src/model/access.js";
+import { actionPermissions } from "../../src/server/console/actions.js";
+import { consoleRoutes } from "../../src/server/console/console.js";
+import { accessRuleOf } from "../../src/server/grpc/access-rules.js";
+import { pages } from "../../src/server/http/server.js";
+import { allCommands } from "../../src/server/redis/all-commands.js";
+import { isClientCommand } from "../../src/server/redis/client.js";
+import {
+  type CommandPermission,
+  commandPermissions,
+  permissionOf,
+} from "../../src/server/redis/permissions.js";
+import { bytesOf } from "../../src/server/redis/words.js";
+import type { PlainClient } from "../redis/plain-client.js";
+import { databases, type SharedCluster, startSharedCluster } from "./shared-cluster.js";
+
+/** A request for each command and subcommand. Its arguments make it end at once. */
+const cases = allCommands.flatMap((command) => {
+  const { name, arity, parts = {} } = command;
+  const forms = Object.entries(parts).map(([part, count]) => ({ head: [name, part], count }));
+  if (forms.length === 0 || arity === -1) forms.push({ head: [name], count: arity });
+  return forms.map(({ head, count }) => {
+    const args = Array.from({ length: Math.abs(count) - head.length }, () => "x");
+    const words = name === "select" ? [name, "0"] : [...head, ...args];
+    return {
+      name: head.join("|"),
+      command,
+      words,
+      needs: permissionOf(command, words.map(bytesOf)),
+    };
+  });
+});
+type Case = (typeof cases)[number];
+
+/** What each user may do in `default`, in some database, in every one, and with the cluster. */
+const users = {
+  none: { grant: undefined, here: "", any: "", every: "", cluster: "see" },
+  "other-reader": { grant: "reader pay", here: "", any: "read", every: "", cluster: "see" },
+  "other-writer": { grant: "writer pay", here: "", any: "read", every: "", cluster: "see" },
+  reader: { grant: "reader default", here: "see read", any: "read", every: "", cluster: "see" },
+  writer: { grant: "writer def*", here: "see read write", any: "read", every: "", cluster: "see" },
+  "all-writer": {
+    grant: "writer *",
+    here: "see read write",
+    any: "read",
+    every: "write",
+    cluster: "see",
+  },
+  "own-operator": {
+    grant: "operator default",
+    here: "see operate",
+    any: "",
+    every: "",
+    cluster: "see",
+  },
+  operator: {
+    grant: "operator *",
+    here: "see operate",
+    any: "",
+    every: "",
+    cluster: "see operate",
+  },
+  root: {
+    grant: "admin *",
+    here: "see read write operate",
+    any: "read",
+    every: "write",
+    cluster: "see operate",
+  },
+} as const;
+/** `revoked` loses its token after it has connected. */
+type Who = keyof typeof users | "anonymous" | "revoked";
+const everybody = [...Object.keys(users), "anonymous", "revoked"] as Who[];
+
+function isAllowed(who: Who, { scope, action, databases: which }: CommandPermission): boolean {
+  if (action === "none") return true;
+  if (who === "anonymous" || who === "revoked") return false;
+  const where =
+    scope === "namespace" ? "here" : which === "any" || which === "every" ? which : "cluster";
+  return users[who][where].split(" ").includes(action);
+}
+
+function expected(who: Who, { name, needs }: Case): boolean {
+  // Its setting is checked by itself, and this one is none that a writer may change.
+  return isAllowed(
+    who,
+    name === "config|set" ? { scope: "node", action: "operate" } : (needs as Permission),
+  );
+}
+
+const isDenial = (reply: unknown): boolean =>
+  typeof reply === "string" && /^-?(?:EXECABORT .*: )?NO(?:PERM|AUTH) /.test(reply);
+
+let cluster: SharedCluster;
+const tokens = new Map<Who, string>();
+
+beforeAll(async () => {
+  cluster = await startSharedCluster();
+  for (const [name, { grant }] of Object.entries(users)) {
+    tokens.set(name as Who, await cluster.user(name, grant === undefined ? [] : [grant]));
+  }
+  tokens.set("revoked", await cluster.user("revoked", ["admin *"]));
+  await cluster.admin.users.revoke("revoked", { tokens: "all" });
+});
+
+afterAll(() => cluster?.[Symbol.asyncDispose]());
+
+it("declares a permission for every command, and for nothing else", () => {
+  expect(cases.filter(({ needs }) => needs === undefined).map(({ name }) => name)).toEqual([]);
+  const names = cases.filter(({ command }) => isClientCommand(command)).map(({ name }) => name);
+  expect([...commandPermissions.keys()].sort()).toEqual(names.sort());
+  const understated = cases.filter((one) => one.command.writes && one.needs?.action !== "write");
+  expect(understated.map(({ name }) => name)).toEqual([]);
+});
+
+describe.each(["proxy", "cluster"] as const)("over the %s port", (port) => {
+  async function connectAs(who: Who): Promise<PlainClient> {
+    if (who !== "revoked") return cluster.redis(tokens.get(who), 0, port);
+    const { token } = await cluster.admin.users.newToken("revoked");
+    const client = await cluster.redis(token, 0, port);
+    await cluster.admin.users.revoke("revoked", { tokens: "all" });
+    return client;
+  }
+
+  /** Undoes what a command has done to its connection. */
+  async function reset(client: PlainClient, who: Who, { name, command }: Case): Promise<void> {
+    if (!tokens.has(who) || who === "revoked") return;
+    if (command.group !== "pubsub" && !["reset", "multi"].includes(name)) return;
+    await client.pipeline([["RESET"], ["AUTH", tokens.get(who) ?? ""]]);
+  }
+
+  it.each(everybody)("serves %s exactly the commands of its role", async (who) => {
+    using client = await connectAs(who);
+    const wrong: string[] = [];
+    // QUIT comes last.
+    for (const one of cases.toSorted((a, b) => +(a.name === "quit") - +(b.name === "quit"))) {
+      // Without arguments it reports the missing credentials itself.
+      if (one.name === "hello" && !tokens.has(who)) continue;
+      const reply = await client.call(...one.words);
+      if (isDenial(reply) === expected(who, one) && one.name !== "hello")
+        wrong.push(`${one.name}: ${reply}`);
+      await reset(client, who, one);
+    }
+    expect(wrong).toEqual([]);
+  });
+
+  it.each(Object.keys(users) as Who[])("aborts a transaction of %s at a denial", async (who) => {
+    using client = await connectAs(who);
+    const wrong: string[] = [];
+    for (const one of cases) {
+      if (isClientCommand(one.command) && one.command.isImmediate) continue;
+      const isDenied = !expected(who, one);
+      const end = isDenied ? "EXEC" : "DISCARD";
+      const [, queued, ended] = await client
+        .pipeline([["MULTI"], ["PING"], one.words, [end]])
+        .then((all) => all.slice(1));
+      const isRight =
+        isDenial(queued) === isDenied && `${ended}`.startsWith(isDenied ? "-EXECABORT" : "OK");
+      if (!isRight) wrong.push(`${one.name}: ${queued}, ${ended}`);
+    }
+    expect(wrong).toEqual([]);
+  });
+});
+
+describe("over HTTP", () => {
+  /** Those that need a connection are rejected for that, whoever sends them. */
+  const carried = cases.filter(({ name, command }) => {
+    const needsConnection = isClientCommand(command) && (command.tells || command.isImmediate);
+    return !needsConnection && !["hello", "auth", "client|reply", "unwatch"].includes(name);
+  });
+
+  it.each(everybody)("serves %s exactly the commands of its role", async (who) => {
+    const token = tokens.get(who);
+    const all = await cluster.http(
+      token,
+      "/pipeline",
+      carried.map(({ words }) => words),
+    );
+    const replies = (await json(all)) as { error?: string }[];
+    const wrong: string[] = [];
+    for (const [at, one] of carried.entries()) {
+      const denied = [all.statusCode === 401 || isDenial(replies[at]?.error)];
+      // Commands on items share two permissions, so one of each is enough for the other forms.
+      if (isClientCommand(one.command) || ["get", "set"].includes(one.name)) {
+        for (const [path, body] of [
+          [`/${one.words.join("/")}`],
+          ["/multi-exec", [one.words]],
+        ] as const) {
+          const response = await cluster.http(token, path, body);
+          await text(response);
+          denied.push([401, 403].includes(response.statusCode ?? 0));
+        }
+      }
+      if (denied.includes(expected(who, one))) wrong.push(`${one.name}: ${denied}`);
+    }
+    expect(wrong).toEqual([]);
+  });
+
+  const action = { requestId: "0123456789abcdef", shard: 9999, to: "n9", node: "n9", from: "n9" };
+  const fields = { ...action, bytes: 1, namespace: "default", version: 9999, config: { x: "x" } };
+  const routes: { path: string; needs: Permission | undefined; body?: unknown }[] = [
+    ...Object.entries(pages).map(([path, { permission }]) => ({ path, needs: permission })),
+    ...Array.from(consoleRoutes, ([path, needs]) => ({
+      path: needs.scope === "namespace" ? `${path}?namespace=default` : path,
+      needs,
+      ...(path === "/console/action" && { body: {} }),
+    })),
+    ...Object.entries(actionPermissions).map(([kind, needs]) => {
+      return { path: "/console/action", needs, body: { ...fields, kind } };
+    }),
+    ...Object.values(cacheServiceDefinition)
+      .filter(({ path }) => accessRuleOf(path)?.needs !== "each part")
+      .map(({ path, requestSerialize }) => {
+        const body = requestSerialize({ namespace: "default" } as never);
+        return { path, needs: accessRuleOf(path), body };
+      }),
+  ];
+
+  it.each(everybody)("serves %s exactly the routes of its role", async (who) => {
+    const wrong: string[] = [];
+    for (const { path, needs, body } of routes) {
+      const origin = `https://${cluster.first.node.httpAddress}`;
+      const type = { "content-type": "application/json", origin };
+      const response = await cluster.http(tokens.get(who), path, body, type);
+      if (path === "/console/stream") response.destroy();
+      else await text(response);
+      const isDenied = [401, 403].includes(response.statusCode ?? 0);
+      if (needs === undefined || isDenied === isAllowed(who, needs)) {
+        wrong.push(`${path} ${JSON.stringify(body)}: ${response.statusCode}`);
+      }
+    }
+    expect(wrong).toEqual([]);
+  });
+});
+
+it("shows and changes nothing of one team through any command of another", async () => {
+  const secret = "secret-of-shop";
+  const token = await cluster.user(secret, ["writer shop"]);
+  const root = await cluster.redis(cluster.root);
+  await root.call("CONFIG", "SET", "slowlog-log-slower-than", 0, "slowlog-max-len", 4000);
+  const victims: PlainClient[] = [];
+  for (const port of ["proxy", "second"] as const) {
+    for (const database of [0, databases.shop]) {
+      const client = await cluster.redis(token, database, port);
+      await client.pipeline([
+        ["CLIENT", "SETNAME", secret],
+        ...["", "P", "S"].map((kind) => [`${kind}SUBSCRIBE`, secret]),
+      ]);
+      victims.push(client);
+    }
+  }
+  const shop = await cluster.redis(token, databases.shop);
+  const [, sha, id] = await shop.pipeline([
+    ["SET", secret, secret],
+    ["SCRIPT", "LOAD", "return 1"],
+    ["CLIENT", "ID"],
+  ]);
+  const blocked = shop.call("BLPOP", `${secret}-jobs`, 0);
+  const pointed = [
+    ...[
+      ["CLIENT", "LIST", "ID", `${id}`],
+      ["CLIENT", "UNBLOCK", `${id}`],
+      ["CLIENT", "KILL", "ID", `${id}`],
+    ],
+    ...["normal", "pubsub"].map((type) => ["CLIENT", "KILL", "TYPE", type]),
+    ...[
+      ["CLIENT", "TRACKING", "ON", "REDIRECT", `${id}`],
+      ["INFO", "everything"],
+      ["INFO", "keyspace"],
+    ],
+    ...[
+      ["KEYS", "*"],
+      ["SLOWLOG", "GET", "-1"],
+      ["CONFIG", "SET", "slowlog-max-len", "0"],
+    ],
+  ];
+  for (const who of ["none", "other-writer", "writer"] as const) {
+    for (const port of ["proxy", "cluster"] as const) {
+      using client = await cluster.redis(tokens.get(who), 0, port);
+      const usual = cases.filter(
+        ({ command }) => !(isClientCommand(command) && (command.tells || command.isImmediate)),
+      );
+      const replies = await client.pipeline([...usual.map(({ words }) => words), ...pointed]);
+      expect(JSON.stringify(replies)).not.toMatch(/secret-of-shop|db20:/);
+      const counts = await client.pipeline([
+        ["PUBSUB", "NUMSUB", secret],
+        ["PUBSUB", "NUMPAT"],
+        ["CLIENT", "GETREDIR"],
+      ]);
+      if (who !== "none") expect(counts).toEqual([[secret, 0], 0, -1]);
+    }
+  }
+  const colleague = await cluster.redis(
+    await cluster.user("colleague", ["writer shop"]),
+    databases.shop,
+  );
+  expect(await colleague.call("PUBSUB", "NUMSUB", secret)).toEqual([secret, 2]);
+  expect(`${await colleague.call("CLIENT", "LIST")}`.match(/ name=secret-of-shop /g)).toHaveLength(
+    2,
+  );
+  expect(await root.call("PUBSUB", "NUMSUB", secret)).toEqual([secret, 4]);
+  expect(
+    await colleague.pipeline([
+      ["GET", secret],
+      ["EVALSHA", `${sha}`, 0],
+      ["RPUSH", `${secret}-jobs`, 1],
+    ]),
+  ).toEqual([secret, 1, 1]);
+  expect(await blocked).toEqual([`${secret}-jobs`, "1"]);
+  expect(victims.map(({ isClosed }) => isClosed)).toEqual([false, false, false, false]);
+  expect(await root.call("CONFIG", "GET", "slowlog-max-len")).toEqual(["slowlog-max-len", "4000"]);
+});
+
+it("lets users end their own connections, and operators those of others", async () => {
+  const [own, other] = [tokens.get("reader"), tokens.get("operator")];
+  for (const token of [own, other]) {
+    const [victim, killer] = [await cluster.redis(own), await cluster.redis(token)];
+    const id = `${await victim.call("CLIENT", "ID")}`;
+    expect(await killer.call("CLIENT", "KILL", "ID", id)).toBe(1);
+    expect(await victim.call("PING")).toBe("-CLOSED");
+  }
+});
+
+it("lets a writer choose keyspace events and confirm other settings, all or nothing", async () => {
+  using writer = await cluster.redis(tokens.get("writer"));
+  const events = ["notify-keyspace-events", "Ex"];
+  expect(await writer.call("CONFIG", "SET", ...events, "hz", 20)).toMatch(/^-NOPERM/);
+  expect(await writer.call("CONFIG", "GET", "notify-keyspace-events")).toContain("");
+  expect(await writer.call("CONFIG", "SET", ...events, "appendonly", "no")).toBe("OK");
+  expect(await writer.call("CONFIG", "GET", "notify-keyspace-events")).toContain("xE");
+});
+
+it("checks all databases of a request before its first effect", async () => {
+  const token = await cluster.user("two-roles", ["writer default", "reader shop"]);
+  using client = await cluster.redis(token);
+  const [remove, shop] = [
+    ["DEL", "kept"],
+    ["SELECT", databases.shop],
+  ];
+  await client.call("SET", "kept", 1);
+  expect(await client.call("FLUSHALL")).toMatch(/^-NOPERM/);
+  for (const rest of [[["FLUSHALL"]], [shop, remove], [["SELECT", databases.pay]]]) {
+    expect(await client.transaction([remove, ...rest])).toMatch(/^-EXECABORT/);
+  }
+  for (const path of [`/db/${databases.pay}/flushdb`, `/db/${databases.shop}/flushdb`]) {
+    expect(await text(await cluster.http(token, path))).toContain("NOPERM");
+  }
+  await client.pipeline([["MULTI"], remove, shop, ["GET", "kept"]]);
+  await cluster.admin.users.ungrant("two-roles", [{ role: "reader", namespaces: "shop" }]);
+  expect(await client.call("EXEC")).toMatch(/^-NOPERM/);
+  expect(await client.call("GET", "kept")).toBe("1");
+});

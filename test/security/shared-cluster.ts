@@ -1,0 +1,114 @@
+// Two secure nodes in this process that several teams share, and the teams' Redis and HTTP clients.
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import type { IncomingMessage } from "node:http";
+import { Agent, request } from "node:https";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { connect } from "node:tls";
+import { spokenVersions } from "../../src/model/cluster-version.js";
+import type { Role } from "../../src/model/user.js";
+import { joined } from "../../src/server/join-cluster.js";
+import { readNodeConfig } from "../../src/server/node-config.js";
+import { startNode } from "../../src/server/start-node.js";
+import { eventually, until } from "../eventually.js";
+import { PlainClient } from "../redis/plain-client.js";
+import { freePort } from "../server/one-node.js";
+import { startSecureNode } from "./secure-node.js";
+
+/** The databases of the teams, beside `default`. */
+export const databases = { shop: 20, pay: 21 } as const;
+
+export type SharedCluster = Awaited<ReturnType<typeof startSharedCluster>>;
+
+/** A role and its namespaces, such as "reader shop". */
+export const grantOf = (text: string) => {
+  const [role, namespaces = ""] = text.split(" ");
+  return { role: role as Role, namespaces };
+};
+
+async function startNodes() {
+  const ports = { proxy: await freePort(), second: await freePort(), cluster: await freePort() };
+  const at = (port: number) => `127.0.0.1:${port}`;
+  const first = await startSecureNode({ "redis-proxy": at(ports.proxy), redis: at(ports.cluster) });
+  const data = mkdtempSync(join(tmpdir(), "holdfast-shared-"));
+  const flags = {
+    ...(await first.authority.flagsOf("n2")),
+    ...{ id: "n2", data, log: join(data, "node.log"), join: first.node.address },
+    listen: at(await freePort()),
+    http: at(await freePort()),
+    "redis-proxy": at(ports.second),
+  };
+  const config = await joined(readNodeConfig(new Map(Object.entries(flags)), "/"));
+  const second = await startNode(config, (reason) => {
+    throw new Error(reason);
+  });
+  const nodes = [first.node.running.node, second.node];
+  await until("the newest cluster version", () =>
+    nodes.every(({ state }) => state.clusterVersion === spokenVersions.newest),
+  );
+  const stop = async () => {
+    await second.stop();
+    await first[Symbol.asyncDispose]();
+    rmSync(data, { recursive: true, force: true });
+  };
+  return { first, nodes, ports, stop };
+}
+
+export async function startSharedCluster() {
+  const { first, nodes, ports, stop } = await startNodes();
+  const { admin } = first.admin;
+  const ca = readFileSync(first.authority.ca);
+  const agent = new Agent({ ca, servername: "localhost", keepAlive: true });
+  const clients: PlainClient[] = [];
+  /** Resolves once both nodes have applied every change so far. */
+  const settled = async () => {
+    const index = Math.max(...nodes.map(({ state }) => state.appliedIndex));
+    await until("both nodes", () => nodes.every(({ state }) => state.appliedIndex >= index));
+  };
+  for (const [name, database] of Object.entries(databases)) {
+    await eventually(() =>
+      admin.createNamespace(name, { max_bytes: "16mb", redis_db: `${database}` }),
+    );
+  }
+  const root = (await admin.users.newToken("admin")).token;
+  await settled();
+  return {
+    first,
+    admin,
+    root,
+    settled,
+    /** Creates a user, and returns a token. */
+    async user(name: string, grants: readonly string[], expiresAt?: number): Promise<string> {
+      await admin.users.create(name, grants.map(grantOf));
+      const { token } = await admin.users.newToken(name, { expiresAt });
+      await settled();
+      return token;
+    },
+    async redis(token?: string, database = 0, port: keyof typeof ports = "proxy") {
+      const socket = connect({ host: "127.0.0.1", port: ports[port], servername: "localhost", ca });
+      const client = new PlainClient(socket.setNoDelay());
+      clients.push(client);
+      const replies = await client.pipeline([
+        ...(token === undefined ? [] : [["AUTH", token]]),
+        ...(database === 0 ? [] : [["SELECT", database]]),
+      ]);
+      if (replies.some((reply) => reply !== "OK")) throw new Error(`cannot connect: ${replies}`);
+      return client;
+    },
+    /** Resolves with the head of the response. Without a body the request is a GET. */
+    http(token: string | undefined, path: string, body?: unknown, more = {}) {
+      const headers = { ...(token && { authorization: `Bearer ${token}` }), ...more };
+      const options = { agent, headers, method: body === undefined ? "GET" : "POST" };
+      return new Promise<IncomingMessage>((resolve, reject) => {
+        request(`https://${first.node.httpAddress}${path}`, options, resolve)
+          .on("error", reject)
+          .end(body === undefined || body instanceof Uint8Array ? body : JSON.stringify(body));
+      });
+    },
+    async [Symbol.asyncDispose]() {
+      for (const client of clients) client[Symbol.dispose]();
+      agent.destroy();
+      await stop();
+    },
+  };
+}
