@@ -6,7 +6,7 @@ import { drizzle } from "drizzle-orm/node-postgres";
 import { customType, integer, PgDialect, pgTable, QueryBuilder } from "drizzle-orm/pg-core";
 import { Kysely, PostgresDialect, sql as raw } from "kysely";
 import pg from "pg";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { holdfastCache } from "../../src/adapters/drizzle.js";
 import { cached, holdfastCache as cachedDialect } from "../../src/adapters/kysely.js";
 import * as prisma from "../../src/adapters/prisma.js";
@@ -39,7 +39,11 @@ describe.skipIf(isMissing)("a pinned connection", () => {
       CREATE TABLE items (id int PRIMARY KEY); INSERT INTO items VALUES (1);
       CREATE SCHEMA tenant; CREATE TABLE tenant.items AS SELECT 2 AS id;
       CREATE FUNCTION use_schema(text) RETURNS text STABLE
-        AS $$ SELECT set_config('search_path', $1, false) $$ LANGUAGE sql`);
+        AS $$ SELECT set_config('search_path', $1, false) $$ LANGUAGE sql;
+      CREATE FUNCTION by_command(text) RETURNS void LANGUAGE plpgsql
+        AS $$ BEGIN EXECUTE format('SET search_path TO %I', $1); END $$;
+      CREATE FUNCTION briefly(text) RETURNS text STABLE
+        AS $$ SELECT set_config('search_path', $1, true) $$ LANGUAGE sql`);
     pool = new pg.Pool({ connectionString: scene.postgres.url, max: 3 });
   });
   afterAll(async () => {
@@ -78,6 +82,20 @@ describe.skipIf(isMissing)("a pinned connection", () => {
       expect(await cacheUses(() => through(run))).toEqual([]);
     }
   });
+
+  it.each(["use_schema", "by_command", "briefly"])(
+    "shares no rows after it returns to the pool with the settings of %s()",
+    async (name) => {
+      const own = new pg.Pool({ connectionString: scene.postgres.url, max: 1 });
+      onTestFinished(() => own.end());
+      const db = new Kysely<Tables>({ dialect: new PostgresDialect({ pool: own }) });
+      const read = () => cached(scene.cache, db.selectFrom("items").selectAll(), scene.options);
+      await untilHit(read);
+      await db.connection().execute((one) => raw`select ${raw.raw(name)}('tenant')`.execute(one));
+      if (name === "briefly") await untilHit(read);
+      else expect([await cacheUses(read), await read()]).toEqual([[], [{ id: 2 }]]);
+    },
+  );
 
   it("of another copy of Kysely never uses the cache", async () => {
     const other = createRequire(import.meta.url)("kysely") as typeof import("kysely");

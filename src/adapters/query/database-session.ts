@@ -30,17 +30,36 @@ const samples = [
   "'{1}'::int8[]",
 ];
 
+/** Source code by which a function changes a setting beyond its transaction. */
+const lastingChange = [
+  String.raw`set_config\s*\([^;]*,\s*false\s*\)`,
+  String.raw`\mset\s+(session\s+)?(search_path|(schema|role|authorization)\s+[^=\s])`,
+].join("|");
+/** Objects with lower ids belong to PostgreSQL itself. */
+const firstUserOid = 16_384;
+
 const question = `SELECT (${databaseIdQuery}) AS "id", pg_is_in_recovery()::text AS "replica",
   array_to_json(current_schemas(false))::text AS "schemas",
   concat_ws(' ', current_user, session_user, (SELECT string_agg(name || '=' || setting, ' ' ORDER BY
     name) FROM pg_settings WHERE name IN (${settings.map((name) => `'${name}'`).join(", ")})))
-    AS "state", ${samples.map((sample, at) => `${sample} AS "v${at}"`).join(", ")}`;
+    AS "state", (SELECT json_agg(lower(proname))::text FROM pg_proc
+    WHERE oid >= ${firstUserOid} AND prosrc ~* $re$${lastingChange}$re$) AS "setters",
+  ${samples.map((sample, at) => `${sample} AS "v${at}"`).join(", ")}`;
 
 /** Milliseconds after which the database is asked again, and after a failure. */
 const validMs = 10_000;
 const againMs = 1000;
 /** Milliseconds for which nothing is cached when connections differ. */
 const mixedMs = 60_000;
+
+const calledMax = 1000;
+
+/** Names of functions, kept until it is known what they do. */
+export class CalledFunctions extends Set<string> {
+  override add(name: string): this {
+    return this.size < calledMax ? super.add(name) : this;
+  }
+}
 
 export class DatabaseSession {
   readonly #ask: Ask;
@@ -49,6 +68,9 @@ export class DatabaseSession {
   readonly #past = new Map<string, number>();
   #asking: Promise<void> | undefined;
   #nextAt = 0;
+  readonly #called = new CalledFunctions();
+  /** Functions of the database that change the settings of their connection. */
+  #setters: readonly string[] = [];
   /** Why nothing is cached any more. */
   #spoiled: string | undefined;
   #trouble: { readonly text: string; readonly until: number } | undefined;
@@ -71,6 +93,16 @@ export class DatabaseSession {
     this.#spoiled = text;
   }
 
+  /** These functions were called on some connection. */
+  noteCalls(names: Iterable<string>): void {
+    for (const name of names) {
+      this.#called.add(name);
+      if (this.#setters.includes(name)) {
+        this.spoil(`connections may differ since ${name}() has changed a setting`);
+      }
+    }
+  }
+
   #factsAt(now: number): SessionFacts | string | undefined {
     if (this.#spoiled !== undefined) return this.#spoiled;
     if (this.#trouble !== undefined && now < this.#trouble.until) return this.#trouble.text;
@@ -81,6 +113,8 @@ export class DatabaseSession {
     try {
       const [row = {}] = await this.#ask(question);
       const { id, replica, schemas, state } = row;
+      this.#setters = JSON.parse(`${row["setters"] ?? "[]"}`) as string[];
+      this.noteCalls(this.#called);
       const kinds = samples.map((_sample, at) => kindOf(row[`v${at}`]));
       const text = JSON.stringify([id, replica, schemas, state, kinds]);
       if (this.#facts === undefined) this.#trouble = undefined;

@@ -4,6 +4,7 @@
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import type { CacheSource } from "../item-source.js";
+import { CalledFunctions } from "./database-session.js";
 import {
   CachedConnection,
   type Connection,
@@ -15,7 +16,7 @@ import {
 import { describe } from "./kysely-nodes.js";
 import type { QueryCache } from "./query-cache.js";
 import type { ReadQuery, TableUse } from "./query-types.js";
-import { changesSettings } from "./sql-words.js";
+import { changesSettings, unknownCallsIn } from "./sql-words.js";
 
 type Provider = { provideConnection: Lend };
 
@@ -69,6 +70,7 @@ class Pool implements Listener {
   /** What happened before that. */
   #hasWritten = false;
   #setting: string | undefined;
+  readonly #called = new CalledFunctions();
 
   constructor(provide: Lend) {
     this.#provide = provide;
@@ -96,6 +98,7 @@ class Pool implements Listener {
   notice(statement: string, isInTransaction: boolean): void {
     if (this.#queries !== undefined) this.#queries.notice(statement, isInTransaction);
     else if (changesSettings(statement, isInTransaction)) this.#setting = statement;
+    else for (const name of unknownCallsIn(statement)) this.#called.add(name);
   }
 
   callsWriter(query: Pick<ReadQuery, "name" | "gap">): boolean {
@@ -105,6 +108,7 @@ class Pool implements Listener {
   #begin(cache: CacheSource): QueryCache {
     this.#queries = kyselyCache(cache, {}, this.#lend);
     if (this.#setting !== undefined) this.#queries.notice(this.#setting, false);
+    this.#queries.noteCalls(this.#called);
     if (this.#hasWritten) this.#queries.wrote(undefined);
     return this.#queries;
   }

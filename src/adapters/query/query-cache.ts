@@ -11,7 +11,7 @@ import { OwnWrites, type OwnWritesParts } from "./own-writes.js";
 import { allTagsOf, type Plan, planOf, tablesOf } from "./query-plan.js";
 import type { QueryCacheOptions, QueryOptions, ReadQuery, TableUse } from "./query-types.js";
 import { ResultCodec, Unkeepable, type ValueClass } from "./result-codec.js";
-import { callsIn, changesSettings } from "./sql-words.js";
+import { callsIn, changesSettings, unknownCallsIn } from "./sql-words.js";
 
 /** A load may take as long as the cache lets others wait for it. */
 const loadMsMax = 60_000;
@@ -122,9 +122,15 @@ export class QueryCache {
 
   /** Call it for each statement: one that changes the settings of a connection ends all caching. */
   notice(statement: string, isInTransaction: boolean): void {
+    this.noteCalls(unknownCallsIn(statement));
     if (!changesSettings(statement, isInTransaction)) return;
     const text = statement.trim().slice(0, 60);
     this.#session.spoil(`connections may differ since "${text}"; use SET LOCAL in a transaction`);
+  }
+
+  /** A function that changes the settings of its connection ends all caching, too. */
+  noteCalls(names: Iterable<string>): void {
+    this.#session.noteCalls(names);
   }
 
   /** Invalidates the results that read these tables, or have these tags. */

@@ -99,6 +99,12 @@ export function callsIn(text: string): string[] {
   return calls.map(([, name = ""]) => name.replaceAll('"', "").toLowerCase());
 }
 
+/** The functions that a SELECT or CALL names, besides those that depend on their operands only. */
+export function unknownCallsIn(text: string): string[] {
+  if (!/\b(?:select|call)\b/i.test(text)) return [];
+  return callsIn(text).filter((name) => !safeCalls.has(name));
+}
+
 /** The first of these functions that may give something else for the same rows. */
 export function changingOf(calls: readonly string[]): string | undefined {
   return calls.find((name) => changingCalls.test(name));
