@@ -33,7 +33,7 @@ const longFiles = {
     "test/console/page.test.ts",
     "test/docs/examples.test.ts",
     "test/origin/{behind,check,follow,purge,restart,situations,tables}.test.ts",
-    "test/adapters/query-cache.test.ts",
+    "test/adapters/{next-invalidation,query-cache}.test.ts",
   ],
   computing: [
     // Many seeds of a simulation. Some with killed processes are in the short run.

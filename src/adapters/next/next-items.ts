@@ -1,7 +1,6 @@
 // The entries of a Next.js application. Reads and writes never reject: what cannot be cached is
 // rendered. Entries of earlier releases have other keys and no load stamp, and are never read.
 
-import { limits } from "../../model/limits.js";
 import { anyValue } from "../any-value.js";
 import { type CacheSource, ItemSource, isAway } from "../item-source.js";
 import { RevalidationQueue } from "./revalidation-queue.js";
@@ -24,6 +23,7 @@ import {
   type Items,
   slotPrefix,
   staleTag,
+  tagsPerItemMax,
   writeGuards,
 } from "./tag-guards.js";
 
@@ -240,7 +240,7 @@ function keyOf(prefix: string, name: string): string {
 /** The entry's own item has as many tags as fit, so that an invalidation frees its memory. */
 function itemTags(tags: readonly string[]): string[] {
   const ownFirst = new Set([...tags.filter((tag) => !tag.startsWith(pathTag)), ...tags]);
-  return [...ownFirst].slice(0, limits.tagsPerItemMax).map(expiryTag);
+  return [...ownFirst].slice(0, tagsPerItemMax).map(expiryTag);
 }
 
 /** Milliseconds since 1970 on the clock that Next.js compares with. */

@@ -5,7 +5,6 @@
 // is invalidated later. A guard that was evicted is written again, so eviction loses nothing.
 
 import { createHash } from "node:crypto";
-import { limits } from "../../model/limits.js";
 import type { NamespaceClient } from "../../sdk/index.js";
 
 export type Items = NamespaceClient<unknown>;
@@ -18,6 +17,10 @@ export type Baseline = {
   /** How long guards are needed. */
   readonly ttlMs: number;
 };
+
+/** The limits of the cluster. */
+export const tagsPerItemMax = 16;
+const tagBytesMax = 256;
 
 /** Pages do not wait longer for the cache: rendering them is faster. */
 export const deadline = { timeoutMs: 1000 };
@@ -39,7 +42,7 @@ export async function currentStamp(items: Items, prefix: string): Promise<number
 }
 
 export function isValidTag(tag: string): boolean {
-  return tag !== "" && tag.isWellFormed() && Buffer.byteLength(tag) <= limits.tagBytesMax;
+  return tag !== "" && tag.isWellFormed() && Buffer.byteLength(tag) <= tagBytesMax;
 }
 
 /** The cluster's tag that expires entries. Other programs can name it, if it is a valid one. */
@@ -93,7 +96,7 @@ function keyOf({ prefix }: Baseline, tags: readonly string[]): string {
 
 function groupsOf(tags: readonly string[]): string[][] {
   const sorted = [...new Set(tags)].sort();
-  const size = limits.tagsPerItemMax;
+  const size = tagsPerItemMax;
   return Array.from({ length: Math.ceil(sorted.length / size) }, (_, at) =>
     sorted.slice(at * size, (at + 1) * size),
   );
