@@ -5,7 +5,9 @@ import { parseArgs } from "node:util";
 import { spokenVersions } from "../../../src/model/cluster-version.js";
 import * as sdk from "../../../src/sdk/index.js";
 import { home } from "../../house/scratch.js";
+import { acceptingRelease } from "../invalid-items.js";
 import { type Release, releases } from "../releases.js";
+import { writeInvalidItem } from "./invalid-write.js";
 import { MixedCluster } from "./mixed-cluster.js";
 import { buildOf } from "./release-build.js";
 import { namespaces, WatchfulLoad } from "./watchful-load.js";
@@ -54,6 +56,7 @@ function findingsOf(loads: readonly WatchfulLoad[]): number {
 type Stage = {
   readonly cluster: MixedCluster;
   readonly loads: readonly WatchfulLoad[];
+  readonly release: Release;
   readonly old: string;
   readonly step: (name: string, work: () => Promise<unknown>) => Promise<void>;
 };
@@ -63,7 +66,8 @@ async function run(release: Release, report: Report): Promise<void> {
   const name = release.commit.slice(0, 7);
   const loads: WatchfulLoad[] = [];
   const old = buildOf(release.commit);
-  await using cluster = await MixedCluster.start({ build: old, shards });
+  const hasRedis = release.commit === acceptingRelease;
+  await using cluster = await MixedCluster.start({ build: old, shards, hasRedis });
   const step: Stage["step"] = (what, work) => report.step(`${name}: ${what}`, loads, work);
   try {
     await step("a cluster begins", async () => {
@@ -76,8 +80,8 @@ async function run(release: Release, report: Report): Promise<void> {
       loads.push(await WatchfulLoad.start("released-client", released, cluster.endpoints));
       loads.push(await WatchfulLoad.start("new-client", sdk, cluster.endpoints));
     });
-    await goBack({ cluster, loads, old, step });
-    await upgrade({ cluster, loads, old, step });
+    await goBack({ cluster, loads, release, old, step });
+    await upgrade({ cluster, loads, release, old, step });
     await step("everything is there", () => Promise.all(loads.map((load) => load.stop())));
   } finally {
     for (const load of loads) report.take(load);
@@ -85,10 +89,12 @@ async function run(release: Release, report: Report): Promise<void> {
 }
 
 /** All nodes are replaced; then the cluster does what only a whole one does. */
-async function upgrade({ cluster, loads, step }: Stage): Promise<void> {
+async function upgrade({ cluster, loads, release, step }: Stage): Promise<void> {
   const { admin } = cluster.client;
   for (const node of ["n1", "n2", "n3"]) {
     await step(`${node} runs this checkout`, () => cluster.replace(node, home));
+    if (node !== "n1" || release.commit !== acceptingRelease) continue;
+    await step("n1 drops an invalid item of an old primary", () => writeInvalidItem(cluster, node));
   }
   await step("the cluster version is raised", () =>
     cluster.until("has the newest version", async ({ version }) => {
