@@ -45,19 +45,26 @@ function watch(pids: readonly number[]): () => readonly (readonly number[])[] {
   };
 }
 
-async function panelOf(fleet: HotFleet, subject: HotSubject): Promise<Panel> {
+async function panelOf(fleet: HotFleet, subject: HotSubject, isQuick: boolean): Promise<Panel> {
+  const scaled = (ms: number): number => (isQuick ? ms / 10 : ms);
   say(names[subject]);
   const { hot, beside } = await fleet.newKey();
   const stop = watch(fleet.pidsOf(subject));
-  await fleet.run({ subject, hot: "", beside, perSecond, ms: calmMs });
-  const { toldMs } = await fleet.run({ subject, hot, beside, perSecond, ms: hotMs - settledMs });
-  const last = await fleet.run({ subject, hot, beside, perSecond, ms: settledMs });
+  await fleet.run({ subject, hot: "", beside, perSecond, ms: scaled(calmMs) });
+  const { toldMs } = await fleet.run({
+    subject,
+    hot,
+    beside,
+    perSecond,
+    ms: scaled(hotMs - settledMs),
+  });
+  const last = await fleet.run({ subject, hot, beside, perSecond, ms: scaled(settledMs) });
   const sum = last.serverUs.reduce((all, one) => all + one, 0);
   return {
     name: names[subject],
     busy: stop(),
     sampleMs,
-    hotAtMs: calmMs,
+    hotAtMs: scaled(calmMs),
     usPerRead: sum / last.reads,
     mostToMean: (Math.max(...last.serverUs) * last.serverUs.length) / sum,
     toldMs,
@@ -68,6 +75,7 @@ async function main(): Promise<void> {
   const { values } = parseArgs({
     options: {
       json: { type: "boolean", default: false },
+      quick: { type: "boolean", default: false },
       html: { type: "string", default: "hotkey.html" },
       "base-port": { type: "string", default: "9701" },
     },
@@ -76,7 +84,7 @@ async function main(): Promise<void> {
   const subjects: readonly HotSubject[] =
     fleet.redis === undefined ? ["plain", "helping"] : ["plain", "helping", "redis"];
   const panels: Panel[] = [];
-  for (const subject of subjects) panels.push(await panelOf(fleet, subject));
+  for (const subject of subjects) panels.push(await panelOf(fleet, subject, values.quick));
   const file = resolve(values.html);
   writeFileSync(file, pageOf(panels, perSecond));
   const right = (head: string) => ({ head, align: "right" }) as const;

@@ -1,6 +1,7 @@
 // `npm run demo:memory`: three real nodes, one namespace with too much memory and one with too
 // little. Shows the report, what it costs, a step of `balance=auto`, and whether the advised move
 // brings what the curve has promised. Takes about ten minutes, most of it waiting for the step.
+// `--quick` uses fewer items and does not wait.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs } from "node:util";
@@ -12,7 +13,15 @@ import { say } from "./command-line.js";
 import { zipf } from "./hit-ratio/draws.js";
 import { processorUsOfThreads } from "./machine.js";
 
-const { values } = parseArgs({ options: { "base-port": { type: "string", default: "9401" } } });
+const { values } = parseArgs({
+  options: {
+    quick: { type: "boolean", default: false },
+    "base-port": { type: "string", default: "9401" },
+  },
+});
+const [archived, readCount, windowMs, stepMsMax] = values.quick
+  ? [500, 1000, 100, 0]
+  : [20_000, 12_000, 90_000, 600_000];
 const basePort = Number(values["base-port"]);
 await using cluster = await BenchCluster.start({ nodes: 3, basePort, shards: 12, leaseMs: 10_000 });
 const { admin } = cluster.client;
@@ -62,25 +71,24 @@ async function costOf(work: () => Promise<unknown>): Promise<number[]> {
 }
 
 say("filling");
-await inBatches(20_000, (at) => archive.set(`order:${at}`, "o".repeat(100), patient));
+await inBatches(archived, (at) => archive.set(`order:${at}`, "o".repeat(100), patient));
 await archive.set("export:2025", "e".repeat(900_000), patient);
 say("reading");
-const hitRatio = await traffic(12_000);
+const hitRatio = await traffic(readCount);
 const report = await admin.memory.report(patient);
 console.log(memoryText(report, { isSingle: false, prefix: undefined }));
 
 say("waiting for balance=auto, and measuring what reports cost meanwhile");
-const windowMs = 90_000;
 const idleMs = await costOf(() => delay(windowMs));
 const askedMs = await costOf(async () => {
-  for (const end = Date.now() + windowMs; Date.now() < end; await delay(5000)) {
+  for (const end = Date.now() + windowMs; Date.now() < end; await delay(Math.min(5000, windowMs))) {
     await admin.memory.report(patient);
   }
 });
 const reportsCorePct = askedMs.map((ms, at) => (100 * (ms - (idleMs[at] ?? 0))) / windowMs);
 console.log(JSON.stringify({ idleMs, askedMs, reportsCorePct }));
 const sizeOfUsers = async () => (await admin.namespace("users", patient)).config.maxBytes;
-const end = Date.now() + 600_000;
+const end = Date.now() + stepMsMax;
 while ((await sizeOfUsers()) === 2 ** 19 && Date.now() < end) await delay(5000);
 const steppedBytes = (await sizeOfUsers()) - 2 ** 19;
 
@@ -88,5 +96,5 @@ const doubled = report.namespaces.find(({ namespace }) => namespace === "users")
 await admin.memory.move({ from: "pages", to: "users", bytes: 2 ** 19 - steppedBytes }, patient);
 // From empty again, as the curve was measured.
 await admin.flushNamespace("users", patient);
-const realHitRatio = await traffic(12_000);
+const realHitRatio = await traffic(readCount);
 console.log(JSON.stringify({ hitRatio, steppedBytes, promised: doubled?.hitRatio, realHitRatio }));

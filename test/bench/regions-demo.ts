@@ -1,17 +1,24 @@
 // `npm run demo:regions`: what people in three regions see while a row changes, a region is cut off
 // and comes back, and the home region dies.
 
+import { parseArgs } from "node:util";
 import { facts } from "../../cli/output/table.js";
 import { say } from "./command-line.js";
 import type { RegionClient } from "./regions/region-client.js";
 import { oneWayMs, RegionCluster } from "./regions/region-cluster.js";
 import { median, quantile, rounded } from "./samples.js";
 
-const basePort = 9801;
+const { values } = parseArgs({
+  options: {
+    quick: { type: "boolean", default: false },
+    "base-port": { type: "string", default: "9801" },
+  },
+});
+const basePort = Number(values["base-port"]);
 const layout = { shards: 16, regions: ["eu", "eu", "us", "us", "ap"] };
 const [home, away] = ["eu", "us"] as const;
 const key = "price";
-const readMs = 3000;
+const readMs = values.quick ? 300 : 3000;
 
 /** The same time in all processes of this machine. */
 const clock = (): number => performance.timeOrigin + performance.now();

@@ -135,10 +135,12 @@ async function replaceVoter({ admin }: CacheClient, dead: string, heir: string):
   }
 }
 
-async function demo(basePort: number) {
+async function demo(basePort: number, isQuick: boolean) {
   say("starting 3 nodes");
   await using cluster = await BenchCluster.start({ nodes: 3, basePort });
   const { client } = cluster;
+  // Otherwise all five nodes would get votes, and none would be left to replace a voter.
+  await client.admin.setCluster({ auto_voters: "off" });
   const meter = new HitMeter(client);
   await meter.fill();
   const hottest = await hottestShard(client);
@@ -165,8 +167,8 @@ async function demo(basePort: number) {
     say(`${name}: ${seconds} s, ${errors} errors, write pause ${p50}/${p99}/${max} ms`);
   };
   say("warming up");
-  await delay(warmUpMs);
-  await step("at rest", () => delay(restMs));
+  await delay(isQuick ? 0 : warmUpMs);
+  await step("at rest", () => delay(isQuick ? restMs / 10 : restMs));
   const before = meter.take();
   await step("grow 3 to 5 nodes", async () => {
     await cluster.join("n4");
@@ -194,10 +196,11 @@ async function main(): Promise<void> {
   const { values } = parseArgs({
     options: {
       json: { type: "boolean", default: false },
+      quick: { type: "boolean", default: false },
       "base-port": { type: "string", default: "9601" },
     },
   });
-  const result = await demo(Number(values["base-port"]));
+  const result = await demo(Number(values["base-port"]), values.quick);
   const { steps, lost, hitRatio } = result;
   const isMet =
     lost === 0 &&
