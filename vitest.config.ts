@@ -25,7 +25,7 @@ const longFiles = {
     "test/integration/**/*.test.ts",
     "test/import/**/*.test.ts",
     "test/queues/**/*.test.ts",
-    "test/server/{local-cluster,processes,reload}.test.ts",
+    "test/server/{documented-fields,local-cluster,processes,reload}.test.ts",
     "test/redis/{like-redis,large-steps}.test.ts",
     "test/sdk/reconnect.test.ts",
     "test/simulation/live-smoke.test.ts",
