@@ -16,6 +16,8 @@ import { namespaces, WatchfulLoad } from "./watchful-load.js";
 type Step = { readonly name: string; readonly ok: boolean; readonly seconds: number };
 
 const shards = 12;
+/** For changes, which must not time out while the other clusters keep the machine busy. */
+const slow = { timeoutMs: 30_000 };
 
 /** The results so far. */
 class Report {
@@ -106,8 +108,8 @@ async function upgrade({ cluster, loads, release, step }: Stage): Promise<void> 
     const [first] = await admin.shards([0]);
     const copies = new Set(first?.record.inSync.map(({ node }) => String(node)));
     const to = ["n1", "n2", "n3"].find((node) => !copies.has(node)) ?? "n1";
-    await admin.moveShard({ shard: 0, to });
-    await admin.splitShard({ shard: 1 });
+    await admin.moveShard({ shard: 0, to }, slow);
+    await admin.splitShard({ shard: 1 }, slow);
     await cluster.until("has moved and split them", async ({ shards: { total } }) => {
       const [moved] = await admin.shards([0]);
       return total === shards + 1 && moved?.record.primary?.node === to;
@@ -115,7 +117,7 @@ async function upgrade({ cluster, loads, release, step }: Stage): Promise<void> 
     await cluster.untilWhole();
   });
   await step("two shards are merged, and a third gets another id", async () => {
-    await admin.mergeShards({ shard: 2, other: 3 });
+    await admin.mergeShards({ shard: 2, other: 3 }, slow);
     await cluster.until("has merged them", async (status) => status.shards.total === shards);
     await cluster.untilWhole();
   });
