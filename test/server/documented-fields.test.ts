@@ -207,6 +207,7 @@ describe("with a local cluster", () => {
     mkdirSync(join(folder, "nginx"));
     const config = {
       ...{ cache: local(ports.base), ...credentials(), http: local(ports.base + 181) },
+      endpoints_only: true,
       ...{ name: "edge", namespaces: ["default"], state: join(folder, "state.json"), again: "1s" },
       purge: [
         { varnish: api, by: "xkey" },
@@ -231,6 +232,7 @@ describe("with a local cluster", () => {
     const service = { url: `http://${local(ports.base + 182)}/{key}`, headers: { accept: "*/*" } };
     const config = {
       ...{ cache: local(ports.base), ...credentials(), http: local(ports.base + 183) },
+      endpoints_only: true,
       ...{ postgres: postgres.url, replicas: [], publication: "cached", slot: "cache" },
       ...{ tables: { users }, queries: true, services: { prices: service } },
       ...{ connections: 2, inspect: true, name: "worker" },
