@@ -39,10 +39,29 @@ const worldly = {
     "src/wire",
     "src/gen",
   ],
+  "src/api": [
+    "src/redis",
+    "src/service",
+    "src/stream",
+    "src/platform",
+    "src/driver",
+    "src/raft",
+    "src/control",
+    "src/resp",
+    "src/ports",
+    "src/model",
+    "src/base",
+    "src/wire",
+    "src/gen",
+  ],
+  "src/redis": ["src/platform/thread-time", "src/resp", "src/model", "src/base"],
   "src/server": [
+    "src/api",
+    "src/redis",
     "src/tls",
     "src/kubernetes",
     "src/origin",
+    "src/purge",
     "src/service",
     "src/stream",
     "src/platform",
@@ -60,7 +79,7 @@ const worldly = {
     "src/gen",
   ],
   // The page runs in browsers. Of the server it knows the types of what is sent.
-  "src/console": ["src/server/console/view"],
+  "src/console": ["src/api/console/view"],
   "src/sdk": [
     "src/stream",
     "src/tls",
@@ -72,18 +91,28 @@ const worldly = {
   ],
   "src/kubernetes": ["src/sdk"],
   "src/adapters": ["src/sdk"],
-  "src/origin": [
+  "src/importer": [
     "src/tls",
     "src/sdk",
-    "src/changes",
     "src/resp",
     "src/ports",
     "src/model",
     "src/base",
     "src/gen",
   ],
+  "src/purge": ["src/sdk", "src/model", "src/base", "src/gen"],
+  "src/origin": [
+    // The worker's file can start an import.
+    "src/importer",
+    "src/sdk",
+    "src/changes",
+    "src/ports",
+    "src/model",
+    "src/base",
+    "src/gen",
+  ],
   cli: [
-    "src/origin/import",
+    "src/importer",
     "src/sdk",
     // `cachectl size` charges items as the engine does.
     "src/cache/footprint",
@@ -92,6 +121,13 @@ const worldly = {
     "src/base",
     "src/gen",
   ],
+};
+
+/** Subfolders that are layers of their folder, the highest first. Each imports only later ones. */
+const stacks = {
+  api: ["http", "console", "grpc", "resp", "import", "admission"],
+  // The files of the folder itself execute commands and scripts.
+  redis: ["[^/]+[.]ts", "commands", "lua", "types"],
 };
 
 const ours = "^(?:src|cli|test|jepsen-like|scripts)/";
@@ -121,11 +157,22 @@ const worldlyRules = Object.entries(worldly).map(([folder, below]) => ({
   to: { path: ours, pathNot: `^${anyOf([folder, ...below])}[/.]` },
 }));
 
+const stackRules = Object.entries(stacks).flatMap(([folder, layers]) =>
+  layers.slice(1).map((layer, at) => ({
+    name: `stack-${folder}-${layer}`,
+    comment: `src/${folder}/${layer} may not import a higher layer of src/${folder}`,
+    severity: "error",
+    from: { path: `^src/${folder}/${layer}/` },
+    to: { path: `^src/${folder}/${anyOf(layers.slice(0, at + 1))}(?:/|$)` },
+  })),
+);
+
 export default {
   forbidden: [
     ...pureRules,
     ...wireRules,
     ...worldlyRules,
+    ...stackRules,
     {
       name: "no-circular",
       comment: "two files that need each other are one file, or hide a third",

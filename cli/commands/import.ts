@@ -16,7 +16,7 @@ import {
   importServer,
   importsOf,
   turnImport,
-} from "../../src/origin/import/index.js";
+} from "../../src/importer/index.js";
 import type { Context } from "../context.js";
 import { type ExitCode, exitCodes, NotFoundError, UsageError } from "../exit-code.js";
 import type { ProgressBar } from "../output/progress.js";

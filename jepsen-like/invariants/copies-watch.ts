@@ -1,6 +1,6 @@
 // I21: copies at the same sequence are equal. Compared during the run and at its end.
 
-import type { ShardDriver } from "../../src/driver/shard-driver.js";
+import type { ShardDriver } from "../../src/driver/shard/shard-driver.js";
 import type { ShardTime } from "../../src/model/ids.js";
 import type { SimNode } from "../world/sim/sim-node.js";
 import { demand } from "./violation.js";

@@ -1,7 +1,7 @@
 // I7: at every instant at most one node may serve a given slot as primary. Every node is asked by
 // its own predicate and clock, even paused ones: they may be in the middle of a reply.
 
-import type { ShardDriver } from "../../src/driver/shard-driver.js";
+import type { ShardDriver } from "../../src/driver/shard/shard-driver.js";
 import type { NodeId, ShardId } from "../../src/model/ids.js";
 import type { RunningNode, SimNode } from "../world/sim/sim-node.js";
 import { demand } from "./violation.js";

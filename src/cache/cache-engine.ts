@@ -5,14 +5,14 @@ import { spokenVersions } from "../model/cluster-version.js";
 import type { NamespaceId, ShardId } from "../model/ids.js";
 import type { CacheEngine } from "../model/shard-store.js";
 import type { StepProgram } from "../model/step.js";
-import { allowanceFor, leastAllowance } from "./allowance.js";
+import { allowanceFor, leastAllowance } from "./budget/allowance.js";
+import { type Amount, less, limitsOf, nothing, unlimited } from "./budget/shared-budget.js";
 import { type CacheLimits, type CacheRules, defaultCacheLimits } from "./limits.js";
 import type { ArenaOptions } from "./memory/arena.js";
 import { NodeMemory } from "./node-memory.js";
 import { PastCounts } from "./past-counts.js";
 import type { Holder } from "./shard-state.js";
 import { CacheShardStore } from "./shard-store.js";
-import { type Amount, less, limitsOf, nothing, unlimited } from "./shared-budget.js";
 import type { WaitingItems } from "./waiting-items.js";
 
 export type CacheEngineOptions = {

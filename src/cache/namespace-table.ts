@@ -4,8 +4,8 @@
 import type { NamespaceId, Sequence } from "../model/ids.js";
 import { type NamespaceStats, noCounts } from "../model/namespace-stats.js";
 import type { ResolvedNamespace } from "../model/shard-store.js";
+import { Budget, shareOf } from "./budget/shared-budget.js";
 import { Namespace, type Surroundings } from "./namespace.js";
-import { Budget, shareOf } from "./shared-budget.js";
 
 /** An unused namespace without items or other state. Immutable. */
 type Idle = {

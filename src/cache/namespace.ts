@@ -15,17 +15,17 @@ import {
 } from "../model/namespace-stats.js";
 import type { PlainItem } from "../model/plain-item.js";
 import type { ResolvedNamespace } from "../model/shard-store.js";
+import { ShardMaximum } from "./budget/shard-maximum.js";
+import { type Amount, Budget, limitsOf, shareOf } from "./budget/shared-budget.js";
 import type { CurveSampler } from "./curve/curve-sampler.js";
-import type { ItemLayout } from "./item-layout.js";
+import { type SoftMark, SoftStamps } from "./expiry/soft-stamps.js";
+import { InvalidationStamps } from "./expiry/stamps.js";
+import type { ItemLayout } from "./item/item-layout.js";
 import { seedOf } from "./key-hash.js";
 import { LargeSizes } from "./large-sizes.js";
 import type { NodeMemory } from "./node-memory.js";
 import { type Handle, none } from "./order/item-access.js";
 import { ShardOrder } from "./order/shard-order.js";
-import { ShardMaximum } from "./shard-maximum.js";
-import { type Amount, Budget, limitsOf, shareOf } from "./shared-budget.js";
-import { type SoftMark, SoftStamps } from "./soft-stamps.js";
-import { InvalidationStamps } from "./stamps.js";
 import type { TagStamps } from "./tags/tag-stamps.js";
 
 /**

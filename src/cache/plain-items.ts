@@ -7,12 +7,12 @@ import { limits } from "../model/limits.js";
 import { mayBePageKey } from "../model/page-key.js";
 import { noClient, type PlainItem } from "../model/plain-item.js";
 import type { Eviction } from "../model/shard-store.js";
-import { type Demand, evictionsFor, noEvictions, noItems } from "./budget.js";
+import { type Demand, evictionsFor, noEvictions, noItems } from "./budget/budget.js";
+import { nothing } from "./budget/shared-budget.js";
 import { plainFootprint } from "./footprint.js";
 import type { Namespace } from "./namespace.js";
 import { type Handle, none } from "./order/item-access.js";
 import type { ShardState } from "./shard-state.js";
-import { nothing } from "./shared-budget.js";
 import { expiresAt } from "./write/ttl.js";
 
 /** The item's namespace, if {@link findPlain} can look its key up there. */

@@ -10,10 +10,10 @@ import {
 } from "../model/item-sample.js";
 import { limits } from "../model/limits.js";
 import { type SampleWish, walkEnd } from "../model/shard-store.js";
+import { staleness } from "./expiry/stale.js";
 import type { Namespace } from "./namespace.js";
 import { type Handle, none } from "./order/item-access.js";
 import type { ShardState } from "./shard-state.js";
-import { staleness } from "./stale.js";
 
 /** The items of one step: those that are described, and those that are only looked at. */
 const describedPerStep = 128;

@@ -40,10 +40,13 @@ import {
   walkEnd,
 } from "../model/shard-store.js";
 import type { StepProgram } from "../model/step.js";
-import type { Holding } from "./allowance.js";
 import { applyRecord } from "./apply.js";
-import { overflow } from "./budget.js";
+import type { Holding } from "./budget/allowance.js";
+import { overflow } from "./budget/budget.js";
+import type { Amount } from "./budget/shared-budget.js";
 import { digestOf } from "./digest.js";
+import { isRefreshDue, refreshLoadsMax, staleness } from "./expiry/stale.js";
+import { Sweeper } from "./expiry/sweeper.js";
 import { hashOf } from "./key-hash.js";
 import { mergeInto } from "./merged-items.js";
 import type { Namespace } from "./namespace.js";
@@ -52,9 +55,6 @@ import type { PastCounts } from "./past-counts.js";
 import { applyInPlace, decidePlain, findPlain, namespaceOfPlain } from "./plain-items.js";
 import { sampleItems } from "./sample-items.js";
 import { ShardState, type StateBasis } from "./shard-state.js";
-import type { Amount } from "./shared-budget.js";
-import { isRefreshDue, refreshLoadsMax, staleness } from "./stale.js";
-import { Sweeper } from "./sweeper.js";
 import { encodeTables, loadTables } from "./tables-codec.js";
 import { WaitingItems } from "./waiting-items.js";
 import { copyOf, hottestOf, keysFrom, namesFrom, pick, walkFrom } from "./walk.js";

@@ -18,12 +18,12 @@ import type { NamespaceId, Sequence, ShardTime } from "../model/ids.js";
 import { VersionedFormat } from "../model/versioned-format.js";
 import { type DedupeLimits, DedupeTable } from "./dedupe.js";
 import { DirtyItems, dirtyTables, noDirtyTables } from "./dirty-items.js";
+import { softMarks } from "./expiry/soft-stamps.js";
+import { KeyStamps } from "./expiry/stamps.js";
 import { LoadLeases, leaseRows } from "./load-leases.js";
 import { MergedPast, noPastTables, pastTables } from "./merged-past.js";
 import { Namespace } from "./namespace.js";
 import type { ShardState } from "./shard-state.js";
-import { softMarks } from "./soft-stamps.js";
-import { KeyStamps } from "./stamps.js";
 
 /** The parts of a namespace that are equal on all copies. */
 const common = {

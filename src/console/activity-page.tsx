@@ -1,7 +1,7 @@
 // Past events, running operations and losses.
 
 import { useState } from "preact/hooks";
-import type { EventView, LossView, OperationView } from "../server/console/view.js";
+import type { EventView, LossView, OperationView } from "../api/console/view.js";
 import { dayText, timeText, whenText } from "./format.js";
 
 const kinds = {

@@ -2,7 +2,7 @@
 
 import { render } from "preact";
 import { useEffect, useReducer, useState } from "preact/hooks";
-import type { NamespaceView, Views } from "../server/console/view.js";
+import type { NamespaceView, Views } from "../api/console/view.js";
 import { ActivityPage } from "./activity-page.js";
 import { ClusterPage } from "./cluster-page.js";
 import { Confirm, PolicyForm, type Question } from "./confirm.js";

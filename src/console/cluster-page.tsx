@@ -1,7 +1,7 @@
 // The first page: whether the cluster is well, and where its shards are.
 
 import { useMemo, useState } from "preact/hooks";
-import type { EventView, NodeView, OperationView, ShardView } from "../server/console/view.js";
+import type { EventView, NodeView, OperationView, ShardView } from "../api/console/view.js";
 import { EventList, Operations } from "./activity-page.js";
 import { Chart } from "./chart.js";
 import { coloursOf } from "./colours.js";

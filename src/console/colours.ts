@@ -1,6 +1,6 @@
 // Which colour stands for what: the nodes while they are few, else their zones or regions.
 
-import type { NodeView } from "../server/console/view.js";
+import type { NodeView } from "../api/console/view.js";
 
 /** The colours that app.css has. */
 const coloursMax = 8;

@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { Action, Done, NamespaceView, SettingView } from "../server/console/view.js";
+import type { Action, Done, NamespaceView, SettingView } from "../api/console/view.js";
 
 /** Without its identity, which is new for each confirmation. */
 type Wish<T extends Action = Action> = T extends Action ? Omit<T, "requestId"> : never;

@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import type { ClusterView, ShardView } from "../server/console/view.js";
+import type { ClusterView, ShardView } from "../api/console/view.js";
 import { plural } from "./format.js";
 import type { LinkState } from "./link.js";
 

@@ -1,6 +1,6 @@
 // The keys that alone take a large part of what their node can do.
 
-import type { HotKeyView } from "../server/console/view.js";
+import type { HotKeyView } from "../api/console/view.js";
 import { countText, shareText } from "./format.js";
 
 export function HotKeysPage({ hotKeys }: { readonly hotKeys: readonly HotKeyView[] }) {

@@ -1,7 +1,7 @@
 // The page's one connection: a stream from a node. When that node falls silent, the page says so
 // and goes on with another one.
 
-import type { Action, Done, MemoryView, Views } from "../server/console/view.js";
+import type { Action, Done, MemoryView, Views } from "../api/console/view.js";
 
 export type LinkState =
   | { readonly kind: "seeking"; readonly lost: string }

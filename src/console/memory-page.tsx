@@ -2,7 +2,7 @@
 // while this page is shown.
 
 import { useEffect, useState } from "preact/hooks";
-import type { GroupView, MemoryView, NamespaceMemoryView } from "../server/console/view.js";
+import type { GroupView, MemoryView, NamespaceMemoryView } from "../api/console/view.js";
 import type { Question } from "./confirm.js";
 import { bytesText, countText, durationText, plural, shareText } from "./format.js";
 

@@ -1,6 +1,6 @@
 // The nodes by region and zone, each with what it leads, holds and has room for.
 
-import type { NodeView, ShardView } from "../server/console/view.js";
+import type { NodeView, ShardView } from "../api/console/view.js";
 import type { ColourOf } from "./colours.js";
 import { bytesText, plural } from "./format.js";
 

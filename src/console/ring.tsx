@@ -2,7 +2,7 @@
 // other copies.
 
 import { memo } from "preact/compat";
-import type { ShardView } from "../server/console/view.js";
+import type { ShardView } from "../api/console/view.js";
 import type { ColourOf } from "./colours.js";
 import type { Choice } from "./nodes.js";
 import { shardText } from "./shard-text.js";

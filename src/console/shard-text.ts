@@ -1,6 +1,6 @@
 // Where the copies of a shard are, in words.
 
-import type { ShardView } from "../server/console/view.js";
+import type { ShardView } from "../api/console/view.js";
 import { plural } from "./format.js";
 
 /** The end of a sentence that begins with the shard. @param silent nodes that do not answer */

@@ -1,6 +1,6 @@
 // The last hour as the page knows it. The node sends only slots that are new or have changed.
 
-import type { TrafficRow, TrafficView } from "../server/console/view.js";
+import type { TrafficRow, TrafficView } from "../api/console/view.js";
 
 /** The time that a chart shows, in slots: an hour, or less while there is less to show. */
 const slotsMax = 180;

@@ -1,7 +1,7 @@
 // The traffic and the policy of each namespace.
 
 import { useState } from "preact/hooks";
-import type { NamespaceView } from "../server/console/view.js";
+import type { NamespaceView } from "../api/console/view.js";
 import { Chart } from "./chart.js";
 import { bytesText, countText, latencyText, plural, shareText } from "./format.js";
 import { latest, type Series, type TrafficLog } from "./traffic-log.js";

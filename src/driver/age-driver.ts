@@ -13,7 +13,7 @@ import { type AgeProof, AgeProofs, type AskedAt, ageOf } from "../replication/ag
 import { contactMs } from "../replication/contacts.js";
 import type { CallServer, PeerCalls } from "./peer-calls.js";
 import type { RegionWatch } from "./region-watch.js";
-import type { ShardTable } from "./shard-table.js";
+import type { ShardTable } from "./shard/shard-table.js";
 
 export type AgeDriverOptions = {
   readonly self: Member;

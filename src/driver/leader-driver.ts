@@ -14,12 +14,12 @@ import type { Clock } from "../ports/clock.js";
 import type { Logger } from "../ports/logger.js";
 import type { Membership } from "../raft/membership.js";
 import type { Raft } from "../raft/raft.js";
-import type { ClusterUpgrade } from "./cluster-upgrade.js";
-import type { ControlMachine } from "./control-machine.js";
 import { logDecisions } from "./decision-log.js";
 import { HeldConfirmations } from "./held-confirmations.js";
-import type { RaftDriver } from "./raft-driver.js";
-import type { VoterChanges } from "./voter-changes.js";
+import type { ClusterUpgrade } from "./raft/cluster-upgrade.js";
+import type { ControlMachine } from "./raft/control-machine.js";
+import type { RaftDriver } from "./raft/raft-driver.js";
+import type { VoterChanges } from "./raft/voter-changes.js";
 
 export type LeaderDriverOptions = {
   readonly self: NodeId;

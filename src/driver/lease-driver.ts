@@ -14,7 +14,7 @@ import { isReplaced, type Member, type Shard, sameMember } from "../model/shard-
 import type { Clock } from "../ports/clock.js";
 import type { Logger } from "../ports/logger.js";
 import type { Metrics } from "../ports/metrics.js";
-import type { ShardTable } from "./shard-table.js";
+import type { ShardTable } from "./shard/shard-table.js";
 
 /** Milliseconds without a lease after which a node counts as cut off from the majority. */
 const cutOffMs = 1000;

@@ -12,7 +12,7 @@ import type { Metrics } from "../ports/metrics.js";
 import type { PeerTransport } from "../ports/peer-transport.js";
 import type { Timers } from "../ports/timers.js";
 import type { RaftConfig } from "../raft/config.js";
-import type { CompactionPolicy } from "./raft-driver.js";
+import type { CompactionPolicy } from "./raft/raft-driver.js";
 
 export type NodePorts = {
   readonly clock: Clock;

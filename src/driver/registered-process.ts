@@ -10,13 +10,13 @@ import type { Member } from "../model/shard-map.js";
 import { AgeDriver } from "./age-driver.js";
 import { HearingDriver } from "./hearing-driver.js";
 import type { HotKeys } from "./hot-keys/hot-keys.js";
-import { LeaderRequests } from "./leader-requests.js";
 import { LeaseDriver } from "./lease-driver.js";
-import { LoadEnds } from "./load-ends.js";
 import type { NodeOptions } from "./node-options.js";
 import type { PeerCalls } from "./peer-calls.js";
 import { RegionWatch } from "./region-watch.js";
-import { ShardTable } from "./shard-table.js";
+import { LeaderRequests } from "./shard/leader-requests.js";
+import { LoadEnds } from "./shard/load-ends.js";
+import { ShardTable } from "./shard/shard-table.js";
 
 export type RegisteredProcess = {
   readonly member: Member;

@@ -6,9 +6,9 @@ import type { Command, SealedCopies } from "../control/commands/command.js";
 import type { ControlState } from "../control/state/control-state.js";
 import { clusterId, type Incarnation } from "../model/ids.js";
 import type { GroupMember } from "../raft/membership.js";
-import type { ControlMachine } from "./control-machine.js";
 import type { NodeOptions } from "./node-options.js";
-import type { Submitter } from "./submitter.js";
+import type { ControlMachine } from "./raft/control-machine.js";
+import type { Submitter } from "./raft/submitter.js";
 
 /** Milliseconds for one attempt. */
 const attemptMs = 2000;

@@ -10,7 +10,7 @@ import { limits } from "../model/limits.js";
 import { followersOf, hasMember, type Member, type Shard } from "../model/shard-map.js";
 import { CopyReader, type RestoredCopy } from "../replication/sealed-copy.js";
 import type { NodePorts } from "./node-options.js";
-import type { ShardTable } from "./shard-table.js";
+import type { ShardTable } from "./shard/shard-table.js";
 
 /** One more whenever the parts of a checkpoint change. */
 const format = 1;

@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from "node:util";
 import { fromUtf8 } from "../base/bytes.js";
 import { jsonParts } from "../base/json-parts.js";
 import type { CacheClient } from "../sdk/cache-client.js";
-import type { Source, SourceItem } from "./source.js";
+import type { Source, SourceItem } from "./sources/source.js";
 
 /** The result of an inspection. */
 export type OriginInspection = {

@@ -1,19 +1,19 @@
 // Finds out what keeps a worker from its work with a database, and the SQL that mends it.
 
 import { type CacheClient, connect } from "../sdk/cache-client.js";
+import { type OriginFinding, tableInSql } from "./check/finding.js";
+import { fenceFindings, logFindings, rowFindings } from "./check/origin-trial.js";
+import { queryFindings } from "./check/query-findings.js";
+import { serverFindings, serverOf, versionMin } from "./check/server-findings.js";
+import { tableFindings } from "./check/table-findings.js";
 import { Database, databaseTrouble } from "./database.js";
-import { type OriginFinding, tableInSql } from "./finding.js";
 import {
   followedTables,
   type OriginOptions,
   type OriginSettings,
   originSettings,
 } from "./origin-options.js";
-import { fenceFindings, logFindings, rowFindings } from "./origin-trial.js";
 import { loadPg } from "./packages.js";
-import { queryFindings } from "./query-findings.js";
-import { serverFindings, serverOf, versionMin } from "./server-findings.js";
-import { tableFindings } from "./table-findings.js";
 
 export type CheckOptions = {
   /** Writes nothing to the tables, not even what is undone at once. Default: false */

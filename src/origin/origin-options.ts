@@ -3,15 +3,15 @@
 
 import type { TableMapping } from "../changes/table-mapping.js";
 import { Template } from "../changes/template.js";
+import type { ImportOptions } from "../importer/importer.js";
+import { oldAddressOf } from "../importer/old-address.js";
 import { CacheError } from "../model/cache-error.js";
 import { namespaceNameProblem } from "../model/namespace-schema.js";
+import { checkedOptions, endpointsOnlyOf } from "../sdk/checked-options.js";
 import { encodingHint, httpTargetOf } from "../sdk/http-target.js";
 import { type ConnectOptions, endpointsProblem } from "../sdk/options.js";
 import type { SecurityOptions } from "../sdk/security-options.js";
-import { checkedOptions, endpointsOnlyOf } from "./checked-options.js";
-import type { ImportOptions } from "./import/importer.js";
-import { oldAddressOf } from "./import/old-address.js";
-import type { ServiceSettings } from "./service-source.js";
+import type { ServiceSettings } from "./sources/service-source.js";
 
 /** The mapping of a table's rows to items. */
 export type TableOptions = {

@@ -8,8 +8,8 @@ import { slot } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import type { CacheClient } from "../sdk/cache-client.js";
 import { inspect, type OriginInspection } from "./inspector.js";
-import { type Source, type SourceItem, UnknownOutcome } from "./source.js";
-import { textIn } from "./table-rows.js";
+import { type Source, type SourceItem, UnknownOutcome } from "./sources/source.js";
+import { textIn } from "./sources/table-rows.js";
 
 export type TaskCounts = {
   loads: number;

@@ -7,15 +7,17 @@ import { hostname } from "node:os";
 import { setTimeout as delay } from "node:timers/promises";
 import type { ChangeFeed } from "../changes/change-feed.js";
 import type { Targets } from "../changes/targets.js";
+import { clusterOf, Importer, type ImportStatus } from "../importer/index.js";
 import type { Logger } from "../ports/logger.js";
 import { type CacheClient, connect } from "../sdk/cache-client.js";
+import { NodeLinks, type NodeLinksParts } from "../sdk/node-links.js";
+import { Invalidations } from "./cdc/invalidations.js";
+import { followLog } from "./cdc/log-stream.js";
+import { SlotInUse } from "./cdc/slot.js";
+import type { Gap } from "./cdc/table-watcher.js";
+import { anyStandby, serverOf } from "./check/server-findings.js";
 import { cure, Database, databaseTrouble } from "./database.js";
-import { Fence } from "./fence.js";
-import { clusterOf, Importer, type ImportStatus } from "./import/index.js";
 import type { OriginInspection } from "./inspector.js";
-import { Invalidations } from "./invalidations.js";
-import { followLog } from "./log-stream.js";
-import { NodeLinks, type NodeLinksParts } from "./node-links.js";
 import {
   followedTables,
   type OriginOptions,
@@ -24,10 +26,8 @@ import {
 } from "./origin-options.js";
 import { OriginTasks } from "./origin-tasks.js";
 import { loadPg } from "./packages.js";
-import { anyStandby, serverOf } from "./server-findings.js";
-import { SlotInUse } from "./slot.js";
-import { sourcesOf } from "./sources.js";
-import type { Gap } from "./table-watcher.js";
+import { Fence } from "./sources/fence.js";
+import { sourcesOf } from "./sources/sources.js";
 
 /** The present work of a worker. */
 export type OriginState =

@@ -1,7 +1,7 @@
 // `holdfast cert`: prints what it has made, or one line and exits with 2 for a bad word or flag.
 
 import { runCertificates } from "./certificates/program.js";
-import { exitCodeOfStart } from "./flags.js";
+import { exitCodeOfStart } from "./config/flags.js";
 
 try {
   process.stdout.write(await runCertificates(process.argv.slice(3)));

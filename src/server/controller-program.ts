@@ -4,11 +4,11 @@ import { KubernetesApi } from "../kubernetes/api.js";
 import { CertificateSecrets } from "../kubernetes/certificate-secrets.js";
 import { Controller } from "../kubernetes/controller.js";
 import { ScaleDown } from "../kubernetes/scale-down.js";
+import { onEndSignal } from "../platform/end-signals.js";
 import { openPinoLogger } from "../platform/pino-logger.js";
 import { issue, makeAuthority } from "./certificates/authority.js";
 import { defaultDays } from "./certificates/certificate-files.js";
-import { onEndSignal } from "./end-signals.js";
-import { type FlagSpecs, type Flags, helpText, parseFlags, UsageError } from "./flags.js";
+import { type FlagSpecs, type Flags, helpText, parseFlags, UsageError } from "./config/flags.js";
 
 const specs: FlagSpecs = {
   name: { value: "NAME", help: "of the StatefulSet, and of its headless service" },

@@ -8,7 +8,8 @@ import { CacheError } from "../model/cache-error.js";
 import { firstShardsHelp } from "../model/first-shards.js";
 import { limits } from "../model/limits.js";
 import { DataDirectoryError } from "../platform/data-directory-error.js";
-import { onEndSignal } from "./end-signals.js";
+import { onEndSignal } from "../platform/end-signals.js";
+import { AddressInUseError, busyAddresses } from "../platform/free-ports.js";
 import {
   exitCodeOfStart,
   type FlagSpecs,
@@ -17,8 +18,8 @@ import {
   parseFlags,
   UsageError,
   wholeNumberFlag,
-} from "./flags.js";
-import { AddressInUseError, busyAddresses } from "./free-ports.js";
+} from "./config/flags.js";
+import { memoryOf } from "./config/node-config.js";
 import { banner, deathNotice, defaultBasePort } from "./local/banner.js";
 import { untilWhole } from "./local/cluster-health.js";
 import {
@@ -33,7 +34,6 @@ import { administrator, ensureToken, prepareCredentials } from "./local/local-cr
 import { NodeProcess } from "./local/node-process.js";
 import { watchParent } from "./local/parent-watch.js";
 import { regionsOf, settleAtHome } from "./local/regions.js";
-import { memoryOf } from "./node-config.js";
 
 const flagSpecs: FlagSpecs = {
   nodes: { value: "N", help: "how many nodes (default 3)" },

@@ -2,9 +2,9 @@
 
 import { CacheError } from "../model/cache-error.js";
 import { type OriginOptions, originSettings } from "../origin/origin-options.js";
-import { address } from "./address.js";
-import { UsageError } from "./flags.js";
-import { readYaml } from "./yaml-file.js";
+import { address } from "./config/address.js";
+import { UsageError } from "./config/flags.js";
+import { readYaml } from "./config/yaml-file.js";
 
 export type OriginFile = {
   readonly options: OriginOptions;

@@ -1,15 +1,14 @@
 // `holdfast origin`: a worker between a database and the cache, as one process. `holdfast origin
 // check` looks at the database instead.
 
+import { HttpServer } from "../api/http/server.js";
 import { databaseTrouble } from "../origin/database.js";
 import { checkOrigin } from "../origin/origin-check.js";
-
 import { type OriginStatus, OriginWorker } from "../origin/origin-worker.js";
+import { onEndSignal } from "../platform/end-signals.js";
 import { openPinoLogger } from "../platform/pino-logger.js";
 import { PrometheusMetrics } from "../platform/prometheus-metrics.js";
-import { onEndSignal } from "./end-signals.js";
-import { type FlagSpecs, helpText, parseFlags, UsageError } from "./flags.js";
-import { HttpServer } from "./http/server.js";
+import { type FlagSpecs, helpText, parseFlags, UsageError } from "./config/flags.js";
 import { type OriginFile, readOriginFile } from "./origin-file.js";
 
 const flags: FlagSpecs = {

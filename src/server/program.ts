@@ -5,18 +5,23 @@ import { resolve } from "node:path";
 import { setLogger } from "@grpc/grpc-js";
 import { CacheError } from "../model/cache-error.js";
 import { DataDirectoryError } from "../platform/data-directory-error.js";
+import { onEndSignal } from "../platform/end-signals.js";
+import { AddressInUseError } from "../platform/free-ports.js";
 import { formatStore } from "../platform/level-log-store.js";
-import { onEndSignal } from "./end-signals.js";
-import { exitCodeOfStart, helpText, parseFlags, UsageError } from "./flags.js";
-import { AddressInUseError } from "./free-ports.js";
-import { joined } from "./join-cluster.js";
+import { releaseVersion } from "../platform/release.js";
+import { exitCodeOfStart, helpText, parseFlags, UsageError } from "./config/flags.js";
+import {
+  type NodeConfig,
+  nodeFlags,
+  readNodeConfig,
+  readNodeFields,
+} from "./config/node-config.js";
+import { insecurityOf } from "./config/node-security.js";
 import type { NodeNotice, StarterNotice } from "./local/notices.js";
-import { type NodeConfig, nodeFlags, readNodeConfig, readNodeFields } from "./node-config.js";
-import { recoverStore } from "./recover-store.js";
-import { discardIfRemoved, markRemoved } from "./rejoin.js";
-import { releaseVersion } from "./release.js";
-import { insecurityOf } from "./security/node-security.js";
-import { type RunningNode, startNode } from "./start-node.js";
+import { joined } from "./node/join-cluster.js";
+import { recoverStore } from "./node/recover-store.js";
+import { discardIfRemoved, markRemoved } from "./node/rejoin.js";
+import { type RunningNode, startNode } from "./node/start-node.js";
 
 /** Milliseconds for closing at the end. */
 const closingMs = 1000;

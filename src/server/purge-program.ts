@@ -1,16 +1,16 @@
 // `holdfast purge`: follows the cluster's invalidations and tells the caches in front, as one
 // process.
 
+import { HttpServer } from "../api/http/server.js";
 import { CacheError } from "../model/cache-error.js";
-import { type PurgeOptions, purgeSettings } from "../origin/purge/purge-options.js";
-import { type PurgeStatus, PurgeWorker } from "../origin/purge/purge-worker.js";
+import { onEndSignal } from "../platform/end-signals.js";
 import { openPinoLogger } from "../platform/pino-logger.js";
 import { PrometheusMetrics } from "../platform/prometheus-metrics.js";
-import { address } from "./address.js";
-import { onEndSignal } from "./end-signals.js";
-import { type FlagSpecs, helpText, parseFlags, UsageError } from "./flags.js";
-import { HttpServer } from "./http/server.js";
-import { readYaml } from "./yaml-file.js";
+import { type PurgeOptions, purgeSettings } from "../purge/purge-options.js";
+import { type PurgeStatus, PurgeWorker } from "../purge/purge-worker.js";
+import { address } from "./config/address.js";
+import { type FlagSpecs, helpText, parseFlags, UsageError } from "./config/flags.js";
+import { readYaml } from "./config/yaml-file.js";
 
 const flags: FlagSpecs = {
   config: { value: "FILE", help: "YAML file with cache, purge and namespaces" },

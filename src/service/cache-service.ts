@@ -5,9 +5,9 @@
 import { emptyBytes } from "../base/bytes.js";
 import { counter, message, struct, text } from "../base/shape.js";
 import { after, earlier, type Instant } from "../base/time.js";
-import { nearTerms } from "../driver/near-terms.js";
 import type { CallOutcome } from "../driver/peer-calls.js";
-import type { Executed, Respond } from "../driver/shard-call.js";
+import { nearTerms } from "../driver/shard/near-terms.js";
+import type { Executed, Respond } from "../driver/shard/shard-call.js";
 import { CacheError, type ErrorCode } from "../model/cache-error.js";
 import {
   type DataRequest,

@@ -4,7 +4,7 @@
 
 import { counter, message, optional } from "../base/shape.js";
 import type { Instant } from "../base/time.js";
-import type { ShardDriver } from "../driver/shard-driver.js";
+import type { ShardDriver } from "../driver/shard/shard-driver.js";
 import { type CopyRead, type CopyReply, position } from "../model/data-request.js";
 import type { ShardId } from "../model/ids.js";
 import { noSequence } from "../model/sequence.js";

@@ -1,7 +1,7 @@
 // The return of a load lease that nobody will redeem, so that the next caller gets it at once.
 
 import { after } from "../base/time.js";
-import { unusedLoad } from "../driver/shard-loads.js";
+import { unusedLoad } from "../driver/shard/shard-loads.js";
 import type { FillRequest } from "../model/data-request.js";
 import { limits } from "../model/limits.js";
 import type { Clock } from "../ports/clock.js";

@@ -1,7 +1,7 @@
 // The cache as clients see it, with the keys of namespaces that keep them in one slot. Whatever
 // comes this way is stored behind the namespace's hash tag, and all else passes unchanged.
 
-import type { Respond } from "../driver/shard-call.js";
+import type { Respond } from "../driver/shard/shard-call.js";
 import type { DataRequest } from "../model/data-request.js";
 import { behind } from "../model/one-slot.js";
 import type { ClientCache } from "./client-cache.js";

@@ -1,7 +1,7 @@
 // One data request while this node handles it, and the options of its caller.
 
 import { after, type Instant } from "../base/time.js";
-import type { Respond } from "../driver/shard-call.js";
+import type { Respond } from "../driver/shard/shard-call.js";
 import type { CacheError } from "../model/cache-error.js";
 import { type DataRequest, waitMsOf } from "../model/data-request.js";
 import type { NodeId, ShardId } from "../model/ids.js";

@@ -4,8 +4,8 @@
 
 import { type Instant, longAgo } from "../base/time.js";
 import { type NamespaceRecord, readModeOf } from "../control/state/control-state.js";
-import type { ShardRow } from "../driver/shard-row.js";
-import type { ShardTable } from "../driver/shard-table.js";
+import type { ShardRow } from "../driver/shard/shard-row.js";
+import type { ShardTable } from "../driver/shard/shard-table.js";
 import type { MapVersion, NamespaceId, Slot } from "../model/ids.js";
 import type { ReadMode } from "../model/namespace-config.js";
 import { PlainItem } from "../model/plain-item.js";

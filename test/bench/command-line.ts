@@ -4,7 +4,7 @@
 import { rmSync } from "node:fs";
 import { loadavg } from "node:os";
 import { parseArgs } from "node:util";
-import { wholeNumberFlag } from "../../src/server/flags.js";
+import { wholeNumberFlag } from "../../src/server/config/flags.js";
 import { type Machine, machineFacts, machineText } from "./machine.js";
 import { rounded } from "./samples.js";
 

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs, promisify } from "node:util";
 import { Redis } from "ioredis";
-import { importsOf } from "../../src/origin/import/index.js";
+import { importsOf } from "../../src/importer/index.js";
 import { BenchCluster } from "./cluster.js";
 import { removeOnExit, say } from "./command-line.js";
 import { firstLineOf } from "./machine.js";

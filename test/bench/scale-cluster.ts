@@ -1,6 +1,7 @@
 // A cluster of any size around one real leader: its nodes hold leases and send heartbeats, every
 // shard has a primary and a backup, and nothing goes wrong.
 
+import { deltaUpdate, type Topology } from "../../src/api/grpc/topology-messages.js";
 import { type Instant, instant } from "../../src/base/time.js";
 import { applyCommand, initialControlState } from "../../src/control/commands/apply.js";
 import type { Command, CommandResult } from "../../src/control/commands/command.js";
@@ -29,7 +30,6 @@ import {
   type Shard,
   withFollowers,
 } from "../../src/model/shard-map.js";
-import { deltaUpdate, type Topology } from "../../src/server/grpc/topology-messages.js";
 
 const tickMs = 25;
 const leaseMs = 1000;

@@ -5,8 +5,8 @@ import "../model/fixed-seed.js";
 import { describe, expect, it } from "vitest";
 import { hashRange } from "../../src/base/hash.js";
 import { Random } from "../../src/base/random.js";
-import type { StoredFields } from "../../src/cache/item-extras.js";
-import { ItemLayout } from "../../src/cache/item-layout.js";
+import type { StoredFields } from "../../src/cache/item/item-extras.js";
+import { ItemLayout } from "../../src/cache/item/item-layout.js";
 import { Arena } from "../../src/cache/memory/arena.js";
 
 const seed = 42;

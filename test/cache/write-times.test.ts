@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from "vitest";
 import { Random } from "../../src/base/random.js";
-import { EpochCodes, uncoded } from "../../src/cache/epoch-codes.js";
+import { EpochCodes, uncoded } from "../../src/cache/item/epoch-codes.js";
 import { WriteTimes } from "../../src/cache/write-times.js";
 import { sequence, shardTime } from "../../src/model/ids.js";
 

@@ -2,8 +2,8 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { parseFlags } from "../../src/server/flags.js";
-import { type NodeConfig, nodeFlags, readNodeConfig } from "../../src/server/node-config.js";
+import { parseFlags } from "../../src/server/config/flags.js";
+import { type NodeConfig, nodeFlags, readNodeConfig } from "../../src/server/config/node-config.js";
 
 type Plain = Readonly<Record<string, unknown>>;
 

@@ -16,8 +16,8 @@ import { decodeLeaseMessage, encodeLeaseMessage } from "../../src/control/lease/
 import {
   decodeAnswer as decodeSubmitAnswer,
   encodeAnswer as encodeSubmitAnswer,
-} from "../../src/driver/submitter.js";
-import { controlPlaneWish, voterAnswer } from "../../src/driver/voter-changes.js";
+} from "../../src/driver/raft/submitter.js";
+import { controlPlaneWish, voterAnswer } from "../../src/driver/raft/voter-changes.js";
 import { cache } from "../../src/gen/messages.js";
 import type { ClusterVersion } from "../../src/model/cluster-version.js";
 import { decodeDataRecord, encodeDataRecord } from "../../src/model/data-record-codec.js";

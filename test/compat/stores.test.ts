@@ -7,7 +7,7 @@ import { Redis } from "ioredis";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { ControlState } from "../../src/control/state/control-state.js";
 import { stateHash } from "../../src/control/state/state-hash.js";
-import { ControlMachine } from "../../src/driver/control-machine.js";
+import { ControlMachine } from "../../src/driver/raft/control-machine.js";
 import { logIndex } from "../../src/model/ids.js";
 import { openLogStore } from "../../src/platform/level-log-store.js";
 import { recover } from "../../src/raft/recovery.js";

@@ -1,10 +1,10 @@
 // The console's door without a browser: who gets what, and what other sites cannot do.
 import { request } from "node:http";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { type DoorGuard, openGuard } from "../../src/api/admission/guard.js";
+import { Console } from "../../src/api/console/console.js";
+import { HttpServer } from "../../src/api/http/server.js";
 import { CacheError } from "../../src/model/cache-error.js";
-import { Console } from "../../src/server/console/console.js";
-import { HttpServer } from "../../src/server/http/server.js";
-import { type DoorGuard, openGuard } from "../../src/server/security/guard.js";
 import { build } from "../built-programs.js";
 import { eventually } from "../eventually.js";
 import { freePort } from "../server/one-node.js";

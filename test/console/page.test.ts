@@ -1,10 +1,10 @@
 // The console's page in a real browser, with simulated clusters.
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { type DoorGuard, openGuard } from "../../src/api/admission/guard.js";
+import { Console } from "../../src/api/console/console.js";
+import { HttpServer } from "../../src/api/http/server.js";
 import { CacheError } from "../../src/model/cache-error.js";
-import { Console } from "../../src/server/console/console.js";
-import { HttpServer } from "../../src/server/http/server.js";
-import { type DoorGuard, openGuard } from "../../src/server/security/guard.js";
 import { build } from "../built-programs.js";
 import { eventually } from "../eventually.js";
 import { freePort } from "../server/one-node.js";

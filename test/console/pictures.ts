@@ -2,9 +2,9 @@
 // `node --import tsx test/console/pictures.ts DIR`.
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { Console } from "../../src/server/console/console.js";
-import { HttpServer } from "../../src/server/http/server.js";
-import { openGuard } from "../../src/server/security/guard.js";
+import { openGuard } from "../../src/api/admission/guard.js";
+import { Console } from "../../src/api/console/console.js";
+import { HttpServer } from "../../src/api/http/server.js";
 import { freePort } from "../server/one-node.js";
 import { openBrowser } from "./browser.js";
 import { SimulatedSource } from "./simulated-source.js";

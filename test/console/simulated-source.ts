@@ -1,9 +1,8 @@
 // A cluster of any size that exists only for the console's page: every view is made up, but the
 // door, the stream and the page are the real ones.
-import type { CacheError } from "../../src/model/cache-error.js";
-import type { MemoryReport } from "../../src/model/memory-report.js";
-import { rangesOf } from "../../src/server/console/event-text.js";
-import type { ConsoleSource } from "../../src/server/console/source.js";
+
+import { rangesOf } from "../../src/api/console/event-text.js";
+import type { ConsoleSource } from "../../src/api/console/source.js";
 import type {
   Action,
   EventView,
@@ -12,7 +11,9 @@ import type {
   ShardView,
   TrafficRow,
   Views,
-} from "../../src/server/console/view.js";
+} from "../../src/api/console/view.js";
+import type { CacheError } from "../../src/model/cache-error.js";
+import type { MemoryReport } from "../../src/model/memory-report.js";
 
 const slotMs = 20_000;
 const slots = 16_384;

@@ -1,6 +1,6 @@
 // Which names lead to a node's own pages and commands, and which may be somebody else's.
 import { expect, it } from "vitest";
-import { strangerOf } from "../../src/server/console/site.js";
+import { strangerOf } from "../../src/api/console/site.js";
 
 const nodes = [{ address: "cache-1.example:7401", httpAddress: "0.0.0.0:7501" }];
 

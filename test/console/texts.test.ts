@@ -1,12 +1,12 @@
 // The sentences of the console.
 import { expect, it } from "vitest";
+import { eventText, rangesOf } from "../../src/api/console/event-text.js";
+import { lossViews, problemText, settingText } from "../../src/api/console/views.js";
 import { shardText } from "../../src/console/shard-text.js";
 import { latest, latestAt, TrafficLog, whenText } from "../../src/console/traffic-log.js";
 import { initialControlState } from "../../src/control/state/control-state.js";
 import { defaultNamespaceConfig, settingRows } from "../../src/model/namespace-config.js";
 import { parseNamespaceAssignments } from "../../src/model/namespace-schema.js";
-import { eventText, rangesOf } from "../../src/server/console/event-text.js";
-import { lossViews, problemText, settingText } from "../../src/server/console/views.js";
 
 const row = { index: 1, time: 0, shards: [], from: "", to: "", reason: "" };
 const shards = [1, 2, 3, 9] as never;

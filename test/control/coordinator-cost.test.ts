@@ -3,7 +3,7 @@
 import { expect, it } from "vitest";
 import { instant } from "../../src/base/time.js";
 import { Coordinator } from "../../src/control/leader/coordinator.js";
-import { planRebalance } from "../../src/control/leader/rebalance.js";
+import { planRebalance } from "../../src/control/leader/placement/rebalance.js";
 import type { ControlState } from "../../src/control/state/control-state.js";
 import type { Term } from "../../src/model/ids.js";
 import type { Shard } from "../../src/model/shard-map.js";

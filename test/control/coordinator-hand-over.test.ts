@@ -1,6 +1,6 @@
 // Draining and planned hand-overs as the leader drives them.
 import { describe, expect, it } from "vitest";
-import { groupOf } from "../../src/control/leader/departures.js";
+import { groupOf } from "../../src/control/leader/placement/departures.js";
 import { expectationOf } from "../../src/model/shard-map.js";
 import { World } from "./coordinator-world.js";
 

@@ -1,8 +1,8 @@
 // The coordinator as one machine: first placement, cold starts, unfencing, effect, divergence.
 import { describe, expect, it } from "vitest";
 import type { Command } from "../../src/control/commands/command.js";
-import { tolerance } from "../../src/control/leader/placement.js";
-import { loadsOf, planRebalance } from "../../src/control/leader/rebalance.js";
+import { tolerance } from "../../src/control/leader/placement/placement.js";
+import { loadsOf, planRebalance } from "../../src/control/leader/placement/rebalance.js";
 import { fullLease } from "../../src/model/settings.js";
 import { expectationOf } from "../../src/model/shard-map.js";
 import { World } from "./coordinator-world.js";

@@ -8,9 +8,13 @@ import {
   chooseCopies,
   planCopies,
   planPlacement,
-} from "../../src/control/leader/copy-plans.js";
-import { type PlacementNode, placeShards, tolerance } from "../../src/control/leader/placement.js";
-import { Ring } from "../../src/control/leader/ring.js";
+} from "../../src/control/leader/placement/copy-plans.js";
+import {
+  type PlacementNode,
+  placeShards,
+  tolerance,
+} from "../../src/control/leader/placement/placement.js";
+import { Ring } from "../../src/control/leader/placement/ring.js";
 import type { NodeId } from "../../src/model/ids.js";
 import { gib, type Machine, threeNodes } from "./machine.js";
 

@@ -3,8 +3,12 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { decodeControlState, encodeControlState } from "../../src/control/codec.js";
-import { tolerance } from "../../src/control/leader/placement.js";
-import { loadsOf, type PlannedMove, planRebalance } from "../../src/control/leader/rebalance.js";
+import { tolerance } from "../../src/control/leader/placement/placement.js";
+import {
+  loadsOf,
+  type PlannedMove,
+  planRebalance,
+} from "../../src/control/leader/placement/rebalance.js";
 import type { ControlState } from "../../src/control/state/control-state.js";
 import { copiesOf, type Member, type Shard } from "../../src/model/shard-map.js";
 import { gib, Machine } from "./machine.js";

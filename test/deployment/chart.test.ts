@@ -6,8 +6,8 @@ import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { NetworkPolicy } from "kubernetes-types/networking/v1.js";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
-import { parseFlags } from "../../src/server/flags.js";
-import { type NodeConfig, nodeFlags, readNodeConfig } from "../../src/server/node-config.js";
+import { parseFlags } from "../../src/server/config/flags.js";
+import { type NodeConfig, nodeFlags, readNodeConfig } from "../../src/server/config/node-config.js";
 import { home } from "../house/scratch.js";
 import {
   chartObjects,

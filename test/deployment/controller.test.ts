@@ -14,7 +14,7 @@ import { ScaleDown, type ScaleDownAdmin } from "../../src/kubernetes/scale-down.
 import { formatStore } from "../../src/platform/level-log-store.js";
 import type { NodeView } from "../../src/sdk/index.js";
 import { issue, makeAuthority } from "../../src/server/certificates/authority.js";
-import { discardIfRemoved, markRemoved } from "../../src/server/rejoin.js";
+import { discardIfRemoved, markRemoved } from "../../src/server/node/rejoin.js";
 import { ApiServer } from "./api-server.js";
 import { objectOf, plainObjects } from "./chart.js";
 

@@ -8,8 +8,8 @@ import { Ajv } from "ajv";
 import { validate } from "dockerfile-utils";
 import { expect, it } from "vitest";
 import { parse } from "yaml";
-import { parseFlags } from "../../src/server/flags.js";
-import { nodeFlags, readNodeConfig } from "../../src/server/node-config.js";
+import { parseFlags } from "../../src/server/config/flags.js";
+import { nodeFlags, readNodeConfig } from "../../src/server/config/node-config.js";
 import { home } from "../house/scratch.js";
 import { chartObjects, everything, hasHelm, plainObjects } from "./chart.js";
 

@@ -2,7 +2,7 @@
 // UPDATE_DOCS=1 npx vitest run test/docs/redis.test.ts
 import { readFileSync, writeFileSync } from "node:fs";
 import { expect, it } from "vitest";
-import { allCommands, unserved } from "../../src/server/redis/all-commands.js";
+import { allCommands, unserved } from "../../src/api/resp/all-commands.js";
 
 const page = "docs/redis.md";
 

@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import { instant } from "../../src/base/time.js";
 import type { ControlState, NamespaceRecord } from "../../src/control/state/control-state.js";
-import { namespaceNews } from "../../src/driver/config-records.js";
+import { namespaceNews } from "../../src/driver/shard/config-records.js";
 import { namespaceId } from "../../src/model/ids.js";
 import { defaultNamespaceConfig } from "../../src/model/namespace-config.js";
 import { backup, primary, self, shard, state } from "./lone-primary.js";

@@ -1,7 +1,7 @@
 // Who has lately led a slot, as a node learns it from the changes of the map.
 import { expect, it } from "vitest";
 import type { Instant } from "../../src/base/time.js";
-import { FormerPrimaries } from "../../src/driver/former-primaries.js";
+import { FormerPrimaries } from "../../src/driver/shard/former-primaries.js";
 import type { Slot } from "../../src/model/ids.js";
 import type { Shard } from "../../src/model/shard-map.js";
 

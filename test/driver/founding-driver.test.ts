@@ -1,7 +1,7 @@
 // The founding of a group as a node stores it: what it has promised must outlive its process.
 import { expect, it } from "vitest";
 import { instant } from "../../src/base/time.js";
-import { FoundingDriver } from "../../src/driver/founding-driver.js";
+import { FoundingDriver } from "../../src/driver/raft/founding-driver.js";
 import { nodeId, storeId } from "../../src/model/ids.js";
 import type { StoreBatch } from "../../src/ports/log-store.js";
 import type { FounderWord } from "../../src/raft/founding.js";

@@ -2,8 +2,8 @@
 // which was meant, and what comes before its record waits for it.
 import { expect, it } from "vitest";
 import { instant } from "../../src/base/time.js";
-import { LeaderRequests } from "../../src/driver/leader-requests.js";
-import type { ShardDriver } from "../../src/driver/shard-driver.js";
+import { LeaderRequests } from "../../src/driver/shard/leader-requests.js";
+import type { ShardDriver } from "../../src/driver/shard/shard-driver.js";
 import { configVersion, epoch, incarnation, nodeId, shardId } from "../../src/model/ids.js";
 
 const shard = shardId(3);

@@ -1,6 +1,6 @@
 // Which version a log demands as entries come and go at its end.
 import { expect, it } from "vitest";
-import { LogVersion } from "../../src/driver/log-version.js";
+import { LogVersion } from "../../src/driver/raft/log-version.js";
 
 it("demands the greatest version of its entries, and forgets those that were truncated", () => {
   const log = new LogVersion(1);

@@ -6,10 +6,10 @@ import { createCacheEngine } from "../../src/cache/cache-engine.js";
 import { Origins } from "../../src/control/origin/origins.js";
 import { type ControlState, initialControlState } from "../../src/control/state/control-state.js";
 import { HotKeys } from "../../src/driver/hot-keys/hot-keys.js";
-import { RoomWaits } from "../../src/driver/room-waits.js";
-import type { Executed } from "../../src/driver/shard-call.js";
-import { ShardDriver, type ShardDriverOptions } from "../../src/driver/shard-driver.js";
-import { LoadWaiters } from "../../src/driver/shard-loads.js";
+import { RoomWaits } from "../../src/driver/shard/room-waits.js";
+import type { Executed } from "../../src/driver/shard/shard-call.js";
+import { ShardDriver, type ShardDriverOptions } from "../../src/driver/shard/shard-driver.js";
+import { LoadWaiters } from "../../src/driver/shard/shard-loads.js";
 import type { DataRequest } from "../../src/model/data-request.js";
 import {
   configVersion,

@@ -1,7 +1,7 @@
 // The frames between two processes, and the acks that their answers stand for.
 import { describe, expect, it } from "vitest";
 import { Random } from "../../src/base/random.js";
-import { PairFrames } from "../../src/driver/pair-frames.js";
+import { PairFrames } from "../../src/driver/shard/pair-frames.js";
 import { epoch, incarnation, nodeId, sequence, shardId, shardTime } from "../../src/model/ids.js";
 import type { Member } from "../../src/model/shard-map.js";
 import { walkEnd } from "../../src/model/shard-store.js";

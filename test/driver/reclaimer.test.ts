@@ -4,7 +4,7 @@ import { utf8 } from "../../src/base/bytes.js";
 import { Random } from "../../src/base/random.js";
 import { instant } from "../../src/base/time.js";
 import { createCacheEngine } from "../../src/cache/cache-engine.js";
-import { Reclaimer } from "../../src/driver/reclaimer.js";
+import { Reclaimer } from "../../src/driver/shard/reclaimer.js";
 import type { DataRecord } from "../../src/model/data-record.js";
 import {
   epoch,

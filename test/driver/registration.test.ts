@@ -1,10 +1,10 @@
 // A node that was removed from the cluster for good.
 import { expect, it } from "vitest";
 import { instant } from "../../src/base/time.js";
-import type { ControlMachine } from "../../src/driver/control-machine.js";
 import type { NodeOptions } from "../../src/driver/node-options.js";
+import type { ControlMachine } from "../../src/driver/raft/control-machine.js";
+import type { Submitter } from "../../src/driver/raft/submitter.js";
 import { Registration } from "../../src/driver/registration.js";
-import type { Submitter } from "../../src/driver/submitter.js";
 import { threeNodes } from "../control/machine.js";
 
 const transport = { successor: () => undefined };

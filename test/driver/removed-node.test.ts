@@ -4,7 +4,7 @@ import { missingForLiveness } from "../../jepsen-like/invariants/liveness.js";
 import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js";
 import { SimCluster } from "../../jepsen-like/world/sim/sim-cluster.js";
 import { after } from "../../src/base/time.js";
-import { PairFrames } from "../../src/driver/pair-frames.js";
+import { PairFrames } from "../../src/driver/shard/pair-frames.js";
 import { Contacts } from "../../src/replication/contacts.js";
 
 it("keeps no ledger for a dead node that was removed, and waits for no answer of it", () => {

@@ -1,7 +1,7 @@
 // Writes that wait until other items have left for them.
 import { expect, it } from "vitest";
 import { instant } from "../../src/base/time.js";
-import { RoomWaits } from "../../src/driver/room-waits.js";
+import { RoomWaits } from "../../src/driver/shard/room-waits.js";
 import { CacheError } from "../../src/model/cache-error.js";
 
 it("lets some hundred writes try again at once, and each of them in its turn", () => {

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { viewOf } from "../../src/base/byte-ranges.js";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import { instant } from "../../src/base/time.js";
-import type { Executed } from "../../src/driver/shard-call.js";
+import type { Executed } from "../../src/driver/shard/shard-call.js";
 import type { DataRequest, FillRequest, LoadRequest } from "../../src/model/data-request.js";
 import { epoch, namespaceId } from "../../src/model/ids.js";
 import { limits } from "../../src/model/limits.js";

@@ -1,9 +1,9 @@
 // Steps that wait for a key to change: who comes first, and who takes nothing.
 import { expect, it } from "vitest";
 import { instant } from "../../src/base/time.js";
-import type { ShardCall } from "../../src/driver/shard-call.js";
-import { LoadWaiters } from "../../src/driver/shard-loads.js";
-import { ShardWaits } from "../../src/driver/shard-waits.js";
+import type { ShardCall } from "../../src/driver/shard/shard-call.js";
+import { LoadWaiters } from "../../src/driver/shard/shard-loads.js";
+import { ShardWaits } from "../../src/driver/shard/shard-waits.js";
 import type { DataRecord } from "../../src/model/data-record.js";
 import type { StepRequest } from "../../src/model/data-request.js";
 import { clientId, namespaceId } from "../../src/model/ids.js";

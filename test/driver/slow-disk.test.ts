@@ -1,6 +1,6 @@
 // What a node says of a disk that is too slow for the control log.
 import { expect, it } from "vitest";
-import { SlowDisk } from "../../src/driver/slow-disk.js";
+import { SlowDisk } from "../../src/driver/raft/slow-disk.js";
 
 it("names the disk while a sync still hangs, once, and says when it is well again", () => {
   const lines: string[] = [];

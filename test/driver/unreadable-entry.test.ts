@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import { encodeControlState, encodeLoggedCommand } from "../../src/control/codec.js";
 import type { Command } from "../../src/control/commands/command.js";
-import { ControlMachine } from "../../src/driver/control-machine.js";
+import { ControlMachine } from "../../src/driver/raft/control-machine.js";
 import { logIndex, term } from "../../src/model/ids.js";
 import { defaultSettings } from "../../src/model/settings.js";
 

@@ -23,7 +23,20 @@ export const floors = {
   ground: ["base", "wire", "gen", "stream", "tls"],
   cores: ["model", "compat", "raft", "control", "replication", "cache", "changes", "resp", "ports"],
   drivers: ["driver", "service"],
-  world: ["platform", "server", "sdk", "adapters", "origin", "kubernetes", "console"],
+  /** As deterministic as the cores, but it needs Node's Buffer and the Lua interpreter. */
+  engines: ["redis"],
+  world: [
+    "platform",
+    "api",
+    "server",
+    "sdk",
+    "adapters",
+    "origin",
+    "importer",
+    "purge",
+    "kubernetes",
+    "console",
+  ],
 } as const;
 
 /** Floors 1–3: no promise. */

@@ -1,8 +1,8 @@
 // `cachectl import --follow` between a real Redis and a real node, while clients use both.
 import { Cluster, type Redis } from "ioredis";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import { clusterSide } from "../../src/origin/import/cluster-side.js";
-import { clusterOf, Importer, importsOf } from "../../src/origin/import/index.js";
+import { clusterSide } from "../../src/importer/cluster-side.js";
+import { clusterOf, Importer, importsOf } from "../../src/importer/index.js";
 import { OriginWorker } from "../../src/origin/index.js";
 import { type CacheClient, connect, text } from "../../src/sdk/index.js";
 import { cachectl } from "../cli/run-cachectl.js";

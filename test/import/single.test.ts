@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
-import { RdbFile } from "../../src/origin/import/rdb/rdb-file.js";
+import { RdbFile } from "../../src/importer/rdb/rdb-file.js";
 import { cachectl, cachectlJson } from "../cli/run-cachectl.js";
 import { type OneDoor, startOneDoor } from "../redis/one-door.js";
 import { freePort } from "../server/one-node.js";

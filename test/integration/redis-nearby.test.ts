@@ -2,7 +2,7 @@
 // reads is answered by the copies of the client's own region. Transactions are not.
 import { Redis } from "ioredis";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { allItemCommands } from "../../src/server/redis/item-commands.js";
+import { allItemCommands } from "../../src/redis/commands/item-commands.js";
 import { eventually } from "../eventually.js";
 import { RealCluster } from "./real-cluster.js";
 

@@ -7,7 +7,7 @@ import { SimCluster } from "../../jepsen-like/world/sim/sim-cluster.js";
 import type { RunningNode, SimNode } from "../../jepsen-like/world/sim/sim-node.js";
 import { utf8 } from "../../src/base/bytes.js";
 import { after } from "../../src/base/time.js";
-import type { Executed } from "../../src/driver/shard-call.js";
+import type { Executed } from "../../src/driver/shard/shard-call.js";
 import type { DataRequest } from "../../src/model/data-request.js";
 import { epoch, type NodeId, type ShardId } from "../../src/model/ids.js";
 import { settingsForLease } from "../../src/model/settings.js";

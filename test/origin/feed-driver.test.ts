@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { ChangeFeed } from "../../src/changes/change-feed.js";
 import { snapshotOf } from "../../src/changes/log-position.js";
-import { FeedDriver, type FeedPorts } from "../../src/origin/feed-driver.js";
+import { FeedDriver, type FeedPorts } from "../../src/origin/cdc/feed-driver.js";
 
 beforeEach(() => {
   vi.useFakeTimers({

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { Targets } from "../../src/changes/targets.js";
 import { CacheError } from "../../src/model/cache-error.js";
 import { slotOfText } from "../../src/model/slot.js";
-import { Invalidations, type InvalidationsCache } from "../../src/origin/invalidations.js";
+import { Invalidations, type InvalidationsCache } from "../../src/origin/cdc/invalidations.js";
 
 beforeEach(() => {
   vi.useFakeTimers();

@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { ChangeFeed } from "../../src/changes/change-feed.js";
 import { snapshotOf } from "../../src/changes/log-position.js";
 import type { StoredPart, TablePicture } from "../../src/changes/table-picture.js";
-import { loggedTables, tellFeed } from "../../src/origin/log-messages.js";
+import { loggedTables, tellFeed } from "../../src/origin/cdc/log-messages.js";
 import { originSettings } from "../../src/origin/origin-options.js";
 
 const part = (oid: string, more: Partial<StoredPart> = {}): StoredPart => ({

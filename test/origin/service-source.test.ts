@@ -2,7 +2,7 @@
 import { createServer, type RequestListener, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
-import { ServiceSource } from "../../src/origin/service-source.js";
+import { ServiceSource } from "../../src/origin/sources/service-source.js";
 import { eventually } from "../eventually.js";
 
 let server: Server;

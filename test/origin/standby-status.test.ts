@@ -1,6 +1,6 @@
 // What the database hears from a worker, byte by byte.
 import { expect, it } from "vitest";
-import { statusMessages } from "../../src/origin/standby-status.js";
+import { statusMessages } from "../../src/origin/cdc/standby-status.js";
 
 const received = 0x16_b374_d848n;
 const positionsIn = (message: Buffer | undefined) =>

@@ -2,10 +2,10 @@
 import { expect, it } from "vitest";
 import { Template } from "../../src/changes/template.js";
 import type { Database } from "../../src/origin/database.js";
-import { Fence } from "../../src/origin/fence.js";
 import type { Pg } from "../../src/origin/packages.js";
-import { UnknownOutcome } from "../../src/origin/source.js";
-import { TableSource } from "../../src/origin/table-source.js";
+import { Fence } from "../../src/origin/sources/fence.js";
+import { UnknownOutcome } from "../../src/origin/sources/source.js";
+import { TableSource } from "../../src/origin/sources/table-source.js";
 
 const pg = { escapeIdentifier: (name: string) => `"${name}"` } as unknown as Pg;
 const mapped = { schema: "public", table: "users", mappings: [] };

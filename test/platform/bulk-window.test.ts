@@ -1,6 +1,6 @@
 // The window of bulk on modelled lines: it must fill a long one, and not queue much on a slow one.
 import { expect, it } from "vitest";
-import { BulkWindow } from "../../src/platform/bulk-window.js";
+import { BulkWindow } from "../../src/platform/peer/bulk-window.js";
 
 type Line = { readonly bytesPerMs: number; readonly roundTripMs: (now: number) => number };
 

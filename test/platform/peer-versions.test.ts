@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { cache } from "../../src/gen/messages.js";
 import { type NodeId, nodeId } from "../../src/model/ids.js";
-import { factsOf, Greeter } from "../../src/platform/peer-hello.js";
+import { factsOf, Greeter } from "../../src/platform/peer/peer-hello.js";
 
 const n1 = nodeId("n1");
 const n2 = nodeId("n2");

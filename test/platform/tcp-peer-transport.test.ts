@@ -12,20 +12,20 @@ import { setTimeout as delay } from "node:timers/promises";
 import { Server, ServerCredentials, type ServerDuplexStream } from "@grpc/grpc-js";
 import { afterEach, expect, it, vi } from "vitest";
 import { LinkProxy } from "../../jepsen-like/world/live/link-proxy.js";
+import { openGuard } from "../../src/api/admission/guard.js";
+import { FrameDoor } from "../../src/api/grpc/session/frame-door.js";
+import { SharedPort } from "../../src/api/grpc/shared-port.js";
 import { peerServiceDefinition } from "../../src/gen/services.js";
 import { spokenVersions } from "../../src/model/cluster-version.js";
 import { type ClusterId, type NodeId, nodeId } from "../../src/model/ids.js";
-import { openWindow } from "../../src/platform/peer-window.js";
+import { openWindow } from "../../src/platform/peer/peer-window.js";
 import {
   TcpPeerTransport,
   type TcpPeerTransportOptions,
-} from "../../src/platform/tcp-peer-transport.js";
+} from "../../src/platform/peer/tcp-peer-transport.js";
 import type { Logger } from "../../src/ports/logger.js";
 import type { Metrics } from "../../src/ports/metrics.js";
 import type { PeerMessage } from "../../src/ports/peer-transport.js";
-import { FrameDoor } from "../../src/server/grpc/frame-door.js";
-import { SharedPort } from "../../src/server/grpc/shared-port.js";
-import { openGuard } from "../../src/server/security/guard.js";
 import type { Ending, FrameStream } from "../../src/stream/frame-stream.js";
 import { acceptCall, withFrames } from "../../src/stream/grpc-stream.js";
 import { eventually } from "../eventually.js";

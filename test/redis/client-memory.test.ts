@@ -1,6 +1,6 @@
 // The memory of all clients together has a bound, and who holds the most pays for it.
 import { expect, it } from "vitest";
-import { ClientMemory, type Holder } from "../../src/server/redis/client-memory.js";
+import { ClientMemory, type Holder } from "../../src/api/resp/client-memory.js";
 
 const kib = 1024;
 

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import { sequence, shardTime } from "../../src/model/ids.js";
 import { isPageKey } from "../../src/model/page-key.js";
-import { decodeResult, encodeCall, redisSteps } from "../../src/server/redis/steps.js";
+import { decodeResult, encodeCall, redisSteps } from "../../src/redis/steps.js";
 import { LoneShard } from "../cache/lone-shard.js";
 import { type OneDoor, startOneDoor } from "./one-door.js";
 

@@ -4,9 +4,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Redis, type RedisOptions } from "ioredis";
 import { spokenVersions } from "../../src/model/cluster-version.js";
-import { joined } from "../../src/server/join-cluster.js";
-import { readNodeConfig } from "../../src/server/node-config.js";
-import { type RunningNode, startNode } from "../../src/server/start-node.js";
+import { readNodeConfig } from "../../src/server/config/node-config.js";
+import { joined } from "../../src/server/node/join-cluster.js";
+import { type RunningNode, startNode } from "../../src/server/node/start-node.js";
 import { eventually } from "../eventually.js";
 import { freePort } from "../server/one-node.js";
 

@@ -1,7 +1,7 @@
 // Changes that a client has made itself, and may hear of before its write is answered.
 import { expect, it } from "vitest";
+import { OwnChanges } from "../../src/api/resp/push/own-changes.js";
 import type { Sequence, ShardId } from "../../src/model/ids.js";
-import { OwnChanges } from "../../src/server/redis/own-changes.js";
 
 const record = (sequence: number) => ({ shard: 3 as ShardId, sequence: sequence as Sequence });
 

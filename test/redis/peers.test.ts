@@ -1,13 +1,13 @@
 // The Redis doors send clients to the cluster ports of other nodes, but not while a node is being
 // replaced.
 import { expect, it } from "vitest";
+import { ClusterView } from "../../src/api/resp/cluster-view.js";
+import { Peers } from "../../src/api/resp/peers.js";
 import { type Instant, instant } from "../../src/base/time.js";
 import { initialControlState } from "../../src/control/state/control-state.js";
 import { shardMapOf } from "../../src/control/state/shard-map-view.js";
 import { incarnation, mapVersion, nodeId, shardId, slot } from "../../src/model/ids.js";
 import type { Shard } from "../../src/model/shard-map.js";
-import { ClusterView } from "../../src/server/redis/cluster-view.js";
-import { Peers } from "../../src/server/redis/peers.js";
 
 const [self, other] = [nodeId("n1"), nodeId("n2")];
 

@@ -1,13 +1,13 @@
 // A Redis client that sends exactly what it is told and never retries, for tests of what happens on
 // one connection. Replies are strings, numbers, null and lists; an error is a string with a "-".
 import type { Duplex } from "node:stream";
+import { encodeCommands } from "../../src/api/http/command-request.js";
 import {
   type ParsedReply,
   parseReply,
   ReplyParser,
   ServerError,
 } from "../../src/resp/reply-parser.js";
-import { encodeCommands } from "../../src/server/http/command-request.js";
 
 export type PlainReply = string | number | null | readonly PlainReply[];
 export type Request = readonly (string | number)[];

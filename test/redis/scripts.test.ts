@@ -2,11 +2,11 @@
 // itself: see like-redis.test.ts.
 import { describe, expect, it } from "vitest";
 import { fromUtf8 } from "../../src/base/bytes.js";
-import { someOf } from "../../src/server/redis/random-elements.js";
-import { ScriptBudget } from "../../src/server/redis/scripts/budget.js";
-import { checkScript, runScript } from "../../src/server/redis/scripts/run-script.js";
-import { SmallMembers } from "../../src/server/redis/small-collections.js";
-import { Work } from "../../src/server/redis/work.js";
+import { ScriptBudget } from "../../src/redis/lua/budget.js";
+import { checkScript, runScript } from "../../src/redis/lua/run-script.js";
+import { someOf } from "../../src/redis/types/random-elements.js";
+import { SmallMembers } from "../../src/redis/types/small-collections.js";
+import { Work } from "../../src/redis/types/work.js";
 
 let last = 0;
 const run = (text: string) => {

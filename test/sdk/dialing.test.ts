@@ -7,7 +7,7 @@ import { adminServiceDefinition } from "../../src/gen/services.js";
 import { CacheClient } from "../../src/sdk/cache-client.js";
 import { channelTo } from "../../src/sdk/call/channel-pool.js";
 import { connect } from "../../src/sdk/index.js";
-import { askNode, clientOf } from "../../src/server/ask-node.js";
+import { askNode, clientOf } from "../../src/server/node/ask-node.js";
 import { dialFailure } from "../../src/wire/dialing.js";
 import { eventually } from "../eventually.js";
 import { FakeCluster } from "./fake-cluster.js";

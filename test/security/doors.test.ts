@@ -10,13 +10,13 @@ import {
 import { loadSync } from "@grpc/proto-loader";
 import { protoPath as healthProto } from "grpc-health-check";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { accessRuleOf } from "../../src/api/grpc/access-rules.js";
+import { pages } from "../../src/api/http/server.js";
 import { utf8 } from "../../src/base/bytes.js";
 import { cache } from "../../src/gen/messages.js";
 import * as ours from "../../src/gen/services.js";
 import { SecureChannels } from "../../src/sdk/call/secure-channel.js";
 import { connect } from "../../src/sdk/index.js";
-import { accessRuleOf } from "../../src/server/grpc/access-rules.js";
-import { pages } from "../../src/server/http/server.js";
 import { DialedStream } from "../../src/stream/dialed-stream.js";
 import { eventually } from "../eventually.js";
 import { Strangers } from "../fuzz/doors/strangers.js";

@@ -2,20 +2,20 @@
 // cases are generated from the declared permissions; those of gRPC are in doors.test.ts.
 import { json, text } from "node:stream/consumers";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { cacheServiceDefinition } from "../../src/gen/services.js";
-import type { Permission } from "../../src/model/access.js";
-import { actionPermissions } from "../../src/server/console/actions.js";
-import { consoleRoutes } from "../../src/server/console/console.js";
-import { accessRuleOf } from "../../src/server/grpc/access-rules.js";
-import { pages } from "../../src/server/http/server.js";
-import { allCommands } from "../../src/server/redis/all-commands.js";
-import { isClientCommand } from "../../src/server/redis/client.js";
+import { actionPermissions } from "../../src/api/console/actions.js";
+import { consoleRoutes } from "../../src/api/console/console.js";
+import { accessRuleOf } from "../../src/api/grpc/access-rules.js";
+import { pages } from "../../src/api/http/server.js";
+import { allCommands } from "../../src/api/resp/all-commands.js";
+import { isClientCommand } from "../../src/api/resp/client.js";
 import {
   type CommandPermission,
   commandPermissions,
   permissionOf,
-} from "../../src/server/redis/permissions.js";
-import { bytesOf } from "../../src/server/redis/words.js";
+} from "../../src/api/resp/permissions.js";
+import { cacheServiceDefinition } from "../../src/gen/services.js";
+import type { Permission } from "../../src/model/access.js";
+import { bytesOf } from "../../src/redis/types/words.js";
 import type { PlainClient } from "../redis/plain-client.js";
 import { databases, type SharedCluster, startSharedCluster } from "./shared-cluster.js";
 

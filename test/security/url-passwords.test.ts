@@ -9,12 +9,12 @@ import { inspect } from "node:util";
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
 import { redacted } from "../../src/base/redaction.js";
 import { type OriginOptions, originSettings } from "../../src/origin/origin-options.js";
-import { type FrontOptions, purgeSettings } from "../../src/origin/purge/purge-options.js";
-import { sourcesOf } from "../../src/origin/sources.js";
+import { sourcesOf } from "../../src/origin/sources/sources.js";
+import { type FrontOptions, purgeSettings } from "../../src/purge/purge-options.js";
 import { connect as connectByFetch } from "../../src/sdk/fetch.js";
 import { resolveOptions } from "../../src/sdk/options.js";
-import { address } from "../../src/server/address.js";
-import { parseFlags } from "../../src/server/flags.js";
+import { address } from "../../src/server/config/address.js";
+import { parseFlags } from "../../src/server/config/flags.js";
 import { readOriginFile } from "../../src/server/origin-file.js";
 import { cachectl } from "../cli/run-cachectl.js";
 

@@ -1,11 +1,11 @@
 // Facts for operators that the control state does not hold in one place.
 import { expect, it } from "vitest";
+import { lossMessages } from "../../src/api/grpc/admin/admin-messages.js";
+import { operationMessages } from "../../src/api/grpc/admin/operation-messages.js";
 import { type ControlState, initialControlState } from "../../src/control/state/control-state.js";
 import { cache } from "../../src/gen/messages.js";
 import { defaultNamespaceConfig } from "../../src/model/namespace-config.js";
 import { configFromMessage, configToMessage } from "../../src/model/namespace-schema.js";
-import { lossMessages } from "../../src/server/grpc/admin-messages.js";
-import { operationMessages } from "../../src/server/grpc/operation-messages.js";
 
 it("gives a loss the time of its failover, while the history remembers that", () => {
   const loss = { fromEpoch: 7, clean: false, keptThrough: 0, lostCount: "unknown" };

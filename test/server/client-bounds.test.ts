@@ -1,9 +1,9 @@
 // Bounds on the requests of one client and one user: what is refused, when to come back, and that
 // the client library does so.
 import { expect, it } from "vitest";
+import { ClientBounds } from "../../src/api/admission/client-bounds.js";
 import { instant } from "../../src/base/time.js";
 import { connect, text } from "../../src/sdk/index.js";
-import { ClientBounds } from "../../src/server/client-bounds.js";
 import { startOneNode } from "./one-node.js";
 
 function bounds(perClient: number | undefined, perUser: number | undefined) {

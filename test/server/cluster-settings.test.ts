@@ -16,7 +16,7 @@ import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { spokenVersions } from "../../src/model/cluster-version.js";
 import { nodeId } from "../../src/model/ids.js";
-import { recoverStore } from "../../src/server/recover-store.js";
+import { recoverStore } from "../../src/server/node/recover-store.js";
 import { cachectl, cachectlJson } from "../cli/run-cachectl.js";
 import { eventually } from "../eventually.js";
 import { type OneNode, startOneNode } from "./one-node.js";

@@ -6,9 +6,9 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { formatStore } from "../../src/platform/level-log-store.js";
 import { connect } from "../../src/sdk/index.js";
-import { joined } from "../../src/server/join-cluster.js";
-import { readNodeConfig } from "../../src/server/node-config.js";
-import { type RunningNode, startNode } from "../../src/server/start-node.js";
+import { readNodeConfig } from "../../src/server/config/node-config.js";
+import { joined } from "../../src/server/node/join-cluster.js";
+import { type RunningNode, startNode } from "../../src/server/node/start-node.js";
 import { eventually } from "../eventually.js";
 import { freePort } from "./one-node.js";
 

@@ -1,9 +1,9 @@
 // The guard of a node's doors: who gets in, until when, and how often one may try.
 import { createHash } from "node:crypto";
 import { beforeEach, describe, expect, it } from "vitest";
+import { type Credentials, type Demand, Guard } from "../../src/api/admission/guard.js";
 import { instant } from "../../src/base/time.js";
 import { newUser, type User } from "../../src/model/user.js";
-import { type Credentials, type Demand, Guard } from "../../src/server/security/guard.js";
 
 const tokenOf = (digit: string) => `hf_${digit.repeat(12)}_${digit.repeat(43)}`;
 const record = (digit: string, expiresAt?: number) => ({

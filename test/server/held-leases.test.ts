@@ -1,9 +1,9 @@
 // The load leases of a client that goes.
 import { expect, it } from "vitest";
+import { HeldLeases } from "../../src/api/grpc/session/held-leases.js";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
-import type { Executed } from "../../src/driver/shard-call.js";
+import type { Executed } from "../../src/driver/shard/shard-call.js";
 import type { LoadRequest } from "../../src/model/data-request.js";
-import { HeldLeases } from "../../src/server/grpc/held-leases.js";
 
 it("gives all of them back, also those of different shards that have the same stamp", () => {
   const back: string[] = [];

@@ -1,8 +1,8 @@
 // Sets that wait for their copies as rows of two tables: the stream's and the shard's.
 import { expect, it } from "vitest";
+import { HeldSets } from "../../src/api/grpc/session/held-sets.js";
 import { instant } from "../../src/base/time.js";
-import { HeldReplies } from "../../src/driver/held-replies.js";
-import { HeldSets } from "../../src/server/grpc/held-sets.js";
+import { HeldReplies } from "../../src/driver/shard/held-replies.js";
 import { MeteredRequests } from "../../src/service/traffic/request-meter.js";
 
 function waiting() {

@@ -1,7 +1,7 @@
 // The HTTP side of a node against clients that take their time.
 import { connect } from "node:net";
 import { expect, it } from "vitest";
-import { HttpServer } from "../../src/server/http/server.js";
+import { HttpServer } from "../../src/api/http/server.js";
 import { freePort } from "./one-node.js";
 
 it("cuts a client that sends half a request and waits", async () => {

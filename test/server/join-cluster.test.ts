@@ -4,9 +4,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { openLogStore } from "../../src/platform/level-log-store.js";
-import { joined } from "../../src/server/join-cluster.js";
-import { type NodeConfig, readNodeConfig } from "../../src/server/node-config.js";
-import { startNode } from "../../src/server/start-node.js";
+import { type NodeConfig, readNodeConfig } from "../../src/server/config/node-config.js";
+import { joined } from "../../src/server/node/join-cluster.js";
+import { startNode } from "../../src/server/node/start-node.js";
 import { eventually } from "../eventually.js";
 import { freePort, type OneNode, startOneNode } from "./one-node.js";
 

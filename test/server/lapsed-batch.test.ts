@@ -1,12 +1,12 @@
 // The lease ends in the middle of a batch of plain requests: neither door lets its answers leave.
 import { expect, it } from "vitest";
+import { anybody, openGuard } from "../../src/api/admission/guard.js";
+import { PlainOperations } from "../../src/api/grpc/session/plain-operations.js";
+import { QuickAnswers } from "../../src/api/resp/quick-answers.js";
+import { WrittenShards } from "../../src/api/resp/written-shards.js";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import { ReplyWriter } from "../../src/resp/reply-writer.js";
 import { RequestParser } from "../../src/resp/request-parser.js";
-import { PlainOperations } from "../../src/server/grpc/plain-operations.js";
-import { QuickAnswers } from "../../src/server/redis/quick-answers.js";
-import { WrittenShards } from "../../src/server/redis/written-shards.js";
-import { anybody, openGuard } from "../../src/server/security/guard.js";
 import { FrameReader } from "../../src/wire/frame-reader.js";
 import { FrameWriter } from "../../src/wire/frame-writer.js";
 import { ItemFrame } from "../../src/wire/request-frames.js";

@@ -1,6 +1,7 @@
 // The stream of topology changes from the control state to a client's map, through the messages
 // that go over the wire: whatever a client knew from elsewhere, it comes to the node's map.
 import { describe, expect, it } from "vitest";
+import { deltaUpdate, fullUpdate, type Topology } from "../../src/api/grpc/topology-messages.js";
 import { shardMapOf } from "../../src/control/state/shard-map-view.js";
 import { cache } from "../../src/gen/messages.js";
 import { defaultNamespaceConfig, type NamespaceConfig } from "../../src/model/namespace-config.js";
@@ -8,7 +9,6 @@ import { NodeHealth } from "../../src/sdk/call/node-health.js";
 import { Router } from "../../src/sdk/map/router.js";
 import type { ClusterMap } from "../../src/sdk/map/shard-view.js";
 import { mapAfter } from "../../src/sdk/map/wire-records.js";
-import { deltaUpdate, fullUpdate, type Topology } from "../../src/server/grpc/topology-messages.js";
 import { threeNodes } from "../control/machine.js";
 
 const { WatchTopologyResponse } = cache.v1;

@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
-import { helpText, parseFlags, UsageError } from "../../src/server/flags.js";
-import { type NodeConfig, nodeFlags, readNodeConfig } from "../../src/server/node-config.js";
+import { helpText, parseFlags, UsageError } from "../../src/server/config/flags.js";
+import { type NodeConfig, nodeFlags, readNodeConfig } from "../../src/server/config/node-config.js";
 
 const folder = mkdtempSync(join(tmpdir(), "holdfast-config-"));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -16,8 +16,8 @@ import {
 import { loadSync } from "@grpc/proto-loader";
 import { cache } from "../../src/gen/messages.js";
 import { cacheServiceDefinition } from "../../src/gen/services.js";
-import { readNodeConfig } from "../../src/server/node-config.js";
-import { type RunningNode, startNode } from "../../src/server/start-node.js";
+import { readNodeConfig } from "../../src/server/config/node-config.js";
+import { type RunningNode, startNode } from "../../src/server/node/start-node.js";
 import { eventually } from "../eventually.js";
 import { home } from "../house/scratch.js";
 

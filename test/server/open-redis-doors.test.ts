@@ -1,6 +1,6 @@
 // A port for Redis clients that is taken at the start.
 import { afterEach, expect, it, vi } from "vitest";
-import { openRedisDoors } from "../../src/server/open-redis-doors.js";
+import { openRedisDoors } from "../../src/server/node/open-redis-doors.js";
 
 afterEach(() => vi.useRealTimers());
 

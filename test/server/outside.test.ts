@@ -1,7 +1,7 @@
 // Whose metrics Prometheus may read: a node outside of its cluster counts as down.
 import { expect, it } from "vitest";
-import { HttpServer } from "../../src/server/http/server.js";
-import { Outside } from "../../src/server/outside.js";
+import { HttpServer } from "../../src/api/http/server.js";
+import { Outside } from "../../src/server/node/outside.js";
 import { freePort } from "./one-node.js";
 
 /** A node as far as `Outside` looks at it, which ticks every second of its own time. */

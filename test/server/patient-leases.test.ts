@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import type { Duration, Instant } from "../../src/base/time.js";
 import { defaultSettings } from "../../src/model/settings.js";
-import { keepLeasesPatient } from "../../src/server/patient-leases.js";
+import { keepLeasesPatient } from "../../src/server/node/patient-leases.js";
 
 beforeEach(() => {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });

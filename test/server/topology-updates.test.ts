@@ -1,11 +1,11 @@
 // The cost of watchers of the topology: a change is found and encoded once for all who knew the
 // same.
 import { expect, it } from "vitest";
+import type { Topology } from "../../src/api/grpc/topology-messages.js";
+import { TopologyUpdates } from "../../src/api/grpc/topology-updates.js";
 import { shardMapOf } from "../../src/control/state/shard-map-view.js";
 import { cache } from "../../src/gen/messages.js";
 import { defaultNamespaceConfig } from "../../src/model/namespace-config.js";
-import type { Topology } from "../../src/server/grpc/topology-messages.js";
-import { TopologyUpdates } from "../../src/server/grpc/topology-updates.js";
 import { type Machine, threeNodes } from "../control/machine.js";
 
 function topologyOf({ state }: Machine): Topology {

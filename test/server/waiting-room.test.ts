@@ -1,7 +1,7 @@
 // The pages of a node that waits to join must give way to the node, whoever is asking them.
 import { connect } from "node:net";
 import { expect, it } from "vitest";
-import { WaitingRoom } from "../../src/server/http/waiting-room.js";
+import { WaitingRoom } from "../../src/server/node/waiting-room.js";
 import { freePort } from "./one-node.js";
 
 it("closes although a prober's handshake ends only afterwards", async () => {

@@ -5,7 +5,7 @@ import { type Instant, instant } from "../../src/base/time.js";
 import { initialControlState } from "../../src/control/state/control-state.js";
 import { shardMapOf } from "../../src/control/state/shard-map-view.js";
 import { PeerCalls } from "../../src/driver/peer-calls.js";
-import type { Executed } from "../../src/driver/shard-call.js";
+import type { Executed } from "../../src/driver/shard/shard-call.js";
 import { CacheError } from "../../src/model/cache-error.js";
 import type { DataRequest, InvalidateShardRequest } from "../../src/model/data-request.js";
 import {

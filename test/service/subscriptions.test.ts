@@ -6,7 +6,7 @@ import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import { type Instant, instant } from "../../src/base/time.js";
 import { createCacheEngine } from "../../src/cache/cache-engine.js";
 import { type ControlState, initialControlState } from "../../src/control/state/control-state.js";
-import type { ShardDriver } from "../../src/driver/shard-driver.js";
+import type { ShardDriver } from "../../src/driver/shard/shard-driver.js";
 import {
   configVersion,
   epoch,

@@ -3,11 +3,11 @@ import { expect, it } from "vitest";
 import { missingForLiveness } from "../../jepsen-like/invariants/liveness.js";
 import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js";
 import { SimCluster } from "../../jepsen-like/world/sim/sim-cluster.js";
+import { shardsReadFor } from "../../src/api/grpc/admin/operation-messages.js";
 import { after } from "../../src/base/time.js";
 import type { ControlState } from "../../src/control/state/control-state.js";
 import type { ShardId } from "../../src/model/ids.js";
 import { copiesOf } from "../../src/model/shard-map.js";
-import { shardsReadFor } from "../../src/server/grpc/operation-messages.js";
 
 it("asks for the shards of the wanted moves only, and only their primaries", () => {
   const knobs = { ...directedKnobs(5), shards: 12, nodes: 4 };

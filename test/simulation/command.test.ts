@@ -125,7 +125,7 @@ describe("the gate of a run", () => {
 describe("the command", () => {
   it("runs one seed without a rule of the protocol, found by its marker", async () => {
     const { code, stdout, stderr } = await chaos("--mutant", "lease-last", "--seed", "6", "--json");
-    expect(stderr).toContain("src/driver/shard-answers.ts without ⚑ lease-last");
+    expect(stderr).toContain("src/driver/shard/shard-answers.ts without ⚑ lease-last");
     const summary = JSON.parse(stdout) as { failures: { invariant: string }[] };
     expect(summary.failures.map(({ invariant }) => invariant)).toEqual(["I7"]);
     expect(code).toBe(1);

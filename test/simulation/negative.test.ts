@@ -7,7 +7,7 @@ import { runScenario } from "../../jepsen-like/scenarios/run-scenario.js";
 import { DedupeTable } from "../../src/cache/dedupe.js";
 import { TakeoverWaits } from "../../src/control/lease/takeover.js";
 import { LeaseDriver } from "../../src/driver/lease-driver.js";
-import { ShardDriver } from "../../src/driver/shard-driver.js";
+import { ShardDriver } from "../../src/driver/shard/shard-driver.js";
 import { InSyncSet } from "../../src/replication/in-sync.js";
 import { families, firstFailure } from "./seeds.js";
 

@@ -3,8 +3,8 @@
 import { expect, it } from "vitest";
 import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js";
 import { Stage } from "../../jepsen-like/scenarios/directed/stage.js";
+import { statusMessage } from "../../src/api/grpc/admin/admin-messages.js";
 import { instant } from "../../src/base/time.js";
-import { statusMessage } from "../../src/server/grpc/admin-messages.js";
 import type { Changed, StatusReport } from "../../src/service/admin/admin-service.js";
 
 const version = { version: 2, next: undefined, waitsFor: [] };

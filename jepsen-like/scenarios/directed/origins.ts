@@ -3,7 +3,7 @@
 
 import { fromUtf8 } from "../../../src/base/bytes.js";
 import { after } from "../../../src/base/time.js";
-import type { Executed } from "../../../src/driver/shard-call.js";
+import type { Executed } from "../../../src/driver/shard/shard-call.js";
 import type { DataRequest, GetReply, SetRequest } from "../../../src/model/data-request.js";
 import { defaultNamespaceConfig } from "../../../src/model/namespace-config.js";
 import { OriginCache } from "../../../src/service/origin/origin-cache.js";

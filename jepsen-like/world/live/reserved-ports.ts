@@ -2,7 +2,7 @@
 // on its last port while the run lives, so the system frees it however the process ends.
 
 import { createServer, type Server } from "node:net";
-import { busyAddresses } from "../../../src/server/free-ports.js";
+import { busyAddresses } from "../../../src/platform/free-ports.js";
 
 const blockPorts = 200;
 const blocks = 5;

@@ -2,16 +2,16 @@
 // the SDK's near cache at the other, and a connection that can be late, stand still and break.
 
 import { EventEmitter } from "node:events";
+import { openGuard } from "../../../src/api/admission/guard.js";
+import { guarded } from "../../../src/api/grpc/guarded.js";
+import {
+  invalidationServiceWithFrames,
+  SubscribeStreams,
+} from "../../../src/api/grpc/subscribe-streams.js";
 import type { Random } from "../../../src/base/random.js";
 import { cache } from "../../../src/gen/messages.js";
 import { type NodeId, nodeId } from "../../../src/model/ids.js";
 import type { NearConnect } from "../../../src/sdk/near/near-cache.js";
-import { guarded } from "../../../src/server/grpc/guarded.js";
-import {
-  invalidationServiceWithFrames,
-  SubscribeStreams,
-} from "../../../src/server/grpc/subscribe-streams.js";
-import { openGuard } from "../../../src/server/security/guard.js";
 import type { Facts } from "./facts.js";
 import type { Scheduler } from "./scheduler.js";
 import type { SimDoor } from "./sim-door.js";

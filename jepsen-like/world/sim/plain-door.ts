@@ -3,10 +3,10 @@
 import { viewOf } from "../../../src/base/byte-ranges.js";
 import { concatBytes, utf8 } from "../../../src/base/bytes.js";
 import type { Instant } from "../../../src/base/time.js";
-import { lapsed } from "../../../src/driver/refusals.js";
-import { replyToRead } from "../../../src/driver/replies.js";
-import type { Respond } from "../../../src/driver/shard-call.js";
-import type { ShardRow } from "../../../src/driver/shard-row.js";
+import { lapsed } from "../../../src/driver/shard/refusals.js";
+import { replyToRead } from "../../../src/driver/shard/replies.js";
+import type { Respond } from "../../../src/driver/shard/shard-call.js";
+import type { ShardRow } from "../../../src/driver/shard/shard-row.js";
 import type {
   DataReply,
   DataRequest,

@@ -4,7 +4,7 @@ import { utf8 } from "../../../src/base/bytes.js";
 import { Random } from "../../../src/base/random.js";
 import type { ControlState } from "../../../src/control/state/control-state.js";
 import type { NodeDriver } from "../../../src/driver/node.js";
-import type { CompactionPolicy } from "../../../src/driver/raft-driver.js";
+import type { CompactionPolicy } from "../../../src/driver/raft/raft-driver.js";
 import { type NodeId, nodeId, type ShardId, type StoreId } from "../../../src/model/ids.js";
 import { limits } from "../../../src/model/limits.js";
 import type { Settings } from "../../../src/model/settings.js";

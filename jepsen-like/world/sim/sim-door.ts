@@ -3,7 +3,7 @@
 
 import type { Random } from "../../../src/base/random.js";
 import { after, type Instant } from "../../../src/base/time.js";
-import type { Respond } from "../../../src/driver/shard-call.js";
+import type { Respond } from "../../../src/driver/shard/shard-call.js";
 import type { CacheError } from "../../../src/model/cache-error.js";
 import type { DataReply, DataRequest } from "../../../src/model/data-request.js";
 import type { NodeId } from "../../../src/model/ids.js";

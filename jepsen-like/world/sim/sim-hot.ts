@@ -1,6 +1,7 @@
 // A simulated client that helps with hot keys as the SDK does, with the SDK's own parts: it reads
 // one key again and again and accepts answers that are up to a second old.
 
+import { getResponse } from "../../../src/api/grpc/reply-translation.js";
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
 import { cache } from "../../../src/gen/messages.js";
 import { nodeId } from "../../../src/model/ids.js";
@@ -11,7 +12,6 @@ import { Router } from "../../../src/sdk/map/router.js";
 import { HotKeys, type HotNamespace, hotTickMs } from "../../../src/sdk/near/hot-keys.js";
 import { NearCache } from "../../../src/sdk/near/near-cache.js";
 import { NearReader, nearReplyOf } from "../../../src/sdk/near/near-reader.js";
-import { getResponse } from "../../../src/server/grpc/reply-translation.js";
 import type { NearAnswer } from "../../invariants/near-answers.js";
 import { type NearLinkOptions, nearLink } from "./near-link.js";
 import type { Question } from "./sim-door.js";

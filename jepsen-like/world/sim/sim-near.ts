@@ -1,6 +1,7 @@
 // A simulated client with the SDK's own near cache: it reads a few keys repeatedly, from the near
 // cache if possible and otherwise from the cluster, and notes every near answer.
 
+import { getResponse } from "../../../src/api/grpc/reply-translation.js";
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
 import type { Random } from "../../../src/base/random.js";
 import { cache } from "../../../src/gen/messages.js";
@@ -14,7 +15,6 @@ import { Router } from "../../../src/sdk/map/router.js";
 import { clusterMapOf } from "../../../src/sdk/map/shard-view.js";
 import { NearCache, nearTickMs } from "../../../src/sdk/near/near-cache.js";
 import { type Freshness, NearReader, nearReplyOf } from "../../../src/sdk/near/near-reader.js";
-import { getResponse } from "../../../src/server/grpc/reply-translation.js";
 import type { NearAnswer } from "../../invariants/near-answers.js";
 import { type NearLinkOptions, nearLink } from "./near-link.js";
 import type { Attempt } from "./sim-door.js";

@@ -6,7 +6,7 @@ import { after } from "../../../src/base/time.js";
 import { createCacheEngine } from "../../../src/cache/cache-engine.js";
 import { NodeDriver } from "../../../src/driver/node.js";
 import type { NodeOptions } from "../../../src/driver/node-options.js";
-import { recoverCluster } from "../../../src/driver/recover-cluster.js";
+import { recoverCluster } from "../../../src/driver/raft/recover-cluster.js";
 import { CacheError } from "../../../src/model/cache-error.js";
 import { type NodeId, nodeId, type StoreId, storeId } from "../../../src/model/ids.js";
 import type { CacheEngine } from "../../../src/model/shard-store.js";

@@ -3,6 +3,10 @@
 // whose buffer may be full.
 
 import { EventEmitter } from "node:events";
+import { openGuard } from "../../../src/api/admission/guard.js";
+import { guarded } from "../../../src/api/grpc/guarded.js";
+import { topologyHandlers } from "../../../src/api/grpc/topology-handlers.js";
+import { topologyServiceWithFrames } from "../../../src/api/grpc/topology-updates.js";
 import type { Random } from "../../../src/base/random.js";
 import { shardMapOf } from "../../../src/control/state/shard-map-view.js";
 import { cache } from "../../../src/gen/messages.js";
@@ -11,10 +15,6 @@ import { NodeHealth } from "../../../src/sdk/call/node-health.js";
 import { Router } from "../../../src/sdk/map/router.js";
 import type { ClusterMap } from "../../../src/sdk/map/shard-view.js";
 import { mapAfter } from "../../../src/sdk/map/wire-records.js";
-import { guarded } from "../../../src/server/grpc/guarded.js";
-import { topologyHandlers } from "../../../src/server/grpc/topology-handlers.js";
-import { topologyServiceWithFrames } from "../../../src/server/grpc/topology-updates.js";
-import { openGuard } from "../../../src/server/security/guard.js";
 import { type MapStreams, mapText } from "../../invariants/map-streams.js";
 import type { Scheduler } from "./scheduler.js";
 import type { SimDoor } from "./sim-door.js";

@@ -5,7 +5,7 @@ import type { NamespaceId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { CurveCounts } from "../../model/miss-curve.js";
 import type { CurveObserver, ResolvedNamespace } from "../../model/shard-store.js";
-import type { ItemLayout } from "../item-layout.js";
+import type { ItemLayout } from "../item/item-layout.js";
 import { CurveSampler, miniatureKeysMax, type SampledBudget } from "./curve-sampler.js";
 
 /** If samplers are scarce, a namespace with less than this part of its budget needs none. */

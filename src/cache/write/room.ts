@@ -4,13 +4,13 @@ import { needsVersion, spokenVersions } from "../../model/cluster-version.js";
 import { type EvictRecord, hasKeptFields, rareFields } from "../../model/data-record.js";
 import type { Sequence } from "../../model/ids.js";
 import type { Evaluation, Eviction } from "../../model/shard-store.js";
-import { type Demand, evictionsFor } from "../budget.js";
+import { type Demand, evictionsFor } from "../budget/budget.js";
+import { type Amount, nothing } from "../budget/shared-budget.js";
 import { footprintOf } from "../footprint.js";
 import type { Namespace } from "../namespace.js";
 import type { NewItem } from "../node-memory.js";
 import { type Handle, none } from "../order/item-access.js";
 import type { ShardState } from "../shard-state.js";
-import { type Amount, nothing } from "../shared-budget.js";
 import type { Decision } from "./decision.js";
 import { refuse } from "./request-check.js";
 

@@ -7,12 +7,12 @@ import { expectationOf, followersOf, type Shard } from "../../model/shard-map.js
 import type { FailoverItem } from "../commands/command.js";
 import type { ControlState } from "../state/control-state.js";
 import { isEligible } from "../state/registry.js";
-import { chooseColdPrimary } from "./copy-plans.js";
 import { heirlessShards } from "./failover.js";
 import type { Hearing } from "./hearing.js";
+import { chooseColdPrimary } from "./placement/copy-plans.js";
 import type { ProposalBook } from "./proposals.js";
+import { isBehind, silentRegions, wasBehind } from "./regions/silent-regions.js";
 import type { LeaderView } from "./roster.js";
-import { isBehind, silentRegions, wasBehind } from "./silent-regions.js";
 
 /**
  * While nothing is served: how long to wait for more nodes after the latest registration. The first

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { savedText } from "../../base/saved-text.js";
 import { makeDirectory } from "../../platform/make-directory.js";
 import { keyPairIn, PemError } from "../../tls/pem.js";
-import { UsageError } from "../flags.js";
+import { UsageError } from "../config/flags.js";
 import { issue, type KeyPair, makeAuthority, type Subject } from "./authority.js";
 
 /** Days for which an authority and a certificate are valid. */

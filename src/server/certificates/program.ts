@@ -3,7 +3,13 @@
 import { resolve } from "node:path";
 import { isNodeId } from "../../model/ids.js";
 import { userNameProblem } from "../../model/user.js";
-import { type FlagSpecs, helpText, parseFlags, UsageError, wholeNumberFlag } from "../flags.js";
+import {
+  type FlagSpecs,
+  helpText,
+  parseFlags,
+  UsageError,
+  wholeNumberFlag,
+} from "../config/flags.js";
 import {
   defaultDays,
   initAuthority,

@@ -3,7 +3,7 @@
 import type { ChannelCredentials } from "@grpc/grpc-js";
 import type { cache } from "../../gen/messages.js";
 import { adminServiceDefinition } from "../../gen/services.js";
-import { askNode, clientOf, Unanswered } from "../ask-node.js";
+import { askNode, clientOf, Unanswered } from "../node/ask-node.js";
 
 type Status = cache.v1.GetStatusResponse;
 

@@ -9,8 +9,8 @@ import { nodeId, type StoreId, storeId } from "../../model/ids.js";
 import { demandUnlocked, formatStore } from "../../platform/level-log-store.js";
 import { makeDirectory } from "../../platform/make-directory.js";
 import { usualMemory } from "../../platform/usual-memory.js";
-import { readConfigObject } from "../config-file.js";
-import { checkNodeFile, configPath } from "../node-config.js";
+import { readConfigObject } from "../config/config-file.js";
+import { checkNodeFile, configPath } from "../config/node-config.js";
 import { tlsPathsOf } from "./credential-paths.js";
 
 /** The starter's flags. */

@@ -8,9 +8,9 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { ChannelCredentials } from "@grpc/grpc-js";
 import { adminServiceDefinition as admin } from "../../gen/services.js";
 import { adminName, tokenIdOf, tokenText } from "../../model/user.js";
-import { credentialsFor } from "../../platform/peer-credentials.js";
+import { credentialsFor } from "../../platform/peer/peer-credentials.js";
 import { TlsMaterial } from "../../platform/tls-material.js";
-import { askNode, clientOf, Unanswered } from "../ask-node.js";
+import { askNode, clientOf, Unanswered } from "../node/ask-node.js";
 import type { PlannedNode } from "./cluster-plan.js";
 import { credentialsFolder, isSecured } from "./credential-paths.js";
 

@@ -2,8 +2,8 @@
 
 import type { ChannelCredentials } from "@grpc/grpc-js";
 import { adminServiceDefinition } from "../../gen/services.js";
-import { askNode, clientOf, Unanswered } from "../ask-node.js";
-import { UsageError } from "../flags.js";
+import { UsageError } from "../config/flags.js";
+import { askNode, clientOf, Unanswered } from "../node/ask-node.js";
 
 /** Reads "eu:2,us:2,ap:1": the region of each node in turn. @throws {UsageError} */
 export function regionsOf(text: string): readonly string[] {

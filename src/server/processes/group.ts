@@ -4,8 +4,8 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { dirname, extname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { onEndSignal } from "../end-signals.js";
-import type { Flags } from "../flags.js";
+import { onEndSignal } from "../../platform/end-signals.js";
+import type { Flags } from "../config/flags.js";
 import type { NodeNotice } from "../local/notices.js";
 
 /** Milliseconds before a node that ended is started again. */

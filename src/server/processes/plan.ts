@@ -6,8 +6,8 @@
 import { availableParallelism } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { isNodeId } from "../../model/ids.js";
-import { type Flags, UsageError, wholeNumberFlag } from "../flags.js";
-import type { NodeConfig } from "../node-config.js";
+import { type Flags, UsageError, wholeNumberFlag } from "../config/flags.js";
+import type { NodeConfig } from "../config/node-config.js";
 
 /** HTTP ports are usually 100 above those of gRPC. */
 const processesMax = 64;

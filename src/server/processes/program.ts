@@ -1,7 +1,7 @@
 // `holdfast --processes N`. It loads little, since the nodes are processes of their own.
 
-import { exitCodeOfStart, type Flags, parseFlags, UsageError } from "../flags.js";
-import { type NodeConfig, nodeFlags, readNodeConfig } from "../node-config.js";
+import { exitCodeOfStart, type Flags, parseFlags, UsageError } from "../config/flags.js";
+import { type NodeConfig, nodeFlags, readNodeConfig } from "../config/node-config.js";
 import { ProcessGroup } from "./group.js";
 import { planProcesses, processesOf } from "./plan.js";
 

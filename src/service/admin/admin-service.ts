@@ -8,7 +8,7 @@ import type { Command, CommandResult, SetNamespace } from "../../control/command
 import { firstVersionOf } from "../../control/commands/command.js";
 import type { ControlState, NamespaceRecord } from "../../control/state/control-state.js";
 import type { NodeDriver } from "../../driver/node.js";
-import type { ControlPlaneWish } from "../../driver/voter-changes.js";
+import type { ControlPlaneWish } from "../../driver/raft/voter-changes.js";
 import { CacheError } from "../../model/cache-error.js";
 import { needsVersion } from "../../model/cluster-version.js";
 import { isNodeId, type NodeId, type ShardId } from "../../model/ids.js";

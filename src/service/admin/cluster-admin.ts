@@ -4,8 +4,8 @@ import { obstacleText, type UpgradeObstacle } from "../../control/leader/upgrade
 import { nextSwap, spreadProblem } from "../../control/leader/vote-spread.js";
 import { decisiveRegion } from "../../control/leader/voters.js";
 import type { ControlState } from "../../control/state/control-state.js";
-import { encodeBackup } from "../../driver/cluster-backup.js";
 import type { NodeDriver } from "../../driver/node.js";
+import { encodeBackup } from "../../driver/raft/cluster-backup.js";
 import { parseClusterSettings, type SettingsChange } from "../../model/cluster-settings.js";
 import { type ClusterVersion, needsVersion } from "../../model/cluster-version.js";
 import {

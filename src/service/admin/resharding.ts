@@ -4,7 +4,7 @@
 import { after, type Instant } from "../../base/time.js";
 import { type Command, firstVersionOf, type MoveItem } from "../../control/commands/command.js";
 import { mergeObstacle } from "../../control/commands/merges.js";
-import { type PlannedMove, planRebalance } from "../../control/leader/rebalance.js";
+import { type PlannedMove, planRebalance } from "../../control/leader/placement/rebalance.js";
 import type { ControlState, NodeRecord } from "../../control/state/control-state.js";
 import { cutOf, type OperationRecord } from "../../control/state/operation.js";
 import { memberOf } from "../../control/state/registry.js";

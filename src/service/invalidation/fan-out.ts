@@ -15,7 +15,7 @@ import {
   word,
 } from "../../base/shape.js";
 import { after, earlier, type Instant } from "../../base/time.js";
-import type { Executed } from "../../driver/shard-call.js";
+import type { Executed } from "../../driver/shard/shard-call.js";
 import { type InvalidateShardRequest, slotRange } from "../../model/data-request.js";
 import type { Epoch, NodeId } from "../../model/ids.js";
 import type { CacheService } from "../cache-service.js";

@@ -2,7 +2,7 @@
 // receipt says for each shard what was reached (PROTOCOL §9, fan-outs).
 
 import { after, type Instant } from "../../base/time.js";
-import type { Executed } from "../../driver/shard-call.js";
+import type { Executed } from "../../driver/shard/shard-call.js";
 import { countProblem, type Problem, tagsProblem } from "../../model/argument-check.js";
 import { CacheError } from "../../model/cache-error.js";
 import type {

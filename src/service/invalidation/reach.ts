@@ -3,7 +3,7 @@
 
 import { after, type Instant } from "../../base/time.js";
 import { holdsItems, memberOf } from "../../control/state/registry.js";
-import type { ShardDriver } from "../../driver/shard-driver.js";
+import type { ShardDriver } from "../../driver/shard/shard-driver.js";
 import type { NodeId, Sequence, ShardId } from "../../model/ids.js";
 import { followersOf, hasMember, type Member, sameMember } from "../../model/shard-map.js";
 import type { DataNode } from "../data-node.js";

@@ -1,7 +1,7 @@
 // Reads the invalidations for near caches from the log of a shard's primary. It uses the same
 // window of records that copies catch up from, so nothing extra is kept for subscribers.
 
-import type { ShardDriver } from "../../driver/shard-driver.js";
+import type { ShardDriver } from "../../driver/shard/shard-driver.js";
 import type { NamespaceView } from "../../model/access.js";
 import { recordsIn } from "../../model/data-record.js";
 import type { Epoch, NamespaceId, Sequence, ShardId } from "../../model/ids.js";

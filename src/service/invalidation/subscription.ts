@@ -3,7 +3,7 @@
 
 import { after, type Instant, longAgo, never } from "../../base/time.js";
 import { type Listable, WorkList } from "../../base/work-list.js";
-import type { ShardDriver } from "../../driver/shard-driver.js";
+import type { ShardDriver } from "../../driver/shard/shard-driver.js";
 import type { Epoch, Sequence, ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { isReplaced } from "../../model/shard-map.js";

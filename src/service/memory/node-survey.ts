@@ -13,7 +13,7 @@ import {
 } from "../../base/shape.js";
 import type { Instant } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
-import type { ShardDriver } from "../../driver/shard-driver.js";
+import type { ShardDriver } from "../../driver/shard/shard-driver.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { NamespaceId } from "../../model/ids.js";
 import { type SampleQuota, type Steps, sampledItem } from "../../model/item-sample.js";

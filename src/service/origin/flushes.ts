@@ -3,7 +3,7 @@
 
 import { after, type Instant, longAgo } from "../../base/time.js";
 import type { FlushEnd } from "../../control/origin/flush-queue.js";
-import type { FlushStats, ReadyFlush } from "../../driver/shard-flushes.js";
+import type { FlushStats, ReadyFlush } from "../../driver/shard/shard-flushes.js";
 import type { NamespaceId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { NamespaceConfig } from "../../model/namespace-config.js";

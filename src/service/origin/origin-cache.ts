@@ -1,7 +1,7 @@
 // The cache as clients see it: requests of namespaces with an origin take the way through it, all
 // others go straight to the shards.
 
-import type { Respond } from "../../driver/shard-call.js";
+import type { Respond } from "../../driver/shard/shard-call.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { DataRequest } from "../../model/data-request.js";
 import type { NamespaceConfig } from "../../model/namespace-config.js";

@@ -2,7 +2,7 @@
 // the load lease, so that each item is loaded once however many callers wait for it on any node.
 
 import { after } from "../../base/time.js";
-import type { Executed, Respond } from "../../driver/shard-call.js";
+import type { Executed, Respond } from "../../driver/shard/shard-call.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { GetReply, GetRequest } from "../../model/data-request.js";
 import type { Clock } from "../../ports/clock.js";

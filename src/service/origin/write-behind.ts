@@ -1,7 +1,7 @@
 // Writes of a namespace whose origin gets them later (PROTOCOL §14). The key's primary marks the
 // item as dirty, and answers. A write that depends on the present item may have to load it first.
 
-import type { Respond } from "../../driver/shard-call.js";
+import type { Respond } from "../../driver/shard/shard-call.js";
 import { CacheError } from "../../model/cache-error.js";
 import type {
   BehindRequest,

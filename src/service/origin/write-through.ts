@@ -2,7 +2,7 @@
 // copies, take its load lease, let a worker write the origin, and store what the origin then has.
 
 import { after } from "../../base/time.js";
-import type { Executed, Respond } from "../../driver/shard-call.js";
+import type { Executed, Respond } from "../../driver/shard/shard-call.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { DataReply, DeleteRequest, SetRequest } from "../../model/data-request.js";
 import { giveBack } from "../give-back.js";

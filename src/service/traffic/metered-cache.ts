@@ -1,7 +1,7 @@
 // The cache as the clients of one door see it, with every request counted and timed: from when the
 // node has read the request until its answer is ready. Hot path: bench:sdk.
 
-import type { Respond } from "../../driver/shard-call.js";
+import type { Respond } from "../../driver/shard/shard-call.js";
 import type { DataRequest } from "../../model/data-request.js";
 import type { Clock } from "../../ports/clock.js";
 import type { ClientCache } from "../client-cache.js";

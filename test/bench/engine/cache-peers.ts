@@ -5,7 +5,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
-import { busyAddresses } from "../../../src/server/free-ports.js";
+import { busyAddresses } from "../../../src/platform/free-ports.js";
 import { firstLineOf, residentBytes } from "../machine.js";
 import { keyLength, valueLength, writeKey } from "./workload.js";
 

@@ -3,7 +3,7 @@
 
 import { viewOf } from "../../../src/base/byte-ranges.js";
 import { createCacheEngine } from "../../../src/cache/cache-engine.js";
-import { Reclaimer } from "../../../src/driver/reclaimer.js";
+import { Reclaimer } from "../../../src/driver/shard/reclaimer.js";
 import type { DataRecord } from "../../../src/model/data-record.js";
 import type { SetRequest } from "../../../src/model/data-request.js";
 import {

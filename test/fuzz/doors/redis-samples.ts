@@ -1,7 +1,8 @@
 // Requests of the Redis protocol that an honest client might send, in any order, with arguments
 // that mostly fit.
+
+import { allCommands } from "../../../src/api/resp/all-commands.js";
 import type { Random } from "../../../src/base/random.js";
-import { allCommands } from "../../../src/server/redis/all-commands.js";
 
 const names = allCommands.flatMap(({ name, arity, parts }) =>
   [...(parts === undefined ? [""] : Object.keys(parts))].map((part) => ({ name, arity, part })),

@@ -1,0 +1,30 @@
+// Assembles the console of a running node.
+
+import type { NodeDriver } from "../../driver/node.js";
+import { releaseVersion } from "../../platform/release.js";
+import { systemClock } from "../../platform/system-clock.js";
+import { ClusterWatch } from "../../service/admin/cluster-watch.js";
+import type { RequestMeter } from "../../service/traffic/request-meter.js";
+import { TrafficHistory } from "../../service/traffic/traffic-history.js";
+import type { DoorGuard } from "../admission/guard.js";
+import type { AdminBackend } from "../grpc/admin/admin-handlers.js";
+import { Console } from "./console.js";
+import { NodeConsole } from "./source.js";
+
+export function consoleOf(parts: {
+  readonly node: NodeDriver;
+  readonly backend: AdminBackend;
+  readonly meter: RequestMeter;
+  readonly guard: DoorGuard;
+  /** Whether the node has TLS. */
+  readonly isSecure: boolean;
+}): Console {
+  const { node, backend, meter, guard, isSecure } = parts;
+  const history = new TrafficHistory(node, meter);
+  const watch = new ClusterWatch({ ...backend, node, history });
+  const release = releaseVersion();
+  return new Console(
+    new NodeConsole({ release, isSecure, clock: systemClock, watch, backend }),
+    guard,
+  );
+}

@@ -1,0 +1,186 @@
+// The console's part of a node's HTTP door: the page for everybody, its data and actions for those
+// who may see and do that.
+
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { utf8 } from "../../base/bytes.js";
+import type { Permission } from "../../model/access.js";
+import { CacheError } from "../../model/cache-error.js";
+import { limits } from "../../model/limits.js";
+import { readBy, seenBy } from "../../model/memory-report.js";
+import { callerOfRequest } from "../admission/caller.js";
+import type { DoorGuard } from "../admission/guard.js";
+import { asCacheError } from "../grpc/error-status.js";
+import { demandAllowed, readAction } from "./actions.js";
+import { LivePage } from "./live-page.js";
+import { memoryView } from "./memory-view.js";
+import { pageFile, pagePaths } from "./page-files.js";
+import { connectionOf, pageHeaders, strangerOf, type Visit } from "./site.js";
+import type { ConsoleSource, Viewer } from "./source.js";
+import type { Done, MemoryView } from "./view.js";
+
+const streamPath = "/console/stream";
+const actionPath = "/console/action";
+const memoryPath = "/console/memory";
+
+/** The paths that the console answers. Each action has a further permission of its own. */
+export const consoleRoutes: ReadonlyMap<string, Permission> = new Map<string, Permission>([
+  ...pagePaths.map((path) => [path, { scope: "node", action: "none" }] as const),
+  [streamPath, { scope: "cluster", action: "see" }],
+  [actionPath, { scope: "cluster", action: "see" }],
+  [memoryPath, { scope: "namespace", action: "see" }],
+]);
+
+const statusOf: Readonly<Record<string, number>> = {
+  INVALID_ARGUMENT: 400,
+  UNAUTHENTICATED: 401,
+  PERMISSION_DENIED: 403,
+  NOT_FOUND: 404,
+  OVERLOADED: 503,
+};
+
+export class Console {
+  readonly #source: ConsoleSource;
+  readonly #guard: DoorGuard;
+  #open = 0;
+
+  constructor(source: ConsoleSource, guard: DoorGuard) {
+    this.#source = source;
+    this.#guard = guard;
+  }
+
+  /** Answers a request for one of {@link consoleRoutes}. */
+  async answer(request: IncomingMessage, response: ServerResponse, path: string): Promise<void> {
+    const { headers, socket, method } = request;
+    const visit: Visit = { headers, ...connectionOf(socket), nodes: this.#source.nodes() };
+    if (pagePaths.includes(path)) {
+      sendFile(request, response, path, visit);
+      return;
+    }
+    const refusal = strangerOf(visit, path === actionPath && method === "POST");
+    if (refusal !== undefined) {
+      refuse(response, new CacheError("PERMISSION_DENIED", refusal));
+      return;
+    }
+    // Pages of this cluster's other nodes may go on here.
+    if (headers.origin !== undefined) {
+      response.setHeader("access-control-allow-origin", headers.origin);
+      response.setHeader("vary", "origin");
+    }
+    if (method === "OPTIONS") {
+      response.writeHead(204, {
+        "access-control-allow-methods": "GET, POST",
+        "access-control-allow-headers": "authorization, content-type",
+        "access-control-max-age": "600",
+      });
+      response.end();
+      return;
+    }
+    try {
+      if (method !== (path === actionPath ? "POST" : "GET")) {
+        throw new CacheError("INVALID_ARGUMENT", `${method} is not for ${path}`);
+      }
+      const viewer = this.#viewerOf(request);
+      if (path === streamPath) this.#stream(response, viewer);
+      else if (path === memoryPath) this.#memory(request, response, viewer());
+      else await this.#act(request, response, viewer());
+    } catch (error) {
+      refuse(response, asCacheError(error));
+    }
+  }
+
+  /**
+   * Says who looks, and what it may see, each time anew.
+   * @throws {CacheError} when it may see nothing; so does the returned function, later
+   */
+  #viewerOf(request: IncomingMessage): () => Viewer {
+    const guard = this.#guard;
+    const caller = callerOfRequest(request, guard);
+    const viewer = (): Viewer => {
+      const refusal = guard.mayDo(caller, "see");
+      if (refusal !== undefined) throw refusal;
+      const [seen, read] = [guard.view(caller, "see"), guard.view(caller, "read")];
+      return {
+        name: caller.name,
+        mayOperate: guard.mayDo(caller, "operate") === undefined,
+        seesAll: seen === undefined,
+        sees: (namespace) => seen?.has(namespace) ?? true,
+        reads: (namespace) => read?.has(namespace) ?? true,
+        mayChange: (namespace) => guard.mayDo(caller, "operate", namespace) === undefined,
+      };
+    };
+    viewer();
+    return viewer;
+  }
+
+  #stream(response: ServerResponse, viewer: () => Viewer): void {
+    if (this.#open >= limits.consolePagesMax) {
+      const text = `${limits.consolePagesMax} pages are open here; close one, or use another node`;
+      throw new CacheError("OVERLOADED", text);
+    }
+    this.#open++;
+    response.on("close", () => {
+      this.#open--;
+    });
+    response.writeHead(200, { "content-type": "text/event-stream", "cache-control": "no-store" });
+    new LivePage(response, this.#source, viewer);
+  }
+
+  #memory(request: IncomingMessage, response: ServerResponse, viewer: Viewer): void {
+    const query = new URLSearchParams(request.url?.slice(memoryPath.length));
+    const [namespace, prefix] = [query.get("namespace") ?? "", utf8(query.get("prefix") ?? "")];
+    // The sizes of prefixes would spell out keys.
+    const isAllowed = prefix.length > 0 ? viewer.reads(namespace) : viewer.sees(namespace);
+    if (namespace !== "" && !isAllowed) {
+      const text = `${viewer.name} may not see this; keys need the role reader on their namespace`;
+      throw new CacheError("PERMISSION_DENIED", text);
+    }
+    this.#source.memory({ namespace, prefix }, (report) => {
+      if (report instanceof CacheError) refuse(response, report);
+      else send(response, 200, memoryView(readBy(seenBy(report, viewer.sees), viewer.reads)));
+    });
+  }
+
+  async #act(request: IncomingMessage, response: ServerResponse, viewer: Viewer): Promise<void> {
+    // Forms of other sites cannot send this type.
+    if (!/^application\/json\b/.test(request.headers["content-type"] ?? "")) {
+      throw new CacheError("INVALID_ARGUMENT", "an action is sent as application/json");
+    }
+    const action = await readAction(request);
+    demandAllowed(action, viewer);
+    this.#source.act(action, viewer, (error) => {
+      if (error === undefined) send(response, 200, {});
+      else refuse(response, error);
+    });
+  }
+}
+
+function sendFile(
+  { method, headers }: IncomingMessage,
+  response: ServerResponse,
+  path: string,
+  { nodes, isSecure }: Visit,
+): void {
+  const file = pageFile(path);
+  if (method !== "GET" && method !== "HEAD") {
+    response.writeHead(405, { allow: "GET" }).end("only GET is allowed\n");
+  } else if (file === undefined) {
+    response.writeHead(404).end("this build has no console\n");
+  } else if (headers["if-none-match"] === file.tag) {
+    response.writeHead(304, { etag: file.tag }).end();
+  } else {
+    const { type, tag, content } = file;
+    const usual = { "content-type": type, "cache-control": "no-cache", etag: tag };
+    response.writeHead(200, { ...usual, ...pageHeaders(nodes, isSecure) });
+    response.end(method === "HEAD" ? undefined : content);
+  }
+}
+
+function refuse(response: ServerResponse, { code, message }: CacheError): void {
+  if (response.headersSent) response.end();
+  else send(response, statusOf[code] ?? 409, { error: { code, message } });
+}
+
+function send(response: ServerResponse, status: number, done: Done | MemoryView): void {
+  const type = { "content-type": "application/json", "cache-control": "no-store" };
+  response.writeHead(status, type).end(JSON.stringify(done));
+}

@@ -1,0 +1,165 @@
+// The facts and actions that the console's door needs of the cluster, provided by a node.
+
+import { after } from "../../base/time.js";
+import { CacheError } from "../../model/cache-error.js";
+import type { MemoryReport } from "../../model/memory-report.js";
+import type { Clock } from "../../ports/clock.js";
+import type { Changed, ChangeTerms } from "../../service/admin/admin-service.js";
+import type { ClusterWatch } from "../../service/admin/cluster-watch.js";
+import { refusalAsOf } from "../../service/admin/control-reader.js";
+import type { MemoryQuestion } from "../../service/memory/memory-reports.js";
+import { type AdminBackend, nodeStateCommand } from "../grpc/admin/admin-handlers.js";
+import { nodeStateNumber } from "../grpc/topology-messages.js";
+import { consoleUrl, type Reached } from "./site.js";
+import type { Action, Views } from "./view.js";
+import {
+  clusterView,
+  eventViews,
+  hotKeyView,
+  lossViews,
+  namespaceViews,
+  operationViews,
+  shardViews,
+  trafficView,
+} from "./views.js";
+
+/** The user of a page, with the present rights. */
+export type Viewer = {
+  /** The user's name, for the history; undefined = nobody in particular. */
+  readonly name: string | undefined;
+  readonly mayOperate: boolean;
+  /** Whether no namespace is hidden from it. */
+  readonly seesAll: boolean;
+  sees(namespace: string): boolean;
+  reads(namespace: string): boolean;
+  mayChange(namespace: string): boolean;
+};
+
+export type ConsoleSource = {
+  readonly self: string;
+  readonly release: string;
+  /** All nodes that a page may go on with. */
+  nodes(): readonly Reached[];
+  /** Follows the cluster; `listener` is called about once a second. Returns how to end it. */
+  watch(listener: () => void): () => void;
+  /**
+   * The present views. One that has not changed may be the same object as before.
+   * @param revision of the traffic that the viewer has; 0 = none
+   */
+  views(viewer: Viewer, revision: number): Partial<Views> & { readonly revision: number };
+  act(action: Action, viewer: Viewer, respond: (error: CacheError | undefined) => void): void;
+  /** The whole report, whoever looks. */
+  memory(question: MemoryQuestion, respond: (report: MemoryReport | CacheError) => void): void;
+};
+
+/** Milliseconds for an action. */
+const actionMs = 10_000;
+
+type Parts = {
+  readonly release: string;
+  readonly isSecure: boolean;
+  readonly clock: Clock;
+  readonly watch: ClusterWatch;
+  readonly backend: Pick<AdminBackend, "admin" | "memory" | "resharding" | "self" | "state">;
+};
+
+export class NodeConsole implements ConsoleSource {
+  readonly self: string;
+  readonly release: string;
+  readonly #parts: Parts;
+  readonly #shards = remembered(shardViews);
+  readonly #events = remembered(eventViews);
+
+  constructor(parts: Parts) {
+    this.self = parts.backend.self;
+    this.release = parts.release;
+    this.#parts = parts;
+  }
+
+  nodes(): readonly Reached[] {
+    return [...this.#parts.backend.state().nodes.values()].filter(({ state }) => state !== "GONE");
+  }
+
+  watch(listener: () => void): () => void {
+    return this.#parts.watch.watch(listener);
+  }
+
+  views(viewer: Viewer, revision: number): Partial<Views> & { readonly revision: number } {
+    const { watch, clock, isSecure } = this.#parts;
+    const { watched } = watch;
+    const { status, traffic, hotKeys } = watched;
+    if (status === undefined) return { revision };
+    const { state } = status;
+    const { shards, nodes } = state;
+    const served = [...status.serving].join();
+    return {
+      revision: traffic.revision,
+      cluster: clusterView(status, (node) => consoleUrl(node, isSecure)),
+      shards: this.#shards([shards, nodes, served], status),
+      traffic: trafficView(watched, { revision, wall: clock.wall() }, viewer.sees),
+      namespaces: namespaceViews(state, viewer.mayChange).filter(({ name }) => viewer.sees(name)),
+      operations: operationViews(watched, state),
+      events: viewer.mayOperate ? this.#events([state.history], state.history) : null,
+      losses: lossViews(state),
+      hotKeys: hotKeys.filter(({ namespace }) => viewer.reads(namespace)).map(hotKeyView),
+    };
+  }
+
+  act(action: Action, viewer: Viewer, respond: (error: CacheError | undefined) => void): void {
+    const { clock } = this.#parts;
+    const deadline = after(clock.now(), actionMs);
+    const { requestId } = action;
+    const terms = { requestId, basisIndex: 0, deadline, by: viewer.name };
+    this.#do(action, terms, (changed) => respond(changed.ok ? undefined : changed.error));
+  }
+
+  memory(question: MemoryQuestion, respond: (report: MemoryReport | CacheError) => void): void {
+    const { backend, clock } = this.#parts;
+    backend.memory.ask(question, after(clock.now(), actionMs), respond);
+  }
+
+  #do(action: Action, terms: ChangeTerms, respond: (changed: Changed) => void): void {
+    const { admin, resharding } = this.#parts.backend;
+    const reason = "asked for on the console";
+    switch (action.kind) {
+      case "fail-over":
+        admin.failoverShard({ shard: action.shard, to: action.to, reason }, terms, respond);
+        return;
+      case "drain":
+        resharding.drainNode({ node: action.node, reason }, terms, respond);
+        return;
+      case "undrain":
+        admin.read(terms.deadline, (state, asOf) => {
+          const wish = { node: action.node, state: nodeStateNumber("ACTIVE"), reason };
+          try {
+            admin.change(nodeStateCommand(wish, state), terms, respond);
+          } catch (error) {
+            if (!(error instanceof CacheError)) throw error;
+            respond({ ok: false, error: refusalAsOf(error, asOf) });
+          }
+        });
+        return;
+      case "move-memory": {
+        const { kind, from, to, bytes } = action;
+        admin.change({ kind, from, to, bytes, expectVersions: [], reason }, terms, respond);
+        return;
+      }
+      case "set-policy": {
+        const { namespace: name, config, version: expectVersion } = action;
+        const wish = { name, config, expectVersion };
+        admin.setNamespace(wish, { ...terms, dryRun: action.isTrial }, respond);
+      }
+    }
+  }
+}
+
+/** Makes a view again only if one of the keys has changed. */
+function remembered<From, View>(make: (from: From) => View) {
+  let keys: readonly unknown[] = [];
+  let view: View | undefined;
+  return (now: readonly unknown[], from: From): View => {
+    if (view === undefined || now.some((key, at) => key !== keys[at])) view = make(from);
+    keys = now;
+    return view;
+  };
+}

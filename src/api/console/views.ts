@@ -1,0 +1,246 @@
+// Makes what the console's page shows from what its node knows of the cluster.
+
+import type { ControlState, HistoryRow, LossRecord } from "../../control/state/control-state.js";
+import { healthOf } from "../../model/cluster-health.js";
+import { type NamespaceSetting, settingRows } from "../../model/namespace-config.js";
+import { sameMember } from "../../model/shard-map.js";
+import type { StatusReport } from "../../service/admin/admin-service.js";
+import type { Watched } from "../../service/admin/cluster-watch.js";
+import { healthFacts } from "../../service/admin/health-facts.js";
+import type { HotKeyReport } from "../../service/admin/hot-key-reports.js";
+import type { TrafficPoint } from "../../service/traffic/cluster-traffic.js";
+import { slotMs } from "../../service/traffic/traffic-history.js";
+import { operationMessages } from "../grpc/admin/operation-messages.js";
+import { eventText, shardsText } from "./event-text.js";
+import type {
+  ClusterView,
+  EventView,
+  HotKeyView,
+  LossView,
+  NamespaceView,
+  OperationView,
+  SettingView,
+  ShardView,
+  TrafficRow,
+  TrafficView,
+} from "./view.js";
+
+/** The latest rows of the history that a page shows. */
+const eventsMax = 300;
+/** Operations that a page shows; a rebalance may have thousands of parts. */
+const operationsMax = 100;
+
+/** @param urlOf where a node's console is */
+export function clusterView(
+  status: StatusReport,
+  urlOf: (node: { readonly address: string; readonly httpAddress: string }) => string,
+): ClusterView {
+  const { state, reports, leader } = status;
+  const members = [...state.nodes.values()].filter((node) => node.state !== "GONE");
+  const { isFlawless, problems } = healthOf(healthFacts({ ...status, asked: status }));
+  return {
+    name: state.clusterId ?? "",
+    isWell: isFlawless,
+    problems: problems.map((problem) => problemText(problem, state.nodes)),
+    copies: state.settings.copies,
+    version: state.clusterVersion,
+    nodes: members.map((node) => ({
+      id: node.id,
+      region: node.region,
+      zone: node.zone,
+      state: node.state,
+      answers: reports.has(node.id),
+      leads: node.id === leader,
+      url: urlOf(node),
+      memoryBytes: node.memoryBytes,
+      usedBytes: reports.get(node.id)?.bytesUsed ?? null,
+    })),
+  };
+}
+
+/** A problem as a sentence of its own. A node's name at its beginning stays as it is written. */
+export function problemText(problem: string, nodes: ReadonlyMap<string, unknown>): string {
+  const [first = ""] = /^[^ ,]*/.exec(problem) ?? [];
+  if (nodes.has(first)) return `${problem}.`;
+  return `${problem.charAt(0).toUpperCase()}${problem.slice(1)}.`;
+}
+
+export function shardViews({ state, serving }: StatusReport): ShardView[] {
+  return state.shards.map(({ id, slots, primary, backups, joining, inSync }) => {
+    const isInSync = (one: (typeof backups)[number]) =>
+      inSync.some((each) => sameMember(each, one));
+    return {
+      id,
+      lo: slots.lo,
+      hi: slots.hi,
+      primary: primary?.node ?? null,
+      copies: backups.filter(isInSync).map(({ node }) => node),
+      joining: [...backups.filter((one) => !isInSync(one)), ...joining].map(({ node }) => node),
+      serves: serving.has(id),
+    };
+  });
+}
+
+/** @param wall the wall clock in milliseconds */
+export function trafficView(
+  { traffic }: Pick<Watched, "traffic">,
+  { revision, wall }: { readonly revision: number; readonly wall: number },
+  isSeen: (namespace: string) => boolean,
+): TrafficView {
+  const slots = traffic.since(revision, isSeen).map(({ at, all, rows }) => ({
+    at,
+    rows: [rowOf("", all), ...[...rows].map(([name, point]) => rowOf(name, point))],
+  }));
+  return { slotMs, present: Math.floor(wall / slotMs), passedMs: wall % slotMs, slots };
+}
+
+function rowOf(namespace: string, point: TrafficPoint): TrafficRow {
+  const { requests, failures, p50, p99, hits, misses, items, bytes } = point;
+  const times = [brief(p50), brief(p99)] as const;
+  const row = [namespace, requests, failures, ...times, hits, misses, items, bytes] as const;
+  return failures > 0 ? [...row, point.failureCode] : row;
+}
+
+/** Three digits are enough for a chart. */
+function brief(value: number | null): number | null {
+  return value === null ? null : Number(value.toPrecision(3));
+}
+
+export function namespaceViews(
+  { namespaces }: ControlState,
+  mayChange: (namespace: string) => boolean,
+): NamespaceView[] {
+  return [...namespaces.values()].map(({ name, version, config }) => ({
+    name,
+    version,
+    maxBytes: config.maxBytes,
+    config: Object.fromEntries(
+      settingRows.map(([key, setting]) => [setting.name, settingText(setting, config[key])]),
+    ),
+    mayChange: mayChange(name),
+  }));
+}
+
+export const settingViews: readonly SettingView[] = settingRows.map(([, setting]) => {
+  const { name, help, kind } = setting;
+  const words = kind === "choice" ? setting.allowed : kind === "toggle" ? ["true", "false"] : [];
+  return { name, help, words };
+});
+
+const units = {
+  bytes: [
+    [2 ** 40, "tb"],
+    [2 ** 30, "gb"],
+    [2 ** 20, "mb"],
+    [2 ** 10, "kb"],
+  ],
+  ms: [
+    [86_400_000, "d"],
+    [3_600_000, "h"],
+    [60_000, "m"],
+    [1000, "s"],
+    [1, "ms"],
+  ],
+  percent: [],
+  count: [],
+} as const;
+
+/** A value as a person would write it, and as the node reads it again: `64mb`, `10m`, `none`. */
+export function settingText(setting: NamespaceSetting, value: string | number | boolean): string {
+  if (typeof value !== "number" || !("noneAllowed" in setting)) {
+    return String(value);
+  }
+  if (value === 0) return setting.noneAllowed ? "none" : "0";
+  const [size, unit] = units[setting.kind].find(([one]) => value % one === 0) ?? [1, ""];
+  return `${value / size}${unit}`;
+}
+
+export function operationViews({ reports }: Watched, state: ControlState): OperationView[] {
+  if (state.underWay.size === 0) return [];
+  const all = operationMessages({ ids: [], ended: false }, state, reports);
+  return all.slice(0, operationsMax).map(({ id, kind, shard, from, to, node, step, progress }) => {
+    const titles: Readonly<Record<string, string>> = {
+      "hand-over": `Handing shard ${shard} over to ${to?.node}`,
+      move: `Moving shard ${shard} from ${from?.node} to ${to?.node}`,
+      split: `Splitting shard ${shard}`,
+      merge: `Merging shard ${shard} with its neighbour`,
+      drain: `Emptying ${node}`,
+      rebalance: "Balancing the load",
+    };
+    const isTogether = kind === "drain" || kind === "rebalance";
+    const { moves, movesTotal, bytes, bytesTotal } = progress ?? {};
+    const [done, total] = isTogether
+      ? [moves ?? 0, movesTotal ?? 0]
+      : [bytes ?? 0, bytesTotal ?? 0];
+    return {
+      id: id ?? 0,
+      title: titles[kind ?? ""] ?? `${kind}`,
+      step: step ?? "",
+      progress: total > 0 ? done / total : null,
+      detail: isTogether ? `${done} of ${total} shards moved` : "",
+    };
+  });
+}
+
+export function eventViews(history: readonly HistoryRow[]): EventView[] {
+  return history.slice(-eventsMax).map((row) => {
+    return { index: row.index, time: row.time, by: row.by ?? "", ...eventText(row) };
+  });
+}
+
+export function lossViews({ losses, history }: ControlState): LossView[] {
+  const times = new Map<number, number>(history.map(({ index, time }) => [index, time]));
+  const groups = new Map<string, LossRecord[]>();
+  for (const loss of losses) {
+    const key =
+      loss.lostCount === "unknown" ? `${loss.toEpoch} ${lossText(loss)}` : `#${groups.size}`;
+    groups.set(`${key}`, [...(groups.get(`${key}`) ?? []), loss]);
+  }
+  return [...groups.values()].flatMap((group) => {
+    const [first] = group;
+    if (first === undefined) return [];
+    return {
+      shards: shardsText(group.map(({ shard }) => shard)),
+      time: times.get(first.toEpoch) ?? null,
+      lost: first.lostCount === "unknown" ? null : first.lostCount,
+      text: lossText(first),
+    };
+  });
+}
+
+function lossText({ clean, lostCount, from, keptThrough }: LossRecord): string {
+  const whose = from?.node ?? "the former primary";
+  if (clean) return "Nothing was lost: the new primary had everything.";
+  if (keptThrough === 0) return "All items are lost: no copy was left, and the shard began empty.";
+  if (lostCount === "unknown") {
+    const later = `If it returns with its memory, it tells how many; if it was killed, nobody can.`;
+    return `The last writes that only ${whose} had may be missing. ${later}`;
+  }
+  if (lostCount === 0) return `Nothing was lost: ${whose} came back and had nothing more.`;
+  const what = lostCount === 1 ? "One write" : `${lostCount} writes`;
+  return `${what} that only ${whose} had ${lostCount === 1 ? "is" : "are"} lost.`;
+}
+
+const utf8 = new TextDecoder("utf-8", { fatal: true });
+
+export function hotKeyView(one: HotKeyReport): HotKeyView {
+  const { namespace, shard, node, reads, nearReads, writes } = one;
+  const rates = { reads, nearReads, writes, isKeptNear: one.keptNear };
+  return {
+    namespace,
+    shard,
+    node,
+    key: keyText(one.key),
+    weight: one.weightPermille / 1000,
+    ...rates,
+  };
+}
+
+/** Keys are bytes. Those that are no text are shown in hexadecimal digits. */
+export function keyText(key: Uint8Array): string {
+  try {
+    return utf8.decode(key.subarray(0, 200));
+  } catch {
+    return `0x${Buffer.from(key.subarray(0, 100)).toString("hex")}`;
+  }
+}

@@ -1,0 +1,50 @@
+// The parts that all changes by operators share: their identity in the request, and their log entry
+// in the reply.
+
+import type { UntypedServiceImplementation } from "@grpc/grpc-js";
+import type { Instant } from "../../../base/time.js";
+import type { cache } from "../../../gen/messages.js";
+import type { Changed, ChangeTerms } from "../../../service/admin/admin-service.js";
+import { type CallContext, type Reply, unary } from "../unary.js";
+
+/** The fields that identify a change, so that repetitions are recognized. */
+export type ChangeFields = { readonly requestId: string; readonly basisIndex: number };
+
+/** Makes the handler of a change. `work` calls the service. */
+export function changeHandler<Request extends ChangeFields>(
+  context: CallContext,
+  work: (request: Request, options: ChangeTerms, respond: (changed: Changed) => void) => void,
+): UntypedServiceImplementation[string] {
+  return unary<Request, cache.v1.AdminChange.$Properties>(
+    context,
+    (request, deadline, reply, { name: by }) => {
+      const options = { ...changeOptions(request, deadline), by };
+      work(request, options, (changed) => respondChange(reply, changed));
+    },
+  );
+}
+
+/** Answers a question. A refusal may be thrown. */
+export function answerWith<Response>(reply: Reply<Response>, answer: () => Response): void {
+  let response: Response;
+  try {
+    response = answer();
+  } catch (error) {
+    reply.fail(error);
+    return;
+  }
+  reply.ok(response);
+}
+
+function changeOptions(request: ChangeFields, deadline: Instant): ChangeTerms {
+  return { requestId: request.requestId, basisIndex: request.basisIndex, deadline };
+}
+
+function respondChange(reply: Reply<cache.v1.AdminChange.$Properties>, changed: Changed): void {
+  if (!changed.ok) {
+    reply.fail(changed.error);
+    return;
+  }
+  const { index, conflicts, value } = changed.result;
+  reply.ok({ index, conflicts: [...conflicts], id: value });
+}

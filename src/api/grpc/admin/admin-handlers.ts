@@ -1,0 +1,260 @@
+// AdminService over gRPC: translates requests for the operators' service, and its replies back.
+
+import type { UntypedServiceImplementation } from "@grpc/grpc-js";
+import type { Command } from "../../../control/commands/command.js";
+import type { ControlState } from "../../../control/state/control-state.js";
+import type { cache } from "../../../gen/messages.js";
+import { CacheError } from "../../../model/cache-error.js";
+import { isNodeId, type NodeId } from "../../../model/ids.js";
+import type { ReloadReport } from "../../../platform/reload.js";
+import type { RaftStatus } from "../../../raft/status.js";
+import type { AdminService } from "../../../service/admin/admin-service.js";
+import type { ChangesEverywhere } from "../../../service/admin/changes-everywhere.js";
+import type { ClusterAdmin } from "../../../service/admin/cluster-admin.js";
+import { refusalAsOf } from "../../../service/admin/control-reader.js";
+import type { HotKeyReports } from "../../../service/admin/hot-key-reports.js";
+import type { NamespaceStatistics } from "../../../service/admin/namespace-statistics.js";
+import type { RegionStatistics } from "../../../service/admin/region-statistics.js";
+import type { Resharding } from "../../../service/admin/resharding.js";
+import type { MemoryReports } from "../../../service/memory/memory-reports.js";
+import { notYet, refusal } from "../request-fields.js";
+import { nodeStateOf } from "../topology-messages.js";
+import { type CallContext, unary } from "../unary.js";
+import { answerWith, type ChangeFields, changeHandler } from "./admin-change.js";
+import {
+  asOfMessage,
+  historyMessage,
+  lossMessages,
+  namespaceMessage,
+  nodeStatuses,
+  raftStatusMessage,
+  shardStatusMessage,
+  statusMessage,
+} from "./admin-messages.js";
+import { clusterHandlers } from "./cluster-handlers.js";
+import { hotKeysHandlers } from "./hot-keys-handlers.js";
+import { memoryHandlers } from "./memory-handlers.js";
+import { namespaceStatsHandlers } from "./namespace-stats-handlers.js";
+import { regionHandlers } from "./region-handlers.js";
+import { reshardingHandlers } from "./resharding-handlers.js";
+import { userHandlers } from "./user-handlers.js";
+
+export type AdminBackend = {
+  readonly admin: Pick<
+    AdminService,
+    | "change"
+    | "changeVoters"
+    | "createNamespace"
+    | "failoverShard"
+    | "read"
+    | "setNamespace"
+    | "status"
+    | "waitEffective"
+  >;
+  readonly resharding: Resharding;
+  readonly statistics: NamespaceStatistics;
+  readonly regions: RegionStatistics;
+  readonly hotKeys: HotKeyReports;
+  readonly memory: MemoryReports;
+  readonly cluster: ClusterAdmin;
+  readonly users: ChangesEverywhere;
+  readonly self: string;
+  readonly raftStatus: () => RaftStatus;
+  readonly state: () => ControlState;
+};
+
+/** The operators' actions on the node itself, besides those on the cluster. */
+export type NodeBackend = AdminBackend & { readonly reload: () => ReloadReport };
+
+export function adminHandlers(
+  context: CallContext,
+  backend: NodeBackend,
+): UntypedServiceImplementation {
+  return {
+    ...readHandlers(context, backend),
+    ...changeHandlers(context, backend),
+    ...voterHandlers(context, backend),
+    ...reshardingHandlers(context, backend),
+    ...namespaceStatsHandlers(context, backend),
+    ...hotKeysHandlers(context, backend),
+    ...memoryHandlers(context, backend),
+    ...clusterHandlers(context, backend),
+    ...regionHandlers(context, backend),
+    ...userHandlers(context, backend),
+    reloadNode: unary<unknown, cache.v1.ReloadNodeResponse.$Properties>(context, (_1, _2, reply) =>
+      answerWith(reply, () => {
+        const { inEffect, needRestart } = backend.reload();
+        return { inEffect: [...inEffect], needRestart: [...needRestart] };
+      }),
+    ),
+  };
+}
+
+function readHandlers(context: CallContext, backend: AdminBackend): UntypedServiceImplementation {
+  const { admin, cluster, self } = backend;
+  /** Reads the present control state; without a leader, the last one that this node knows. */
+  function read<Request, Response>(
+    answer: (state: ControlState, request: Request) => Response,
+  ): UntypedServiceImplementation[string] {
+    return unary<Request, Response>(context, (request, deadline, reply) => {
+      admin.read(deadline, (state, asOf) => {
+        answerWith(reply, () => {
+          try {
+            return { ...answer(state, request), asOf: asOfMessage(asOf, self) };
+          } catch (error) {
+            throw error instanceof CacheError ? refusalAsOf(error, asOf) : error;
+          }
+        });
+      });
+    });
+  }
+  return {
+    getStatus: unary<unknown, cache.v1.GetStatusResponse.$Properties>(context, (_1, _2, reply) =>
+      admin.status((status) => reply.ok(statusMessage(status, self, cluster.versionStatus()))),
+    ),
+    listNodes: unary<unknown, cache.v1.ListNodesResponse.$Properties>(context, (_1, _2, reply) =>
+      admin.status((status) => {
+        reply.ok({ nodes: nodeStatuses(status), asOf: asOfMessage(status.asOf, self) });
+      }),
+    ),
+    listShards: read((state, request: cache.v1.ListShardsRequest) => ({
+      shards: chosenShards(state, request.ids).map((shard) => shardStatusMessage(shard, state)),
+    })),
+    getNamespace: read((state, request: cache.v1.GetNamespaceRequest) => {
+      const record = state.namespaces.get(request.name);
+      if (record !== undefined) return namespaceMessage(record);
+      throw new CacheError("UNKNOWN_NAMESPACE", `no namespace "${request.name}"`);
+    }),
+    listNamespaces: read((state) => ({
+      namespaces: [...state.namespaces.values()].sort(byName).map(namespaceMessage),
+    })),
+    listHistory: read((state, request: cache.v1.ListHistoryRequest) => {
+      const rows = state.history.filter((row) => row.index > request.afterIndex);
+      return { rows: rows.slice(request.limit === 0 ? 0 : -request.limit).map(historyMessage) };
+    }),
+    listLosses: read((state) => ({ losses: lossMessages(state) })),
+    raftStatus: unary<unknown, cache.v1.RaftStatusResponse.$Properties>(context, (_1, _2, reply) =>
+      reply.ok(raftStatusMessage(backend.raftStatus(), self, backend.state())),
+    ),
+  };
+}
+
+function changeHandlers(context: CallContext, backend: AdminBackend): UntypedServiceImplementation {
+  const { admin } = backend;
+  const change = <Request extends ChangeFields>(
+    work: Parameters<typeof changeHandler<Request>>[1],
+  ) => changeHandler<Request>(context, work);
+  /** A change that consists of one command. */
+  function command<Request extends ChangeFields>(
+    make: (request: Request) => Command,
+  ): UntypedServiceImplementation[string] {
+    return change<Request>((request, options, respond) => {
+      admin.change(make(request), options, respond);
+    });
+  }
+  return {
+    setNodeState: change<cache.v1.SetNodeStateRequest>((request, options, respond) => {
+      if (nodeStateOf(request.state) === "DRAINING") {
+        const reason = request.reason === "" ? "operator" : request.reason;
+        backend.resharding.drainNode({ node: request.node, reason }, options, respond);
+        return;
+      }
+      admin.read(options.deadline, (state, asOf) => {
+        try {
+          admin.change(nodeStateCommand(request, state), options, respond);
+        } catch (error) {
+          if (!(error instanceof CacheError)) throw error;
+          respond({ ok: false, error: refusalAsOf(error, asOf) });
+        }
+      });
+    }),
+    failoverShard: change<cache.v1.FailoverShardRequest>((request, options, respond) => {
+      if (request.force) notYet("force");
+      const reason = request.reason === "" ? "operator" : request.reason;
+      admin.failoverShard({ shard: request.shard, to: request.to, reason }, options, respond);
+    }),
+    createNamespace: change<cache.v1.CreateNamespaceRequest>((request, options, respond) => {
+      admin.createNamespace(request, { ...options, dryRun: request.dryRun }, respond);
+    }),
+    setNamespace: change<cache.v1.SetNamespaceRequest>((request, options, respond) => {
+      admin.setNamespace(request, { ...options, dryRun: request.dryRun }, respond);
+    }),
+    flushNamespace: command<cache.v1.FlushNamespaceRequest>(({ name }) => ({
+      kind: "flush-namespace",
+      name,
+    })),
+    deleteNamespace: command<cache.v1.DeleteNamespaceRequest>(({ name }) => ({
+      kind: "delete-namespace",
+      name,
+    })),
+    waitEffective: unary<cache.v1.WaitEffectiveRequest, cache.v1.WaitEffectiveResponse.$Properties>(
+      context,
+      (request, deadline, reply) => {
+        admin.waitEffective(request, deadline, ({ effective, version }) => {
+          const text = `version ${request.version} is not yet effective; ${version} is`;
+          if (effective) reply.ok({ effectiveVersion: version });
+          else reply.fail(new CacheError("DEADLINE_EXCEEDED", text));
+        });
+      },
+    ),
+  };
+}
+
+/** Changes of voters. They concern the Raft group, not the control state. */
+function voterHandlers(
+  context: CallContext,
+  { admin }: AdminBackend,
+): UntypedServiceImplementation {
+  return {
+    changeVoters: unary<cache.v1.ChangeVotersRequest, cache.v1.ChangeVotersResponse.$Properties>(
+      context,
+      ({ add, remove, force, lead }, deadline, reply) => {
+        const wish = { add: add.map(nodeName), remove: remove.map(nodeName), force };
+        const leader = lead === "" ? undefined : nodeName(lead);
+        admin.changeVoters({ ...wish, lead: leader }, deadline, (error) => {
+          if (error === undefined) reply.ok({});
+          else reply.fail(error);
+        });
+      },
+    ),
+  };
+}
+
+function nodeName(text: string): NodeId {
+  if (isNodeId(text)) return text;
+  throw refusal(`"${text}" is not a node name; names are 1–64 characters of [a-z0-9-]`);
+}
+
+/** @throws {CacheError} when the node cannot get that state */
+export function nodeStateCommand(
+  request: Pick<cache.v1.SetNodeStateRequest, "node" | "state" | "reason">,
+  current: ControlState,
+): Command {
+  const state = nodeStateOf(request.state);
+  if (state === undefined || state === "FENCED") {
+    throw refusal(`state ${request.state} cannot be set; use ACTIVE, DRAINING or GONE`);
+  }
+  const record = isNodeId(request.node) ? current.nodes.get(request.node) : undefined;
+  if (record === undefined) throw refusal(`no node "${request.node}"`, "NOT_FOUND");
+  if (record.state === "FENCED" && state !== "GONE") {
+    const then = "it takes part again by itself as soon as that changes";
+    throw refusal(`the leader does not hear ${record.id}; ${then}`, "CONFLICT");
+  }
+  const reason = request.reason === "" ? "operator" : request.reason;
+  const node = { node: record.id, incarnation: record.incarnation };
+  return { kind: "set-node-state", node, state, resting: false, reason };
+}
+
+function chosenShards(state: ControlState, ids: readonly number[]): ControlState["shards"] {
+  if (ids.length === 0) return state.shards;
+  return ids.map((id) => {
+    const shard = state.shards[id];
+    if (shard !== undefined) return shard;
+    const range = `the cluster has shards 0 to ${state.shards.length - 1}`;
+    throw refusal(`no shard ${id}; ${range}`, "NOT_FOUND");
+  });
+}
+
+function byName(a: { readonly name: string }, b: { readonly name: string }): number {
+  return a.name < b.name ? -1 : 1;
+}

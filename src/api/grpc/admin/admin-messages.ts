@@ -1,0 +1,205 @@
+// Translates what operators see to messages of AdminService.
+
+import {
+  type ControlState,
+  type HistoryRow,
+  type LossRecord,
+  type NamespaceRecord,
+  type NodeRecord,
+  readModeOf,
+} from "../../../control/state/control-state.js";
+import { shardMapOf, shardStateOf } from "../../../control/state/shard-map-view.js";
+import { stateHash } from "../../../control/state/state-hash.js";
+import { cache } from "../../../gen/messages.js";
+import type { NodeId } from "../../../model/ids.js";
+import { configToMessage } from "../../../model/namespace-schema.js";
+import { leftOutOf, type Settings } from "../../../model/settings.js";
+import { hasMember, type Member, type Shard, sameMember } from "../../../model/shard-map.js";
+import type { GroupMember as RaftMember } from "../../../raft/membership.js";
+import type { Role } from "../../../raft/ready.js";
+import type { RaftStatus } from "../../../raft/status.js";
+import type { StatusReport } from "../../../service/admin/admin-service.js";
+import type { VersionStatus } from "../../../service/admin/cluster-admin.js";
+import type { StateAge } from "../../../service/admin/control-reader.js";
+import { healthFacts } from "../../../service/admin/health-facts.js";
+import { nodeStateNumber, shardRecordMessage } from "../topology-messages.js";
+
+const { RaftRole } = cache.v1.NodeStatus;
+
+const raftRoles: Readonly<Record<Role, cache.v1.NodeStatus.RaftRole>> = {
+  leader: RaftRole.LEADER,
+  follower: RaftRole.FOLLOWER,
+  preCandidate: RaftRole.CANDIDATE,
+  candidate: RaftRole.CANDIDATE,
+  learner: RaftRole.LEARNER,
+};
+
+/** @param self the node that answers */
+export function statusMessage(
+  status: StatusReport,
+  self: string,
+  { version, next, waitsFor }: VersionStatus,
+): cache.v1.GetStatusResponse.$Properties {
+  const { state, leader, term } = status;
+  const { settings } = state;
+  const { shards, voters, silentVoters, copies } = healthFacts({ ...status, asked: status });
+  return {
+    clusterId: state.clusterId ?? "",
+    leader: leader ?? null,
+    term,
+    mapVersion: state.mapVersion,
+    appliedIndex: state.appliedIndex,
+    nodes: nodeStatuses(status),
+    shards: {
+      ...shards,
+      unserved: [...shards.unserved],
+      shortOfCopies: [...shards.shortOfCopies],
+    },
+    answeredBy: self,
+    asOf: asOfMessage(status.asOf, self),
+    clusterVersion: version,
+    nextVersion: next ?? null,
+    nextVersionWaitsFor: [...waitsFor],
+    lostVotes: [...status.lostVotes],
+    regions: settings.home === "" ? null : regionSettingsMessage(settings),
+    voters: [...voters],
+    silentVoters: [...silentVoters],
+    copies: copies ?? null,
+  };
+}
+
+export function regionSettingsMessage(settings: Settings): cache.v1.RegionSettings.$Properties {
+  const { home, survive, followers, regionPatienceMs, onHomeLost, nextRegion, givenUp } = settings;
+  const patience = {
+    regionPatience: regionPatienceMs,
+    onHomeLost,
+    nextRegion,
+    lostRegion: givenUp,
+    leftOut: leftOutOf(settings),
+  };
+  return { home, survive, followers, ...patience };
+}
+
+export function asOfMessage(asOf: StateAge, self: string): cache.v1.AsOf.$Properties {
+  return { node: self, ...asOf };
+}
+
+export function nodeStatuses(status: StatusReport): cache.v1.NodeStatus.$Properties[] {
+  return [...status.state.nodes.values()]
+    .sort((a, b) => (a.id < b.id ? -1 : 1))
+    .map((node) => nodeStatus(node, status));
+}
+
+function nodeStatus(
+  node: NodeRecord,
+  { state, reports, serving }: StatusReport,
+): cache.v1.NodeStatus.$Properties {
+  const { id, address, httpAddress, region, zone, incarnation, memoryBytes } = node;
+  const report = reports.get(id);
+  const member: Member = { node: id, incarnation };
+  const led = state.shards.filter((shard) => sameMember(shard.primary, member));
+  return {
+    id,
+    address,
+    httpAddress,
+    pid: report?.pid ?? null,
+    region,
+    zone,
+    state: nodeStateNumber(node.state),
+    incarnation,
+    raftRole: report === undefined ? RaftRole.UNKNOWN : raftRoles[report.role],
+    primaries: led.length,
+    backups: state.shards.filter((shard) => hasMember(shard.backups, member)).length,
+    memoryBytes,
+    serving: report === undefined ? null : led.filter((shard) => serving.has(shard.id)).length,
+  };
+}
+
+export function shardStatusMessage(
+  shard: Shard,
+  state: ControlState,
+): cache.v1.ShardStatus.$Properties {
+  const record = shardRecordMessage(shard, shardMapOf(state));
+  return { record, state: shardStateOf(shard, state.nodes) };
+}
+
+export function namespaceMessage(record: NamespaceRecord): cache.v1.Namespace.$Properties {
+  return {
+    id: record.id,
+    name: record.name,
+    configVersion: record.version,
+    generation: record.generation,
+    effectiveVersion: record.effectiveVersion,
+    config: configToMessage(record.config),
+    readModeWaits: readModeOf(record) !== record.config.readMode,
+  };
+}
+
+export function historyMessage(row: HistoryRow): cache.v1.HistoryRow.$Properties {
+  const { index, time, kind, shards, from, to, reason, by = "" } = row;
+  return { index, time, kind, shards: [...shards], from, to, reason, by };
+}
+
+/** All losses, each with the time of its failover if the history still has it. */
+export function lossMessages({ losses, history }: ControlState): cache.v1.Loss.$Properties[] {
+  const times = new Map<number, number>(history.map(({ index, time }) => [index, time]));
+  return losses.map((loss) => ({ ...lossMessage(loss), time: times.get(loss.toEpoch) ?? null }));
+}
+
+function lossMessage(loss: LossRecord): cache.v1.Loss.$Properties {
+  const { shard, fromEpoch, toEpoch, clean, keptThrough, lostCount } = loss;
+  return {
+    shard,
+    fromEpoch,
+    toEpoch,
+    clean,
+    keptThrough,
+    lostCount: lostCount === "unknown" ? null : lostCount,
+    from: loss.from ?? null,
+  };
+}
+
+/** @param self the node whose Raft core it is */
+export function raftStatusMessage(
+  status: RaftStatus,
+  self: string,
+  state: ControlState,
+): cache.v1.RaftStatusResponse.$Properties {
+  const names = (members: readonly { readonly id: NodeId }[]): string[] =>
+    members.map((member) => member.id);
+  return {
+    node: self,
+    role: raftRoles[status.role],
+    term: status.term,
+    leader: status.leader ?? null,
+    votedFor: status.votedFor ?? null,
+    commitIndex: status.commitIndex,
+    appliedIndex: status.appliedIndex,
+    lastIndex: status.lastIndex,
+    durableIndex: status.durableIndex,
+    snapshotIndex: status.snapshotIndex,
+    voters: names(status.membership.voters),
+    learners: names(status.membership.learners),
+    peers: status.peers.map((peer) => ({
+      node: peer.id,
+      voter: peer.voter,
+      flow: peer.flow,
+      matchIndex: peer.matchIndex,
+      nextIndex: peer.nextIndex,
+      storeMatches: peer.storeMatches,
+    })),
+    stateHash: stateHash(state).toString(16).padStart(8, "0"),
+    members: [
+      ...status.membership.voters.map((member) => memberMessage(member, true, state)),
+      ...status.membership.learners.map((member) => memberMessage(member, false, state)),
+    ],
+  };
+}
+
+function memberMessage(
+  { id, storeId }: RaftMember,
+  voter: boolean,
+  state: ControlState,
+): cache.v1.RaftMember.$Properties {
+  return { node: id, storeId, voter, address: state.nodes.get(id)?.address ?? "" };
+}

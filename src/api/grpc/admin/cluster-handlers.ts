@@ -1,0 +1,61 @@
+// The cluster-wide part of AdminService: settings, version, backup.
+
+import type { UntypedServiceImplementation } from "@grpc/grpc-js";
+import type { ControlState } from "../../../control/state/control-state.js";
+import type { cache } from "../../../gen/messages.js";
+import type { AdminService } from "../../../service/admin/admin-service.js";
+import type { ClusterAdmin, VersionStatus } from "../../../service/admin/cluster-admin.js";
+import { type CallContext, unary } from "../unary.js";
+import { answerWith, changeHandler } from "./admin-change.js";
+import { asOfMessage, regionSettingsMessage } from "./admin-messages.js";
+
+type Backend = {
+  readonly admin: Pick<AdminService, "read">;
+  readonly cluster: ClusterAdmin;
+  readonly self: string;
+};
+
+export function clusterHandlers(
+  context: CallContext,
+  { admin, cluster, self }: Backend,
+): UntypedServiceImplementation {
+  /** A question about the present control state. */
+  const read = <Response>(answer: (state: ControlState) => Response) =>
+    unary<unknown, Response>(context, (_request, deadline, reply) => {
+      admin.read(deadline, (state, asOf) => {
+        answerWith(reply, () => ({ ...answer(state), asOf: asOfMessage(asOf, self) }));
+      });
+    });
+  return {
+    getCluster: read((state) => settingsMessage(state, cluster.versionStatus())),
+    backUpCluster: read((state) => ({ content: cluster.backup(state) })),
+    setCluster: changeHandler<cache.v1.SetClusterRequest>(context, (request, options, respond) => {
+      cluster.set(request.settings, { ...options, dryRun: request.dryRun }, respond);
+    }),
+    upgradeCluster: changeHandler<cache.v1.UpgradeClusterRequest>(
+      context,
+      ({ reason }, options, respond) => {
+        cluster.upgrade(reason === "" ? "operator" : reason, options, respond);
+      },
+    ),
+  };
+}
+
+function settingsMessage(
+  { settings }: ControlState,
+  { version, next, waitsFor }: VersionStatus,
+): cache.v1.ClusterSettings.$Properties {
+  return {
+    version,
+    nextVersion: next ?? null,
+    nextVersionWaitsFor: [...waitsFor],
+    lease: settings.leaseUsualMs ?? settings.leaseGoalMs ?? settings.leaseMs,
+    copies: settings.copies,
+    autoUpgrade: settings.autoUpgrade,
+    autoVoters: settings.autoVoters !== false,
+    autoBalance: settings.autoBalance,
+    autoSplit: settings.autoSplit,
+    returnWait: settings.returnWaitMs,
+    regions: settings.home === "" ? null : regionSettingsMessage(settings),
+  };
+}

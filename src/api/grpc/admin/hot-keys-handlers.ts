@@ -1,0 +1,28 @@
+// The part of AdminService for hot keys.
+
+import type { UntypedServiceImplementation } from "@grpc/grpc-js";
+import type { cache } from "../../../gen/messages.js";
+import { CacheError } from "../../../model/cache-error.js";
+import type { HotKeyReports } from "../../../service/admin/hot-key-reports.js";
+import { type CallContext, unary } from "../unary.js";
+import { asOfMessage } from "./admin-messages.js";
+
+export function hotKeysHandlers(
+  context: CallContext,
+  { hotKeys, self }: { readonly hotKeys: HotKeyReports; readonly self: string },
+): UntypedServiceImplementation {
+  return {
+    listHotKeys: unary<cache.v1.ListHotKeysRequest, cache.v1.ListHotKeysResponse.$Properties>(
+      context,
+      (_request, deadline, reply) => {
+        hotKeys.ask(deadline, (answer) => {
+          if (answer instanceof CacheError) reply.fail(answer);
+          else {
+            const { keys, silent, asOf } = answer;
+            reply.ok({ keys: [...keys], silentNodes: [...silent], asOf: asOfMessage(asOf, self) });
+          }
+        });
+      },
+    ),
+  };
+}

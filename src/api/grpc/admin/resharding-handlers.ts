@@ -1,0 +1,75 @@
+// The part of AdminService that moves data: moves, splits, merges, rebalances and their operations.
+
+import type { UntypedServiceImplementation } from "@grpc/grpc-js";
+import type { cache } from "../../../gen/messages.js";
+import { CacheError } from "../../../model/cache-error.js";
+import type { Resharding } from "../../../service/admin/resharding.js";
+import { type CallContext, unary } from "../unary.js";
+import { answerWith, changeHandler } from "./admin-change.js";
+import { asOfMessage } from "./admin-messages.js";
+import { operationMessages, planMessage, shardsReadFor } from "./operation-messages.js";
+
+export function reshardingHandlers(
+  context: CallContext,
+  { resharding, self }: { readonly resharding: Resharding; readonly self: string },
+): UntypedServiceImplementation {
+  return {
+    moveShard: changeHandler<cache.v1.MoveShardRequest>(context, (request, options, respond) => {
+      const { shard, from, to } = request;
+      resharding.moveShard({ shard, from, to, reason: reasonOf(request) }, options, respond);
+    }),
+    splitShard: changeHandler<cache.v1.SplitShardRequest>(context, (request, options, respond) => {
+      const { shard, at } = request;
+      const asked = { shard, at: at ?? undefined, reason: reasonOf(request) };
+      resharding.splitShard(asked, options, respond);
+    }),
+    mergeShards: changeHandler<cache.v1.MergeShardsRequest>(
+      context,
+      (request, options, respond) => {
+        const { shard, other } = request;
+        resharding.mergeShards({ shard, other, reason: reasonOf(request) }, options, respond);
+      },
+    ),
+    rebalance: changeHandler<cache.v1.RebalanceRequest>(context, (request, options, respond) => {
+      const { onto } = request;
+      resharding.rebalance({ onto, reason: reasonOf(request) }, options, respond);
+    }),
+    cancelOperation: changeHandler<cache.v1.CancelOperationRequest>(
+      context,
+      (request, options, respond) => {
+        resharding.cancel({ id: request.id, reason: reasonOf(request) }, options, respond);
+      },
+    ),
+    planRebalance: unary<cache.v1.PlanRebalanceRequest, cache.v1.PlanRebalanceResponse.$Properties>(
+      context,
+      ({ onto }, deadline, reply) => {
+        resharding.plan({ onto }, deadline, (plan) => {
+          if (plan instanceof CacheError) reply.fail(plan);
+          else {
+            const asOf = asOfMessage(plan.asOf, self);
+            answerWith(reply, () => ({ ...planMessage(plan), asOf }));
+          }
+        });
+      },
+    ),
+    listOperations: unary<
+      cache.v1.ListOperationsRequest,
+      cache.v1.ListOperationsResponse.$Properties
+    >(context, (request, deadline, reply) => {
+      resharding.reports(
+        deadline,
+        (state, reports, asOf) => {
+          answerWith(reply, () => ({
+            operations: operationMessages(request, state, reports, asOf),
+            asOf: asOfMessage(asOf, self),
+          }));
+        },
+        (state) => shardsReadFor(request, state),
+      );
+    }),
+  };
+}
+
+function reasonOf({ reason }: { readonly reason: string }): string {
+  return reason === "" ? "operator" : reason;
+}

@@ -1,0 +1,259 @@
+// CacheService over gRPC: translates requests and replies. It makes no decisions about data.
+
+import type { UntypedServiceImplementation } from "@grpc/grpc-js";
+import type { Instant } from "../../base/time.js";
+import type { Executed } from "../../driver/shard/shard-call.js";
+import { cache } from "../../gen/messages.js";
+import { CacheError } from "../../model/cache-error.js";
+import type { DataReply, DataRequest } from "../../model/data-request.js";
+import { limits } from "../../model/limits.js";
+import type { ShardMap } from "../../model/shard-map.js";
+import type { TraceContext } from "../../model/trace-context.js";
+import type { ClientCache } from "../../service/client-cache.js";
+import { giveBack } from "../../service/give-back.js";
+import type {
+  InvalidationReceipt,
+  InvalidationService,
+} from "../../service/invalidation/invalidation.js";
+import { cursorEnd, type KeyScan } from "../../service/key-scan.js";
+import type { OwnPast } from "../../service/own-past.js";
+import { dataRefusal } from "../admission/data-access.js";
+import { ConnectionPasts } from "./connection-pasts.js";
+import { coordinationResult, limitRequest, lockRequest } from "./coordination-translation.js";
+import { asCacheError, errorMessage } from "./error-status.js";
+import { invalidateResponse, invalidation, unreachedParts } from "./invalidate-translation.js";
+import { fillRequest, fillResponse } from "./load-translation.js";
+import {
+  batchResult,
+  deleteResponse,
+  getResponse,
+  incrementResponse,
+  setResponse,
+  touchResponse,
+} from "./reply-translation.js";
+import { inRange, namespaceName } from "./request-fields.js";
+import {
+  batchItem,
+  deleteRequest,
+  getRequest,
+  incrementRequest,
+  setRequest,
+  touchRequest,
+} from "./request-translation.js";
+import { HeldLeases } from "./session/held-leases.js";
+import { tokenAfter } from "./session-tokens.js";
+import { type CallContext, type Reply, unary } from "./unary.js";
+
+const { ReadMode } = cache.v1;
+
+type V1 = typeof cache.v1;
+type Message<Name extends keyof V1> = V1[Name] extends { prototype: infer T } ? T : never;
+
+export type CacheBackend = {
+  readonly cache: ClientCache;
+  readonly invalidations: Pick<InvalidationService, "invalidate" | "subscriptions" | "receipts">;
+  readonly keys: Pick<KeyScan, "scan">;
+  /** This node's region, for `served_by`. */
+  readonly region: string;
+  readonly map: () => ShardMap;
+};
+
+/** The most bytes in a batch's reply: the limit of a gRPC message, minus room for its envelope. */
+const batchReplyBytesMax = limits.messageBytesMax - 1024 * 1024;
+/** About how many keys a scan returns by default. */
+const scanKeys = 100;
+/** The approximate bytes of a result besides its value. */
+const resultOverheadBytes = 128;
+
+export function cacheHandlers(
+  context: CallContext,
+  backend: CacheBackend,
+): UntypedServiceImplementation {
+  const leases = new HeldLeases({
+    giveBack: (lease) => giveBack(backend.cache, context.clock, lease),
+  });
+  const pasts = new ConnectionPasts();
+  /** The handler of one operation, from how its request is read and its reply written. */
+  function operation<Request extends { readonly epoch: number }, Response>(
+    read: (message: Request) => DataRequest,
+    write: (reply: DataReply, message: Request) => Response,
+  ): UntypedServiceImplementation[string] {
+    return unary<Request, Response>(context, (message, deadline, reply, _caller, trace) => {
+      const { isWanted } = reply;
+      const past = pasts.of(reply.peer, context.clock.now());
+      const options = { deadline, mayForward: true, epoch: message.epoch, trace, isWanted, past };
+      const request = read(message);
+      backend.cache.execute(request, options, (executed) => {
+        if (!isWanted()) leases.unheard(request, executed);
+        else if (executed.ok) reply.ok(write(executed.reply, message));
+        else reply.fail(executed.error);
+      });
+    });
+  }
+
+  /** The session token after the reply. Reads have the caller's token, if it sent one. */
+  const seen = (reply: DataReply, request: Parameters<typeof tokenAfter>[2]) => ({
+    sessionToken: tokenAfter(reply.fence, backend.map(), request),
+  });
+
+  return {
+    get: operation(getRequest, (reply, request) => ({
+      ...getResponse(of("get", reply), backend.region),
+      ...(request.readMode === ReadMode.SESSION ? seen(reply, request) : {}),
+    })),
+    set: operation(setRequest, (reply, { key }) => ({
+      ...setResponse(of("set", reply)),
+      ...seen(reply, { key }),
+    })),
+    delete: operation(deleteRequest, (reply, { key }) => ({
+      ...deleteResponse(of("delete", reply)),
+      ...seen(reply, { key }),
+    })),
+    touch: operation(touchRequest, (reply, { key }) => ({
+      ...touchResponse(of("touch", reply)),
+      ...seen(reply, { key }),
+    })),
+    increment: operation(incrementRequest, (reply, { key }) => ({
+      ...incrementResponse(of("increment", reply)),
+      ...seen(reply, { key }),
+    })),
+    limit: operation(limitRequest, (reply) => coordinationResult(of("step", reply)).limit),
+    lock: operation(lockRequest, (reply) => coordinationResult(of("step", reply)).lock),
+    batch: unary<Message<"BatchRequest">, cache.v1.BatchResponse.$Properties>(
+      context,
+      (request, deadline, reply, caller, trace) => {
+        const refusal = (one: DataRequest) => dataRefusal(context.guard, caller, one);
+        const past = pasts.of(reply.peer, context.clock.now());
+        runBatch({ ...backend, refusal, trace, leases, past }, request, deadline, reply);
+      },
+    ),
+    invalidate: invalidateHandler(context, backend, pasts),
+    scan: scanHandler(context, backend),
+    fill: operation(fillRequest, (reply, { key }) => ({
+      ...fillResponse(of("fill", reply)),
+      ...seen(reply, { key }),
+    })),
+  };
+}
+
+function invalidateHandler(
+  context: CallContext,
+  backend: CacheBackend,
+  pasts: ConnectionPasts,
+): UntypedServiceImplementation[string] {
+  return unary<Message<"InvalidateRequest">, cache.v1.InvalidateResponse.$Properties>(
+    context,
+    (request, deadline, reply, _caller, trace) => {
+      const asked = { ...invalidation(request, deadline), trace };
+      backend.invalidations.invalidate(asked, (result) => {
+        if (result.ok) {
+          pasts.of(reply.peer, context.clock.now())?.invalidated(result.receipt.parts);
+        }
+        if (!result.ok) reply.fail(result.error);
+        else if (result.receipt.complete) {
+          reply.ok(invalidateResponse(result.receipt, backend.map().mapVersion));
+        } else reply.fail(incomplete(result.receipt));
+      });
+    },
+  );
+}
+
+function scanHandler(
+  context: CallContext,
+  backend: CacheBackend,
+): UntypedServiceImplementation[string] {
+  return unary<Message<"ScanRequest">, cache.v1.ScanResponse.$Properties>(
+    context,
+    (request, deadline, reply) => {
+      const { cursor, count, prefix, pattern } = request;
+      // The upper half belongs to the old server of an import.
+      inRange("cursor", cursor, 0, 2 * cursorEnd - 1);
+      inRange("count", count, 0, limits.scanKeysMax);
+      const namespace = namespaceName(request.namespace);
+      const what = { namespace, cursor, prefix, pattern, headBytes: 0 };
+      backend.keys.scan({ ...what, count: count || scanKeys }, deadline, (answer) => {
+        if (answer instanceof CacheError) reply.fail(answer);
+        else reply.ok({ keys: answer.entries.map(({ key }) => key), cursor: answer.cursor });
+      });
+    },
+  );
+}
+
+/** Asserts that the reply has the requested kind. */
+function of<Kind extends DataReply["kind"]>(
+  kind: Kind,
+  reply: DataReply,
+): Extract<DataReply, { kind: Kind }> {
+  if (reply.kind === kind) return reply as Extract<DataReply, { kind: Kind }>;
+  throw new CacheError("INTERNAL", `a ${kind} was answered with a ${reply.kind}`);
+}
+
+function runBatch(
+  backend: CacheBackend & {
+    readonly refusal: (one: DataRequest) => CacheError | undefined;
+    readonly trace: TraceContext | undefined;
+    readonly leases: HeldLeases;
+    readonly past: OwnPast | undefined;
+  },
+  request: cache.v1.BatchRequest,
+  deadline: Instant,
+  reply: Reply<cache.v1.BatchResponse.$Properties>,
+): void {
+  const { items } = request;
+  inRange("the number of items", items.length, 1, limits.batchItemsMax);
+  const results: cache.v1.BatchResult.$Properties[] = new Array(items.length);
+  const done: { readonly request: DataRequest; readonly executed: Executed }[] = [];
+  let open = items.length;
+  let bytes = 0;
+  const put = (at: number, result: cache.v1.BatchResult.$Properties): void => {
+    results[at] = result;
+    if (--open > 0) return;
+    if (reply.isWanted()) reply.ok({ results, mapVersion: backend.map().mapVersion });
+    else for (const { request: one, executed } of done) backend.leases.unheard(one, executed);
+  };
+  const refuse = (at: number, error: unknown): void => {
+    put(at, { error: errorMessage(asCacheError(error)) });
+  };
+  for (const [at, item] of items.entries()) {
+    try {
+      const { request: one, epoch } = batchItem(item);
+      const refusal = backend.refusal(one);
+      if (refusal !== undefined) throw refusal;
+      const { trace, past } = backend;
+      const options = { deadline, mayForward: true, epoch, trace, past };
+      backend.cache.execute(one, options, (executed) => {
+        if (one.kind === "load") done.push({ request: one, executed });
+        if (!executed.ok) return refuse(at, executed.error);
+        const value = executed.reply.kind === "get" ? executed.reply.value.length : 0;
+        bytes += value + resultOverheadBytes;
+        if (value > 0 && bytes > batchReplyBytesMax) return refuse(at, tooMuch());
+        return put(at, batchResult(executed.reply, backend.region));
+      });
+    } catch (error) {
+      if (!(error instanceof CacheError)) throw error;
+      refuse(at, error);
+    }
+  }
+}
+
+/** The most nodes and near caches that an error names. */
+const namedMax = 8;
+
+/** Some shards were not reached. Their items may or may not be invalidated. */
+function incomplete(receipt: InvalidationReceipt): CacheError {
+  const parts = receipt.parts.filter((part) => part.error !== undefined);
+  // Whoever may still have the old values is named, not only the first of them.
+  const missing = [...new Set(parts.flatMap((part) => part.missing))];
+  const others = missing.length - namedMax;
+  const names = missing.slice(0, namedMax).join(", ") + (others > 0 ? ` and ${others} more` : "");
+  const failed = parts.find((part) => part.missing.length === 0)?.error?.message;
+  const reasons = [failed ?? [], missing.length > 0 ? `${names} did not confirm` : []].flat();
+  const count = `${parts.length} of ${receipt.parts.length}`;
+  const text = `${count} shards did not confirm: ${reasons.join("; ")}`;
+  return new CacheError("INDETERMINATE", text, { details: { unreached: unreachedParts(receipt) } });
+}
+
+function tooMuch(): CacheError {
+  const text = `the batch's values exceed ${batchReplyBytesMax} bytes; ask for fewer at once`;
+  return new CacheError("OVERLOADED", text);
+}

@@ -1,0 +1,73 @@
+// Translates errors to gRPC: a status from the error table, and cache.v1.Error in the trailer.
+
+import type { StatusObject } from "@grpc/grpc-js";
+import { cache } from "../../gen/messages.js";
+import { CacheError, errorTable, type Outcome } from "../../model/cache-error.js";
+import type { ShardRecordView } from "../../service/shard-record.js";
+import type { Ending } from "../../stream/frame-stream.js";
+import { statusOf } from "../../stream/grpc-stream.js";
+import type { RetryAfter } from "../admission/client-bounds.js";
+
+const outcomes: Readonly<Record<Outcome, cache.v1.Error.Outcome>> = {
+  refused: cache.v1.Error.Outcome.REFUSED,
+  indeterminate: cache.v1.Error.Outcome.INDETERMINATE,
+};
+
+/** The error as cache.v1.Error, with its shard record or unreached shards, if any. */
+export function errorMessage(error: CacheError): cache.v1.Error.$Properties {
+  const { code, outcome, retryable, message, details } = error;
+  const shard = isShardRecordView(details)
+    ? { shard: shardMessage(details), cutOff: details.isCutOff === true }
+    : {};
+  const unreached = isUnreached(details) ? { unreached: [...details.unreached] } : {};
+  const retry = isRetryAfter(details) ? { retryAfterMs: details.retryAfterMs } : {};
+  return { code, outcome: outcomes[outcome], retryable, message, ...shard, ...unreached, ...retry };
+}
+
+/** How a stream ends that fails with the error. */
+export function errorEnding(error: CacheError): Ending {
+  return {
+    code: errorTable[error.code].grpcStatus,
+    details: `${error.code}: ${error.message}`,
+    error: cache.v1.Error.encode(errorMessage(error)).finish(),
+  };
+}
+
+export function errorStatus(error: CacheError): StatusObject {
+  return statusOf(errorEnding(error));
+}
+
+/** A CacheError stays as it is. All other errors become INTERNAL. */
+export function asCacheError(error: unknown): CacheError {
+  if (error instanceof CacheError) return error;
+  const message = error instanceof Error ? error.message : String(error);
+  return new CacheError("INTERNAL", message, { cause: error });
+}
+
+function isRetryAfter(details: unknown): details is RetryAfter {
+  return typeof details === "object" && details !== null && "retryAfterMs" in details;
+}
+
+function isShardRecordView(details: unknown): details is ShardRecordView {
+  return (
+    typeof details === "object" && details !== null && "slots" in details && "epoch" in details
+  );
+}
+
+/** The details of an Invalidate that missed some shards. */
+type Unreached = { readonly unreached: readonly cache.v1.InvalidatedShard.$Properties[] };
+
+function isUnreached(details: unknown): details is Unreached {
+  return typeof details === "object" && details !== null && "unreached" in details;
+}
+
+function shardMessage(view: ShardRecordView): cache.v1.ShardRecord.$Properties {
+  return {
+    id: view.shard,
+    slots: view.slots,
+    epoch: view.epoch,
+    configVersion: view.configVersion,
+    primary: view.primary === undefined ? null : { node: view.primary },
+    primaryAddress: view.address,
+  };
+}

@@ -1,0 +1,148 @@
+// Puts the guard in front of gRPC handlers. Nothing of a call is looked at before its caller is
+// known.
+
+import type {
+  Metadata,
+  ServiceDefinition,
+  sendUnaryData,
+  UntypedServiceImplementation,
+} from "@grpc/grpc-js";
+import { assert } from "../../base/assert.js";
+import type { NamespaceView } from "../../model/access.js";
+import type { NodeId } from "../../model/ids.js";
+import { anybody, type Caller, type Credentials, type DoorGuard } from "../admission/guard.js";
+import {
+  nameOnCertificate,
+  type ShownCertificate,
+  shownBy,
+} from "../admission/shown-credentials.js";
+import { type AccessRule, accessRuleOf } from "./access-rules.js";
+import { asCacheError, errorStatus } from "./error-status.js";
+import { MalformedRequest } from "./malformed-request.js";
+
+/** The parts that all server calls have. */
+type AnyCall = {
+  readonly metadata: Metadata;
+  readonly request?: unknown;
+  getPeer(): string;
+  getAuthContext(): { readonly sslPeerCertificate?: ShownCertificate };
+  emit(event: "error", error: unknown): boolean;
+};
+
+const callers = new WeakMap<object, Caller>();
+
+/** The accepted caller of a call that passed {@link guarded}. */
+export function callerOf(call: object): Caller {
+  const caller = callers.get(call);
+  assert(caller !== undefined, "a call reaches its handler through the guard");
+  return caller;
+}
+
+/** The node that a caller's certificate names; undefined = nobody had to show one. */
+export function provenNode({ shown }: Caller): NodeId | undefined {
+  return shown?.kind === "certificate" && shown.of.kind === "node" ? shown.of.name : undefined;
+}
+
+/**
+ * Lets the caller of a stream through that no gRPC call carries, by its method's rule.
+ * @throws {CacheError} UNAUTHENTICATED or PERMISSION_DENIED when it may not open the stream
+ */
+export function admit(guard: DoorGuard, path: string, credentials: () => Credentials): Caller {
+  const rule = accessRuleOf(path);
+  assert(rule !== undefined, () => `no rule says who may call ${path}`);
+  return admitBy(guard, rule, credentials, undefined);
+}
+
+/** The handlers of a service behind the guard. Every method must have a rule. */
+export function guarded(
+  guard: DoorGuard,
+  definition: ServiceDefinition<UntypedServiceImplementation>,
+  handlers: UntypedServiceImplementation,
+): UntypedServiceImplementation {
+  const entries = Object.entries(definition).flatMap(([name, method]) => {
+    const { path, originalName = name, responseStream } = method;
+    const rule = accessRuleOf(path);
+    assert(rule !== undefined, () => `no rule says who may call ${path}`);
+    const handler = handlers[name] ?? handlers[originalName];
+    if (handler === undefined) return [];
+    const bound = (handler as CallableFunction).bind(handlers) as typeof handler;
+    return [[name, behind(guard, rule, bound, responseStream)] as const];
+  });
+  return Object.fromEntries(entries);
+}
+
+function behind(
+  guard: DoorGuard,
+  rule: AccessRule,
+  handler: UntypedServiceImplementation[string],
+  isStream: boolean,
+): UntypedServiceImplementation[string] {
+  type Handler = (call: unknown, send?: sendUnaryData<unknown>) => void;
+  const handle = handler as Handler;
+  const guardedHandler: Handler = (call, send) => {
+    let answer = send;
+    try {
+      const { request } = call as AnyCall;
+      const caller = admitBy(guard, rule, () => credentialsOf(call as AnyCall), request);
+      callers.set(call as object, caller);
+      answer = hiding(answer, rule.hides, rule.hides && guard.view(caller, "see"));
+      answer = hiding(answer, rule.hidesItems, rule.hidesItems && guard.view(caller, "read"));
+    } catch (error) {
+      const refusal = errorStatus(asCacheError(error));
+      if (isStream || send === undefined) (call as AnyCall).emit("error", refusal);
+      else send(refusal);
+      return;
+    }
+    handle(call, answer);
+  };
+  return guardedHandler as UntypedServiceImplementation[string];
+}
+
+function admitBy(
+  guard: DoorGuard,
+  rule: AccessRule,
+  credentials: () => Credentials,
+  request: unknown,
+): Caller {
+  if (rule.action === "none" || guard.isOpen) return anybody;
+  const caller = guard.authenticate(credentials());
+  // The handler refuses what does not decode.
+  if (rule.needs === "each part" || request instanceof MalformedRequest) return caller;
+  const { action, namespace } = rule.needs?.((request ?? {}) as never) ?? { action: rule.action };
+  const refusal = guard.mayDo(caller, action, namespace);
+  if (refusal !== undefined) throw refusal;
+  return caller;
+}
+
+/** @param view the namespaces that the caller is left with; undefined = all */
+function hiding(
+  send: sendUnaryData<unknown> | undefined,
+  hide: ((response: never, view: NamespaceView) => unknown) | undefined,
+  view: NamespaceView | undefined,
+): sendUnaryData<unknown> | undefined {
+  if (send === undefined || hide === undefined || view === undefined) return send;
+  return (error, response, ...more) => {
+    if (error !== null || !response) {
+      send(error, response, ...more);
+      return;
+    }
+    let shown: unknown;
+    try {
+      shown = hide(response as never, view);
+    } catch (refusal) {
+      send(errorStatus(asCacheError(refusal)));
+      return;
+    }
+    send(null, shown, ...more);
+  };
+}
+
+function credentialsOf(call: AnyCall): Credentials {
+  const peer = call.getPeer();
+  const address = peer.slice(0, peer.lastIndexOf(":"));
+  const [header] = call.metadata.get("authorization");
+  // grpc-js gives the certificate only if the cluster's authority signed it.
+  return shownBy(address, header === undefined ? undefined : String(header), () => {
+    return nameOnCertificate(call.getAuthContext().sslPeerCertificate);
+  });
+}

@@ -1,0 +1,116 @@
+// OriginService.Import: an importer speaks the protocol of Redis with the cluster, over gRPC, so it
+// needs no door to be open and no second kind of credentials. Of the importers that follow a
+// namespace, only the one with the highest term is let in.
+
+import { Duplex } from "node:stream";
+import type { ServerDuplexStream } from "@grpc/grpc-js";
+import { after } from "../../base/time.js";
+import type { cache } from "../../gen/messages.js";
+import { CacheError } from "../../model/cache-error.js";
+import { limits } from "../../model/limits.js";
+import type { ImportGate } from "../import/import-gate.js";
+import type { RedisDoors } from "../resp/door.js";
+import { errorStatus } from "./error-status.js";
+import { callerOf } from "./guarded.js";
+import { namespaceName } from "./request-fields.js";
+import { type CallContext, reported } from "./unary.js";
+
+type Call = ServerDuplexStream<cache.v1.ImportChunk, cache.v1.ImportChunk.$Properties>;
+type Opening = Pick<cache.v1.ImportChunk, "namespace" | "term" | "configVersion">;
+
+export type ImportBackend = {
+  readonly gate: ImportGate;
+  readonly redis: Pick<RedisDoors, "open">;
+};
+
+const path = "/cache.v1.OriginService/Import";
+
+export class ImportStreams {
+  readonly #context: CallContext;
+  readonly #backend: ImportBackend;
+  readonly #calls = new Map<Call, Opening>();
+
+  constructor(context: CallContext, backend: ImportBackend) {
+    this.#context = context;
+    this.#backend = backend;
+    context.guard.onAccessChange(() => {
+      for (const [call, { namespace }] of this.#calls) {
+        const denied = context.guard.mayDo(callerOf(call), "write", namespace);
+        if (denied !== undefined) call.emit("error", errorStatus(denied));
+      }
+    });
+  }
+
+  readonly accept = (call: Call): void => {
+    for (const event of ["cancelled", "close", "error"]) {
+      call.on(event, () => this.#calls.delete(call));
+    }
+    call.once("data", (opening: Opening) => {
+      call.pause();
+      this.#open(call, opening).catch((error: unknown) => {
+        call.emit("error", errorStatus(reported(this.#context, path, error)));
+      });
+    });
+  };
+
+  /** Ends all streams. Their importers connect again elsewhere. */
+  finish(): void {
+    for (const call of this.#calls.keys()) refuse(call, "SHUTTING_DOWN", "this node is stopping");
+  }
+
+  async #open(call: Call, opening: Opening): Promise<void> {
+    const { guard, clock } = this.#context;
+    const namespace = namespaceName(opening.namespace);
+    const caller = callerOf(call);
+    const denied = guard.mayDo(caller, "write", namespace);
+    if (denied !== undefined) throw denied;
+    this.#fence(opening);
+    this.#calls.set(call, opening);
+    const deadline = after(clock.now(), limits.defaultDeadlineMs);
+    if (!(await this.#backend.gate.settled(namespace, opening.configVersion, deadline))) {
+      const text = `this node lacks the settings of ${namespace}, or still runs earlier writes`;
+      throw new CacheError("DEADLINE_EXCEEDED", text);
+    }
+    if (!this.#calls.has(call)) return;
+    const isImporter = opening.term > 0;
+    // An importer sends nothing for a key before the last reply, and transactions in a row would
+    // each cost it a round trip to the copies.
+    const terms = { bound: undefined, isBrief: false, isUnordered: true };
+    const visitor = { caller, namespace, isImporter, ...terms };
+    call.write({});
+    if (this.#backend.redis.open(wireOf(call), "import", visitor) === undefined) {
+      throw new CacheError("OVERLOADED", "this node has too many clients of Redis");
+    }
+  }
+
+  /** Ends the streams of earlier importers. @throws {CacheError} CONFLICT if it is one itself */
+  #fence({ namespace, term }: Opening): void {
+    const text = `another importer has taken namespace ${namespace} over`;
+    for (const [call, other] of this.#calls) {
+      if (other.namespace !== namespace || other.term === 0 || term === 0) continue;
+      if (other.term > term) throw new CacheError("CONFLICT", text);
+      if (other.term < term) refuse(call, "CONFLICT", text);
+    }
+  }
+}
+
+function refuse(call: Call, ...error: ConstructorParameters<typeof CacheError>): void {
+  call.emit("error", errorStatus(new CacheError(...error)));
+}
+
+/** The stream as a connection of the Redis door. */
+function wireOf(call: Call): Duplex {
+  const wire = new Duplex({
+    read: () => void call.resume(),
+    write: (data: Buffer, _encoding, done) => void call.write({ data }, () => done()),
+    destroy: (_error, done) => {
+      call.end();
+      done();
+    },
+  });
+  call.on("data", ({ data }: cache.v1.ImportChunk) => {
+    if (!wire.destroyed && !wire.push(data)) call.pause();
+  });
+  for (const event of ["end", "cancelled", "close", "error"]) call.on(event, () => wire.destroy());
+  return wire;
+}

@@ -1,0 +1,173 @@
+// Relays calls to another node of this cluster, for clients that reach only this one, as through a
+// port-forward. The caller's token goes along, so the other node checks its roles as usual.
+
+import {
+  Client,
+  credentials,
+  Metadata,
+  type MethodDefinition,
+  type ServerDuplexStream,
+  type ServerUnaryCall,
+  type ServiceDefinition,
+  type ServiceError,
+  type sendUnaryData,
+  type UntypedServiceImplementation,
+} from "@grpc/grpc-js";
+import { CacheError } from "../../model/cache-error.js";
+import type { NodeId } from "../../model/ids.js";
+import { credentialsFor, tlsChannelOptions } from "../../platform/peer/peer-credentials.js";
+import type { TlsMaterial } from "../../platform/tls-material.js";
+import { endingOf, statusOf } from "../../stream/grpc-stream.js";
+import { directly, targetOf } from "../../wire/dialing.js";
+import { relayedPaths, relayHeader } from "../../wire/relay.js";
+import { asCacheError, errorStatus } from "./error-status.js";
+import { callerOf } from "./guarded.js";
+import { MalformedRequest } from "./malformed-request.js";
+
+export type RelayBackend = {
+  readonly self: NodeId;
+  readonly clusterId: () => string;
+  /** Where this node reaches a member of its cluster; undefined = it is none. */
+  readonly addressOf: (node: NodeId) => string | undefined;
+  /** undefined = without TLS. */
+  readonly material: TlsMaterial | undefined;
+};
+
+type Method = MethodDefinition<unknown, unknown>;
+type StreamCall = ServerDuplexStream<unknown, unknown>;
+type UnaryCall = ServerUnaryCall<unknown, unknown>;
+type Handler = (call: StreamCall | UnaryCall, send?: sendUnaryData<unknown>) => void;
+type Upstream = { readonly client: Client; readonly headers: Metadata };
+
+/** Set by the relay: its cluster id. Such a call is never relayed again. */
+const clusterHeader = "holdfast-relayed-in";
+/** Each relayed call has a connection of its own. */
+const relayedMax = 1024;
+const unaryMsMax = 60_000;
+
+const channelOptions = {
+  ...directly,
+  ...tlsChannelOptions,
+  "grpc.keepalive_time_ms": 2000,
+  "grpc.keepalive_timeout_ms": 1500,
+  "grpc.max_receive_message_length": -1,
+  "grpc.max_send_message_length": -1,
+  "grpc.use_local_subchannel_pool": 1,
+  "grpc.enable_retries": 0,
+} as const;
+
+export class NodeRelay {
+  readonly #backend: RelayBackend;
+  readonly #calls = new Set<{ cancel(): void }>();
+
+  constructor(backend: RelayBackend) {
+    this.#backend = backend;
+  }
+
+  /** The same handlers, but calls for other nodes are relayed. Put the guard in front of them. */
+  around(
+    definition: ServiceDefinition<UntypedServiceImplementation>,
+    handlers: UntypedServiceImplementation,
+  ): UntypedServiceImplementation {
+    const relayed = Object.entries(definition).flatMap(([name, method]) => {
+      if (!relayedPaths.has(method.path)) return [];
+      return [[name, this.#handlerOf(method, handlers[name] as Handler)] as const];
+    });
+    return relayed.length === 0 ? handlers : { ...handlers, ...Object.fromEntries(relayed) };
+  }
+
+  /** Ends all relayed calls. */
+  finish(): void {
+    for (const call of this.#calls) call.cancel();
+  }
+
+  #handlerOf(method: Method, local: Handler): Handler {
+    return (call, send) => {
+      let upstream: Upstream | undefined;
+      try {
+        upstream = this.#upstreamOf(call);
+      } catch (error) {
+        const refusal = errorStatus(asCacheError(error));
+        if (send === undefined) call.emit("error", refusal);
+        else send(refusal);
+        return;
+      }
+      if (upstream === undefined) local(call, send);
+      else if (send === undefined) this.#stream(method, call as StreamCall, upstream);
+      else this.#unary(method, call as UnaryCall, send, upstream);
+    };
+  }
+
+  /** undefined = this node serves the call. @throws {CacheError} when it cannot be relayed */
+  #upstreamOf(call: StreamCall | UnaryCall): Upstream | undefined {
+    const { self, clusterId, addressOf, material } = this.#backend;
+    const [wanted] = call.metadata.get(relayHeader);
+    const [cluster] = call.metadata.get(clusterHeader);
+    if (wanted === undefined || (call as UnaryCall).request instanceof MalformedRequest) return;
+    const node = String(wanted) as NodeId;
+    if (cluster !== undefined && (node !== self || cluster !== clusterId())) {
+      throw new CacheError("NO_PRIMARY", `the address of ${node} leads to another node`);
+    }
+    if (node === self) return undefined;
+    const address = addressOf(node);
+    if (address === undefined) throw new CacheError("NOT_FOUND", `there is no node ${node}`);
+    // The other node would see this node's certificate, and grant its permissions.
+    if (callerOf(call).shown?.kind === "certificate") {
+      const text = `calls for ${node} are relayed only with a token, not with a client certificate`;
+      throw new CacheError("UNIMPLEMENTED", text);
+    }
+    if (this.#calls.size >= relayedMax) {
+      throw new CacheError("OVERLOADED", `this node relays ${relayedMax} calls already`);
+    }
+    const headers = new Metadata();
+    headers.set(relayHeader, node);
+    headers.set(clusterHeader, clusterId());
+    const [authorization] = call.metadata.get("authorization");
+    if (authorization !== undefined) headers.set("authorization", authorization);
+    const secured = material ? credentialsFor(material, node) : credentials.createInsecure();
+    return { client: new Client(targetOf(address), secured, channelOptions), headers };
+  }
+
+  #unary(method: Method, call: UnaryCall, send: sendUnaryData<unknown>, to: Upstream): void {
+    const { path, requestSerialize, responseDeserialize } = method;
+    const deadline = Math.min(Number(call.getDeadline()), Date.now() + unaryMsMax);
+    const relayed = to.client.makeUnaryRequest(
+      path,
+      requestSerialize,
+      responseDeserialize,
+      call.request,
+      to.headers,
+      { deadline },
+      (error, response) => {
+        this.#calls.delete(relayed);
+        to.client.close();
+        send(error && statusOf(endingOf(error)), response);
+      },
+    );
+    this.#calls.add(relayed);
+    call.on("cancelled", () => relayed.cancel());
+  }
+
+  #stream(method: Method, call: StreamCall, { client, headers }: Upstream): void {
+    const { path, requestSerialize, responseDeserialize } = method;
+    const serialize = (request: unknown): Buffer => {
+      if (request instanceof MalformedRequest) throw new Error(request.reason);
+      return requestSerialize(request);
+    };
+    const relayed = client.makeBidiStreamRequest(path, serialize, responseDeserialize, headers);
+    this.#calls.add(relayed);
+    let failure: ServiceError | undefined;
+    relayed.on("error", (error: ServiceError) => {
+      failure = error;
+      call.emit("error", statusOf(endingOf(error)));
+    });
+    relayed.on("end", () => failure === undefined && call.end());
+    relayed.on("status", () => {
+      this.#calls.delete(relayed);
+      client.close();
+    });
+    for (const event of ["cancelled", "close", "error"]) call.on(event, () => relayed.cancel());
+    call.pipe(relayed);
+    relayed.pipe(call, { end: false });
+  }
+}

@@ -1,0 +1,199 @@
+// The gRPC server of one node, with all services on one port. The two hot streams, Session and
+// Exchange, are also served there as plain frames.
+
+import { Server, ServerCredentials, type ServerDuplexStream } from "@grpc/grpc-js";
+import {
+  adminServiceDefinition,
+  cacheServiceDefinition,
+  originServiceDefinition,
+  peerServiceDefinition,
+} from "../../gen/services.js";
+import { limits } from "../../model/limits.js";
+import { openWindow } from "../../platform/peer/peer-window.js";
+import type { TcpPeerTransport } from "../../platform/peer/tcp-peer-transport.js";
+import type { TlsDoors } from "../../platform/tls-doors.js";
+import { MeteredCache, meteredInvalidations } from "../../service/traffic/metered-cache.js";
+import type { RequestMeter } from "../../service/traffic/request-meter.js";
+import { acceptCall, withFrames } from "../../stream/grpc-stream.js";
+import type { DoorGuard } from "../admission/guard.js";
+import { adminHandlers, type NodeBackend } from "./admin/admin-handlers.js";
+import type { ApiService } from "./api-calls.js";
+import { type CacheBackend, cacheHandlers } from "./cache-handlers.js";
+import { callerOf, guarded, provenNode } from "./guarded.js";
+import { type ImportBackend, ImportStreams } from "./import-streams.js";
+import { addReflection, HealthService } from "./introspection.js";
+import { traceHandler } from "./invalidate-translation.js";
+import { NodeRelay, type RelayBackend } from "./node-relay.js";
+import { type OriginBackend, OriginStreams } from "./origin-streams.js";
+import { FrameDoor, type StreamHandler } from "./session/frame-door.js";
+import type { RequestStreamBackend } from "./session/request-stream.js";
+import { RequestStreams } from "./session/request-streams.js";
+import { SharedPort } from "./shared-port.js";
+import { invalidationServiceWithFrames, SubscribeStreams } from "./subscribe-streams.js";
+import { type TopologyBackend, topologyHandlers } from "./topology-handlers.js";
+import { topologyServiceWithFrames } from "./topology-updates.js";
+import { type CallContext, tolerant } from "./unary.js";
+
+export type GrpcServerOptions = {
+  readonly context: CallContext;
+  readonly cache: CacheBackend & Pick<RequestStreamBackend, "connect">;
+  /** The short cut of request streams. */
+  readonly plain: RequestStreamBackend["plain"];
+  readonly topology: TopologyBackend;
+  readonly admin: NodeBackend;
+  readonly origins: OriginBackend;
+  readonly imports: ImportBackend;
+  readonly relay: RelayBackend;
+  /** Counts the clients' requests. */
+  readonly meter: RequestMeter;
+  readonly transport: Pick<TcpPeerTransport, "accept">;
+};
+
+/** A server whose services are all behind the guard. */
+function behind(server: Server, guard: DoorGuard, relay: NodeRelay): Pick<Server, "addService"> {
+  return {
+    addService: (definition, handlers) =>
+      server.addService(definition, guarded(guard, definition, relay.around(definition, handlers))),
+  };
+}
+
+function apiService(
+  guard: DoorGuard,
+  definition: ApiService["definition"],
+  handlers: ApiService["handlers"],
+): ApiService {
+  const served = tolerant(definition);
+  return { definition: served, handlers: guarded(guard, served, handlers) };
+}
+
+type StreamCall = ServerDuplexStream<Buffer, Buffer>;
+
+/** Above our own limit, so that oversized requests get our error instead of the carrier's. */
+const receivedBytesMax = 4 * limits.messageBytesMax;
+
+const serverOptions = {
+  "grpc.max_receive_message_length": receivedBytesMax,
+  "grpc.max_send_message_length": -1,
+  "grpc.max_concurrent_streams": 65_536,
+  "grpc.keepalive_time_ms": 5000,
+  "grpc.keepalive_timeout_ms": 2000,
+} as const;
+
+const sessionMethod = withFrames(cacheServiceDefinition.session);
+const exchangeMethod = withFrames(peerServiceDefinition.exchange);
+
+/** Milliseconds that open calls have to finish when the server stops. */
+const drainMs = 1000;
+
+export class GrpcServer {
+  readonly health: HealthService;
+  /** The services that are also served over plain HTTP. */
+  readonly overHttp: readonly ApiService[];
+  readonly #server: Server;
+  readonly #requestStreams: RequestStreams;
+  readonly #subscribers: SubscribeStreams;
+  readonly #frames: FrameDoor;
+  readonly #port: SharedPort;
+  readonly #origins: OriginStreams;
+  readonly #imports: ImportStreams;
+  readonly #relay: NodeRelay;
+
+  constructor(options: GrpcServerOptions) {
+    const { context, transport, meter } = options;
+    const through = (door: string) => {
+      return new MeteredCache(options.cache.cache, meter.door(door), context.clock);
+    };
+    const backend = { ...options.cache, cache: through("session"), plain: options.plain };
+    this.#requestStreams = new RequestStreams(context, { ...backend, self: options.topology.self });
+    this.#subscribers = new SubscribeStreams(context, options.cache.invalidations.subscriptions);
+    this.#origins = new OriginStreams(context, options.origins);
+    this.#imports = new ImportStreams(context, options.imports);
+    this.#server = new Server(serverOptions);
+    this.#relay = new NodeRelay(options.relay);
+    const server = behind(this.#server, context.guard, this.#relay);
+    const invalidations = meteredInvalidations(
+      options.cache.invalidations,
+      meter.door("grpc"),
+      context.clock,
+    );
+    const single = { ...options.cache, cache: through("grpc"), invalidations };
+    const serveRequests: StreamHandler = (stream, caller) =>
+      this.#requestStreams.accept(stream, caller);
+    const servePeer: StreamHandler = (stream, caller) =>
+      transport.accept(stream, provenNode(caller));
+    server.addService(tolerant({ ...cacheServiceDefinition, session: sessionMethod }), {
+      ...cacheHandlers(context, single),
+      session: (call: StreamCall) => serveRequests(acceptCall(call), callerOf(call)),
+    });
+    server.addService(
+      tolerant(topologyServiceWithFrames),
+      topologyHandlers(context, options.topology),
+    );
+    const admin = adminHandlers(context, options.admin);
+    server.addService(tolerant(adminServiceDefinition), admin);
+    const items = cacheHandlers(context, { ...single, cache: through("http") });
+    const { listNamespaces } = adminServiceDefinition;
+    this.overHttp = [
+      apiService(context.guard, cacheServiceDefinition, items),
+      apiService(context.guard, { listNamespaces }, admin),
+    ];
+    server.addService(invalidationServiceWithFrames, {
+      subscribe: this.#subscribers.accept,
+      trace: traceHandler(context, options.cache.invalidations.receipts),
+    });
+    server.addService(tolerant(originServiceDefinition), {
+      ...this.#origins.handlers,
+      import: this.#imports.accept,
+    });
+    const exchange = (call: StreamCall): void => {
+      openWindow(call);
+      servePeer(acceptCall(call), callerOf(call));
+    };
+    server.addService({ exchange: exchangeMethod }, { exchange });
+    this.health = new HealthService(server);
+    addReflection(server);
+    const handlers = new Map([
+      [sessionMethod.path, serveRequests],
+      [exchangeMethod.path, servePeer],
+    ]);
+    const { guard } = context;
+    this.#frames = new FrameDoor({ guard, handlers, frameBytesMax: receivedBytesMax });
+    // Connections are secure before gRPC sees them, so it needs no credentials of its own.
+    const injector = this.#server.createConnectionInjector(ServerCredentials.createInsecure());
+    this.#port = new SharedPort({
+      http2: (socket) => injector.injectConnection(socket),
+      frames: (socket) => this.#frames.accept(socket),
+    });
+  }
+
+  /**
+   * Listens on "host:port". Returns the port, which the system chooses for port 0.
+   * @param doors makes connections secure. Default: they stay as they are
+   * @throws {Error} when the address cannot be bound
+   */
+  listen(address: string, doors?: Pick<TlsDoors, "secured">): Promise<number> {
+    return this.#port.listen(address, doors);
+  }
+
+  /** Stops the server. Open calls may finish for a moment, then they are cancelled. */
+  close(): Promise<void> {
+    this.#port.close();
+    this.#requestStreams.finish();
+    this.#subscribers.finish();
+    this.#origins.finish();
+    this.#imports.finish();
+    this.#relay.finish();
+    return new Promise((resolve) => {
+      const cut = setTimeout(() => {
+        this.#server.forceShutdown();
+        this.#frames.destroy();
+        resolve();
+      }, drainMs);
+      const calls = new Promise((done) => this.#server.tryShutdown(done));
+      void Promise.all([calls, this.#frames.drain()]).then(() => {
+        clearTimeout(cut);
+        resolve();
+      });
+    });
+  }
+}

@@ -1,0 +1,67 @@
+// Reads fields of a stream frame by hand: texts that repeat from one operation to the next, and
+// reads that may get a lease.
+
+import { emptyView, rangesEqual, viewOf } from "../../../base/byte-ranges.js";
+import { cache } from "../../../gen/messages.js";
+import type { LoadRequest } from "../../../model/data-request.js";
+import { limits } from "../../../model/limits.js";
+import type { FrameReader } from "../../../wire/frame-reader.js";
+import type { ItemFrame } from "../../../wire/request-frames.js";
+import { loadRequest } from "../load-translation.js";
+import { refusal } from "../request-fields.js";
+
+/** Decodes a text that usually equals the previous one, and then reuses it. */
+export class RepeatedText {
+  readonly #check: (text: string) => string;
+  #bytes: DataView = emptyView;
+  #length = -1;
+  #text = "";
+
+  /** @param check validates every new text, and may throw */
+  constructor(check: (text: string) => string = (text) => text) {
+    this.#check = check;
+  }
+
+  /** The text in the frame from `at` to `end`. @throws any error of `check` */
+  read(frame: FrameReader, at: number, end: number): string {
+    const length = end - at;
+    if (length === this.#length && rangesEqual(this.#bytes, 0, frame.view, at, length)) {
+      return this.#text;
+    }
+    const bytes = frame.copy(at, end);
+    this.#text = this.#check(textIn(bytes));
+    this.#bytes = viewOf(bytes);
+    this.#length = length;
+    return this.#text;
+  }
+}
+
+const strict = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+
+/**
+ * @throws {CacheError} INVALID_ARGUMENT, since lenient decoding would make different bytes equal
+ */
+function textIn(bytes: Uint8Array): string {
+  try {
+    return strict.decode(bytes);
+  } catch {
+    throw refusal("a text of the request is not valid UTF-8");
+  }
+}
+
+/** Whether {@link plainLoad} accepts what the read says of its lease. */
+export function isLoadInRange({ lease, leaseMs, waitMs }: ItemFrame): boolean {
+  const isKnown = lease <= cache.v1.GetRequest.LeaseMode.IF_MISS_OR_STALE;
+  return isKnown && leaseMs <= limits.loadLeaseMsMax && waitMs <= limits.loadWaitMsMax;
+}
+
+/**
+ * A read that may get a load lease. The key is copied, since the caller may have to wait.
+ * @throws {CacheError} when a field is out of range
+ */
+export function plainLoad(frame: FrameReader, item: ItemFrame, namespace: string): LoadRequest {
+  const { readMode, lease, leaseMs, waitMs } = item;
+  const key = frame.copy(item.keyAt, item.keyEnd);
+  const flags = { acceptStale: item.acceptStale !== 0, near: item.near !== 0 };
+  return loadRequest({ namespace, key, readMode, lease, leaseMs, waitMs, ...flags });
+}

@@ -1,0 +1,56 @@
+// The load leases that a stream's client holds. When the client disconnects, callers that wait for
+// its loads get them.
+
+import type { Executed } from "../../../driver/shard/shard-call.js";
+import type { DataRequest, LoadRequest } from "../../../model/data-request.js";
+import { limits } from "../../../model/limits.js";
+import { leaseOf } from "../../../service/cache-service.js";
+import type { ClientConnection } from "../../../service/client-connection.js";
+
+type Held = { readonly request: LoadRequest; readonly lease: number };
+
+export class HeldLeases {
+  readonly #connection: Pick<ClientConnection, "giveBack">;
+  /** By stamp and key. Stamps are unique only within a shard. */
+  readonly #held = new Map<string, Held>();
+
+  constructor(connection: Pick<ClientConnection, "giveBack">) {
+    this.#connection = connection;
+  }
+
+  /** Records a reply that the client has received. */
+  note(request: DataRequest, executed: Executed): void {
+    const isOver = executed.ok || !executed.error.retryable;
+    if (request.kind === "fill" && isOver) this.#held.delete(nameOf(request, request.lease));
+    const lease = leaseOf(executed);
+    if (request.kind !== "load" || lease === undefined) return;
+    this.#held.set(nameOf(request, lease), { request, lease });
+    if (this.#held.size <= limits.sessionOperationsMax) return;
+    // The oldest was probably redeemed on another stream.
+    for (const oldest of this.#held.keys()) {
+      this.#held.delete(oldest);
+      break;
+    }
+  }
+
+  /** Returns the lease of a reply that could not be delivered. */
+  unheard(request: DataRequest, executed: Executed): void {
+    const lease = leaseOf(executed);
+    if (request.kind === "load" && lease !== undefined) this.#giveBack(request, lease);
+  }
+
+  /** The client has disconnected: returns all its leases. */
+  giveBack(): void {
+    const held = [...this.#held.values()];
+    this.#held.clear();
+    for (const { request, lease } of held) this.#giveBack(request, lease);
+  }
+
+  #giveBack({ namespace, key }: LoadRequest, lease: number): void {
+    this.#connection.giveBack({ namespace, key, lease });
+  }
+}
+
+function nameOf({ namespace, key }: { namespace: string; key: Uint8Array }, lease: number): string {
+  return `${lease} ${namespace} ${Buffer.from(key).toString("latin1")}`;
+}

@@ -1,0 +1,105 @@
+// The `insync` sets of one request stream that wait for the copies of their shards. Each is a row
+// of a table, and no object. Those that one answer of a copy releases leave in one frame, and are
+// timed together. Hot path: bench:sdk.
+
+import { type Instant, longAgo } from "../../../base/time.js";
+import type { Waiter } from "../../../driver/shard/held-replies.js";
+import type { ShardRow } from "../../../driver/shard/shard-row.js";
+import type { CacheError } from "../../../model/cache-error.js";
+import type { Sequence, ShardId } from "../../../model/ids.js";
+import type { MeteredRequests } from "../../../service/traffic/request-meter.js";
+
+export type HeldSetsParts = {
+  readonly now: () => Instant;
+  /** @param achieved the copies that have it */
+  readonly stored: (tag: number, version: Sequence, achieved: number) => void;
+  readonly failed: (tag: number, error: CacheError, shard: ShardId) => void;
+};
+
+/** In place of a tag: nobody waits for this row. */
+const nobody = -1;
+
+export class HeldSets implements Waiter {
+  /** How many of them the client waits for. */
+  open = 0;
+  readonly #parts: HeldSetsParts;
+  /** The columns, by ticket. A row stays until its shard has decided, even if its caller left. */
+  readonly #tags: number[] = [];
+  readonly #since: Instant[] = [];
+  readonly #shards: (ShardRow | undefined)[] = [];
+  readonly #meters: (MeteredRequests | undefined)[] = [];
+  readonly #freeTickets: number[] = [];
+  /** Released sets that began together and are not counted yet. */
+  #uncounted = 0;
+  #uncountedSince: Instant = longAgo;
+  #uncountedIn: MeteredRequests | undefined;
+
+  constructor(parts: HeldSetsParts) {
+    this.#parts = parts;
+  }
+
+  /** Returns the ticket to give to the shard. */
+  add(tag: number, shard: ShardRow, meter: MeteredRequests | undefined, since: Instant): number {
+    const ticket = this.#freeTickets.pop() ?? this.#tags.length;
+    this.#tags[ticket] = tag;
+    this.#since[ticket] = since;
+    this.#shards[ticket] = shard;
+    this.#meters[ticket] = meter;
+    this.open++;
+    return ticket;
+  }
+
+  release(version: Sequence, ticket: number): void {
+    const shard = this.#shards[ticket];
+    this.#count(this.#meters[ticket], this.#since[ticket] ?? longAgo);
+    const tag = this.#remove(ticket);
+    if (tag === nobody || shard === undefined) return;
+    this.#parts.stored(tag, version, shard.replica.achieved(version));
+  }
+
+  fail(error: CacheError, ticket: number): void {
+    const shard = this.#shards[ticket];
+    this.#meters[ticket]?.add(this.#parts.now() - (this.#since[ticket] ?? longAgo), error.code);
+    const tag = this.#remove(ticket);
+    if (tag !== nobody && shard !== undefined) this.#parts.failed(tag, error, shard.shard);
+  }
+
+  /** The caller has left, and may use its tag again. False = no set with this tag waits. */
+  cancel(tag: number): boolean {
+    const ticket = this.#tags.indexOf(tag);
+    if (ticket < 0) return false;
+    this.#tags[ticket] = nobody;
+    this.open--;
+    return true;
+  }
+
+  /** All callers have left. */
+  abandon(): void {
+    this.#tags.fill(nobody);
+    this.open = 0;
+  }
+
+  /** Returns its tag. */
+  #remove(ticket: number): number {
+    const tag = this.#tags[ticket] ?? nobody;
+    this.#tags[ticket] = nobody;
+    // A stream may outlive the copy of a shard.
+    this.#shards[ticket] = undefined;
+    this.#freeTickets.push(ticket);
+    if (tag !== nobody) this.open--;
+    return tag;
+  }
+
+  #count(meter: MeteredRequests | undefined, since: Instant): void {
+    if (this.#uncounted === 0) process.nextTick(this.#tellMeter);
+    else if (since !== this.#uncountedSince || meter !== this.#uncountedIn) this.#tellMeter();
+    this.#uncountedSince = since;
+    this.#uncountedIn = meter;
+    this.#uncounted++;
+  }
+
+  readonly #tellMeter = (): void => {
+    this.#uncountedIn?.latencies.add(this.#parts.now() - this.#uncountedSince, this.#uncounted);
+    this.#uncounted = 0;
+  };
+}

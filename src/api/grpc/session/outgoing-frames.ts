@@ -1,0 +1,70 @@
+// The outgoing answers of one request stream. While one frame is being sent, the next one fills. So
+// a busy stream sends few large frames, and an idle one sends at once.
+
+import { limits } from "../../../model/limits.js";
+import type { FrameStream } from "../../../stream/frame-stream.js";
+import { FrameWriter } from "../../../wire/frame-writer.js";
+
+/** The fields of a frame besides its answers. */
+export type FrameParts = { readonly node: string; readonly mapVersion: () => number };
+
+export class OutgoingFrames {
+  readonly #stream: FrameStream;
+  readonly #envelope: FrameParts;
+  readonly #onSent: () => void;
+  /** The frame that answers are written to. */
+  results = new FrameWriter();
+  #sending = new FrameWriter();
+  #busy = false;
+  #scheduled = false;
+  #greeted = false;
+
+  /** @param onSent called after a frame was sent, when there is room again */
+  constructor(stream: FrameStream, envelope: FrameParts, onSent: () => void) {
+    this.#stream = stream;
+    this.#envelope = envelope;
+    this.#onSent = onSent;
+  }
+
+  /** Whether so many answers wait that the stream should read no more requests. */
+  get full(): boolean {
+    return this.results.length >= limits.sessionReplyBytesMax;
+  }
+
+  get idle(): boolean {
+    return !this.#busy && this.results.length === 0;
+  }
+
+  /** Sends the waiting answers now, or after the frame that is being sent. */
+  send(): void {
+    if (this.#busy || this.results.length === 0) return;
+    const frame = this.results;
+    frame.uint(0x10, this.#envelope.mapVersion());
+    if (!this.#greeted) {
+      this.#greeted = true;
+      frame.uint(0x18, limits.sessionOperationsMax);
+      frame.text(0x22, this.#envelope.node);
+    }
+    this.results = this.#sending;
+    this.#sending = frame;
+    this.#busy = true;
+    this.#stream.write(frame.written, this.#sent);
+  }
+
+  /** Sends at the end of this turn, so that answers ready together share a frame. */
+  sendSoon(): void {
+    if (this.#busy || this.#scheduled) return;
+    this.#scheduled = true;
+    process.nextTick(() => {
+      this.#scheduled = false;
+      this.send();
+    });
+  }
+
+  readonly #sent = (): void => {
+    this.#busy = false;
+    this.#sending.reset();
+    this.send();
+    this.#onSent();
+  };
+}

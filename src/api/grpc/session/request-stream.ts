@@ -1,0 +1,442 @@
+// One client's request stream: reads batches of operations and answers each as soon as possible.
+// Plain gets and sets are answered while their frame is being read. All others take the same path
+// as unary calls. Hot path: bench:sdk.
+
+import type { Executed } from "../../../driver/shard/shard-call.js";
+import type { ShardRow } from "../../../driver/shard/shard-row.js";
+import { cache } from "../../../gen/messages.js";
+import { CacheError } from "../../../model/cache-error.js";
+import type { DataReply, DataRequest, GetReply } from "../../../model/data-request.js";
+import type { ShardId } from "../../../model/ids.js";
+import { limits } from "../../../model/limits.js";
+import type { ShardMap } from "../../../model/shard-map.js";
+import { type TraceContext, traceContextBytes } from "../../../model/trace-context.js";
+import type { ClientCache } from "../../../service/client-cache.js";
+import type { ClientConnection } from "../../../service/client-connection.js";
+import type { PlainRequests, PlainRoute } from "../../../service/plain-requests.js";
+import { shardRecordView } from "../../../service/shard-record.js";
+import type { FrameStream } from "../../../stream/frame-stream.js";
+import { FrameError, FrameReader } from "../../../wire/frame-reader.js";
+import { readModes } from "../../../wire/read-modes.js";
+import { resultStatus, writeHit, writeStored } from "../../../wire/reply-frames.js";
+import { ItemFrame, OperationFrame, operationField } from "../../../wire/request-frames.js";
+import type { ClientBound } from "../../admission/client-bounds.js";
+import { dataRefusal } from "../../admission/data-access.js";
+import type { Caller } from "../../admission/guard.js";
+import type { TurnShare } from "../../admission/turn-share.js";
+import { errorEnding, errorMessage } from "../error-status.js";
+import { batchResult } from "../reply-translation.js";
+import { keyField, namespaceName } from "../request-fields.js";
+import { batchItem } from "../request-translation.js";
+import { answerBy, type CallContext, reported } from "../unary.js";
+import { isLoadInRange, plainLoad, RepeatedText } from "./frame-fields.js";
+import { HeldLeases } from "./held-leases.js";
+import { HeldSets } from "./held-sets.js";
+import { OutgoingFrames } from "./outgoing-frames.js";
+import { PlainOperations } from "./plain-operations.js";
+
+export type RequestStreamBackend = {
+  readonly cache: ClientCache;
+  readonly plain: PlainRequests;
+  /** Called once for each stream. */
+  readonly connect: () => ClientConnection;
+  readonly self: string;
+  readonly region: string;
+  readonly map: () => ShardMap;
+};
+
+type RequestStreamParts = {
+  readonly context: CallContext;
+  readonly backend: RequestStreamBackend;
+  readonly share: TurnShare;
+  readonly onClosed: () => void;
+};
+
+/** An operation that was not answered while its frame was read. */
+type Open = {
+  readonly tag: number;
+  answered: boolean;
+  /** Where it stands among the others. */
+  at: number;
+};
+
+/** The clock is read once for this many operations of a frame. */
+const operationsPerLook = 16;
+
+const path = "/cache.v1.CacheService/Session";
+
+/** Serves one stream until the client ends it, or {@link finish} is called. */
+export class RequestStream {
+  readonly #stream: FrameStream;
+  readonly #context: CallContext;
+  readonly #caller: Caller;
+  readonly #backend: RequestStreamBackend;
+  readonly #connection: ClientConnection;
+  readonly #share: TurnShare;
+  readonly #out: OutgoingFrames;
+  readonly #reader = new FrameReader();
+  readonly #operation = new OperationFrame();
+  readonly #item = new ItemFrame();
+  readonly #plain: PlainOperations;
+  readonly #namespaces = new RepeatedText(namespaceName);
+  /** In no order. A Map leaves much garbage where operations come and go. */
+  readonly #open: Open[] = [];
+  readonly #held: HeldSets;
+  readonly #leases: HeldLeases;
+  readonly #bound: ClientBound | undefined;
+  /** Whether a frame is being read. Its answers are sent together at its end. */
+  #reading = false;
+  #resting = false;
+  #ending = false;
+  #ended = false;
+
+  constructor(stream: FrameStream, caller: Caller, parts: RequestStreamParts) {
+    const { context, backend, share, onClosed } = parts;
+    this.#share = share;
+    this.#stream = stream;
+    this.#context = context;
+    this.#caller = caller;
+    this.#bound = context.bounds?.open(this.#caller.name);
+    this.#backend = backend;
+    this.#connection = backend.connect();
+    this.#leases = new HeldLeases(this.#connection);
+    const envelope = { node: backend.self, mapVersion: () => backend.map().mapVersion };
+    this.#out = new OutgoingFrames(stream, envelope, () => this.#goOn());
+    this.#held = new HeldSets({
+      now: () => context.clock.now(),
+      stored: (tag, version, achieved) => {
+        writeStored(this.#out.results, tag, resultStatus.stored, version, achieved);
+        this.#leave();
+      },
+      failed: (tag, error, shard) => this.#refuse(tag, withShard(error, backend.map(), shard)),
+    });
+    this.#plain = new PlainOperations({
+      plain: backend.plain,
+      reader: this.#reader,
+      fields: this.#item,
+      out: this.#out,
+      connection: this.#connection,
+      refuse: (tag, error) => this.#refuse(tag, error),
+      awaitCopies: (tag, row, route) => this.#awaitCopies(tag, row, route),
+    });
+    stream.listen({
+      frame: (frame) => this.#take(frame),
+      finished: () => this.finish(),
+      closed: () => {
+        this.#abandon();
+        onClosed();
+      },
+    });
+  }
+
+  /** Accepts no more operations, answers the running ones and ends the stream. */
+  finish(): void {
+    this.#ending = true;
+    this.#stream.pause();
+    this.#endIfDone();
+  }
+
+  #take(frame: Buffer): void {
+    if (this.#ended) return;
+    this.#reader.open(frame);
+    if (this.#share.isSpent) {
+      this.#stream.pause();
+      this.#rest();
+    } else this.#read();
+    this.#reader.keepRest();
+  }
+
+  /**
+   * Reads on in the current frame, while there is room for answers and the turn's time share lasts.
+   * The first writes of a process take a hundred times as long as later ones.
+   */
+  #read(): void {
+    const reader = this.#reader;
+    const limit = reader.buffer.length;
+    let isSpent = false;
+    this.#reading = true;
+    try {
+      for (let taken = 1; reader.at < limit && !this.#out.full; taken++) {
+        const key = reader.varint();
+        if (key === 0x0a) {
+          const end = reader.end(limit);
+          this.#one(end);
+          reader.at = end;
+        } else if (key === 0x10) this.#plain.takesHints = reader.varint() !== 0;
+        else if (key === 0x1a) {
+          const end = reader.end(limit);
+          this.#hear(reader.copy(reader.at, end));
+          reader.at = end;
+        } else reader.skip(key, limit);
+        isSpent = taken % operationsPerLook === 0 && this.#share.isSpent;
+        if (isSpent) break;
+      }
+      this.#plain.end();
+    } catch (error) {
+      this.#plain.end();
+      this.#break(error);
+    }
+    this.#reading = false;
+    if (reader.at < limit || isSpent) this.#stream.pause();
+    this.#out.send();
+    if (isSpent) this.#rest();
+  }
+
+  /** Yields to timers and other streams. */
+  #rest(): void {
+    this.#resting = true;
+    this.#share.await(() => {
+      this.#resting = false;
+      this.#goOn();
+    });
+  }
+
+  /** Continues after a pause: answers were sent, or a new turn has begun. */
+  #goOn(): void {
+    if (this.#ended || this.#resting) return;
+    if (this.#reader.at < this.#reader.buffer.length) this.#read();
+    const isRead = this.#reader.at >= this.#reader.buffer.length;
+    if (isRead && !this.#resting && !this.#ending) this.#stream.resume();
+    this.#endIfDone();
+  }
+
+  /** The client's near cache has answered reads of a hot key. A malformed report is dropped. */
+  #hear(bytes: Uint8Array): void {
+    try {
+      const { namespace, key, reads } = cache.v1.NearReads.decode(bytes);
+      const refusal = this.#context.guard.mayDo(this.#caller, "read", namespace);
+      if (refusal !== undefined) return;
+      this.#connection.noteNearReads(namespaceName(namespace), keyField(key), reads);
+    } catch (error) {
+      this.#context.logger.warn("dropped a malformed report", { reason: String(error) });
+    }
+  }
+
+  /** Executes the operation that ends at `end`. */
+  #one(end: number): void {
+    const start = this.#reader.at;
+    const operation = this.#operation;
+    operation.read(this.#reader, end);
+    const { tag, field } = operation;
+    try {
+      if (field !== operationField.cancel) this.#bound?.take();
+      if (field === operationField.get && this.#get(tag)) return;
+      if (field === operationField.set && this.#set(tag)) return;
+      this.#plain.end();
+      if (field === operationField.cancel) this.#cancel(operation.cancelled);
+      else this.#other(tag, Buffer.from(this.#reader.buffer.subarray(start, end)));
+    } catch (error) {
+      this.#plain.end();
+      const refusal = reported(this.#context, path, error);
+      this.#refuse(tag, refusal);
+      // The client opens another stream, with the credentials that it has by now.
+      if (refusal.code === "UNAUTHENTICATED") this.finish();
+    }
+  }
+
+  /** Whether the operation has no rare field and none out of range. */
+  #readsPlainly(isGet: boolean): boolean {
+    const { end } = this.#operation;
+    try {
+      return isGet ? this.#item.readGet(this.#reader, end) : this.#item.readSet(this.#reader, end);
+    } catch (error) {
+      if (error instanceof FrameError) return false;
+      throw error;
+    }
+  }
+
+  /** Answers a plain read at once. Returns false if the read needs the general path. */
+  #get(tag: number): boolean {
+    const reader = this.#reader;
+    const item = this.#item;
+    reader.at = this.#operation.at;
+    if (!this.#readsPlainly(true)) return false;
+    if (item.epoch === 0 || item.readMode > readModes.any) return false;
+    if (item.maxStalenessMs !== 0 && item.readMode !== readModes.bounded) return false;
+    const length = item.keyEnd - item.keyAt;
+    if (length === 0 || length > limits.keyBytesMax) return false;
+    if (item.lease === 0 && (item.waitMs !== 0 || item.acceptStale !== 0)) return false;
+    const namespace = this.#namespaces.read(reader, item.namespaceAt, item.namespaceEnd);
+    const isLoad = item.lease !== 0;
+    if (isLoad && item.readMode > readModes.linearizable) return false;
+    if (!isLoad || isLoadInRange(item)) {
+      const refusal = this.#context.guard.mayDo(this.#caller, isLoad ? "write" : "read", namespace);
+      if (refusal !== undefined) throw refusal;
+      // The log tells of a traced read, which takes the general path.
+      if (this.#operation.traceEnd === 0 && this.#plain.get(tag, namespace, isLoad)) return true;
+    }
+    if (!isLoad) return false;
+    this.#execute(tag, plainLoad(reader, item, namespace), item.epoch);
+    return true;
+  }
+
+  /** Executes a write without rare fields. Returns false if it needs the general path. */
+  #set(tag: number): boolean {
+    const reader = this.#reader;
+    const item = this.#item;
+    reader.at = this.#operation.at;
+    if (this.#operation.traceEnd !== 0 || !this.#readsPlainly(false)) return false;
+    const namespace = this.#namespaces.read(reader, item.namespaceAt, item.namespaceEnd);
+    if (this.#context.guard.mayDo(this.#caller, "write", namespace) !== undefined) return false;
+    return this.#plain.set(tag, namespace, this.#unanswered() < limits.sessionOperationsMax);
+  }
+
+  #awaitCopies(tag: number, row: ShardRow, { sets }: PlainRoute): void {
+    const { item, now } = this.#backend.plain;
+    const deadline = answerBy(this.#operation.deadlineMs || limits.defaultDeadlineMs, now);
+    row.awaitCopies(item, deadline, this.#held, this.#held.add(tag, row, sets, now));
+  }
+
+  /** Operations that the client waits for. */
+  #unanswered(): number {
+    return this.#open.length + this.#held.open;
+  }
+
+  /**
+   * Executes an operation that needs the generated code. @throws {CacheError} when it is refused
+   */
+  #other(tag: number, bytes: Buffer): void {
+    const { request, epoch } = batchItem(decoded(bytes));
+    this.#execute(tag, request, epoch);
+  }
+
+  /** @throws {CacheError} when the caller may not do that, or too much is unanswered */
+  #execute(tag: number, request: DataRequest, epoch: number): void {
+    this.#plain.end();
+    const refusal = dataRefusal(this.#context.guard, this.#caller, request);
+    if (refusal !== undefined) throw refusal;
+    const trace = this.#traceOf(this.#operation);
+    if (this.#unanswered() >= limits.sessionOperationsMax) {
+      const text = `${limits.sessionOperationsMax} operations of this stream are unanswered`;
+      throw new CacheError("OVERLOADED", text);
+    }
+    const { deadlineMs } = this.#operation;
+    const deadline = answerBy(deadlineMs || limits.defaultDeadlineMs, this.#context.clock.now());
+    const open: Open = { tag, answered: false, at: -1 };
+    const isWanted = () => !open.answered;
+    const options = { deadline, mayForward: true, epoch, isWanted, trace };
+    this.#backend.cache.execute(request, options, (executed) => {
+      if (open.answered) {
+        this.#leases.unheard(request, executed);
+        return;
+      }
+      this.#leases.note(request, executed);
+      this.#close(open);
+      const loads = request.kind === "load" ? request.namespace : undefined;
+      this.#answer(tag, executed, epoch, loads);
+    });
+    if (!open.answered) open.at = this.#open.push(open) - 1;
+  }
+
+  /** The trace of the operation's caller. One that cannot be read does no harm. */
+  #traceOf({ traceAt, traceEnd }: OperationFrame): TraceContext | undefined {
+    if (traceEnd - traceAt !== traceContextBytes) return undefined;
+    return new Uint8Array(this.#reader.buffer.subarray(traceAt, traceEnd));
+  }
+
+  /** Nobody waits for it any more: the last one takes its place. */
+  #close(open: Open): void {
+    open.answered = true;
+    if (open.at < 0) return;
+    const last = this.#open.pop();
+    if (last === undefined || last === open) return;
+    last.at = open.at;
+    this.#open[open.at] = last;
+  }
+
+  /** @param loads the namespace from whose origin the caller may load */
+  #answer(tag: number, executed: Executed, epoch: number, loads?: string): void {
+    if (this.#ended) return;
+    const { results } = this.#out;
+    if (!executed.ok) this.#refuse(tag, executed.error);
+    else if (executed.reply.kind === "set" && executed.reply.fence.epoch === epoch) {
+      const { status, version, achieved } = executed.reply;
+      const number = status === "STORED" ? resultStatus.stored : resultStatus.conditionNotMet;
+      writeStored(results, tag, number, version, achieved);
+    } else if (isPlainHit(executed.reply, epoch, this.#backend.self)) {
+      const { value: bytes, version, ttlMs = -1, ageMs, near, hot } = executed.reply;
+      const hit = { bytes, start: 0, length: bytes.length, version };
+      writeHit(results, tag, hit, ttlMs, ageMs, near, this.#plain.takesHints ? hot : undefined);
+    } else {
+      const result = batchResult(executed.reply, this.#backend.region, this.#plain.takesHints);
+      if (loads !== undefined && result.get) {
+        result.get.loadRate = this.#connection.loadRate(loads) ?? 0;
+      }
+      results.bytes(0x0a, cache.v1.SessionResult.encode({ tag, ...result }).finish());
+    }
+    this.#leave();
+  }
+
+  #refuse(tag: number, error: CacheError): void {
+    if (this.#ended) return;
+    const result = { tag, error: errorMessage(error) };
+    this.#out.results.bytes(0x0a, cache.v1.SessionResult.encode(result).finish());
+    this.#leave();
+  }
+
+  /** Sends a written answer: with the frame being read, or at the end of the turn. */
+  #leave(): void {
+    if (!this.#reading) this.#out.sendSoon();
+  }
+
+  /** The caller has left. The tag is free again, even if the operation is still running. */
+  #cancel(tag: number): void {
+    const open = this.#open.find((one) => one.tag === tag);
+    if (open !== undefined) this.#close(open);
+    else if (!this.#held.cancel(tag)) return;
+    this.#refuse(tag, new CacheError("INDETERMINATE", "cancelled by the caller"));
+  }
+
+  #endIfDone(): void {
+    const isRead = this.#reader.at >= this.#reader.buffer.length;
+    if (!this.#ending || this.#ended || !isRead) return;
+    if (this.#unanswered() > 0 || !this.#out.idle) return;
+    this.#ended = true;
+    this.#stream.end();
+  }
+
+  /** The frame is malformed, so no tag can be answered. Ends the stream. */
+  #break(error: unknown): void {
+    const failure =
+      error instanceof FrameError
+        ? new CacheError("INVALID_ARGUMENT", `the request does not decode: ${error.message}`)
+        : reported(this.#context, path, error);
+    this.#abandon();
+    this.#stream.end(errorEnding(failure));
+  }
+
+  #abandon(): void {
+    this.#ended = true;
+    this.#reader.at = this.#reader.buffer.length;
+    for (const open of this.#open) open.answered = true;
+    this.#open.length = 0;
+    this.#held.abandon();
+    this.#leases.giveBack();
+    this.#connection.close();
+  }
+}
+
+/** The error with the shard's present record, so that the client asks a new primary at once. */
+function withShard(error: CacheError, map: ShardMap, id: ShardId): CacheError {
+  const shard = map.shards[id];
+  return new CacheError(error.code, error.message, {
+    details: shard && shardRecordView(map, shard),
+  });
+}
+
+/** Whether the short form of a hit tells the client everything it needs. */
+function isPlainHit(reply: DataReply, epoch: number, self: string): reply is GetReply {
+  if (reply.kind !== "get" || reply.status !== "HIT" || reply.fence.epoch !== epoch) return false;
+  const { servedBy, lease } = reply;
+  return servedBy.node === self && servedBy.role === "primary" && !lease;
+}
+
+/** @throws {CacheError} INVALID_ARGUMENT when the bytes are not an operation */
+function decoded(bytes: Buffer): cache.v1.SessionOperation {
+  try {
+    return cache.v1.SessionOperation.decode(bytes);
+  } catch (error) {
+    const reason = error instanceof Error ? error.message : String(error);
+    throw new CacheError("INVALID_ARGUMENT", `the operation does not decode: ${reason}`);
+  }
+}

@@ -1,0 +1,34 @@
+// All request streams of one node, whatever carries them.
+
+import type { FrameStream } from "../../../stream/frame-stream.js";
+import type { Caller } from "../../admission/guard.js";
+import { TurnShare } from "../../admission/turn-share.js";
+import type { CallContext } from "../unary.js";
+import { RequestStream, type RequestStreamBackend } from "./request-stream.js";
+
+export class RequestStreams {
+  readonly #context: CallContext;
+  readonly #backend: RequestStreamBackend;
+  readonly #streams = new Set<RequestStream>();
+  readonly #share = new TurnShare();
+
+  constructor(context: CallContext, backend: RequestStreamBackend) {
+    this.#context = context;
+    this.#backend = backend;
+  }
+
+  accept(stream: FrameStream, caller: Caller): void {
+    const requests: RequestStream = new RequestStream(stream, caller, {
+      context: this.#context,
+      backend: this.#backend,
+      share: this.#share,
+      onClosed: () => this.#streams.delete(requests),
+    });
+    this.#streams.add(requests);
+  }
+
+  /** Lets every stream answer its running operations, then ends it. */
+  finish(): void {
+    for (const stream of this.#streams) stream.finish();
+  }
+}

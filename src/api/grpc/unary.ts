@@ -1,0 +1,168 @@
+// Common parts of all gRPC calls: a deadline on the node's own clock, and errors as the status of
+// the error table. A failed assertion is not an error of the call: it ends the process.
+
+import type {
+  ServerUnaryCall,
+  ServerWritableStream,
+  ServiceDefinition,
+  sendUnaryData,
+  UntypedServiceImplementation,
+} from "@grpc/grpc-js";
+import { AssertionError } from "../../base/assert.js";
+import { after, type Instant } from "../../base/time.js";
+import { CacheError } from "../../model/cache-error.js";
+import { limits } from "../../model/limits.js";
+import { type TraceContext, traceContextOf } from "../../model/trace-context.js";
+import type { Clock } from "../../ports/clock.js";
+import type { Logger } from "../../ports/logger.js";
+import type { ClientBounds } from "../admission/client-bounds.js";
+import type { Caller, DoorGuard } from "../admission/guard.js";
+import { asCacheError, errorStatus } from "./error-status.js";
+import { callerOf } from "./guarded.js";
+import { MalformedRequest } from "./malformed-request.js";
+
+export type CallContext = {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly guard: DoorGuard;
+  /** How many requests a client may send; default: any number. */
+  readonly bounds?: ClientBounds | undefined;
+};
+
+/** The longest deadline in milliseconds that a node accepts. */
+const deadlineMsMax = 10 * 60_000;
+/**
+ * A tenth of the caller's time, but at most this many milliseconds, is reserved for the way back.
+ * So a late refusal still arrives before the caller times out.
+ */
+const returnMsMax = 100;
+
+/** The reply of a unary call. Use it exactly once. */
+export type Reply<Response> = {
+  ok(response: Response): void;
+  fail(error: unknown): void;
+  /** Whether the caller still waits for it. */
+  isWanted(): boolean;
+  /** The address and port of the caller's connection. */
+  readonly peer: string;
+};
+
+/** Handles one unary call. It must answer through `reply` by the deadline. */
+export type UnaryWork<Request, Response> = (
+  request: Request,
+  deadline: Instant,
+  reply: Reply<Response>,
+  caller: Caller,
+  trace: TraceContext | undefined,
+) => void;
+
+/** The calls that count as requests of a client. */
+const dataPath = "/cache.v1.CacheService/";
+
+/** A batch counts as all that it contains. */
+function requestsIn(request: unknown): number {
+  const { items } = request as { readonly items?: readonly unknown[] };
+  return Math.max(1, items?.length ?? 1);
+}
+
+/** Makes grpc-js's handler of a unary method. */
+export function unary<Request, Response>(
+  context: CallContext,
+  work: UnaryWork<Request, Response>,
+): (call: ServerUnaryCall<Request, Response>, send: sendUnaryData<Response>) => void {
+  return (call, send) => {
+    const fail = (error: unknown): void => send(statusOf(context, call.getPath(), error));
+    if (call.request instanceof MalformedRequest) {
+      fail(malformed(call.request));
+      return;
+    }
+    try {
+      const deadline = deadlineOf(call, context.clock);
+      const isWanted = (): boolean => !call.cancelled;
+      const ok = (response: Response): void => send(null, response);
+      const reply = { ok, fail, isWanted, peer: call.getPeer() };
+      const caller = callerOf(call);
+      if (call.getPath().startsWith(dataPath)) {
+        context.bounds?.caller(call.getPeer(), caller.name)?.take(requestsIn(call.request));
+      }
+      const [header] = call.metadata.get("traceparent");
+      const trace = header === undefined ? undefined : traceContextOf(String(header));
+      work(call.request, deadline, reply, caller, trace);
+    } catch (error) {
+      fail(error);
+    }
+  };
+}
+
+/** Makes grpc-js's handler of a method that streams its replies. */
+export function serverStream<Request, Response>(
+  context: CallContext,
+  work: (call: ServerWritableStream<Request, Response>) => void,
+): (call: ServerWritableStream<Request, Response>) => void {
+  return (call) => {
+    const fail = (error: unknown): void => {
+      call.emit("error", statusOf(context, call.getPath(), error));
+    };
+    if (call.request instanceof MalformedRequest) {
+      fail(malformed(call.request));
+      return;
+    }
+    try {
+      work(call);
+    } catch (error) {
+      fail(error);
+    }
+  };
+}
+
+/** Makes decoders pass malformed requests to the handler, which refuses them clearly. */
+export function tolerant<Definition extends ServiceDefinition<UntypedServiceImplementation>>(
+  definition: Definition,
+): Definition {
+  const methods = Object.entries(definition).map(([name, method]) => {
+    const requestDeserialize = (bytes: Buffer): unknown => {
+      try {
+        return method.requestDeserialize(bytes);
+      } catch (error) {
+        return new MalformedRequest(error instanceof Error ? error.message : String(error));
+      }
+    };
+    return [name, { ...method, requestDeserialize }];
+  });
+  return Object.fromEntries(methods) as Definition;
+}
+
+function malformed(request: MalformedRequest): CacheError {
+  return new CacheError("INVALID_ARGUMENT", `the request does not decode: ${request.reason}`);
+}
+
+/** When a call must be answered on this node's clock: shortly before the caller's deadline. */
+function deadlineOf(call: { getDeadline(): Date | number }, clock: Clock): Instant {
+  const deadline = call.getDeadline();
+  const at = typeof deadline === "number" ? deadline : deadline.getTime();
+  return answerBy(Number.isFinite(at) ? at - clock.wall() : limits.defaultDeadlineMs, clock.now());
+}
+
+/** When to answer a caller that will wait this many more milliseconds. */
+export function answerBy(remaining: number, now: Instant): Instant {
+  const budget = Math.min(remaining, deadlineMsMax);
+  return after(now, budget - Math.min(returnMsMax, Math.max(0, budget) / 10));
+}
+
+function statusOf(context: CallContext, path: string, error: unknown) {
+  return errorStatus(reported(context, path, error));
+}
+
+/** The error for the caller. Unexpected errors are also logged here. */
+export function reported(context: CallContext, path: string, error: unknown): CacheError {
+  if (error instanceof AssertionError) {
+    // grpc-js would swallow the error, but the process must not continue.
+    queueMicrotask(() => {
+      throw error;
+    });
+  } else if (!(error instanceof CacheError)) {
+    const reason = error instanceof Error ? (error.stack ?? error.message) : String(error);
+    context.logger.error("a handler failed", { path, reason });
+  }
+  return asCacheError(error);
+}

@@ -1,0 +1,233 @@
+// The HTTP endpoints of a node: liveness, readiness, metrics and the console.
+
+import {
+  createServer,
+  type IncomingMessage,
+  type OutgoingHttpHeaders,
+  type Server,
+  type ServerResponse,
+} from "node:http";
+import type { Socket } from "node:net";
+import type { Action, NamespaceView, Permission } from "../../model/access.js";
+import type { CacheError } from "../../model/cache-error.js";
+import type { OnSocket } from "../../platform/tls-doors.js";
+import { callerOfRequest } from "../admission/caller.js";
+import { type DoorGuard, openGuard } from "../admission/guard.js";
+import { type Console, consoleRoutes } from "../console/console.js";
+import { asCacheError } from "../grpc/error-status.js";
+import type { CommandDoor } from "./command-door.js";
+
+export type HttpSources = {
+  /** Why the node is not ready to serve, or undefined when it is. */
+  readonly notReady: () => string | undefined;
+  /** Why the next node must not be stopped, or undefined when it may. Default: it may. */
+  readonly unhealthy?: (isLate: boolean) => string | undefined;
+  /** @param seen the namespaces that the reader may see; undefined = all */
+  readonly metrics: (seen: NamespaceView | undefined) => Promise<string | Uint8Array>;
+  readonly metricsType: string;
+  /** Whether the cluster does without this node. Default: it does not. */
+  readonly isOutside?: () => boolean;
+  /** Default: asks nobody for anything. */
+  readonly guard?: DoorGuard;
+  /** Default: none. */
+  readonly console?: Pick<Console, "answer">;
+  /** Default: no commands. */
+  readonly commands?: Pick<CommandDoor, "isFor" | "answer" | "close">;
+};
+
+type Page = {
+  readonly permission: Permission;
+  /** @param seen the namespaces that the caller may see; undefined = all */
+  readonly answer: (
+    response: ServerResponse,
+    sources: HttpSources,
+    seen: NamespaceView | undefined,
+    query: URLSearchParams,
+  ) => void | Promise<void>;
+};
+
+const open: Permission = { scope: "node", action: "none" };
+
+/** All pages by path. Orchestrators look at the open ones. */
+export const pages: Readonly<Record<string, Page>> = {
+  "/livez": { permission: open, answer: (response) => answer(response, 200, "alive\n") },
+  "/readyz": {
+    permission: open,
+    answer: (response, { notReady }) => answerReady(response, notReady()),
+  },
+  /**
+   * For rolling updates: the next node may stop only when this one, all copies and votes are back.
+   * With `?patience=SECONDS`, a node that is down holds up this process only for so long.
+   */
+  "/readyz/copies": {
+    permission: open,
+    answer: (response, { notReady, unhealthy }, _seen, query) => {
+      const isLate = process.uptime() > Number(query.get("patience") ?? Number.NaN);
+      answerReady(response, notReady() ?? unhealthy?.(isLate));
+    },
+  },
+  /**
+   * A node outside of its cluster fails the scrape, so that it counts as down: nothing else that it
+   * shows is about the cluster. People who look for the cause get its figures with `?always`.
+   */
+  "/metrics": {
+    permission: { scope: "node", action: "see" },
+    answer: async (response, { metrics, metricsType, isOutside }, seen, query) => {
+      if (isOutside?.() === true && !query.has("always")) {
+        response.writeHead(503, "Outside of its cluster (see /readyz, or /metrics?always)");
+        response.end();
+        return;
+      }
+      answer(response, 200, await metrics(seen), { "content-type": metricsType });
+    },
+  },
+};
+
+/** The default of {@link HttpServer}. */
+const requestMsMax = 5000;
+/**
+ * Milliseconds that an idle connection is kept: longer than load balancers do. Whoever sends on a
+ * connection that ends at that moment cannot know whether the command was run.
+ */
+const idleMsMax = 75_000;
+/** Checks for slow requests in that time. By default, Node.js checks only every 30 seconds. */
+const looks = 5;
+
+export class HttpServer {
+  readonly #server: Server;
+  readonly #sources: HttpSources;
+
+  /** @param requestMs milliseconds that a client may take to send its request */
+  constructor(sources: HttpSources, requestMs = requestMsMax) {
+    this.#sources = sources;
+    const timing = {
+      requestTimeout: requestMs,
+      headersTimeout: requestMs,
+      keepAliveTimeout: idleMsMax,
+      connectionsCheckingInterval: requestMs / looks,
+    };
+    this.#server = createServer(timing, (request, response) => {
+      respond(request, response, sources).catch((error: unknown) => {
+        answer(response, 500, `${String(error)}\n`);
+      });
+    });
+    this.#server.on("clientError", (_error, socket) => socket.destroy());
+  }
+
+  /**
+   * Listens on "host:port". @throws {Error} when the address cannot be bound
+   * @param secured makes connections secure. Default: they stay as they are
+   */
+  listen(address: string, secured?: (onSocket: OnSocket) => OnSocket): Promise<void> {
+    const colon = address.lastIndexOf(":");
+    const host = address.slice(0, colon).replace(/^\[|\]$/g, "");
+    const port = Number(address.slice(colon + 1));
+    if (secured !== undefined) this.#secure(secured);
+    return new Promise((resolve, reject) => {
+      this.#server.once("error", reject);
+      this.#server.listen(port, host, () => {
+        this.#server.off("error", reject);
+        resolve();
+      });
+    });
+  }
+
+  /** Closes once running commands are answered, open connections included. */
+  async close(): Promise<void> {
+    const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
+    await this.#sources.commands?.close();
+    this.#server.closeAllConnections();
+    await closed;
+  }
+
+  /** Node.js's own listener gets each connection only once it is secure. */
+  #secure(secured: (onSocket: OnSocket) => OnSocket): void {
+    const listeners = this.#server.listeners("connection");
+    this.#server.removeAllListeners("connection");
+    const hear = (socket: Socket): void => {
+      // A handshake may end after `close`, which would then wait as long as its client goes on.
+      if (!this.#server.listening) socket.destroy();
+      else for (const listener of listeners) listener.call(this.#server, socket);
+    };
+    this.#server.on("connection", secured(hear));
+  }
+}
+
+async function respond(
+  request: IncomingMessage,
+  response: ServerResponse,
+  sources: HttpSources,
+): Promise<void> {
+  const [path = "/", query] = (request.url ?? "/").split("?", 2);
+  const isPage = Object.hasOwn(pages, path);
+  const isCommand =
+    path === "/"
+      ? request.method === "POST" || request.method === "PUT"
+      : !isPage && !isConsole(path);
+  if (sources.commands !== undefined && isCommand && sources.commands.isFor(request)) {
+    await sources.commands.answer(request, response);
+    return;
+  }
+  if (sources.console !== undefined && isConsole(path)) {
+    await sources.console.answer(request, response, path);
+    return;
+  }
+  if (request.method !== "GET" && request.method !== "HEAD") {
+    answer(response, 405, "only GET is allowed\n");
+    return;
+  }
+  const page = isPage ? pages[path] : undefined;
+  if (page === undefined) {
+    answer(response, 404, "known are /, /livez, /readyz and /metrics\n");
+    return;
+  }
+  let seen: NamespaceView | undefined;
+  const { action } = page.permission;
+  if (action !== "none") {
+    try {
+      seen = admitted(request, sources.guard ?? openGuard, action);
+    } catch (error) {
+      refuse(response, asCacheError(error));
+      return;
+    }
+  }
+  await page.answer(response, sources, seen, new URLSearchParams(query));
+}
+
+function isConsole(path: string): boolean {
+  return consoleRoutes.has(path);
+}
+
+/** The namespaces that the caller may see. @throws {CacheError} when it may see nothing */
+function admitted(
+  request: IncomingMessage,
+  guard: DoorGuard,
+  action: Action,
+): NamespaceView | undefined {
+  if (guard.isOpen) return undefined;
+  const caller = callerOfRequest(request, guard);
+  const refusal = guard.mayDo(caller, action);
+  if (refusal !== undefined) throw refusal;
+  return guard.view(caller, "see");
+}
+
+function refuse(response: ServerResponse, { code, message }: CacheError): void {
+  const isUnknown = code === "UNAUTHENTICATED";
+  const headers = isUnknown ? { "www-authenticate": "Bearer" } : {};
+  answer(response, isUnknown ? 401 : 403, `${code}: ${message}\n`, headers);
+}
+
+function answerReady(response: ServerResponse, obstacle: string | undefined): void {
+  answer(response, obstacle === undefined ? 200 : 503, `${obstacle ?? "ready"}\n`);
+}
+
+function answer(
+  response: ServerResponse,
+  status: number,
+  body: string | Uint8Array,
+  headers: OutgoingHttpHeaders = {},
+): void {
+  const usual = { "content-type": "text/plain; charset=utf-8", "cache-control": "no-store" };
+  response.writeHead(status, { ...usual, ...headers });
+  response.end(body);
+}

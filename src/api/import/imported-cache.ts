@@ -1,0 +1,175 @@
+// The cache as clients see it, with namespaces that are being imported: while the old Redis
+// decides, requests for items, scans and invalidations go to the importer. The Redis door relays
+// its steps itself, since only it knows their commands.
+
+import { setTimeout as delay } from "node:timers/promises";
+import { concatBytes, emptyBytes } from "../../base/bytes.js";
+import type { Instant } from "../../base/time.js";
+import type { Respond } from "../../driver/shard/shard-call.js";
+import { CacheError } from "../../model/cache-error.js";
+import { isCoordination } from "../../model/coordination/coordinate.js";
+import { type DataReply, type DataRequest, isRead, waitMsOf } from "../../model/data-request.js";
+import { matchesGlob } from "../../model/glob.js";
+import type { ShardMap } from "../../model/shard-map.js";
+import { slotOf } from "../../model/slot.js";
+import type { Clock } from "../../ports/clock.js";
+import type { ClientCache } from "../../service/client-cache.js";
+import type { InvalidationService } from "../../service/invalidation/invalidation.js";
+import { cursorEnd, type KeyScan, type KeyScanRequest } from "../../service/key-scan.js";
+import type { ExecuteOptions } from "../../service/ongoing.js";
+import { shardOf } from "../../service/request-shard.js";
+import type { ImportGate } from "./import-gate.js";
+
+type Invalidations = Pick<InvalidationService, "invalidate" | "subscriptions" | "receipts">;
+
+export type ImportedParts = {
+  readonly gate: ImportGate;
+  readonly clock: Clock;
+  readonly map: () => ShardMap;
+};
+
+const relayedKinds = new Set(["get", "load", "fill", "set", "delete", "touch", "increment"]);
+/** Milliseconds that a step waits at once after the switch: the way back waits for its end. */
+const turnMs = 500;
+/** Milliseconds between two questions of a caller that waits for another's load. */
+const loadPauseMs = 15;
+
+export class ImportedCache implements ClientCache {
+  readonly #cache: ClientCache;
+  readonly #parts: ImportedParts;
+
+  constructor(cache: ClientCache, parts: ImportedParts) {
+    this.#cache = cache;
+    this.#parts = parts;
+  }
+
+  execute(request: DataRequest, options: ExecuteOptions, respond: Respond): void {
+    const { gate } = this.#parts;
+    const { namespace } = request;
+    if (gate.phaseOf(namespace) === undefined) {
+      this.#cache.execute(request, options, respond);
+    } else if (gate.relays(namespace) && relayedKinds.has(request.kind)) {
+      void this.#relay(request, options, respond);
+    } else if (gate.relays(namespace) && request.kind === "step" && isCoordination(request.call)) {
+      const text = `namespace ${namespace} takes locks and limits after its import has switched`;
+      respond({ ok: false, error: new CacheError("INVALID_ARGUMENT", text) });
+    } else this.#runHere(request, options, respond);
+  }
+
+  #runHere(request: DataRequest, options: ExecuteOptions, respond: Respond): void {
+    if (isRead(request)) {
+      this.#cache.execute(request, options, respond);
+      return;
+    }
+    const ended = this.#parts.gate.beginWrite(request.namespace);
+    const isLong = request.kind === "step" && waitMsOf(request) > turnMs;
+    this.#cache.execute(isLong ? { ...request, waitMs: turnMs } : request, options, (executed) => {
+      ended();
+      respond(executed);
+    });
+  }
+
+  async #relay(request: DataRequest, options: ExecuteOptions, respond: Respond): Promise<void> {
+    const { gate, clock } = this.#parts;
+    const { deadline } = options;
+    const terms = { namespace: request.namespace, deadline, isRead: isRead(request) };
+    const waitUntil = Math.min(clock.now() + waitMsOf(request), deadline - 2 * loadPauseMs);
+    for (;;) {
+      const answer = await gate.relay({ kind: "item", request }, terms);
+      if (answer === undefined) return this.#runHere(request, options, respond);
+      if (answer instanceof CacheError) return respond({ ok: false, error: answer });
+      if (answer.kind !== "item") return respond({ ok: false, error: unexpected() });
+      const { reply } = answer;
+      const isLoading = reply.kind === "get" && reply.status === "LOADING";
+      if (!isLoading || clock.now() >= waitUntil || options.isWanted?.() === false) {
+        return respond({ ok: true, reply: this.#withShard(request, reply) });
+      }
+      await delay(loadPauseMs);
+    }
+  }
+
+  /** The importer knows no shards. Its replies reveal no record of them. */
+  #withShard(request: DataRequest, reply: DataReply): DataReply {
+    const map = this.#parts.map();
+    const shard = shardOf(map, request);
+    if (shard === undefined) return reply;
+    const fence = { shard: shard.id, epoch: shard.epoch, mapVersion: map.mapVersion, sequence: 0 };
+    return { ...reply, fence };
+  }
+}
+
+/** Invalidations of keys and of whole namespaces reach the old server, too. */
+export function importedInvalidations(service: Invalidations, gate: ImportGate): Invalidations {
+  const invalidate: Invalidations["invalidate"] = (invalidation, respond) => {
+    const { namespace, keys, tags, deadline } = invalidation;
+    if (gate.phaseOf(namespace) === undefined) return service.invalidate(invalidation, respond);
+    const isRelayed = gate.relays(namespace);
+    const ended = gate.beginWrite(namespace);
+    service.invalidate(invalidation, (result) => {
+      ended();
+      // No item of the old server has tags.
+      if (!isRelayed || !result.ok || tags.length > 0) return respond(result);
+      const terms = { namespace, deadline, isRead: false };
+      void gate.relay({ kind: "delete", keys }, terms).then((answer) => {
+        // The importer may have copied the items again before the switch.
+        if (answer === undefined) invalidate(invalidation, respond);
+        else respond(answer instanceof CacheError ? { ok: false, error: answer } : result);
+      });
+    });
+  };
+  return { invalidate, subscriptions: service.subscriptions, receipts: service.receipts };
+}
+
+/**
+ * Lists the keys of the old server while it decides. Its cursors lie above the cluster's own, and a
+ * walk that meets the switch begins again: a key may come twice, but none is missed.
+ */
+export function importedKeys(keys: Pick<KeyScan, "scan">, parts: ImportedParts): typeof keys {
+  const here: KeyScan["scan"] = (request, deadline, respond) => {
+    const cursor = request.cursor < cursorEnd ? request.cursor : 0;
+    keys.scan({ ...request, cursor }, deadline, respond);
+  };
+  return {
+    scan: (request, deadline, respond) => {
+      if (request.isImporter === true || !parts.gate.relays(request.namespace)) {
+        return here(request, deadline, respond);
+      }
+      void scanOld(request, deadline, parts).then((answer) => {
+        if (answer === undefined) here(request, deadline, respond);
+        else respond(answer);
+      });
+    },
+  };
+}
+
+async function scanOld(request: KeyScanRequest, deadline: Instant, { gate, map }: ImportedParts) {
+  const { namespace, count, prefix, includes, type = "" } = request;
+  const cursor = Math.max(0, request.cursor - cursorEnd);
+  const pattern = request.pattern.length > 0 ? request.pattern : globOf(prefix);
+  const question = { kind: "scan", cursor, count, pattern, type } as const;
+  const answer = await gate.relay(question, { namespace, deadline, isRead: true });
+  if (answer === undefined || answer instanceof CacheError) return answer;
+  if (answer.kind !== "keys") return unexpected();
+  const { shards, slotTable } = map();
+  const wanted = answer.keys.filter((key) => {
+    const shard = shards[slotTable[slotOf(key)] ?? -1];
+    const isIncluded = includes === undefined || (shard !== undefined && includes(shard.id));
+    return isIncluded && (prefix.length === 0 || matchesGlob(globOf(prefix), key));
+  });
+  return {
+    entries: wanted.map((key) => ({ key, head: emptyBytes })),
+    cursor: answer.cursor === 0 ? 0 : cursorEnd + answer.cursor,
+    isOfType: true,
+  };
+}
+
+/** Matches the keys that begin with these bytes. */
+function globOf(prefix: Uint8Array): Uint8Array {
+  const [backslash, star] = [0x5c, 0x2a];
+  const escaped = Uint8Array.from([...prefix].flatMap((byte) => [backslash, byte]));
+  return concatBytes([escaped, Uint8Array.of(star)]);
+}
+
+function unexpected(): CacheError {
+  return new CacheError("INTERNAL", "the importer answered something else than it was asked");
+}

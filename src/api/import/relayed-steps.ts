@@ -1,0 +1,54 @@
+// The steps of clients of Redis while the old server of an import decides: their commands run there
+// word for word, and its replies go back as they are.
+
+import { setTimeout as delay } from "node:timers/promises";
+import { utf8 } from "../../base/bytes.js";
+import type { Instant } from "../../base/time.js";
+import { CacheError } from "../../model/cache-error.js";
+import type { RelayQuestion } from "../../model/relay.js";
+import type { StepCall } from "../../redis/steps.js";
+import type { ImportGate } from "./import-gate.js";
+
+export type RelayedStep = Pick<StepCall, "version" | "watched" | "work"> & {
+  readonly namespace: string;
+  readonly key: Uint8Array;
+  /** The keys that it may change. */
+  readonly written: readonly Uint8Array[];
+  readonly isRead: boolean;
+  /** Milliseconds that its client waits for something to do; undefined = it does not. */
+  readonly waitMs: number | undefined;
+  readonly deadline: Instant;
+};
+
+type Replies = { readonly isAborted: boolean; readonly replies: readonly Uint8Array[] };
+
+/** Milliseconds between two questions of a client that waits: no command blocks the importer. */
+const pollMs = 50;
+
+/** undefined = the cluster runs the step. */
+export async function relayStep(
+  gate: ImportGate,
+  step: RelayedStep,
+): Promise<Replies | CacheError | undefined> {
+  const answer = await gate.relay(questionOf(step), step);
+  if (answer === undefined || answer instanceof CacheError) return answer;
+  if (answer.kind !== "replies") return new CacheError("INTERNAL", "unexpected answer");
+  const [reply] = answer.replies;
+  const isNull = reply?.[0] === 0x5f || reply?.[1] === 0x2d;
+  if (step.waitMs !== undefined && isNull) await delay(Math.min(pollMs, step.waitMs));
+  return answer;
+}
+
+function questionOf(step: RelayedStep): RelayQuestion {
+  const { work, version, key, watched, written } = step;
+  if (work.kind === "marks") return work;
+  const rest = { kind: "commands", version, key, watched, written, isRead: step.isRead } as const;
+  if (work.kind === "commands") return { ...rest, commands: work.commands };
+  if (work.kind === "mixed") throw new Error("unreachable: scripts are relayed one by one");
+  if (work.kind === "pipeline") throw new Error("unreachable: commands are relayed one by one");
+  if (work.kind === "part") return { ...rest, commands: [work.command] };
+  if (work.kind === "copies") return { ...rest, commands: [] };
+  const { source, keys, args, isRead } = work;
+  const head = [utf8(isRead ? "EVAL_RO" : "EVAL"), source, utf8(String(keys.length))];
+  return { ...rest, commands: [[...head, ...keys, ...args]] };
+}

@@ -1,0 +1,82 @@
+// Whether a request may run at all, and why it failed, in the words of Redis, by which clients tell
+// errors apart.
+
+import { CacheError } from "../../model/cache-error.js";
+import type { Logger } from "../../ports/logger.js";
+import { keysOf, malformed } from "../../redis/commands/command.js";
+import { CommandError, textOf, upper, type Words } from "../../redis/types/words.js";
+import { errorReply, type Reply } from "../../resp/reply.js";
+import type { ClientBound } from "../admission/client-bounds.js";
+import { unknownCommand } from "./all-commands.js";
+import { type Client, type Command, isClientCommand } from "./client.js";
+import { errorOf } from "./data.js";
+import { permissionOf } from "./permissions.js";
+
+export const notSignedIn = "NOAUTH Authentication required.";
+const onlySubscribers =
+  "only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context";
+
+/** Whether a command changes which replies come, and how: that needs a connection that lasts. */
+function changesReplies(command: Command, [, second]: Words): boolean {
+  if (command.name === "hello" || (isClientCommand(command) && command.tells)) return true;
+  return command.name === "client" && upper(second) === "REPLY";
+}
+
+/** Why a request cannot run; undefined = it can. */
+export function refusalOf(
+  client: Pick<Client, "caller" | "version"> & {
+    readonly isSubscriber: boolean;
+    /** Whether its connection lasts for one request only, as over HTTP. */
+    readonly isBrief?: boolean;
+  },
+  command: Command | undefined,
+  words: Words,
+): string | undefined {
+  const name = textOf(words[0] ?? new Uint8Array(0));
+  if (command === undefined) return unknownCommand(name, words.slice(1).map(textOf));
+  const wrong = malformed(command, words);
+  if (wrong !== undefined) return wrong;
+  if (client.caller === undefined && permissionOf(command, words)?.action !== "none") {
+    return notSignedIn;
+  }
+  if (client.isBrief === true && changesReplies(command, words)) {
+    const shown = command.name.toUpperCase();
+    return `ERR ${shown} needs a connection of Redis' protocol: over HTTP each request has its own`;
+  }
+  const isFine = isClientCommand(command) && command.isForSubscribers === true;
+  if (isFine || client.version === 3 || !client.isSubscriber) return undefined;
+  return `ERR Can't execute '${command.name}': ${onlySubscribers}`;
+}
+
+/**
+ * Commands that decide how the following ones run. If the rate limit rejected one of them, the rest
+ * of a pipeline would run in the wrong database, or outside its transaction.
+ */
+const neverLimited = new Set(["select", "multi", "discard", "reset"]);
+
+/** Counts a request, or one for each of its keys. Returns the error if that is too many. */
+export function refusalByBound(
+  bound: ClientBound,
+  command: Command | undefined,
+  words: Words,
+): string | undefined {
+  if (command !== undefined && neverLimited.has(command.name)) return undefined;
+  const hasKeys =
+    command !== undefined && !isClientCommand(command) && malformed(command, words) === undefined;
+  try {
+    bound.take(hasKeys ? Math.max(1, keysOf(command, words).length) : 1);
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof CacheError)) throw error;
+    return errorOf(error).text;
+  }
+}
+
+/** The reply of a command that has thrown. */
+export function failureReply(error: unknown, command: string, logger: Logger): Reply {
+  if (error instanceof CommandError) return errorReply(error.message);
+  if (error instanceof CacheError) return errorOf(error);
+  const reason = error instanceof Error ? (error.stack ?? error.message) : String(error);
+  logger.error("a command of the Redis door has failed", { command, reason });
+  return errorReply("ERR internal error; the log of the node has the details");
+}

@@ -1,0 +1,68 @@
+// All commands that are served, and what to say of those that are not.
+
+import { allItemCommands } from "../../redis/commands/item-commands.js";
+import type { Command } from "./client.js";
+import { clusterCommands } from "./commands/cluster.js";
+import { connectionCommands } from "./commands/connection.js";
+import { coordinationCommands } from "./commands/coordination.js";
+import { pubsubCommands } from "./commands/pubsub.js";
+import { scriptingCommands } from "./commands/scripting.js";
+import { serverCommands } from "./commands/server.js";
+import { slowlogCommands } from "./commands/slowlog.js";
+import { tagCommands } from "./commands/tags.js";
+import { transactionCommands } from "./commands/transactions.js";
+import { waitCommands } from "./commands/wait.js";
+
+export const allCommands: readonly Command[] = [
+  ...allItemCommands,
+  ...connectionCommands,
+  ...serverCommands,
+  ...slowlogCommands,
+  ...waitCommands,
+  ...clusterCommands,
+  ...transactionCommands,
+  ...scriptingCommands,
+  ...pubsubCommands,
+  ...tagCommands,
+  ...coordinationCommands,
+];
+
+const served = new Set(allCommands.map(({ name }) => name));
+
+/** The advice to use something else, and the commands of Redis that it concerns. */
+export const unserved: readonly (readonly [advice: string, commands: string])[] = [
+  [
+    "copies and disks are the cluster's own work; see cachectl status and docs/operating.md",
+    `bgrewriteaof bgsave failover lastsave psync replicaof replconf save shutdown slaveof sync
+     waitaof dump restore migrate move swapdb`,
+  ],
+  ["users and their roles are those of the cluster; see cachectl user", "acl"],
+  [
+    "ask the node's metrics instead; see docs/operating.md",
+    "debug latency monitor lolwut object-help",
+  ],
+  ["use EVAL instead", "fcall fcall_ro"],
+];
+
+const advice = new Map(
+  unserved.flatMap(([text, names]) => names.split(/\s+/).map((name) => [name, text] as const)),
+);
+
+/** The error for a command that is not in the table. Clients know the words of Redis. */
+export function unknownCommand(name: string, args: readonly string[]): string {
+  const instead = advice.get(name.toLowerCase());
+  if (instead !== undefined) {
+    return `ERR ${name.toUpperCase()} is not served by Holdfast: ${instead}`;
+  }
+  const shown = args.slice(0, 20).map((arg) => `'${arg.slice(0, 128)}' `);
+  return `ERR unknown command '${name.slice(0, 128)}', with args beginning with: ${shown.join("")}`;
+}
+
+/** The error for a script that calls something other than a command on items. */
+export function refusedInScripts(name: string): string {
+  const refusal = "ERR This Redis command is not allowed from script";
+  if (served.has(name)) return refusal;
+  const instead = advice.get(name);
+  if (instead === undefined) return "ERR Unknown Redis command called from script";
+  return `${refusal}, and not served by Holdfast: ${instead}`;
+}

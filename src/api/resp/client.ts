@@ -1,0 +1,152 @@
+// A connected client as commands see it, and the commands that its node runs for it.
+
+import type { Action } from "../../model/access.js";
+import type { ReadMode } from "../../model/namespace-config.js";
+import { type Described, helpOf, type ItemCommand, isHelp } from "../../redis/commands/command.js";
+import type { Watched } from "../../redis/steps.js";
+import type { Words } from "../../redis/types/words.js";
+import type { ErrorReply, Reply } from "../../resp/reply.js";
+import type { RespVersion } from "../../resp/reply-writer.js";
+import type { OwnPast } from "../../service/own-past.js";
+import type { Caller } from "../admission/guard.js";
+import type { ClusterView } from "./cluster-view.js";
+import type { CommandStats } from "./command-stats.js";
+import type { Data } from "./data.js";
+import type { Database, Databases } from "./databases.js";
+import type { Keyspace } from "./keyspace.js";
+import type { NodeInfo } from "./node-info.js";
+import type { PubSub, Subscriber } from "./push/pubsub.js";
+import type { Tracker, Tracking } from "./push/tracking.js";
+import type { ScriptStore } from "./script-store.js";
+import type { Settings } from "./settings.js";
+import type { Waits } from "./waiting.js";
+import type { WrittenShards } from "./written-shards.js";
+
+/** Commands that wait for EXEC. `failed` = one was refused, so that EXEC refuses all. */
+export type Transaction = {
+  readonly queued: Queued[];
+  /** The database that is selected after the queued commands. */
+  selected: Database;
+  failed: boolean;
+};
+
+/** A command of a transaction, with the database that is selected when it runs. */
+export type Queued = Database & { readonly command: Command; readonly words: Words };
+
+/** A key that the client watches, in the namespace that it had opened. */
+export type WatchedKey = Watched & { readonly namespace: string };
+
+/** The parts that all clients of a node share. */
+export type Services = {
+  readonly data: Data;
+  readonly databases: Databases;
+  readonly keyspace: Keyspace;
+  readonly pubsub: PubSub;
+  readonly scripts: ScriptStore;
+  readonly cluster: ClusterView;
+  readonly info: NodeInfo;
+  readonly settings: Settings;
+  readonly stats: CommandStats;
+  readonly tracking: Tracking;
+  readonly commands: readonly Command[];
+  /** The present clients, by their number. */
+  readonly clients: ReadonlyMap<number, Client>;
+};
+
+export type Client = Subscriber & {
+  readonly id: number;
+  readonly kind: "cluster" | "proxy";
+  /** Its address and that of its door, "host:port". */
+  readonly address: string;
+  readonly door: string;
+  /** Milliseconds since 1970. */
+  readonly since: number;
+  readonly services: Services;
+  /** Whether it copies the items of an old Redis; see {@link Visitor.isImporter}. */
+  readonly isImporter: boolean;
+  name: string;
+  readonly library: { name: string; version: string };
+  version: RespVersion;
+  /** The number of its database, and the namespace that stands for it. */
+  database: number;
+  namespace: string;
+  /** undefined = it has to sign in. */
+  caller: Caller | undefined;
+  /** Whether reads may be answered by copies of this node. */
+  readsCopies: boolean;
+  /** The mode of its reads; undefined = as the namespace says, which lets copies answer. */
+  readonly readMode: ReadMode | undefined;
+  transaction: Transaction | undefined;
+  /** Whether its transaction runs now. */
+  isExecuting: boolean;
+  watched: WatchedKey[];
+  /** Its own cache of values; undefined = it does not say that it has one. */
+  tracker: Tracker | undefined;
+  /** What it has written, so that copies never show it its own past. */
+  readonly past: OwnPast;
+  readonly written: WrittenShards;
+  /** Its requests that wait. */
+  readonly waits: Waits;
+  /** Whether it waits for replies: CLIENT REPLY. It hears what it is told unasked all the same. */
+  wantsReplies: "yes" | "no" | "not the next";
+  /** The last command, for CLIENT LIST. */
+  lastCommand: string;
+  /** Signs in. Returns the error, if any. */
+  signIn(user: string | undefined, token: string): ErrorReply | undefined;
+  /** Leaves it only the rights that it had before it signed in. */
+  signOut(): void;
+  /** Why the client may not do this in a namespace, or without one in the cluster. */
+  denial(action: Action, namespace?: string): ErrorReply | undefined;
+  /** Whether it may; cheaper than {@link denial} where the answer is often no. */
+  may(action: Action, namespace?: string): boolean;
+  /** Hears how long a result is as soon as it is here, even before it can be sent. */
+  received(bytes: number): void;
+  /** Ends the connection, once all replies have left. */
+  end(): void;
+};
+
+/** A command that the client's node runs itself. */
+export type ClientCommand = Described & {
+  readonly serve: (client: Client, words: Words) => Reply | undefined | Promise<Reply>;
+  /** For commands whose client is told what they do: the messages, which `serve` sends. */
+  readonly tells?: (client: Client, words: Words) => readonly Reply[];
+  /** Whether it works while a client of the second version of the protocol is subscribed. */
+  readonly isForSubscribers?: boolean;
+  /** Whether later requests may begin while only its reply is missing. */
+  readonly isOvertaken?: boolean;
+  /** Whether it takes effect at once, even inside a transaction. */
+  readonly isImmediate?: boolean;
+};
+
+export type Command = ItemCommand | ClientCommand;
+
+export function isClientCommand(command: Command): command is ClientCommand {
+  return "serve" in command;
+}
+
+type Row = Pick<ClientCommand, "serve"> & Partial<ClientCommand>;
+
+/** The commands of one family, by name. */
+export function clientCommands(
+  group: Described["group"],
+  rows: Readonly<Record<string, readonly [arity: number, summary: string, row: Row]>>,
+): ClientCommand[] {
+  return Object.entries(rows).map(([name, [arity, summary, row]]) => {
+    const described = { name, arity, group, summary, ...row };
+    const { parts, serve } = row;
+    if (parts === undefined) return described;
+    const help = helpOf(name, parts);
+    return {
+      ...described,
+      serve: (client, words) => (isHelp(words) ? help : serve(client, words)),
+    };
+  });
+}
+
+/** Bytes of names, channels, keys and queued commands that a client wants its node to remember. */
+export function keptBytes(client: Client, queuedBytes: number): number {
+  const { name, library, transaction, watched } = client;
+  const names = name.length + library.name.length + library.version.length;
+  const keys = watched.reduce((sum, { key }) => sum + key.length, 0);
+  return names + (transaction === undefined ? 0 : queuedBytes) + keys + client.followedBytes;
+}

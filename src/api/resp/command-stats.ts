@@ -1,0 +1,165 @@
+// How often each command was called and how long it took, for INFO, and the slow ones, for SLOWLOG.
+// A command takes the time from its start at this node until its reply is here. Hot path:
+// bench:resp.
+
+import type { Described } from "../../redis/commands/command.js";
+import { bytesOf, textOf, type Words } from "../../redis/types/words.js";
+import type { Reply } from "../../resp/reply.js";
+
+export type CommandCounts = { calls: number; us: number; rejected: number; failed: number };
+
+/** A command that runs. */
+export type Call = {
+  readonly command: Described;
+  readonly words: Words;
+  readonly client: {
+    readonly address: string;
+    readonly name: string;
+    readonly namespace: string;
+    may(action: "read", namespace: string): boolean;
+  };
+  /** As `performance.now` has it. */
+  readonly begunAt: number;
+};
+
+export type SlowEntry = {
+  readonly id: number;
+  /** Seconds since 1970. */
+  readonly time: number;
+  readonly us: number;
+  readonly words: Words;
+  readonly address: string;
+  readonly name: string;
+  /** Only those who may read it see the entry; undefined = those who may read all namespaces. */
+  readonly namespace: string | undefined;
+};
+
+/** What an entry keeps of a command, as in Redis. */
+const [wordsMax, wordBytesMax] = [32, 128];
+/** The most entries, whatever `slowlog-max-len` says. */
+const entriesMax = 4096;
+/** Scripts make up their own errors, so the kinds that are counted need a bound. */
+const errorKindsMax = 128;
+const minus = 0x2d;
+
+export class CommandStats {
+  commands = 0;
+  errors = 0;
+  /** Microseconds from which on a command is slow; below 0 = none is. */
+  slowUs = 10_000;
+  slowLength = 128;
+  /** By name, with a subcommand behind `|`. */
+  readonly byCommand = new Map<string, CommandCounts>();
+  /** By the first word of the error. */
+  readonly byError = new Map<string, number>();
+  /** Newest first. */
+  slow: SlowEntry[] = [];
+  #nextId = 0;
+
+  /** Whether commands that take no time to speak of must be timed, too. */
+  get timesAll(): boolean {
+    return this.slowUs >= 0 && this.slowUs < 100;
+  }
+
+  /** Counts calls of GET and SET without a look at the clock. */
+  countPlain(gets: number, sets: number): void {
+    if (gets > 0) this.#countsOf("get").calls += gets;
+    if (sets > 0) this.#countsOf("set").calls += sets;
+    this.commands += gets + sets;
+  }
+
+  /** One of those calls was answered with an error. */
+  failedPlain(name: "get" | "set", error: Reply): void {
+    this.#countsOf(name).failed++;
+    this.#noteError(error);
+  }
+
+  #count(name: string): CommandCounts {
+    const counts = this.#countsOf(name);
+    counts.calls++;
+    this.commands++;
+    return counts;
+  }
+
+  /** @param reply undefined = the command has none */
+  ended({ command, words, client, begunAt }: Call, reply: Reply | undefined): void {
+    const counts = this.#count(callName(command, words));
+    if (reply !== undefined && this.#noteError(reply)) counts.failed++;
+    // Waiting for others is not being slow.
+    const us =
+      command.name === "wait" || "waitMs" in command ? 0 : 1000 * (performance.now() - begunAt);
+    counts.us += us;
+    if (this.slowUs < 0 || us < this.slowUs || command.name === "exec") return;
+    const { address, name } = client;
+    // A client without a role in the selected database does not belong to that database's users.
+    const namespace = client.may("read", client.namespace) ? client.namespace : undefined;
+    const entry = { id: this.#nextId++, time: Math.floor(Date.now() / 1000), us: Math.round(us) };
+    this.slow.unshift({ ...entry, words: keptOf(command, words), address, name, namespace });
+    this.slow.length = Math.min(this.slow.length, this.slowLength, entriesMax);
+  }
+
+  /** A request was refused before it could run. */
+  rejected(command: Described | undefined, reply: Reply): void {
+    if (command !== undefined) this.#countsOf(command.name).rejected++;
+    this.#noteError(reply);
+  }
+
+  reset(): void {
+    this.commands = 0;
+    this.errors = 0;
+    this.byCommand.clear();
+    this.byError.clear();
+  }
+
+  #countsOf(name: string): CommandCounts {
+    let counts = this.byCommand.get(name);
+    if (counts === undefined) {
+      counts = { calls: 0, us: 0, rejected: 0, failed: 0 };
+      this.byCommand.set(name, counts);
+    }
+    return counts;
+  }
+
+  /** Returns whether the reply is an error. */
+  #noteError(reply: Reply): boolean {
+    const text = errorTextOf(reply);
+    if (text === undefined) return false;
+    this.errors++;
+    const kind = /^-?([A-Z_]{1,32})\s/.exec(text)?.[1] ?? "ERR";
+    const count = this.byError.get(kind) ?? 0;
+    if (count > 0 || this.byError.size < errorKindsMax) this.byError.set(kind, count + 1);
+    return true;
+  }
+}
+
+function errorTextOf(reply: Reply): string | undefined {
+  if (typeof reply !== "object" || reply === null || !("kind" in reply)) return undefined;
+  if (reply.kind === "error") return reply.text;
+  const isError = reply.kind === "encoded" && reply.bytes[0] === minus;
+  return isError ? textOf(reply.bytes.subarray(0, 40)) : undefined;
+}
+
+/** With its subcommand. Unknown ones never run, so there are only so many names. */
+export function callName({ name, parts }: Described, [, second]: Words): string {
+  return parts === undefined || second === undefined
+    ? name
+    : `${name}|${textOf(second).toLowerCase()}`;
+}
+
+/** The words for the log: shortened copies, and none that may be a secret. */
+function keptOf({ name }: Described, words: Words): Words {
+  const isSecret = (at: number): boolean =>
+    name === "config"
+      ? at > 2 && /pass|auth/i.test(textOf(words[at - 1] ?? bytesOf("")))
+      : at > 0 && ["auth", "hello"].includes(name);
+  const count = words.length > wordsMax ? wordsMax - 1 : words.length;
+  const kept = words.slice(0, count).map((word, at) => {
+    if (isSecret(at)) return bytesOf("(redacted)");
+    const more = word.length - wordBytesMax;
+    const head = textOf(word.subarray(0, wordBytesMax));
+    return Uint8Array.from(bytesOf(more > 0 ? `${head}... (${more} more bytes)` : head));
+  });
+  return count === words.length
+    ? kept
+    : [...kept, bytesOf(`... (${words.length - count} more arguments)`)];
+}

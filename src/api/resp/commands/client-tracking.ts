@@ -1,0 +1,178 @@
+// CLIENT TRACKING and what belongs to it: a client says what it keeps in its own process.
+
+import { emptyBytes } from "../../../base/bytes.js";
+import {
+  CommandError,
+  integerOf,
+  syntaxError,
+  textOf,
+  upper,
+  type Words,
+} from "../../../redis/types/words.js";
+import { errorReply, ok, type Reply } from "../../../resp/reply.js";
+import type { Client } from "../client.js";
+import { mayControl } from "../client-visibility.js";
+import { OwnChanges } from "../push/own-changes.js";
+import { invalidation, type Tracker, type TrackingMode } from "../push/tracking.js";
+
+const none = emptyBytes;
+/** Clients of the second version of the protocol are told what to forget on this channel. */
+const forgetChannel = "__redis__:invalidate";
+
+type Wish = Pick<Tracker, "mode" | "prefixes" | "redirect" | "isNoLoop">;
+
+/** The connection that a client may redirect its invalidations to. Its user may have changed. */
+function recipientOf(client: Client, id: number): Client | undefined {
+  const recipient = client.services.clients.get(id);
+  return recipient !== undefined && mayControl(client, recipient) ? recipient : undefined;
+}
+
+/** @throws {CommandError} when the options are malformed or exclude each other */
+function wishOf(client: Client, words: Words): Wish {
+  const chosen = new Set<string>();
+  const prefixes: string[] = [];
+  let redirect = 0;
+  for (let at = 3; at < words.length; at++) {
+    const option = upper(words[at]);
+    if (["BCAST", "OPTIN", "OPTOUT", "NOLOOP"].includes(option)) chosen.add(option);
+    else if (option === "PREFIX" && at + 1 < words.length) {
+      prefixes.push(textOf(words[++at] ?? none));
+    } else if (option === "REDIRECT" && at + 1 < words.length) {
+      redirect = integerOf(words[++at]);
+      if (recipientOf(client, redirect) === undefined) {
+        throw new CommandError("ERR The client ID you want redirect to does not exist");
+      }
+    } else throw new CommandError(syntaxError);
+  }
+  if (upper(words[2]) === "ON") {
+    const [isBroad, optsIn] = [chosen.has("BCAST"), chosen.has("OPTIN")];
+    if (prefixes.length > 0 && !isBroad) {
+      throw new CommandError("ERR PREFIX option requires BCAST mode to be enabled");
+    }
+    if (isBroad && (optsIn || chosen.has("OPTOUT"))) {
+      throw new CommandError("ERR OPTIN and OPTOUT are not compatible with BCAST");
+    }
+    if (optsIn && chosen.has("OPTOUT")) {
+      throw new CommandError("ERR You can't specify both OPTIN mode and OPTOUT mode");
+    }
+  }
+  const modes: TrackingMode[] = ["bcast", "optin", "optout"];
+  const mode = modes.find((one) => chosen.has(one.toUpperCase())) ?? "default";
+  return { mode, prefixes, redirect, isNoLoop: chosen.has("NOLOOP") };
+}
+
+/** @throws {CommandError} when a client that tracks already cannot change to this mode */
+function demandSwitch(from: TrackingMode, to: TrackingMode): void {
+  const isBroad = (from === "bcast") !== (to === "bcast");
+  const isOpposite = from !== to && from.startsWith("opt") && to.startsWith("opt");
+  if (!isBroad && !isOpposite) return;
+  const what = isBroad ? "BCAST mode on/off" : "OPTIN/OPTOUT mode";
+  const how = "before disabling tracking for this client, and then re-enabling it";
+  throw new CommandError(`ERR You can't switch ${what} ${how} with a different mode.`);
+}
+
+/** @throws {CommandError} when one begins with another, so that the client would hear twice */
+function demandApart(present: readonly string[], added: readonly string[]): void {
+  const overlap = (a: string, b: string) => a.startsWith(b) || b.startsWith(a);
+  const fail = (one: string, kind: string, other: string): never => {
+    const rule = "Prefixes for a single client must not overlap.";
+    throw new CommandError(`ERR Prefix '${one}' overlaps with ${kind} prefix '${other}'. ${rule}`);
+  };
+  for (const [at, one] of added.entries()) {
+    const old = present.find((other) => overlap(one, other));
+    if (old !== undefined) fail(one, "an existing", old);
+    const other = added.slice(at + 1).find((next) => overlap(one, next));
+    if (other !== undefined) fail(one, "another provided", other);
+  }
+}
+
+export function track(client: Client, words: Words): Reply | Promise<Reply> {
+  const { tracking } = client.services;
+  const state = upper(words[2]);
+  const wish = wishOf(client, words);
+  if (state !== "ON" && state !== "OFF") return errorReply(syntaxError);
+  const { tracker } = client;
+  if (state === "OFF") {
+    if (tracker !== undefined) tracking.end(tracker);
+    client.tracker = undefined;
+    return ok;
+  }
+  if (tracker === undefined) {
+    demandApart([], wish.prefixes);
+    return begin(client, { ...wish, prefixes: wish.prefixes.toSorted() });
+  }
+  demandSwitch(tracker.mode, wish.mode);
+  demandApart(tracker.prefixes, wish.prefixes);
+  // It follows every key if it has named no beginnings.
+  const isAll = tracker.mode === "bcast" && tracker.prefixes.length * wish.prefixes.length === 0;
+  const prefixes = isAll ? [] : [...tracker.prefixes, ...wish.prefixes].sort();
+  Object.assign(tracker, { ...wish, prefixes });
+  return ok;
+}
+
+async function begin(client: Client, wish: Wish): Promise<Reply> {
+  const { tracking } = client.services;
+  let isBroken = false;
+  const tracker: Tracker = {
+    ...wish,
+    // As in Redis, a client is notified of keys in all databases, as far as it may read them.
+    follows: (namespace) =>
+      client.may("read", namespace) && (!client.isImporter || namespace === client.namespace),
+    own: new OwnChanges(),
+    changed: [],
+    caching: undefined,
+    forget: (keys) => {
+      const { redirect } = tracker;
+      const recipient = redirect === 0 ? client : recipientOf(client, redirect);
+      if (recipient === undefined) {
+        // The second version has no word for it.
+        if (!isBroken && client.version === 3) {
+          client.push({ kind: "push", items: ["tracking-redir-broken", redirect] });
+          isBroken = true;
+        }
+      } else if (recipient.version === 3) recipient.push(invalidation(keys));
+      else if (recipient.followed.channel.has(forgetChannel)) {
+        recipient.push(["message", forgetChannel, keys]);
+      }
+    },
+  };
+  client.tracker = tracker;
+  await tracking.begin(tracker);
+  return ok;
+}
+
+export function caching({ tracker }: Client, answer: string): Reply {
+  const mode = tracker?.mode;
+  if (tracker === undefined || (mode !== "optin" && mode !== "optout")) {
+    const needed = "in tracking mode with OPTIN or OPTOUT mode enabled";
+    return errorReply(`ERR CLIENT CACHING can be called only when the client is ${needed}`);
+  }
+  if (answer !== "YES" && answer !== "NO") return errorReply(syntaxError);
+  const needed = answer === "YES" ? "optin" : "optout";
+  if (mode !== needed) {
+    const rule = `is only valid when tracking is enabled in ${needed.toUpperCase()} mode.`;
+    return errorReply(`ERR CLIENT CACHING ${answer} ${rule}`);
+  }
+  tracker.caching = answer === "YES";
+  return ok;
+}
+
+export function trackingInfo(client: Client): Reply {
+  const { tracker } = client;
+  const flags = [tracker === undefined ? "off" : "on"];
+  if (tracker !== undefined) {
+    const { mode, caching: answer, isNoLoop, redirect } = tracker;
+    if (mode !== "default") flags.push(mode);
+    if (answer !== undefined) flags.push(answer ? "caching-yes" : "caching-no");
+    if (isNoLoop) flags.push("noloop");
+    if (redirect !== 0 && recipientOf(client, redirect) === undefined)
+      flags.push("broken_redirect");
+  }
+  const followsAll = tracker?.mode === "bcast" && tracker.prefixes.length === 0;
+  const entries: [Reply, Reply][] = [
+    ["flags", { kind: "set", items: flags }],
+    ["redirect", tracker?.redirect ?? -1],
+    ["prefixes", followsAll ? [""] : (tracker?.prefixes ?? [])],
+  ];
+  return { kind: "map", entries };
+}

@@ -1,0 +1,260 @@
+// CLIENT: what the node knows of its clients, and what they ask of their connection.
+
+import { emptyBytes } from "../../../base/bytes.js";
+import {
+  CommandError,
+  integerOf,
+  syntaxError,
+  textOf,
+  upper,
+  type Words,
+} from "../../../redis/types/words.js";
+import { errorReply, ok, type Reply } from "../../../resp/reply.js";
+import { type Client, clientCommands } from "../client.js";
+import { isVisible, mayControl, viewerOf } from "../client-visibility.js";
+import { caching, track, trackingInfo } from "./client-tracking.js";
+
+const none = emptyBytes;
+const notOwn = errorReply(
+  "NOPERM the connection belongs to another user; that needs the role operator on *",
+);
+
+/** @throws {CommandError} when it has characters that would break a list of clients */
+export function nameOf(word: Uint8Array | undefined): string {
+  const name = textOf(word ?? none);
+  if (/^[!-~]*$/.test(name)) return name;
+  throw new CommandError("ERR Client names cannot contain spaces, newlines or special characters.");
+}
+
+function flagsOf({ followed, transaction, tracker, waits }: Client): string {
+  const { channel, pattern, shard } = followed;
+  const flags = [
+    channel.size + pattern.size + shard.size > 0 ? "P" : "",
+    transaction === undefined ? "" : "x",
+    waits.isWaiting ? "b" : "",
+    tracker === undefined ? "" : "t",
+    tracker?.mode === "bcast" ? "B" : "",
+  ];
+  return flags.join("") || "N";
+}
+
+/** Fields in the order of Redis. Tools read them; those about its buffers are 0 here. */
+export function lineOf(client: Client): string {
+  const { id, address, door, name, since, database, followed, lastCommand, version } = client;
+  const seconds = Math.floor((Date.now() - since) / 1000);
+  const { channel, pattern, shard } = followed;
+  const fields = {
+    id,
+    addr: address,
+    laddr: door,
+    fd: id,
+    name,
+    age: seconds,
+    idle: 0,
+    flags: flagsOf(client),
+    db: database,
+    sub: channel.size,
+    psub: pattern.size,
+    ssub: shard.size,
+    multi: client.transaction?.queued.length ?? -1,
+    watch: client.watched.length,
+    qbuf: 0,
+    "qbuf-free": 0,
+    "argv-mem": 0,
+    "multi-mem": 0,
+    rbs: 0,
+    rbp: 0,
+    obl: 0,
+    oll: 0,
+    omem: 0,
+    "tot-mem": 0,
+    events: "r",
+    cmd: lastCommand || "NULL",
+    user: client.caller?.name ?? "default",
+    redir: client.tracker?.redirect ?? -1,
+    resp: version,
+    "lib-name": client.library.name,
+    "lib-ver": client.library.version,
+  };
+  return Object.entries(fields)
+    .map(([field, value]) => `${field}=${value}`)
+    .join(" ");
+}
+
+function setInfo({ library }: Client, words: Words): Reply {
+  const value = textOf(words[3] ?? none);
+  const option = upper(words[2]);
+  if (/[\s]/.test(value)) return errorReply(`ERR ${option} cannot contain spaces or newlines`);
+  if (option === "LIB-NAME") library.name = value;
+  else if (option === "LIB-VER") library.version = value;
+  else return errorReply(`ERR Unrecognized option '${textOf(words[2] ?? none)}'`);
+  return ok;
+}
+
+type Filter = (one: Client) => boolean;
+
+/** The filter of CLIENT KILL and CLIENT LIST with this name. */
+function filterFor(self: Client, option: string, value: string): Filter {
+  switch (option) {
+    case "ID":
+      if (!/^[1-9]\d{0,15}$/.test(value)) {
+        throw new CommandError("ERR client-id should be greater than 0");
+      }
+      return ({ id }) => String(id) === value;
+    case "ADDR":
+      return ({ address }) => address === value;
+    case "LADDR":
+      return ({ door }) => door === value;
+    case "USER":
+      return ({ caller }) => (caller?.name ?? "default") === value;
+    case "TYPE": {
+      const type = value.toLowerCase();
+      if (!["normal", "pubsub", "master", "replica", "slave"].includes(type)) {
+        throw new CommandError(`ERR Unknown client type '${value}'`);
+      }
+      return ({ followed: { channel, pattern, shard } }) =>
+        type === (channel.size + pattern.size + shard.size > 0 ? "pubsub" : "normal");
+    }
+    case "SKIPME":
+      return (one) => value.toLowerCase() === "no" || one !== self;
+    default:
+      throw new CommandError(syntaxError);
+  }
+}
+
+function kill(self: Client, words: Words): Reply {
+  const clients = [...self.services.clients.values()];
+  if (words.length === 3) {
+    const address = textOf(words[2] ?? none);
+    const match = clients.find((one) => one.address === address);
+    if (match === undefined) return errorReply("ERR No such client");
+    if (!mayControl(self, match)) return notOwn;
+    match.end();
+    return ok;
+  }
+  const filters: Filter[] = [];
+  let skipsSelf = true;
+  for (let at = 2; at < words.length; at += 2) {
+    const [option, value] = [upper(words[at]), words[at + 1]];
+    if (value === undefined) return errorReply(syntaxError);
+    if (option === "SKIPME") skipsSelf = false;
+    filters.push(filterFor(self, option, textOf(value)));
+  }
+  const matches = clients.filter(
+    (one) => !(skipsSelf && one === self) && filters.every((fits) => fits(one)),
+  );
+  const own = matches.filter((one) => mayControl(self, one));
+  for (const one of own) one.end();
+  return own.length === 0 && matches.length > 0 ? notOwn : own.length;
+}
+
+/** Lists the clients of all nodes; over the cluster port, and by their ids, those of this node. */
+async function list(self: Client, words: Words): Promise<Reply> {
+  const option = upper(words[2]);
+  const values = words.slice(3).map(textOf);
+  if (words.length > 2 && (values.length === 0 || !["ID", "TYPE"].includes(option))) {
+    return errorReply(syntaxError);
+  }
+  if (option === "ID" && values.some((value) => !/^[1-9]\d{0,15}$/.test(value))) {
+    return errorReply("ERR Invalid client ID");
+  }
+  const filters = values.map((value) => filterFor(self, option, value));
+  const { clients, pubsub } = self.services;
+  const viewer = viewerOf(self);
+  if (option !== "ID" && self.kind === "proxy") {
+    const types = values.map((value) => value.toLowerCase());
+    const lines = (await pubsub.clients(viewer))
+      .map(({ name }) => `${textOf(name)}\n`)
+      .filter(
+        (line) => types.length === 0 || types.includes(/ flags=P/.test(line) ? "pubsub" : "normal"),
+      );
+    return { kind: "text", text: lines.join("") };
+  }
+  const matches = [...clients.values()].filter(
+    (one) => isVisible(one, viewer) && (filters.length === 0 || filters.some((fits) => fits(one))),
+  );
+  return { kind: "text", text: matches.map((one) => `${lineOf(one)}\n`).join("") };
+}
+
+const wishes = { ON: "yes", OFF: "no", SKIP: "not the next" } as const;
+
+/** CLIENT REPLY: from now on, or once, the client does without replies. */
+function reply(self: Client, words: Words): Reply | undefined {
+  const wish = upper(words[2]);
+  if (wish !== "ON" && wish !== "OFF" && wish !== "SKIP") return errorReply(syntaxError);
+  if (wish !== "SKIP" || self.wantsReplies === "yes") self.wantsReplies = wishes[wish];
+  return wish === "ON" ? ok : undefined;
+}
+
+/** Accepted, since no client is evicted, and reads by clients of Redis count as all others. */
+function onOrOff(words: Words): Reply {
+  return ["ON", "OFF"].includes(upper(words[2])) ? ok : errorReply(syntaxError);
+}
+
+function client(self: Client, words: Words): Reply | undefined | Promise<Reply> {
+  switch (upper(words[1])) {
+    case "ID":
+      return self.id;
+    case "GETNAME":
+      return self.name === "" ? null : self.name;
+    case "SETNAME":
+      self.name = nameOf(words[2]);
+      return ok;
+    case "SETINFO":
+      return setInfo(self, words);
+    case "INFO":
+      return { kind: "text", text: `${lineOf(self)}\n` };
+    case "LIST":
+      return list(self, words);
+    case "KILL":
+      return kill(self, words);
+    case "REPLY":
+      return reply(self, words);
+    case "TRACKING":
+      return track(self, words);
+    case "CACHING":
+      return caching(self, upper(words[2]));
+    case "GETREDIR":
+      return self.tracker === undefined ? -1 : self.tracker.redirect;
+    case "TRACKINGINFO":
+      return trackingInfo(self);
+    case "NO-EVICT":
+    case "NO-TOUCH":
+      return onOrOff(words);
+    // UNBLOCK
+    default:
+      return unblock(self, words);
+  }
+}
+
+function unblock(self: Client, [, , id, how]: Words): Reply {
+  if (!["", "TIMEOUT", "ERROR"].includes(upper(how))) {
+    return errorReply("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
+  }
+  const blocked = self.services.clients.get(integerOf(id));
+  if (blocked === undefined) return 0;
+  if (!mayControl(self, blocked)) return notOwn;
+  return blocked.waits.end(upper(how) === "ERROR" ? "error" : "timeout") ? 1 : 0;
+}
+
+const parts = {
+  id: 2,
+  getname: 2,
+  setname: 3,
+  setinfo: 4,
+  info: 2,
+  list: -2,
+  kill: -3,
+  reply: 3,
+  tracking: -3,
+  caching: 3,
+  getredir: 2,
+  trackinginfo: 2,
+  "no-evict": 3,
+  "no-touch": 3,
+  unblock: -3,
+};
+
+export const clientCommand = clientCommands("connection", {
+  client: [-2, "Tells and changes what the node knows of its clients.", { parts, serve: client }],
+});

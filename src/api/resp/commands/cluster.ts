@@ -1,0 +1,41 @@
+// Commands about the cluster: which node serves which slots.
+
+import { emptyBytes } from "../../../base/bytes.js";
+import { slotOf } from "../../../model/slot.js";
+import { textOf, upper, type Words } from "../../../redis/types/words.js";
+import { errorReply, type Reply } from "../../../resp/reply.js";
+import { type Client, clientCommands } from "../client.js";
+
+function cluster(client: Client, words: Words): Reply | Promise<Reply> {
+  const { cluster: view } = client.services;
+  const name = upper(words[1]);
+  if (name === "KEYSLOT" && words.length === 3) return slotOf(words[2] ?? emptyBytes);
+  if (client.kind === "proxy") {
+    return errorReply(
+      "ERR This instance has cluster support disabled; see docs/redis.md for its port",
+    );
+  }
+  const home = client.services.data.options.slots.homeOf(client.namespace)?.slot;
+  switch (name) {
+    case "SLOTS":
+      return view.slots(home);
+    case "SHARDS":
+      return view.shards(home);
+    case "NODES":
+      return view.nodes(home);
+    case "INFO":
+      return view.info();
+    case "MYID":
+      return view.myId;
+    case "COUNTKEYSINSLOT":
+      return 0;
+    default:
+      return errorReply(
+        `ERR unknown subcommand '${textOf(words[1] ?? emptyBytes)}'. Try CLUSTER HELP.`,
+      );
+  }
+}
+
+export const clusterCommands = clientCommands("cluster", {
+  cluster: [-2, "Tells which node serves which slots.", { serve: cluster }],
+});

@@ -1,0 +1,146 @@
+// Commands on the client's own connection.
+
+import { emptyBytes } from "../../../base/bytes.js";
+import { redisVersion } from "../../../redis/types/version.js";
+import {
+  CommandError,
+  syntaxError,
+  textOf,
+  upper,
+  type Words,
+} from "../../../redis/types/words.js";
+import { errorReply, ok, type Reply } from "../../../resp/reply.js";
+import { type Client, clientCommands } from "../client.js";
+import { clientCommand, nameOf } from "./client.js";
+
+const none = emptyBytes;
+const pong: Reply = { kind: "status", text: "PONG" };
+
+function ping(client: Client, words: Words): Reply | Promise<Reply> {
+  if (words.length > 2) throw new CommandError("ERR wrong number of arguments for 'ping' command");
+  const { followed, version, isImporter, services } = client;
+  // As with Redis, an importer has heard of all earlier changes when it gets the reply.
+  if (isImporter && client.tracker !== undefined) {
+    return services.tracking.caughtUp().then(() => pong);
+  }
+  const isSubscribed = Object.values(followed).some(({ size }) => size > 0);
+  if (isSubscribed && version === 2) return ["pong", words[1] ?? ""];
+  return words[1] ?? pong;
+}
+
+function select(client: Client, [, number]: Words): Reply {
+  const { database, namespace } = client.services.databases.named(number, client.kind);
+  client.database = database;
+  client.namespace = namespace;
+  return ok;
+}
+
+function hello(client: Client, words: Words): Reply {
+  const asked = words.length > 1 ? Number(textOf(words[1] ?? none)) : client.version;
+  if (!Number.isSafeInteger(asked)) {
+    return errorReply("ERR Protocol version is not an integer or out of range");
+  }
+  if (asked !== 2 && asked !== 3) return errorReply("NOPROTO unsupported protocol version");
+  let name: string | undefined;
+  let credentials: Parameters<Client["signIn"]> | undefined;
+  for (let at = 2; at < words.length; at++) {
+    const option = upper(words[at]);
+    if (option === "AUTH" && at + 2 < words.length) {
+      const [user, password] = [words[++at] ?? none, words[++at] ?? none].map(textOf);
+      credentials = [user, password ?? ""];
+    } else if (option === "SETNAME" && at + 1 < words.length) name = nameOf(words[++at]);
+    else return errorReply(`ERR Syntax error in HELLO option '${textOf(words[at] ?? none)}'`);
+  }
+  // Only now, so that a malformed request leaves the connection with its user.
+  const failure = credentials && client.signIn(...credentials);
+  if (failure !== undefined) return failure;
+  if (client.caller === undefined) {
+    const how = "HELLO must be called with the client already authenticated";
+    return errorReply(`NOAUTH ${how}, otherwise the HELLO <proto> AUTH <user> <pass> option`);
+  }
+  client.version = asked;
+  if (name !== undefined) client.name = name;
+  const entries: [Reply, Reply][] = [
+    ["server", "redis"],
+    ["version", redisVersion],
+    ["proto", asked],
+    ["id", client.id],
+    ["mode", client.kind === "cluster" ? "cluster" : "standalone"],
+    ["role", "master"],
+    ["modules", []],
+  ];
+  return { kind: "map", entries };
+}
+
+function reset(self: Client): Reply {
+  const { pubsub, tracking, databases } = self.services;
+  pubsub.leaveAll(self);
+  if (self.tracker !== undefined) tracking.end(self.tracker);
+  self.tracker = undefined;
+  self.wantsReplies = "yes";
+  self.transaction = undefined;
+  self.watched = [];
+  self.version = 2;
+  self.name = "";
+  self.readsCopies = false;
+  self.signOut();
+  self.database = 0;
+  self.namespace = databases.namespaceOf(0) ?? self.namespace;
+  return { kind: "status", text: "RESET" };
+}
+
+const always = { isForSubscribers: true } as const;
+
+const ownCommands = clientCommands("connection", {
+  ping: [-1, "Answers PONG, or the message.", { isForSubscribers: true, serve: ping }],
+  echo: [2, "Returns the message.", { serve: (_client, words) => words[1] ?? null }],
+  auth: [
+    -2,
+    "Signs in with a token, and the user that it belongs to.",
+    {
+      serve: (self, words) => {
+        if (words.length > 3) return errorReply(syntaxError);
+        const token = textOf(words.at(-1) ?? none);
+        return self.signIn(words.length === 3 ? textOf(words[1] ?? none) : undefined, token) ?? ok;
+      },
+    },
+  ],
+  hello: [-1, "Chooses the version of the protocol, and signs in.", { serve: hello }],
+  select: [2, "Opens another database.", { serve: select }],
+  readonly: [
+    1,
+    "Allows reads from copies of this node.",
+    {
+      serve: (self) => {
+        self.readsCopies = true;
+        return ok;
+      },
+    },
+  ],
+  readwrite: [
+    1,
+    "Sends reads to the primaries again.",
+    {
+      serve: (self) => {
+        self.readsCopies = false;
+        return ok;
+      },
+    },
+  ],
+  asking: [1, "Is accepted; slots never move in parts.", { serve: () => ok }],
+  reset: [1, "Begins the connection anew.", { ...always, isImmediate: true, serve: reset }],
+  quit: [
+    -1,
+    "Ends the connection.",
+    {
+      ...always,
+      isImmediate: true,
+      serve: (self) => {
+        self.end();
+        return ok;
+      },
+    },
+  ],
+});
+
+export const connectionCommands = [...ownCommands, ...clientCommand];

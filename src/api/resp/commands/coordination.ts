@@ -1,0 +1,87 @@
+// Rate limits and locks for clients of Redis, as the SDK has them.
+
+import { CacheError } from "../../../model/cache-error.js";
+import {
+  type CoordinationQuestion,
+  coordinationStep,
+  decodeAnswer,
+  limitQuestion,
+  lockQuestion,
+} from "../../../model/coordination/coordinate.js";
+import { parseDuration } from "../../../model/quantity.js";
+import { CommandError, integerOf, textOf, upper, type Words } from "../../../redis/types/words.js";
+import type { Reply } from "../../../resp/reply.js";
+import { type Client, clientCommands } from "../client.js";
+import { errorOf } from "../data.js";
+
+/** Milliseconds for which a caller that waits keeps its place without asking. */
+const placeMs = 5000;
+const wants = ["TAKE", "RENEW", "LEAVE"];
+
+function durationOf(word: Uint8Array | undefined): number {
+  const ms = parseDuration(textOf(word ?? new Uint8Array(0)));
+  if (ms !== undefined) return ms;
+  throw new CommandError("ERR a duration is a number of milliseconds, or such as 10s or 1m");
+}
+
+async function ask(
+  client: Client,
+  key: Uint8Array | undefined,
+  question: () => CoordinationQuestion,
+): Promise<Reply> {
+  const { namespace, services, past } = client;
+  try {
+    const request = coordinationStep({ namespace, key: key ?? new Uint8Array(0) }, question());
+    const moved = services.data.redirection(client, request.key);
+    if (moved !== undefined) return moved;
+    const reply = await services.data.ask(request, past);
+    if (reply instanceof CacheError) return errorOf(reply);
+    if (reply.kind !== "step") throw new CommandError("ERR unexpected answer");
+    const answer = decodeAnswer(reply.result);
+    if (answer.kind === "lock") return [answer.fenceToken, answer.ahead, answer.heldMs];
+    const { allowed, remaining, retryAfterMs, resetMs } = answer;
+    return [allowed ? 1 : 0, remaining, retryAfterMs, resetMs];
+  } catch (error) {
+    if (error instanceof CacheError) return errorOf(error);
+    throw error;
+  }
+}
+
+function limit(client: Client, [, key, max, period, cost]: Words): Promise<Reply> {
+  return ask(client, key, () =>
+    limitQuestion({
+      max: integerOf(max),
+      periodMs: durationOf(period),
+      cost: cost === undefined ? undefined : integerOf(cost),
+    }),
+  );
+}
+
+function lock(client: Client, [, want, key, owner, ttl]: Words): Promise<Reply> {
+  return ask(client, key, () =>
+    lockQuestion({
+      owner: textOf(owner ?? new Uint8Array(0)),
+      want: wants.indexOf(upper(want)),
+      ttlMs: ttl === undefined ? 0 : durationOf(ttl),
+      placeMs,
+    }),
+  );
+}
+
+export const coordinationCommands = clientCommands("coordination", {
+  "holdfast.limit": [
+    -4,
+    "Counts an event against a limit: HOLDFAST.LIMIT key 5 1m.",
+    { writes: true, keys: { first: 1, last: 1, step: 1 }, serve: limit },
+  ],
+  "holdfast.lock": [
+    -4,
+    "Takes, renews or leaves a lock: HOLDFAST.LOCK TAKE key owner 10s.",
+    {
+      writes: true,
+      keys: { first: 2, last: 2, step: 1 },
+      parts: { take: 5, renew: 5, leave: 4 },
+      serve: lock,
+    },
+  ],
+});

@@ -1,0 +1,103 @@
+// Commands that send messages to subscribers, and the ones that subscribe.
+
+import { emptyBytes } from "../../../base/bytes.js";
+import { matchesGlob } from "../../../model/glob.js";
+import { bytesOf, textOf, upper, type Words } from "../../../redis/types/words.js";
+import type { Reply } from "../../../resp/reply.js";
+import { type Client, type ClientCommand, clientCommands } from "../client.js";
+import { viewerOf } from "../client-visibility.js";
+import type { ChannelKind } from "../push/pubsub.js";
+
+const none = emptyBytes;
+const verbs: { readonly [Kind in ChannelKind]: string } = { channel: "", pattern: "p", shard: "s" };
+
+/** The number that the client follows, as Redis counts them. */
+function countOf({ followed }: Client, kind: ChannelKind): number {
+  return kind === "shard" ? followed.shard.size : followed.channel.size + followed.pattern.size;
+}
+
+function news(client: Client, verb: string, name: Reply, kind: ChannelKind): Reply {
+  return { kind: "push", items: [verb, name, countOf(client, kind)] };
+}
+
+type Tells = NonNullable<ClientCommand["tells"]>;
+
+const follow =
+  (kind: ChannelKind): Tells =>
+  (client, words) =>
+    words.slice(1).map((name) => {
+      client.services.pubsub.follow(client, kind, textOf(name));
+      return news(client, `${verbs[kind]}subscribe`, name, kind);
+    });
+
+const leave =
+  (kind: ChannelKind): Tells =>
+  (client, words) => {
+    const named = words.slice(1).map(textOf);
+    const names = named.length > 0 ? named : [...client.followed[kind]];
+    const verb = `${verbs[kind]}unsubscribe`;
+    if (names.length === 0) return [news(client, verb, null, kind)];
+    return names.map((name) => {
+      client.services.pubsub.leave(client, kind, name);
+      return news(client, verb, bytesOf(name), kind);
+    });
+  };
+
+/** Clients are told what they follow even if they want no replies. */
+function telling(tells: Tells): Pick<ClientCommand, "serve" | "tells" | "isForSubscribers"> {
+  return {
+    isForSubscribers: true,
+    tells,
+    serve: (client, words) => {
+      for (const one of tells(client, words)) client.push(one);
+      return undefined;
+    },
+  };
+}
+
+const publish =
+  (isSharded: boolean) =>
+  ({ services, namespace }: Client, [, channel = none, message = none]: Words) =>
+    services.pubsub.publish([{ namespace, channel, message, isSharded }]);
+
+/** Clients of a cluster ask each node; all others expect the answer for everybody. */
+async function pubsub(client: Client, words: Words): Promise<Reply> {
+  const name = upper(words[1]);
+  const kind = name === "NUMPAT" ? "pattern" : name.startsWith("SHARD") ? "shard" : "channel";
+  const isCount = name.endsWith("NUMSUB");
+  const names = isCount ? words.slice(2) : [];
+  if (isCount && names.length === 0) return [];
+  const { pubsub: hub } = client.services;
+  const asked = [kind, names, viewerOf(client)] as const;
+  const rows = client.kind === "cluster" ? hub.rows(...asked) : await hub.rowsEverywhere(...asked);
+  if (name === "NUMPAT") return rows.length;
+  if (isCount) return rows.flatMap((row): Reply[] => [row.name, row.count]);
+  const [, , pattern] = words;
+  return rows
+    .map((row) => row.name)
+    .filter((one) => pattern === undefined || matchesGlob(pattern, one));
+}
+
+// Messages leave in their order. Only the number of receivers has to be awaited.
+const sends = { writes: true, isOvertaken: true } as const;
+const parts = { channels: -2, shardchannels: -2, numsub: -2, shardnumsub: -2, numpat: 2 };
+
+export const pubsubCommands = clientCommands("pubsub", {
+  subscribe: [-2, "Follows channels.", telling(follow("channel"))],
+  unsubscribe: [-1, "Leaves channels.", telling(leave("channel"))],
+  psubscribe: [-2, "Follows channels by patterns.", telling(follow("pattern"))],
+  punsubscribe: [-1, "Leaves patterns.", telling(leave("pattern"))],
+  ssubscribe: [-2, "Follows sharded channels.", telling(follow("shard"))],
+  sunsubscribe: [-1, "Leaves sharded channels.", telling(leave("shard"))],
+  publish: [
+    3,
+    "Sends a message to the subscribers of all nodes.",
+    { ...sends, serve: publish(false) },
+  ],
+  spublish: [3, "Sends a message on a sharded channel.", { ...sends, serve: publish(true) }],
+  pubsub: [
+    -2,
+    "Tells what subscribers follow; on the cluster port those of this node.",
+    { parts, serve: pubsub },
+  ],
+});

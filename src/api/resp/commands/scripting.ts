@@ -1,0 +1,156 @@
+// Lua scripts. A script runs as one step on the slot of its keys.
+
+import { emptyBytes, utf8 } from "../../../base/bytes.js";
+import { limits } from "../../../model/limits.js";
+import type { Described, SlotOf } from "../../../redis/commands/command.js";
+import { isForUpstash } from "../../../redis/lua/shebang.js";
+import {
+  CommandError,
+  crossSlot,
+  integerOf,
+  textOf,
+  unsupported,
+  upper,
+  type Words,
+} from "../../../redis/types/words.js";
+import { type ErrorReply, errorReply, ok, type Reply } from "../../../resp/reply.js";
+import { type Client, clientCommands } from "../client.js";
+
+const none = emptyBytes;
+const get = utf8("GET");
+const [minus, newline] = [0x2d, 0x0a];
+/** Keys of other slots that a script may read. */
+const borrowedMax = 4;
+export const noScript = "NOSCRIPT No matching script. Please use EVAL.";
+
+/** A request to run a script. */
+export type ScriptCall = {
+  readonly source: Uint8Array;
+  readonly sha: string;
+  readonly keys: Words;
+  readonly args: Words;
+  readonly isRead: boolean;
+};
+
+/** A script that a client sends. @throws {CacheError} when it is too long */
+function sourceIn(word: Uint8Array = none): Uint8Array {
+  if (word.length <= limits.respScriptBytesMax) return word;
+  throw unsupported(`ERR a script has at most ${limits.respScriptBytesMax} bytes`);
+}
+
+/**
+ * Reads EVAL or one of its variants; undefined = this node does not know the script.
+ * @throws {CommandError} when the number of keys is wrong
+ */
+export function scriptCallOf(client: Client, words: Words): ScriptCall | undefined {
+  const { scripts } = client.services;
+  const [first, word = none] = words;
+  const name = upper(first);
+  const isHash = name.startsWith("EVALSHA");
+  const sha = isHash ? textOf(word).toLowerCase() : scripts.keep(sourceIn(word));
+  const source = isHash ? scripts.get(sha) : word;
+  if (source === undefined) return undefined;
+  const count = integerOf(words[2]);
+  if (count < 0) throw new CommandError("ERR Number of keys can't be negative");
+  if (count > words.length - 3) {
+    throw new CommandError("ERR Number of keys can't be greater than number of args");
+  }
+  const [keys, args] = [words.slice(3, 3 + count), words.slice(3 + count)];
+  return { source, sha, keys, args, isRead: name.endsWith("_RO") };
+}
+
+function keysElsewhere(keys: Words, slotOf: SlotOf): Words {
+  const home = slotOf(keys[0] ?? none);
+  return keys.filter((key) => slotOf(key) !== home);
+}
+
+function mayBorrow({ kind }: Client, source: Uint8Array, keys: Words): boolean {
+  return kind === "proxy" && keys.length <= borrowedMax && isForUpstash(source);
+}
+
+/** Whether a request to run a script is not rejected for the slots of its keys. */
+export function mayUseSeveralSlots(client: Client, words: Words, slotOf: SlotOf): boolean {
+  const [name, word = none, count] = words;
+  const isHash = upper(name).startsWith("EVALSHA");
+  const source = isHash ? client.services.scripts.get(textOf(word).toLowerCase()) : word;
+  if (source === undefined) return false;
+  const keys = words.slice(3, 3 + Number(textOf(count ?? none)));
+  return mayBorrow(client, source, keysElsewhere(keys, slotOf));
+}
+
+async function run(client: Client, words: Words): Promise<Reply> {
+  const call = scriptCallOf(client, words);
+  if (call === undefined) return errorReply(noScript);
+  const { data } = client.services;
+  const [key = none] = call.keys;
+  const others = keysElsewhere(call.keys, data.options.slots.slotsOf(client.namespace));
+  const borrowed = others.length === 0 ? [] : await borrow(client, call.source, others);
+  if (borrowed === undefined) throw unsupported(crossSlot);
+  if (!Array.isArray(borrowed)) return borrowed;
+  const work = { kind: "script", ...call, home: key, borrowed } as const;
+  const how = { work, isRead: call.isRead, keeps: data.keepsNext(client) };
+  const answer = await data.step(client, key, how);
+  return "kind" in answer ? answer : (answer.replies[0] ?? null);
+}
+
+/**
+ * Reads the keys of other slots for a script of Upstash: its sliding window counts under one key
+ * and looks at that of the window before, which nobody changes any more. undefined = it may not.
+ */
+async function borrow(
+  client: Client,
+  source: Uint8Array,
+  keys: Words,
+): Promise<{ key: Uint8Array; value: Uint8Array | undefined }[] | ErrorReply | undefined> {
+  if (!mayBorrow(client, source, keys)) return undefined;
+  const { data } = client.services;
+  const borrowed: { key: Uint8Array; value: Uint8Array | undefined }[] = [];
+  for (const key of keys) {
+    const work = { kind: "commands", commands: [[get, key]] } as const;
+    const answer = await data.step(client, key, { work, isRead: true });
+    if ("kind" in answer) return answer;
+    const { bytes } = answer.replies[0] as { readonly bytes: Uint8Array };
+    if (bytes[0] === minus) return undefined;
+    // "$5\r\nhello\r\n"; a missing value has only the first line.
+    const start = bytes.indexOf(newline) + 1;
+    borrowed.push({ key, value: start < bytes.length ? bytes.subarray(start, -2) : undefined });
+  }
+  return borrowed;
+}
+
+/** Whether the command runs a script. */
+export function isScript({ group, keys }: Described): boolean {
+  return group === "scripting" && keys !== undefined;
+}
+
+async function script(client: Client, words: Words): Promise<Reply> {
+  const { scripts } = client.services;
+  const [, , ...rest] = words;
+  switch (upper(words[1])) {
+    case "LOAD":
+      return scripts.load(sourceIn(rest[0]));
+    case "EXISTS":
+      return rest.map((sha) => (scripts.get(textOf(sha).toLowerCase()) === undefined ? 0 : 1));
+    case "FLUSH":
+      if (!["", "SYNC", "ASYNC"].includes(upper(rest[0])) || rest.length > 1) {
+        return errorReply("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
+      }
+      await scripts.forgetEverywhere();
+      return ok;
+    // KILL
+    default:
+      return errorReply("NOTBUSY No scripts in execution right now.");
+  }
+}
+
+const parts = { load: 3, exists: -3, flush: -2, kill: 2 };
+const byHash = { keys: { count: 2 }, serve: run } as const;
+const bySource = { ...byHash, precheck: ([, source]: Words) => void sourceIn(source) };
+
+export const scriptingCommands = clientCommands("scripting", {
+  eval: [-3, "Runs a script.", { ...bySource, writes: true }],
+  evalsha: [-3, "Runs a script by its hash.", { ...byHash, writes: true }],
+  eval_ro: [-3, "Runs a script that only reads.", bySource],
+  evalsha_ro: [-3, "Runs a script that only reads, by its hash.", byHash],
+  script: [-2, "Keeps, finds and forgets scripts.", { parts, serve: script }],
+});

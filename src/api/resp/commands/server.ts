@@ -1,0 +1,282 @@
+// Commands about the node, its databases and its commands.
+
+import { emptyBytes } from "../../../base/bytes.js";
+import { CacheError } from "../../../model/cache-error.js";
+import { literalPrefix, matchesGlob } from "../../../model/glob.js";
+import { keyIndexesOf } from "../../../redis/commands/command.js";
+import type { ValueKind } from "../../../redis/types/collections.js";
+import {
+  bytesOf,
+  CommandError,
+  integerOf,
+  syntaxError,
+  textOf,
+  upper,
+  type Words,
+  wrongArity,
+} from "../../../redis/types/words.js";
+import { errorReply, ok, type Reply } from "../../../resp/reply.js";
+import { cursorAt } from "../../../service/key-scan.js";
+import { type Client, type Command, clientCommands, isClientCommand } from "../client.js";
+import { errorOf } from "../data.js";
+import { everyKeyOf, type KeyFilter } from "../keyspace.js";
+
+const none = emptyBytes;
+
+function scanFilter(words: Words): { readonly filter: KeyFilter; readonly count: number } {
+  let { pattern, kind }: { pattern: Uint8Array; kind: ValueKind | undefined } = everyKeyOf;
+  let count = 10;
+  for (let at = 2; at < words.length; at += 2) {
+    const value = words[at + 1];
+    const option = upper(words[at]);
+    if (value === undefined) throw new CommandError(syntaxError);
+    if (option === "MATCH") pattern = value;
+    else if (option === "COUNT") count = integerOf(value);
+    else if (option === "TYPE") kind = textOf(value).toLowerCase() as ValueKind;
+    else throw new CommandError(syntaxError);
+  }
+  if (count < 1) throw new CommandError(syntaxError);
+  return { filter: { pattern, kind, prefix: literalPrefix(pattern) }, count };
+}
+
+async function scan(client: Client, words: Words): Promise<Reply> {
+  const text = textOf(words[1] ?? none);
+  const cursor = Number(text);
+  if (!/^\d{1,16}$/.test(text) || !Number.isSafeInteger(cursor)) {
+    return errorReply("ERR invalid cursor");
+  }
+  const { filter, count } = scanFilter(words);
+  const page = await client.services.keyspace.scan(client, cursor, count, filter);
+  return page instanceof CacheError ? errorOf(page) : [String(page.cursor), page.keys];
+}
+
+async function flush(client: Client, words: Words, all: readonly string[]): Promise<Reply> {
+  const how = upper(words[1]);
+  if (words.length > 2 || !["", "SYNC", "ASYNC"].includes(how)) return errorReply(syntaxError);
+  for (const namespace of all) {
+    if (client.services.databases.isUnused(namespace)) continue;
+    const done = await client.services.keyspace.invalidate(namespace, "everything");
+    if (done instanceof CacheError) return errorOf(done);
+    client.past.invalidated(done.parts);
+    const failed = done.parts.find(({ error }) => error !== undefined)?.error;
+    if (failed !== undefined) return errorOf(failed);
+  }
+  await client.services.keyspace.freed(all);
+  // Clients here that keep values know it before others can see the reply.
+  await client.services.tracking.caughtUp();
+  return ok;
+}
+
+async function config(client: Client, words: Words): Promise<Reply> {
+  const { settings, info } = client.services;
+  const rest = words.slice(2).map(textOf);
+  switch (upper(words[1])) {
+    case "GET":
+      return { kind: "map", entries: settings.matching(rest, client) };
+    case "RESETSTAT":
+      info.reset();
+      return ok;
+    case "REWRITE":
+      return errorReply("ERR The server is running without a config file");
+    // SET
+    default: {
+      if (rest.length % 2 === 1) return errorReply(wrongArity("config|set"));
+      await settings.change(rest, client);
+      return ok;
+    }
+  }
+}
+
+/** Commands whose options may name more keys. */
+const keysInOptions = new Set(["sort", "sort_ro", "georadius", "georadiusbymember"]);
+
+/** COMMAND LIST: commands and their subcommands. A category is a group here. */
+function listed(commands: readonly Command[], words: Words): Reply {
+  const [, , option, by, wanted = none] = words;
+  const filter = upper(by);
+  const isValid = upper(option) === "FILTERBY" && ["MODULE", "ACLCAT", "PATTERN"].includes(filter);
+  if (words.length > 2 && (words.length !== 5 || !isValid)) throw new CommandError(syntaxError);
+  const value = textOf(wanted).toLowerCase();
+  return commands
+    .filter(({ group }) => filter !== "MODULE" && (filter !== "ACLCAT" || group === value))
+    .flatMap(({ name, parts = {} }) => [
+      name,
+      ...Object.keys(parts).map((part) => `${name}|${part}`),
+    ])
+    .filter((name) => filter !== "PATTERN" || matchesGlob(bytesOf(value), bytesOf(name)));
+}
+
+function flagsOf(command: Command): Reply[] {
+  const flags = [command.writes === true ? "write" : "readonly"];
+  if (isClientCommand(command)) flags.push("noscript");
+  const { keys, name } = command;
+  if ((keys !== undefined && !("first" in keys)) || keysInOptions.has(name))
+    flags.push("movablekeys");
+  return flags.map((text) => ({ kind: "status", text }));
+}
+
+/** A command as COMMAND describes it. */
+function described(command: Command): Reply {
+  const { name, arity, keys, group } = command;
+  const keyRange = keys !== undefined && "first" in keys ? keys : { first: 0, last: 0, step: 0 };
+  const { first, last, step } = keyRange;
+  const category: Reply = { kind: "status", text: `@${group}` };
+  return [name, arity, flagsOf(command), first, last, step, [category], [], [], []];
+}
+
+function documented({ name, summary, group }: Command): readonly [Reply, Reply] {
+  const entries: [Reply, Reply][] = [
+    ["summary", summary],
+    ["since", "1.0.0"],
+    ["group", group],
+  ];
+  return [name, { kind: "map", entries }];
+}
+
+function command(client: Client, words: Words): Reply {
+  const { commands } = client.services;
+  const names = words.slice(2).map((word) => textOf(word).toLowerCase());
+  const named = (name: string) => commands.find((one) => one.name === name);
+  switch (upper(words[1])) {
+    case "":
+      return commands.map(described);
+    case "COUNT":
+      return commands.length;
+    case "LIST":
+      return listed(commands, words);
+    case "INFO": {
+      if (names.length === 0) return commands.map(described);
+      return names.map((name): Reply => {
+        const command = named(name);
+        return command === undefined ? null : described(command);
+      });
+    }
+    case "DOCS": {
+      const chosen = names.length === 0 ? commands : names.flatMap((name) => named(name) ?? []);
+      return { kind: "map", entries: chosen.map(documented) };
+    }
+    // GETKEYS
+    default: {
+      const command = named(names[0] ?? "");
+      if (command === undefined) return errorReply("ERR Invalid command specified");
+      const rest = words.slice(2);
+      const keys = keyIndexesOf(command, rest).map((at) => rest[at] ?? none);
+      const mayHaveNone =
+        keys.length === 0 && command.group === "scripting" && command.keys !== undefined;
+      return keys.length > 0 || mayHaveNone
+        ? keys
+        : errorReply("ERR The command has no key arguments");
+    }
+  }
+}
+
+function time(): Reply {
+  const now = Date.now();
+  return [String(Math.floor(now / 1000)), String((now % 1000) * 1000)];
+}
+
+export const serverCommands = clientCommands("server", {
+  scan: [-2, "Lists keys, some at a time.", { serve: scan }],
+  keys: [
+    2,
+    "Lists all keys that match a pattern.",
+    {
+      serve: async (client, [, pattern = none]) => {
+        const filter = { ...everyKeyOf, pattern, prefix: literalPrefix(pattern) };
+        const keys = await client.services.keyspace.all(client, filter);
+        return keys instanceof CacheError ? errorOf(keys) : keys;
+      },
+    },
+  ],
+  dbsize: [
+    1,
+    "Counts the keys.",
+    {
+      serve: async (client) => {
+        const count = await client.services.keyspace.count(client);
+        return count instanceof CacheError ? errorOf(count) : count;
+      },
+    },
+  ],
+  randomkey: [
+    1,
+    "Returns some key.",
+    {
+      serve: async (client) => {
+        const { keyspace } = client.services;
+        for (const cursor of [cursorAt(Math.random()), 0]) {
+          const page = await keyspace.scan(client, cursor, 1, everyKeyOf);
+          if (page instanceof CacheError) return errorOf(page);
+          if (page.keys[0] !== undefined) return page.keys[0];
+        }
+        return null;
+      },
+    },
+  ],
+  flushdb: [
+    -1,
+    "Removes all keys of the database.",
+    { writes: true, serve: (client, words) => flush(client, words, [client.namespace]) },
+  ],
+  flushall: [
+    -1,
+    "Removes all keys of all databases.",
+    {
+      writes: true,
+      serve: (client, words) => {
+        const databases = client.services.databases.all();
+        return flush(
+          client,
+          words,
+          databases.map(([, namespace]) => namespace),
+        );
+      },
+    },
+  ],
+  info: [
+    -1,
+    "Tells about the node.",
+    {
+      serve: async (client, words) => {
+        const { info, keyspace } = client.services;
+        const sections = words.slice(1).map((word) => textOf(word).toLowerCase());
+        // Every client asks for all sections when it connects, which must not count keys.
+        const sizes = () =>
+          sections.includes("keyspace") ? keyspace.exactSizes() : keyspace.sizes();
+        const items = client.kind === "cluster" ? undefined : await sizes();
+        // Job queues warn of any other policy.
+        const own = keyspace.evicts(client.namespace) ? {} : { maxmemory_policy: "noeviction" };
+        const isShown = (namespace: string): boolean => client.may("see", namespace);
+        return { kind: "text", text: info.text(sections, items, own, isShown) };
+      },
+    },
+  ],
+  config: [
+    -2,
+    "Tells settings, and changes those that have no effect on others.",
+    { parts: { get: -3, set: -4, resetstat: 2, rewrite: 2 }, serve: config },
+  ],
+  command: [
+    -1,
+    "Describes the commands.",
+    {
+      parts: { count: 2, docs: -2, getkeys: -4, info: -2, list: -2 },
+      serve: command,
+    },
+  ],
+  time: [1, "Tells the time of the node.", { serve: time }],
+  role: [1, "Tells that the node takes writes.", { serve: () => ["master", 0, []] }],
+  module: [-2, "Lists no modules (MODULE LIST).", { parts: { list: 2 }, serve: () => [] }],
+  function: [
+    -2,
+    "Lists no functions (FUNCTION LIST), since there are none.",
+    {
+      parts: { flush: -2, list: -2 },
+      serve: (_client, words) => {
+        if (upper(words[1]) === "LIST") return [];
+        if (words.length < 4 && ["", "SYNC", "ASYNC"].includes(upper(words[2]))) return ok;
+        return errorReply("ERR FUNCTION FLUSH only supports SYNC|ASYNC option");
+      },
+    },
+  ],
+});

@@ -1,0 +1,36 @@
+// SLOWLOG: the latest slow commands of this node's clients (../command-stats.ts).
+
+import { bigintOf, upper, type Words } from "../../../redis/types/words.js";
+import { errorReply, ok, type Reply } from "../../../resp/reply.js";
+import { type Client, clientCommands } from "../client.js";
+
+/** Entries that GET returns if the client does not say how many. */
+const usualCount = 10;
+const noCount = "ERR count should be greater than or equal to -1";
+
+function slowlog(client: Client, words: Words): Reply {
+  const { stats } = client.services;
+  const action = upper(words[1]);
+  if (action === "RESET") {
+    stats.slow = stats.slow.filter(
+      ({ namespace }) => !client.may("write", namespace) && !client.may("operate", namespace),
+    );
+    return ok;
+  }
+  // Entries show keys and values.
+  const entries = stats.slow.filter(({ namespace }) => client.may("read", namespace));
+  if (action === "LEN") return entries.length;
+  const count = words[2] === undefined ? usualCount : Number(bigintOf(words[2], noCount));
+  if (count < -1) return errorReply(noCount);
+  return entries
+    .slice(0, count < 0 ? undefined : count)
+    .map(({ id, time, us, words: kept, address, name }) => [id, time, us, kept, address, name]);
+}
+
+export const slowlogCommands = clientCommands("server", {
+  slowlog: [
+    -2,
+    "Returns and forgets the slow commands of this node's clients.",
+    { parts: { get: -2, len: 2, reset: 2 }, serve: slowlog },
+  ],
+});

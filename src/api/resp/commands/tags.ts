@@ -1,0 +1,35 @@
+// Invalidation by tag, for clients of Redis.
+
+import { tagsProblem } from "../../../model/argument-check.js";
+import { CacheError } from "../../../model/cache-error.js";
+import { limits } from "../../../model/limits.js";
+import { demand } from "../../../redis/commands/command.js";
+import { syntaxError, upper, type Words } from "../../../redis/types/words.js";
+import { errorReply, ok, type Reply } from "../../../resp/reply.js";
+import { type Client, clientCommands } from "../client.js";
+import { errorOf } from "../data.js";
+
+function tagsIn(words: Words): string[] {
+  return words.slice(2).map((word) => Buffer.from(word).toString("utf8"));
+}
+
+async function invalidate(client: Client, words: Words): Promise<Reply> {
+  if (upper(words[1]) !== "TAG" || words.length < 3) return errorReply(syntaxError);
+  const done = await client.services.keyspace.invalidate(client.namespace, tagsIn(words));
+  if (done instanceof CacheError) return errorOf(done);
+  client.past.invalidated(done.parts);
+  const failed = done.parts.find(({ error }) => error !== undefined)?.error;
+  return failed === undefined ? ok : errorOf(failed);
+}
+
+export const tagCommands = clientCommands("tags", {
+  "holdfast.invalidate": [
+    -3,
+    "Invalidates all values with some tags: HOLDFAST.INVALIDATE TAG a b.",
+    {
+      writes: true,
+      serve: invalidate,
+      precheck: (words) => demand(tagsProblem(tagsIn(words), limits.invalidateTargetsMax)),
+    },
+  ],
+});

@@ -1,0 +1,93 @@
+// The commands of transactions. EXEC itself is in ../transaction-run.ts.
+
+import { emptyBytes } from "../../../base/bytes.js";
+import type { Slot } from "../../../model/ids.js";
+import { textOf, type Words } from "../../../redis/types/words.js";
+import { errorReply, ok, type Reply } from "../../../resp/reply.js";
+import { type Client, clientCommands, type WatchedKey } from "../client.js";
+import { encodedText } from "../data.js";
+import { runTransaction } from "../transaction-run.js";
+
+const execAborted = "EXECABORT Transaction discarded because of previous errors.";
+
+function multi(client: Client): Reply {
+  if (client.transaction !== undefined) return errorReply("ERR MULTI calls can not be nested");
+  const { database, namespace } = client;
+  client.transaction = { queued: [], selected: { database, namespace }, failed: false };
+  return ok;
+}
+
+function exec(client: Client): Reply | Promise<Reply> {
+  const { transaction, watched } = client;
+  client.transaction = undefined;
+  client.watched = [];
+  if (transaction === undefined) return errorReply("ERR EXEC without MULTI");
+  if (transaction.failed) return errorReply(execAborted);
+  client.isExecuting = true;
+  return runTransaction(client, transaction.queued, watched).finally(() => {
+    client.isExecuting = false;
+  });
+}
+
+async function watch(client: Client, [, ...keys]: Words): Promise<Reply> {
+  if (client.transaction !== undefined) return errorReply("ERR WATCH inside MULTI is not allowed");
+  const { watched, namespace, services } = client;
+  const watchedKeys = new Set(
+    watched.map((one) => (one.namespace === namespace ? textOf(one.key) : "")),
+  );
+  const added = new Map<Slot, Map<string, Uint8Array>>();
+  const slotOf = services.data.options.slots.slotsOf(namespace);
+  for (const key of keys) {
+    const slot = slotOf(key);
+    const together = added.get(slot) ?? new Map<string, Uint8Array>();
+    if (!watchedKeys.has(textOf(key))) added.set(slot, together.set(textOf(key), key.slice()));
+  }
+  // A rejected WATCH watches none of its keys.
+  const marked: WatchedKey[] = [];
+  for (const together of added.values()) {
+    const fresh = [...together.values()];
+    const work = { kind: "marks", keys: fresh } as const;
+    const answer = await services.data.step(client, fresh[0] ?? emptyBytes, { work, isRead: true });
+    if ("kind" in answer) return answer;
+    for (const [at, key] of fresh.entries()) {
+      marked.push({ key, namespace, mark: encodedText(answer.replies[at] ?? null) });
+    }
+  }
+  for (const one of marked) watched.push(one);
+  return ok;
+}
+
+const immediate = { isImmediate: true } as const;
+
+export const transactionCommands = clientCommands("transactions", {
+  multi: [1, "Begins a transaction.", { ...immediate, serve: multi }],
+  exec: [1, "Runs the transaction.", { ...immediate, serve: exec }],
+  discard: [
+    1,
+    "Gives the transaction up.",
+    {
+      ...immediate,
+      serve: (client) => {
+        if (client.transaction === undefined) return errorReply("ERR DISCARD without MULTI");
+        client.transaction = undefined;
+        client.watched = [];
+        return ok;
+      },
+    },
+  ],
+  watch: [
+    -2,
+    "Lets the next transaction fail if a key changes before.",
+    { ...immediate, keys: { first: 1, last: -1, step: 1 }, serve: watch },
+  ],
+  unwatch: [
+    1,
+    "Forgets the watched keys.",
+    {
+      serve: (client) => {
+        client.watched = [];
+        return ok;
+      },
+    },
+  ],
+});

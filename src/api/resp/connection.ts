@@ -1,0 +1,658 @@
+// One connection: reads requests, runs them in order, and writes the replies in order. Requests of
+// one turn are answered together. Hot path: bench:resp.
+
+import type { Action, NamespaceView } from "../../model/access.js";
+import { CacheError } from "../../model/cache-error.js";
+import { limits } from "../../model/limits.js";
+import type { ReadMode } from "../../model/namespace-config.js";
+import type { Logger } from "../../ports/logger.js";
+import type { ItemCommand } from "../../redis/commands/command.js";
+import type { Words } from "../../redis/types/words.js";
+import { type ErrorReply, errorReply, ok, type Reply } from "../../resp/reply.js";
+import type { ReplyWriter, RespVersion } from "../../resp/reply-writer.js";
+import { ProtocolError, RequestParser } from "../../resp/request-parser.js";
+import { OwnPast } from "../../service/own-past.js";
+import type { ClientBound, ClientBounds } from "../admission/client-bounds.js";
+import type { Caller, DoorGuard } from "../admission/guard.js";
+import type { TurnShare } from "../admission/turn-share.js";
+import { failureReply, notSignedIn, refusalByBound, refusalOf } from "./admission.js";
+import {
+  type Client,
+  type Command,
+  isClientCommand,
+  keptBytes,
+  type Services,
+  type Transaction,
+  type WatchedKey,
+} from "./client.js";
+import type { ClientMemory, Holder } from "./client-memory.js";
+import { isVisible } from "./client-visibility.js";
+import type { CommandIndex } from "./command-index.js";
+import { type Call, callName } from "./command-stats.js";
+import { errorOf } from "./data.js";
+import { ItemRuns } from "./item-runs.js";
+import type { Viewer } from "./peers.js";
+import { denialOf, readsAnyDatabase } from "./permissions.js";
+import { type Followed, nothingFollowed } from "./push/pubsub.js";
+import type { Tracker } from "./push/tracking.js";
+import type { QuickAnswers } from "./quick-answers.js";
+import { type Due, RepliesDue } from "./replies-due.js";
+import { admitToTransaction } from "./transaction-check.js";
+import { Waits } from "./waiting.js";
+import { callerOn, hasRoomForMore, takeLeave, type Visitor, type Wire } from "./wire.js";
+import { WrittenShards } from "./written-shards.js";
+
+/** The parts of one client. */
+export type ConnectionOptions = {
+  readonly id: number;
+  readonly kind: "cluster" | "proxy";
+  readonly door: string;
+  readonly services: Services;
+  /** For a door that has signed its client in already. */
+  readonly visitor?: Visitor | undefined;
+};
+
+/** The parts that all clients of a node share. */
+export type SharedParts = {
+  readonly quick: QuickAnswers;
+  readonly guard: DoorGuard;
+  readonly bounds: ClientBounds;
+  readonly index: CommandIndex<Command>;
+  /** Shared by all connections, since only one of them writes at a time. */
+  readonly writer: ReplyWriter;
+  readonly traffic: { bytesIn: number; bytesOut: number };
+  readonly share: TurnShare;
+  readonly memory: ClientMemory;
+  readonly logger: Logger;
+};
+
+/** Replies of one turn leave in pieces of about so many bytes. */
+const pieceBytes = 256 * 1024;
+/** Bytes of running requests and their replies, above which no further request begins. */
+const owedBytesMax = 8 * 1024 * 1024;
+/** Replies that may be due before a command that others may overtake holds them up, too. */
+const overtakenMax = 256;
+/** Requests between two looks at the clock. */
+const requestsPerLook = 8;
+
+export class Connection implements Client, Holder {
+  readonly id: number;
+  readonly kind: "cluster" | "proxy";
+  readonly address: string;
+  readonly door: string;
+  readonly since = Date.now();
+  readonly services: Services;
+  readonly library = { name: "", version: "" };
+  name = "";
+  version: RespVersion = 2;
+  database: number;
+  namespace: string;
+  caller: Caller | undefined;
+  readonly #firstCaller: Caller | undefined;
+  /** The namespaces that the caller could read at the last check; undefined = all. */
+  #readable: NamespaceView | undefined;
+  readsCopies = false;
+  transaction: Transaction | undefined;
+  isExecuting = false;
+  watched: WatchedKey[] = [];
+  tracker: Tracker | undefined;
+  readonly past = new OwnPast();
+  readonly written = new WrittenShards();
+  readonly waits: Waits;
+  lastCommand = "";
+  wantsReplies: Client["wantsReplies"] = "yes";
+  /** How often something has arrived. */
+  arrivals = 0;
+  heldBytes = 0;
+  followedBytes = 0;
+  readonly isBrief: boolean;
+  readonly isImporter: boolean;
+  readonly #isOrdered: boolean;
+  readonly #options: SharedParts;
+  readonly #socket: Wire;
+  #bound: ClientBound | undefined;
+  readonly #parser = new RequestParser();
+  #followed: Followed | undefined;
+  readonly #due = new RepliesDue();
+  /** Made for the first command on items that has no quick answer. */
+  #runs: ItemRuns | undefined;
+  /** The request that is being begun, until it has a reply or a place for one. */
+  #call: Call | undefined;
+  /** Bytes that this node's own shards have answered since reading began. */
+  #fresh = 0;
+  /** Whether a request has to end before the next one begins. */
+  #isBlocked = false;
+  /** Whether the parser's present request has not begun. */
+  #isHeld = false;
+  /** Whether reading goes on once a reply has come, or the client has taken some. */
+  #isStopped = false;
+  #isPaused = false;
+  #isFull = false;
+  /** Whether other clients have their turn first. */
+  #isResting = false;
+  #isAwake = false;
+  #isEnding = false;
+  #hasEnded = false;
+  #hasSentAll = false;
+  /** Whether the client has said that it wants no reply to the present request. */
+  #isSkipped = false;
+  /** The request whose reply follows what the client is told meanwhile. */
+  #answering: Due | undefined;
+  /** Bytes of what its commands made this node keep: see {@link keptBytes}. */
+  #kept = 0;
+  /** Bytes of the commands that wait for EXEC. */
+  #queuedBytes = 0;
+  /** The bytes that arrived while reading was stopped. */
+  readonly #late: Uint8Array[] = [];
+
+  constructor(socket: Wire, options: ConnectionOptions, shared: SharedParts) {
+    const { id, kind, door, services, visitor } = options;
+    const { guard, bounds } = shared;
+    this.#options = shared;
+    this.#socket = socket;
+    this.id = id;
+    this.kind = kind;
+    this.door = door;
+    this.services = services;
+    this.waits = new Waits(`${services.data.options.processName}-${id}`);
+    this.address = `${socket.remoteAddress}:${socket.remotePort}`;
+    this.database = visitor?.database ?? 0;
+    this.namespace = visitor?.namespace ?? services.databases.namespaceOf(0) ?? "";
+    this.isImporter = visitor?.isImporter ?? false;
+    this.#isOrdered = visitor?.isUnordered !== true;
+    this.isBrief = visitor?.isBrief ?? false;
+    this.caller = visitor?.caller ?? callerOn(socket, guard);
+    this.#firstCaller = this.caller;
+    this.recheckAccess();
+    this.#parser.isTrusted = this.caller !== undefined;
+    this.#bound = visitor === undefined ? bounds.open(this.caller?.name) : visitor.bound;
+    if (socket.borrow === undefined) socket.on("data", (chunk) => this.#take(chunk));
+    else socket.borrow((bytes, length) => this.#borrow(bytes, length));
+    socket.on("end", () => {
+      this.#hasSentAll = true;
+      this.#endIfDone();
+    });
+    socket.on("drain", () => {
+      this.#isFull = false;
+      this.#wake();
+    });
+  }
+
+  get followed(): Followed {
+    this.#followed ??= nothingFollowed();
+    return this.#followed;
+  }
+
+  /** Whether it follows any channel. */
+  get isSubscriber(): boolean {
+    if (this.#followed === undefined) return false;
+    const { channel, pattern, shard } = this.#followed;
+    return channel.size + pattern.size + shard.size > 0;
+  }
+
+  signIn(name: string | undefined, token: string): ErrorReply | undefined {
+    // Clients send this name with a password alone.
+    const user = name === "default" ? undefined : name;
+    const address = this.#socket.remoteAddress ?? "";
+    try {
+      this.#become(this.#options.guard.authenticate({ address, user, token }));
+      return undefined;
+    } catch (error) {
+      if (!(error instanceof CacheError)) throw error;
+      return errorReply(`WRONGPASS ${error.message}`);
+    }
+  }
+
+  signOut(): void {
+    this.#become(this.#firstCaller);
+  }
+
+  #become(caller: Caller | undefined): void {
+    if (caller?.name !== this.caller?.name) this.#bound = this.#options.bounds.open(caller?.name);
+    this.caller = caller;
+    this.#parser.isTrusted = caller !== undefined;
+    this.recheckAccess();
+  }
+
+  /** Stops what the client receives without further requests, if it may no longer read it. */
+  recheckAccess(): void {
+    const { awaited } = this.waits;
+    const denied = awaited && denialOf(this, this.namespace, awaited.command, awaited.words);
+    if (denied !== undefined) this.waits.end(denied);
+    // Silence would leave the client with stale values, or make it miss messages unnoticed.
+    if ((this.isSubscriber || this.tracker !== undefined) && !readsAnyDatabase(this)) this.end();
+    if (this.caller === undefined || !this.may("see")) return;
+    const readable = this.#options.guard.view(this.caller, "read");
+    if (readable !== this.#readable) this.tracker?.forget(null);
+    this.#readable = readable;
+  }
+
+  push(message: Reply): void {
+    if (this.#isEnding) return;
+    if (this.#answering === undefined) this.#due.push(message, this.version);
+    else this.#due.insert(message, this.#answering);
+    const unread = this.#socket.writableLength + this.#due.bytes;
+    if (unread > limits.respUnreadBytesMax) {
+      this.cut(`it has left ${unread} bytes unread of what it follows`);
+    } else this.#wake();
+  }
+
+  received(bytes: number): void {
+    this.#fresh += bytes;
+  }
+
+  isVisibleTo(viewer: Viewer): boolean {
+    return isVisible(this, viewer);
+  }
+
+  end(): void {
+    this.#isEnding = true;
+    // The connection stays until the primary has let go: an element may be on its way.
+    this.waits.end("silence");
+    this.#wake();
+  }
+
+  may(action: Action, namespace?: string): boolean {
+    return this.caller !== undefined && this.#options.guard.allows(this.caller, action, namespace);
+  }
+
+  denial(action: Action, namespace?: string): ErrorReply | undefined {
+    if (this.caller === undefined) return errorReply(notSignedIn);
+    const denied = this.#options.guard.mayDo(this.caller, action, namespace);
+    return denied && errorOf(denied);
+  }
+
+  cut(reason: string): void {
+    const { address, door } = this;
+    this.#options.logger.warn("a client of the Redis door was cut off", { address, door, reason });
+    this.destroy();
+  }
+
+  /** Ends the connection at once. */
+  destroy(): void {
+    this.#isEnding = true;
+    this.#socket.destroy();
+  }
+
+  /** The connection is gone. */
+  closed(): void {
+    this.#isEnding = true;
+    this.#hasEnded = true;
+    this.waits.end("silence");
+    this.#due.clear();
+    this.#late.length = 0;
+    this.#runs?.goOn();
+    this.#options.memory.note(this, 0);
+    this.services.pubsub.leaveAll(this);
+    if (this.tracker !== undefined) this.services.tracking.end(this.tracker);
+  }
+
+  /** Takes bytes that others will overwrite. Plain commands are answered without copying them. */
+  #borrow(bytes: Buffer, length: number): void {
+    if (this.#isEnding || this.#isStopped || !this.#parser.isEmpty) {
+      this.#take(new Uint8Array(bytes.subarray(0, length)));
+      return;
+    }
+    this.arrivals++;
+    this.#options.traffic.bytesIn += length;
+    this.#parser.borrow(bytes, length);
+    this.#read();
+  }
+
+  #take(chunk: Uint8Array): void {
+    if (this.#isEnding) return;
+    this.arrivals++;
+    this.#options.traffic.bytesIn += chunk.length;
+    // The parser must be done with its requests before it gets more. Most stops are so short that
+    // nothing else arrives.
+    if (this.#isStopped) {
+      this.#late.push(chunk);
+      // Only a socket that is read tells that its client has left.
+      if (this.waits.isWaiting && hasRoomForMore(this.#late)) return;
+      this.#isPaused = true;
+      this.#socket.pause();
+      return;
+    }
+    this.#parser.push(chunk);
+    this.#read();
+  }
+
+  /** Runs requests until one is incomplete, or something has to be awaited. */
+  #read(): void {
+    this.#options.writer.version = this.version;
+    this.#fresh = 0;
+    if (this.database > 0) this.namespace = this.services.databases.present(this);
+    if (this.#options.share.isSpent) this.#rest();
+    try {
+      this.#isStopped = !this.#runAll();
+    } catch (error) {
+      if (!(error instanceof ProtocolError)) throw error;
+      this.#isStopped = false;
+      this.#answer(errorReply(`ERR Protocol error: ${error.message}`));
+      this.#isEnding = true;
+    }
+    this.#runs?.beginGathered();
+    if (this.#isStopped) this.#parser.own();
+    else this.#parser.rest();
+    if (this.#hasSentAll) this.#endIfDone();
+    this.#send();
+    if (!this.#isPaused || this.#isStopped) return;
+    this.#isPaused = false;
+    this.#socket.resume();
+  }
+
+  /** What a client sent before it closed its side still runs, but nothing waits for it. */
+  #endIfDone(): void {
+    if (!this.#isStopped || this.waits.isWaiting) this.end();
+  }
+
+  /** Returns false when there may be more that has to wait. */
+  #runAll(): boolean {
+    const { writer, share } = this.#options;
+    for (let begun = 1; this.#mayGoOn(); begun++) {
+      if (!this.#isHeld && this.#answerQuickly()) {
+        if (this.#parser.isEmpty && this.#late.length === 0) return true;
+        if (writer.length > pieceBytes) this.#send();
+        if (share.isSpent) this.#rest();
+        continue;
+      }
+      if (!this.#isHeld && !this.#next()) return true;
+      this.#isHeld = !this.#begin();
+      if (this.#isHeld) return false;
+      this.#isSkipped = this.wantsReplies === "not the next";
+      if (this.#isSkipped) this.wantsReplies = "yes";
+      if (writer.length > pieceBytes) this.#send();
+      if (begun % requestsPerLook === 0 && share.isSpent) this.#rest();
+    }
+    return false;
+  }
+
+  /** Lets timers and other clients have their turn. */
+  #rest(): void {
+    if (this.#isResting) return;
+    this.#isResting = true;
+    this.#options.share.await(() => {
+      this.#isResting = false;
+      if (this.#isStopped && !this.#isEnding) this.#read();
+    });
+  }
+
+  /** Finds the next request in what has arrived. */
+  #next(): boolean {
+    while (!this.#parser.next()) {
+      const chunk = this.#late.shift();
+      if (chunk === undefined) return false;
+      this.#parser.push(chunk);
+    }
+    return true;
+  }
+
+  #mayGoOn(): boolean {
+    if (this.#isEnding || this.#isFull || this.#isBlocked || this.#isResting) return false;
+    if (this.#due.bytes + this.#fresh > owedBytesMax) return false;
+    return this.#due.length < limits.sessionOperationsMax;
+  }
+
+  /** Answers the plain GETs and SETs that come next. False = there is none, or it cannot. */
+  #answerQuickly(): boolean {
+    const { quick } = this.#options;
+    const { caller } = this;
+    const parser = this.#parser;
+    if (!parser.isBetween || !quick.finds(parser)) return false;
+    if (caller === undefined || this.#due.length > 0 || this.isImporter) return false;
+    if (this.transaction !== undefined || this.tracker !== undefined) return false;
+    if (this.#isSkipped || this.wantsReplies !== "yes") return false;
+    if ((this.version === 2 && this.isSubscriber) || this.services.stats.timesAll) return false;
+    return quick.answer(parser, this, caller, this.#bound);
+  }
+
+  /** Begins the parser's present request. False = an earlier one has to end first. */
+  #begin(): boolean {
+    const { index } = this.#options;
+    const parser = this.#parser;
+    if (parser.refusal !== undefined) {
+      this.#refuse(undefined, parser.refusal);
+      return true;
+    }
+    const command = index.find(parser.bytes, parser.starts[0] ?? 0, parser.ends[0] ?? 0);
+    // A request that had to wait was counted when it came.
+    if (this.#bound !== undefined && !this.#isHeld) {
+      const refusal = refusalByBound(this.#bound, command, parser.words());
+      if (refusal !== undefined) {
+        this.#refuse(command, refusal);
+        return true;
+      }
+    }
+    const words = parser.words();
+    const refusal = refusalOf(this, command, words);
+    if (command === undefined || refusal !== undefined) {
+      this.#refuse(command, refusal ?? "");
+      return true;
+    }
+    const isClients = isClientCommand(command);
+    const queue = isClients && command.isImmediate === true ? undefined : this.transaction;
+    const denied = denialOf(this, (queue?.selected ?? this).namespace, command, words);
+    if (denied !== undefined) {
+      this.#refuse(command, denied.text);
+      return true;
+    }
+    this.lastCommand = callName(command, words);
+    this.#call = { command, words, client: this, begunAt: performance.now() };
+    if (queue !== undefined) {
+      this.#answer(this.#queue(queue, command, words));
+      return true;
+    }
+    const begun = isClients
+      ? this.#serve(command, words)
+      : command.waitMs === undefined
+        ? this.#run(command, words)
+        : this.#runWaiting(command, words);
+    if (begun) this.#endCall(undefined);
+    this.#call = undefined;
+    return begun;
+  }
+
+  /** Keeps a command for EXEC. Returns the reply. */
+  #queue(transaction: Transaction, command: Command, words: Words): Reply {
+    if (transaction.queued.length === 0) this.#queuedBytes = 0;
+    this.#queuedBytes += this.#parser.requestBytes;
+    const isTooMuch =
+      this.#queuedBytes > limits.respRequestBytesMax ||
+      transaction.queued.length >= limits.sessionOperationsMax;
+    if (isTooMuch) {
+      transaction.queued.length = 0;
+      transaction.failed = true;
+      return errorReply("ERR the transaction is too long, and will be discarded");
+    }
+    const rejection = admitToTransaction(this, transaction, command, words);
+    if (rejection !== undefined) return rejection;
+    // The words are views of what has arrived, which must not be kept whole for them.
+    const kept = transaction.failed ? [] : words.map((word) => word.slice());
+    transaction.queued.push({ command, words: kept, ...transaction.selected });
+    this.#kept = keptBytes(this, this.#queuedBytes);
+    return { kind: "status", text: "QUEUED" };
+  }
+
+  #refuse(command: Command | undefined, refusal: string): void {
+    this.services.stats.rejected(command, errorReply(refusal));
+    if (command?.name === "exec") {
+      this.transaction = undefined;
+      this.watched = [];
+      const reason = refusal.replace(/^ERR /, "");
+      this.#answer(errorReply(`EXECABORT Transaction discarded because of: ${reason}`));
+      return;
+    }
+    if (this.transaction !== undefined) this.transaction.failed = true;
+    this.#answer(errorReply(refusal));
+  }
+
+  /** Runs a command of this node. False = earlier requests have to end first. */
+  #serve(command: Extract<Command, { serve: unknown }>, words: Words): boolean {
+    this.#runs?.beginGathered();
+    if (this.#runs?.holdsUp(command)) return false;
+    let reply: Reply | undefined | Promise<Reply>;
+    try {
+      reply = command.serve(this, words);
+    } catch (error) {
+      reply = failureReply(error, this.lastCommand, this.#options.logger);
+    }
+    // CLIENT REPLY ON is answered even right after SKIP.
+    if (this.lastCommand === "client|reply" && reply === ok) this.#isSkipped = false;
+    // HELLO and RESET change how their own reply is written.
+    this.#options.writer.version = this.version;
+    this.#kept = keptBytes(this, this.#queuedBytes);
+    if (!(reply instanceof Promise)) {
+      if (reply !== undefined) this.#answer(reply);
+      return true;
+    }
+    if (command.isOvertaken === true && this.#due.length < overtakenMax) {
+      this.#await(reply, () => undefined);
+      return true;
+    }
+    this.#isBlocked = this.#isOrdered;
+    this.#await(reply, () => {
+      this.#isBlocked = false;
+      this.#kept = keptBytes(this, this.#queuedBytes);
+    });
+    return true;
+  }
+
+  /** Runs a command on items. False = earlier requests of its slots have to end first. */
+  #run(command: ItemCommand, words: Words): boolean {
+    this.#runs ??= new ItemRuns(this, {
+      isOrdered: this.#isOrdered,
+      logger: this.#options.logger,
+      open: () => this.#open(),
+      answer: (reply) => this.#answer(reply),
+      complete: (due, reply) => this.#complete(due, reply),
+      await: (reply, done, due) => this.#await(reply, done, due),
+      tellOwn: (keys, due) => this.#tellOwn(keys, due),
+      // The oldest one always has room, since all later replies wait for it.
+      hasRoomFor: (due) =>
+        !this.#isFull && (this.#due.isFirst(due) || this.#due.bytes <= owedBytesMax),
+      isGone: () => this.#socket.destroyed,
+      destroy: () => this.#socket.destroy(),
+      wake: () => this.#wake(),
+    });
+    return this.#runs.run(command, words);
+  }
+
+  /** Runs a command that may wait. False = earlier requests have to end first. */
+  #runWaiting(command: ItemCommand, words: Words): boolean {
+    this.#runs?.beginGathered();
+    if (this.#runs?.isBusy) return false;
+    let ms: number | undefined;
+    try {
+      ms = command.waitMs?.(words);
+    } catch (error) {
+      this.#answer(failureReply(error, this.lastCommand, this.#options.logger));
+      return true;
+    }
+    if (ms === undefined) return this.#run(command, words);
+    // What has arrived is not kept whole for it.
+    const asked = { command, words: words.map((word) => word.slice()), ms };
+    this.#isBlocked = true;
+    this.#await(this.waits.run(this.services.data, this, asked), () => {
+      this.#isBlocked = false;
+    });
+    return true;
+  }
+
+  /** The mode of its reads; undefined = as the namespace says, which lets copies answer. */
+  get readMode(): ReadMode | undefined {
+    // What it compares with its next transaction must be the latest value. What it keeps, it keeps
+    // until the primary's news.
+    const isPrimarys = this.watched.length > 0 || this.isExecuting || this.tracker !== undefined;
+    if (isPrimarys || this.isImporter) return "linearizable";
+    if (this.services.keyspace.isReadNearby(this.namespace)) return undefined;
+    return this.readsCopies ? "any" : "linearizable";
+  }
+
+  /** Answers a request when its promise is settled. */
+  #await(reply: Promise<Reply>, done: () => void, due: Due = this.#open()): void {
+    reply
+      .catch((error: unknown) => failureReply(error, this.lastCommand, this.#options.logger))
+      .then((value) => {
+        done();
+        this.#tellOwn(undefined, due);
+        this.#complete(due, value);
+      })
+      .catch(() => this.#socket.destroy());
+  }
+
+  /** Tells a client that keeps values what it has changed itself, ahead of the reply. */
+  #tellOwn(keys: readonly Uint8Array[] | undefined, due?: Due): void {
+    const { tracker, namespace } = this;
+    if (tracker === undefined || tracker.isNoLoop) return;
+    if (keys !== undefined) tracker.changed.push({ namespace, keys });
+    if (tracker.changed.length === 0) return;
+    this.#answering = due;
+    this.services.tracking.tellOwn(tracker);
+    this.#answering = undefined;
+  }
+
+  #open(): Due {
+    const due = this.#due.open(this.#parser.requestBytes, this.#isUnwanted(), this.version);
+    due.call = this.#call;
+    this.#call = undefined;
+    return due;
+  }
+
+  /** Counts the present request, unless its reply comes later. */
+  #endCall(reply: Reply | undefined): void {
+    if (this.#call !== undefined) this.services.stats.ended(this.#call, reply);
+    this.#call = undefined;
+  }
+
+  #complete(due: Due, reply: Reply): void {
+    if (due.call !== undefined) this.services.stats.ended(due.call, reply);
+    due.call = undefined;
+    this.#due.complete(due, reply);
+    this.#wake();
+  }
+
+  #isUnwanted(): boolean {
+    return this.#isSkipped || this.wantsReplies === "no";
+  }
+
+  #answer(reply: Reply): void {
+    this.#endCall(reply);
+    if (this.#isUnwanted()) return;
+    if (this.#due.length > 0) this.#due.push(reply, this.version);
+    else this.#options.writer.reply(reply);
+  }
+
+  /** Sends what is due, and goes on reading. Once for everything that happens in a turn. */
+  #wake(): void {
+    if (this.#isAwake) return;
+    this.#isAwake = true;
+    process.nextTick(() => {
+      this.#isAwake = false;
+      this.#send();
+      if (this.#isStopped && !this.#isEnding) this.#read();
+    });
+  }
+
+  /** Sends all replies up to the first one that is not there yet. */
+  #send(): void {
+    const { writer, memory } = this.#options;
+    this.#due.write(writer);
+    writer.version = this.version;
+    const socket = this.#socket;
+    if (socket.destroyed) {
+      writer.cut(0);
+      return;
+    }
+    this.#options.traffic.bytesOut += writer.length;
+    if (writer.length > 0 && socket.writeNow !== undefined) writer.offer(socket as Required<Wire>);
+    if (writer.length > 0) this.#isFull = !socket.write(writer.take());
+    if (this.#isEnding && this.#due.length === 0 && !this.#hasEnded) {
+      this.#hasEnded = true;
+      takeLeave(this.#socket);
+    }
+    let held = this.#parser.heldBytes + this.#due.bytes + this.#socket.writableLength + this.#kept;
+    for (const chunk of this.#late) held += chunk.length;
+    memory.note(this, held);
+    this.#runs?.goOn();
+  }
+}

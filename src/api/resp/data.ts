@@ -1,0 +1,437 @@
+// Runs commands on items for clients: finds the slots of their keys, sends steps to the shards'
+// primaries, and joins the replies when the keys are in several slots.
+
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { emptyBytes } from "../../base/bytes.js";
+import { after } from "../../base/time.js";
+import type { Executed } from "../../driver/shard/shard-call.js";
+import { keyProblem } from "../../model/argument-check.js";
+import { CacheError, type ErrorCode, errorTable } from "../../model/cache-error.js";
+import { needsVersion } from "../../model/cluster-version.js";
+import {
+  type DataReply,
+  type DataRequest,
+  type ReplyFence,
+  type RequestIdentity,
+  waitMsOf,
+} from "../../model/data-request.js";
+import type { NodeId, Sequence, ShardId, Slot } from "../../model/ids.js";
+import { limits } from "../../model/limits.js";
+import type { ReadMode } from "../../model/namespace-config.js";
+import { noSequence } from "../../model/sequence.js";
+import type { ShardMap } from "../../model/shard-map.js";
+import { slotOf } from "../../model/slot.js";
+import type { Clock } from "../../ports/clock.js";
+import { demand, type ItemCommand, keysOf } from "../../redis/commands/command.js";
+import { itemCommand } from "../../redis/commands/item-commands.js";
+import { decodeResult, encodeCall, type StepCall, type Watched } from "../../redis/steps.js";
+import { crossSlot, integerOf, textOf, type Words, withPrefix } from "../../redis/types/words.js";
+import { type ErrorReply, errorReply, type Reply } from "../../resp/reply.js";
+import type { RespVersion } from "../../resp/reply-writer.js";
+import type { CacheService } from "../../service/cache-service.js";
+import type { OneSlots } from "../../service/one-slots.js";
+import type { Caller } from "../../service/ongoing.js";
+import type { OwnPast } from "../../service/own-past.js";
+import type { ImportGate } from "../import/import-gate.js";
+import { relayStep } from "../import/relayed-steps.js";
+import type { Databases } from "./databases.js";
+import { readLong } from "./long-reads.js";
+import type { Published } from "./peers.js";
+import type { Notifications } from "./push/notifications.js";
+import { knowsOwnChanges, type Tracker, type Tracking } from "./push/tracking.js";
+import { commandsOfShare, encodedBytes, joinShares, type Share, sharesOf } from "./spread.js";
+
+/** The parts of a client that matter here. */
+export type DataClient = {
+  readonly version: RespVersion;
+  readonly namespace: string;
+  /** `cluster`: the client finds the right node itself, and is sent there otherwise. */
+  readonly kind: "cluster" | "proxy";
+  /** Its own cache of values; undefined = it does not say that it has one. */
+  readonly tracker: Tracker | undefined;
+  /** Why it may not write in a namespace. Default: it may. */
+  denial?(action: "write", namespace: string): ErrorReply | undefined;
+  /** Hears how long a result is as soon as it is here, even before it can be sent. */
+  received?(bytes: number): void;
+  /** What it has written and read; undefined = it reads at primaries only. */
+  readonly past?: OwnPast;
+  /** Hears of its writes, for WAIT. */
+  readonly written?: { noteFence(namespace: string, fence: ReplyFence): void };
+  /** The mode of its reads outside transactions and scripts; absent = as the namespace says. */
+  readonly readMode?: ReadMode | undefined;
+  /** Whether it said that it wants to read copies: READONLY. */
+  readonly readsCopies?: boolean;
+  /** Whether it reaches the cluster's own items while the old Redis of an import decides. */
+  readonly isImporter?: boolean;
+};
+
+export type DataOptions = {
+  readonly tracking: Pick<Tracking, "keepsNext" | "sends">;
+  readonly publish: (message: Published) => void;
+  readonly notifications: Pick<Notifications, "announce">;
+  readonly cache: Pick<CacheService, "execute">;
+  readonly databases: Pick<Databases, "begin" | "isUnused" | "configOf" | "announcesCommands">;
+  readonly slots: OneSlots;
+  readonly imports: ImportGate;
+  readonly clock: Clock;
+  readonly self: NodeId;
+  /** Unlike that of any other process. */
+  readonly processName: string;
+  readonly map: () => ShardMap;
+  readonly clusterVersion: () => number;
+  readonly leaseMs: () => number;
+  /** The cluster port of another node; see {@link Peers.addressOf}. */
+  readonly addressOf: (node: NodeId) => string | undefined;
+  /** Grows whenever a write here has to wait for room, and so for its effect. */
+  readonly writesInWait: () => number;
+  /** Whether this node serves a slot as primary now. */
+  readonly servesHere: (slot: Slot) => boolean;
+};
+
+/** The turn of a client that waits for something to do. */
+export type StepTurn = {
+  readonly waitMs: number;
+  readonly waitedMs: number;
+  readonly identity: RequestIdentity;
+  readonly caller: Caller;
+};
+
+export type StepHow = {
+  /** Absent = it does not wait. */
+  readonly turn?: StepTurn | undefined;
+  readonly work: StepCall["work"];
+  readonly isRead: boolean;
+  readonly watched?: readonly Watched[];
+  /** Whether the client keeps what it reads: {@link Data.keepsNext}. */
+  readonly keeps?: boolean;
+  /** Whether copies may answer, in the client's read mode. */
+  readonly isForCopies?: boolean;
+};
+
+/** An error of the cluster, as opposed to an error reply that Redis would give, too. */
+export type Rejection = ErrorReply & { readonly code: ErrorCode };
+
+export type StepAnswer =
+  | { readonly isAborted: boolean; readonly replies: readonly Reply[] }
+  | (ErrorReply & Partial<Rejection>);
+
+const versionNeeded = 2;
+/** The cluster version from which on collections may be so large that they are read in parts. */
+const partsSince = 3;
+/** Bytes of a step, with its envelope: it must fit into a message to another node. */
+const callBytesMax = limits.messageBytesMax - 128 * 1024;
+/** Milliseconds of the longest script: its request must still be answered in time. */
+const longScriptMsMax = limits.defaultDeadlineMs / 2;
+/** Slots that one request asks in one turn. */
+export const slotsAtOnce = 256;
+
+export class Data {
+  readonly options: DataOptions;
+
+  constructor(options: DataOptions) {
+    this.options = options;
+  }
+
+  /**
+   * The error that sends a client to another node; undefined = the request is welcome here.
+   * @param isForCopies whether copies may answer it
+   */
+  redirection(
+    { kind, readsCopies, namespace }: DataClient,
+    key: Uint8Array,
+    isForCopies = false,
+  ): ErrorReply | undefined {
+    if (kind === "proxy" || (isForCopies && readsCopies === true)) return undefined;
+    const { map: present, self, addressOf, slots } = this.options;
+    const map = present();
+    const owner = map.shards[map.slotTable[slots.slotsOf(namespace)(key)] ?? -1]?.primary?.node;
+    if (owner === undefined || owner === self) return undefined;
+    // Nobody is sent abroad for what a copy here may answer.
+    const regionOf = (node: NodeId) => map.nodes.get(node)?.region;
+    if (isForCopies && regionOf(owner) !== regionOf(self)) return undefined;
+    // A node without a cluster port is reached over this one.
+    const address = addressOf(owner);
+    // The client knows the key's own slot, also where the namespace keeps all in another one.
+    return address === undefined ? undefined : errorReply(`MOVED ${slotOf(key)} ${address}`);
+  }
+
+  /** Whether the client keeps what its next command reads. Call it once for each command. */
+  keepsNext({ tracker }: DataClient): boolean {
+    return tracker !== undefined && this.options.tracking.keepsNext(tracker);
+  }
+
+  /** Runs one command, wherever its keys are. */
+  async run(
+    client: DataClient,
+    command: ItemCommand,
+    words: Words,
+    turn?: StepTurn,
+  ): Promise<Reply> {
+    const shares = sharesOf(command, words, this.options.slots.slotsOf(client.namespace));
+    const isRead = command.writes !== true;
+    // Only primaries know who waits.
+    const isForCopies = isRead && client.readMode !== "linearizable" && turn === undefined;
+    const how = { isRead, keeps: isRead && this.keepsNext(client), isForCopies, turn };
+    if (shares.length > 1) {
+      if (client.kind === "cluster" || command.spread === undefined) return errorReply(crossSlot);
+      return this.#spread(client, command, words, { how, shares });
+    }
+    const key = shares[0]?.key ?? emptyBytes;
+    const isInParts = command.isLong === true && !this.#isRelayed(client);
+    if (isInParts && this.options.clusterVersion() >= partsSince) {
+      return readLong(words, (work) => this.step(client, key, { work, ...how }));
+    }
+    const answer = await this.step(client, key, { work: commandsOf([words]), ...how });
+    return "kind" in answer ? answer : (answer.replies[0] ?? null);
+  }
+
+  /** Runs a step on the slot of a key. */
+  step(client: DataClient, key: Uint8Array, how: StepHow): Promise<StepAnswer> {
+    if (this.#isRelayed(client)) return this.#relay(client, key, how);
+    const isLate =
+      client.isImporter && this.options.imports.phaseOf(client.namespace) !== "following";
+    // Its copy would replace what clients have written since the switch.
+    if (isLate && !how.isRead) {
+      return Promise.resolve(errorReply("TRYAGAIN the namespace does not follow an old server"));
+    }
+    return this.#stepHere(client, key, how);
+  }
+
+  #isRelayed({ namespace, isImporter }: DataClient): boolean {
+    return isImporter !== true && this.options.imports.relays(namespace);
+  }
+
+  /** Lets the old server of an import run a step. */
+  async #relay(client: DataClient, key: Uint8Array, how: StepHow): Promise<StepAnswer> {
+    const { imports, clock, tracking } = this.options;
+    const { version, namespace, tracker } = client;
+    const { work, isRead, watched = [], keeps, turn } = how;
+    const moved = key.length === 0 ? undefined : this.redirection(client, key);
+    if (moved !== undefined) return moved;
+    const read = keeps ? readBy(work) : [];
+    const answered = tracker && keeps ? tracking.sends(tracker, namespace, read) : undefined;
+    const written = writtenBy(work);
+    const deadline = after(clock.now(), limits.defaultDeadlineMs);
+    const step = { version, namespace, key, work, watched, written, isRead, deadline };
+    const answer = await relayStep(imports, { ...step, waitMs: turn?.waitMs });
+    if (answer === undefined || answer instanceof CacheError) {
+      answered?.();
+      return answer === undefined ? this.#stepHere(client, key, how) : errorOf(answer);
+    }
+    // A client that keeps values hears of a change when the importer has copied it.
+    const seen = read.map((one) => ({
+      key: one,
+      isRead: true,
+      version: 0,
+      isNew: false,
+      ttlMs: -1,
+    }));
+    answered?.({ record: { shard: 0 as ShardId, sequence: noSequence }, isChanged: false, seen });
+    if (tracker && !tracker.isNoLoop && !isRead) tracker.changed.push({ namespace, keys: written });
+    const replies = answer.replies.map((bytes): Reply => ({ kind: "encoded", bytes }));
+    return { isAborted: answer.isAborted, replies };
+  }
+
+  async #stepHere(
+    client: DataClient,
+    key: Uint8Array,
+    { work, isRead, watched = [], keeps = false, isForCopies = false, turn }: StepHow,
+  ): Promise<StepAnswer> {
+    const { version, namespace, tracker } = client;
+    const tag = this.options.slots.homeOf(namespace)?.tag;
+    // A script without keys may run anywhere.
+    const isAnywhere = key.length === 0 && tag === undefined;
+    const moved = isAnywhere ? undefined : this.redirection(client, key, isForCopies);
+    if (moved !== undefined) return moved;
+    const present = this.options.clusterVersion();
+    if (present < versionNeeded) {
+      return errorOf(needsVersion("this command", { needed: versionNeeded, present }));
+    }
+    const longMs = tag === undefined ? 0 : this.#longScriptMs();
+    const isKept = keeps || (!isRead && tracker !== undefined && knowsOwnChanges(tracker));
+    const { maxStepElements: elementsMax } = this.options.databases.configOf(namespace);
+    const isAnnounced = !isRead && this.options.databases.announcesCommands(namespace);
+    const call = encodeCall(
+      { version, watched, isKept, work, tag, longMs, elementsMax, isAnnounced },
+      present,
+    );
+    const readMode = isForCopies ? client.readMode : "linearizable";
+    const { waitMs = 0, waitedMs = 0, identity, caller } = turn ?? {};
+    // A read may be repeated without it, and need not be remembered.
+    const own = isRead ? undefined : identity;
+    // A copy that a failover loses would bring back the value from before it.
+    const writeConcern = client.isImporter ? ("insync" as const) : undefined;
+    const rest = { isRead, writeConcern, identity: own, readMode, waitMs, waitedMs };
+    const tooLong = tooLongForStep(call.length);
+    if (tooLong !== undefined) return tooLong;
+    const { tracking, publish } = this.options;
+    const answered =
+      tracker && isKept ? tracking.sends(tracker, namespace, keeps ? readBy(work) : []) : undefined;
+    const request = { kind: "step", namespace, key, call, ...rest } as const;
+    const hear = (reply: DataReply): void => {
+      if (reply.kind === "step") client.received?.(reply.result.length);
+    };
+    const answer = await this.ask(request, client.past, hear, caller);
+    if (answer instanceof CacheError || answer.kind !== "step") {
+      answered?.();
+      if (answer instanceof CacheError) return errorOf(answer);
+      return errorReply("ERR unexpected answer");
+    }
+    const { isAborted, replies, isChanged, seen, elsewhere, messages, events } = decodeResult(
+      answer.result,
+    );
+    if (elsewhere !== undefined && work.kind === "script") {
+      answered?.();
+      // It has named no keys, so its first command told where it belongs.
+      const again = { ...work, home: elsewhere };
+      return this.step(client, elsewhere, { work: again, isRead, watched, keeps });
+    }
+    const { shard, sequence } = answer.fence;
+    // Whatever the client is told now follows this reply, which has its place already.
+    answered?.({ record: { shard, sequence: sequence as Sequence }, isChanged, seen });
+    if (tracker && !tracker.isNoLoop && isChanged) {
+      // Only the step knows the keys that a script or an option names.
+      const changed = seen.filter((one) => one.version === 0).map((one) => one.key);
+      tracker.changed.push({ namespace, keys: isKept ? changed : writtenBy(work) });
+    }
+    if (isChanged) client.written?.noteFence(namespace, answer.fence);
+    for (const event of events) this.options.notifications.announce(namespace, event);
+    // Readers may run read-only scripts, but publishing is a write.
+    const denied = isRead && messages.length > 0 ? client.denial?.("write", namespace) : undefined;
+    if (denied !== undefined) return denied;
+    for (const one of messages) publish({ ...one, namespace, isSharded: false });
+    return { isAborted, replies: replies.map((bytes) => ({ kind: "encoded", bytes })) };
+  }
+
+  /**
+   * Job queues move a thousand jobs in one script, and are stuck for good if it is refused. So
+   * their databases get all the time that a node can stand still without losing its lease.
+   */
+  #longScriptMs(): number {
+    return Math.min(longScriptMsMax, Math.floor(this.options.leaseMs() / 2));
+  }
+
+  /** Sends a request to the shard that it belongs to. */
+  ask(
+    request: DataRequest,
+    past?: OwnPast,
+    hear: (reply: DataReply) => void = () => undefined,
+    caller?: Caller,
+  ): Promise<DataReply | CacheError> {
+    return new Promise((resolve) => {
+      const respond = (executed: Executed): void => {
+        if (executed.ok) hear(executed.reply);
+        resolve(executed.ok ? executed.reply : executed.error);
+      };
+      this.execute(request, past, respond, caller);
+    });
+  }
+
+  /** @param past of the client's connection, which notes what this shows or changes */
+  execute(
+    request: DataRequest,
+    past: OwnPast | undefined,
+    respond: (executed: Executed) => void,
+    caller?: Caller,
+  ): void {
+    const { cache, clock, databases } = this.options;
+    const deadline = after(clock.now(), limits.defaultDeadlineMs + waitMsOf(request));
+    // Most clients of Redis take an error for an answer, so they wait through a failover here.
+    const options = {
+      deadline,
+      mayForward: true,
+      epoch: 0,
+      past,
+      ownerWaitMs: limits.ownerWaitOfLoadsMs,
+      caller,
+    };
+    cache.execute(request, options, (executed) => {
+      const isUnknown = !executed.ok && executed.error.code === "UNKNOWN_NAMESPACE";
+      if (!isUnknown || !databases.isUnused(request.namespace)) {
+        respond(executed);
+        return;
+      }
+      void databases.begin(request.namespace).then((isThere) => {
+        if (isThere) cache.execute(request, options, respond);
+        else respond(executed);
+      });
+    });
+  }
+
+  /**
+   * Checks keys before the first of several steps runs.
+   * @throws {CacheError} when a primary would reject one of them
+   */
+  checkKeys(namespace: string, keys: readonly Uint8Array[]): void {
+    const { slots, imports } = this.options;
+    if (imports.relays(namespace)) return;
+    for (const key of keys) demand(keyProblem(slots.stored(namespace, key)));
+  }
+
+  /** Runs a command on keys of several slots: each slot is a step of its own. */
+  async #spread(
+    client: DataClient,
+    command: ItemCommand,
+    words: Words,
+    { how, shares }: { readonly how: Omit<StepHow, "work">; readonly shares: readonly Share[] },
+  ): Promise<Reply> {
+    this.checkKeys(client.namespace, keysOf(command, words));
+    const ask = async (share: Share): Promise<readonly Reply[]> => {
+      const work = commandsOf(commandsOfShare(command, words, share));
+      const answer = await this.step(client, share.key, { work, ...how });
+      return "kind" in answer ? [answer] : answer.replies;
+    };
+    const replies: (readonly Reply[])[] = [];
+    for (let from = 0; from < shares.length; from += slotsAtOnce) {
+      // Others have their turn in between.
+      if (from > 0) await nextTurn();
+      replies.push(...(await Promise.all(shares.slice(from, from + slotsAtOnce).map(ask))));
+    }
+    return joinShares(command, shares, replies);
+  }
+}
+
+/** The rejection of a step of so many bytes; undefined = it may be sent. */
+export function tooLongForStep(bytes: number): Rejection | undefined {
+  if (bytes <= callBytesMax) return undefined;
+  const text = `a request on one slot has at most ${callBytesMax} bytes`;
+  return errorOf(new CacheError("ITEM_TOO_LARGE", text));
+}
+
+/** The keys that the work may read. */
+function readBy(work: StepCall["work"]): readonly Uint8Array[] {
+  return keysOfWork(work, false);
+}
+
+/** The keys that the work may have changed. */
+function writtenBy(work: StepCall["work"]): readonly Uint8Array[] {
+  return keysOfWork(work, true);
+}
+
+/** The keys of its scripts, and of those of its commands that write, or that do not. */
+function keysOfWork(work: StepCall["work"], writes: boolean): readonly Uint8Array[] {
+  if (work.kind === "script") return work.keys;
+  if (work.kind === "marks" || work.kind === "copies") return [];
+  const commands = work.kind === "part" ? [work.command] : work.commands;
+  return commands.flatMap((words) => {
+    const name = textOf(words[0] ?? emptyBytes).toLowerCase();
+    if (name.startsWith("evalsha")) return words.slice(3, 3 + integerOf(words[2]));
+    const command = itemCommand(name);
+    const fits = command !== undefined && (command.writes === true) === writes;
+    return fits ? keysOf(command, words) : [];
+  });
+}
+
+/** The text of a reply that is an encoded string; empty = it is none. */
+export function encodedText(reply: Reply): string {
+  return Buffer.from(encodedBytes(reply)).toString("latin1").split("\r\n")[1] ?? "";
+}
+
+export function commandsOf(commands: readonly Words[]): StepCall["work"] {
+  return { kind: "commands", commands };
+}
+
+/** A refusal as Redis words it. */
+export function errorOf({ code, message }: CacheError): Rejection {
+  return { code, ...errorReply(withPrefix(message, errorTable[code].redisPrefix)) };
+}

@@ -1,0 +1,167 @@
+// The databases of Redis: each is a namespace. Clients expect sixteen of them at once, so those
+// that no namespace was made for get one with their first item.
+
+import { after } from "../../base/time.js";
+import type { NodeDriver } from "../../driver/node.js";
+import type { CacheError } from "../../model/cache-error.js";
+import { limits } from "../../model/limits.js";
+import {
+  defaultNamespaceConfig,
+  defaultNamespaceName,
+  type NamespaceConfig,
+} from "../../model/namespace-config.js";
+import type { Clock } from "../../ports/clock.js";
+import { announcesCommands } from "../../redis/key-events.js";
+import { CommandError, integerOf } from "../../redis/types/words.js";
+import type { AdminService } from "../../service/admin/admin-service.js";
+
+export type DatabasesOptions = {
+  readonly node: Pick<NodeDriver, "state">;
+  readonly admin: Pick<AdminService, "change">;
+  readonly clock: Clock;
+};
+
+/** A database's number, and its namespace. */
+export type Database = { readonly database: number; readonly namespace: string };
+
+/** The last database that needs no namespace before its first item. */
+const lastFree = 15;
+/** How much of the memory that `default` fills such a database may have beside it, in percent. */
+const partPct = 25;
+/** The first cluster version with namespaces that share the memory. */
+const versionNeeded = 3;
+
+export class Databases {
+  readonly #options: DatabasesOptions;
+  readonly #beginning = new Map<string, Promise<boolean>>();
+
+  constructor(options: DatabasesOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * The namespace of a database, which may have none yet; undefined = there is no such database.
+   */
+  namespaceOf(database: number): string | undefined {
+    if (database === 0) return defaultNamespaceName;
+    const { namespaces, clusterVersion } = this.#options.node.state;
+    const own = [...namespaces.values()].find(({ config }) => config.redisDb === database);
+    if (own !== undefined) return own.name;
+    const name = `db${database}`;
+    const isFree = database > 0 && database <= lastFree && !namespaces.has(name);
+    return isFree && clusterVersion >= versionNeeded ? name : undefined;
+  }
+
+  /** The database that an argument of SELECT names. @throws {CommandError} when there is none */
+  named(word: Uint8Array | undefined, port: "cluster" | "proxy"): Database {
+    const database = integerOf(word);
+    if (port === "cluster" && database !== 0) {
+      throw new CommandError("ERR SELECT is not allowed in cluster mode");
+    }
+    const namespace = this.namespaceOf(database);
+    if (namespace !== undefined) return { database, namespace };
+    const how = `cachectl namespace create NAME redis_db=${database}`;
+    throw new CommandError(
+      `ERR DB index is out of range: no namespace has redis_db ${database}; ${how}`,
+    );
+  }
+
+  /** The namespace of a client's database: another one may have been made since it was selected. */
+  present({ database, namespace }: Database): string {
+    if (this.#options.node.state.namespaces.has(namespace)) return namespace;
+    return this.namespaceOf(database) ?? namespace;
+  }
+
+  /** The databases that have a namespace, with its name. */
+  all(): (readonly [number, string])[] {
+    const others = [...this.#options.node.state.namespaces.values()]
+      .filter(({ config }) => config.redisDb > 0)
+      .map(({ config, name }) => [config.redisDb, name] as const);
+    return [[0, defaultNamespaceName] as const, ...others].sort(([a], [b]) => a - b);
+  }
+
+  /** The namespaces of all databases, including those that have had no item yet. */
+  namespaces(): string[] {
+    const free = Array.from({ length: lastFree }, (_, at) => this.namespaceOf(at + 1) ?? []);
+    return [...new Set([...this.all().map(([, name]) => name), ...free.flat()])];
+  }
+
+  /** The settings of a namespace, or those that it will have. */
+  configOf(namespace: string): NamespaceConfig {
+    const { namespaces } = this.#options.node.state;
+    return namespaces.get(namespace)?.config ?? this.#firstConfig(namespace);
+  }
+
+  /** Whether writes need a step, which tells the events of keyspace notifications. */
+  announcesCommands(namespace: string): boolean {
+    return announcesCommands(this.configOf(namespace).keyspaceEvents);
+  }
+
+  /** The database that a namespace is; undefined = it is none. */
+  numberOf(namespace: string): number | undefined {
+    return namespace === defaultNamespaceName ? 0 : this.configOf(namespace).redisDb || undefined;
+  }
+
+  /** Changes `keyspace_events` of a namespace. Resolves with the reason if that fails. */
+  setKeyspaceEvents(name: string, keyspaceEvents: string): Promise<CacheError | undefined> {
+    const record = this.#options.node.state.namespaces.get(name);
+    if (record === undefined || record.config.keyspaceEvents === keyspaceEvents) {
+      return Promise.resolve(undefined);
+    }
+    const config = { ...record.config, keyspaceEvents };
+    const command = { kind: "set-namespace", name, config, expectVersion: record.version } as const;
+    return new Promise((resolve) => {
+      this.#options.admin.change(command, this.#terms(), (changed) => {
+        resolve(changed.ok ? undefined : changed.error);
+      });
+    });
+  }
+
+  /** Whether it is the namespace of a database that has had no item yet. */
+  isUnused(namespace: string): boolean {
+    const database = numberInName(namespace);
+    if (database === undefined || this.#options.node.state.namespaces.has(namespace)) return false;
+    return this.namespaceOf(database) === namespace;
+  }
+
+  /** Makes the namespace of an unused database. Resolves with whether it is there. */
+  begin(namespace: string): Promise<boolean> {
+    const pending = this.#beginning.get(namespace);
+    if (pending !== undefined) return pending;
+    const begun = this.#create(namespace).finally(() => this.#beginning.delete(namespace));
+    this.#beginning.set(namespace, begun);
+    return begun;
+  }
+
+  #create(name: string): Promise<boolean> {
+    const config = this.#firstConfig(name);
+    return new Promise((resolve) => {
+      // Another node may have been faster.
+      this.#options.admin.change(
+        { kind: "create-namespace", name, config },
+        this.#terms(),
+        (changed) => {
+          resolve(changed.ok || changed.error.code === "NAMESPACE_EXISTS");
+        },
+      );
+    });
+  }
+
+  #firstConfig(name: string): NamespaceConfig {
+    const first = this.#options.node.state.namespaces.get(defaultNamespaceName)?.config;
+    // In Redis this setting is the server's.
+    const { keyspaceEvents } = first ?? defaultNamespaceConfig;
+    const redisDb = numberInName(name) ?? 0;
+    return { ...defaultNamespaceConfig, maxBytesPct: partPct, redisDb, keyspaceEvents };
+  }
+
+  #terms(): Parameters<AdminService["change"]>[1] {
+    const deadline = after(this.#options.clock.now(), limits.defaultDeadlineMs);
+    return { requestId: "", basisIndex: 0, deadline, by: undefined };
+  }
+}
+
+function numberInName(namespace: string): number | undefined {
+  const digits = /^db([1-9]\d?)$/.exec(namespace)?.[1];
+  return digits === undefined ? undefined : Number(digits);
+}

@@ -1,0 +1,213 @@
+// Commands on all keys of a database at once: listing, counting and removing them, shard by
+// shard, in steps that hold nobody up.
+
+import { setTimeout as delay, setImmediate as nextTurn } from "node:timers/promises";
+import { emptyBytes } from "../../base/bytes.js";
+import { after, type Instant } from "../../base/time.js";
+import { readModeOf } from "../../control/state/control-state.js";
+import type { NodeDriver } from "../../driver/node.js";
+import { CacheError } from "../../model/cache-error.js";
+import type { ShardId } from "../../model/ids.js";
+import { limits } from "../../model/limits.js";
+import type { ReadMode } from "../../model/namespace-config.js";
+import type { Clock } from "../../ports/clock.js";
+import { headBytes, kindOf, type ValueKind } from "../../redis/types/collections.js";
+import type { NamespaceStatistics, StatsRow } from "../../service/admin/namespace-statistics.js";
+import type {
+  Invalidation,
+  InvalidationReceipt,
+  InvalidationService,
+} from "../../service/invalidation/invalidation.js";
+import type { KeyScan, ScannedKeys } from "../../service/key-scan.js";
+import type { DataClient } from "./data.js";
+import type { Databases } from "./databases.js";
+
+export type KeyFilter = {
+  /** Empty = every key. */
+  readonly pattern: Uint8Array;
+  readonly prefix: Uint8Array;
+  readonly kind: ValueKind | undefined;
+};
+
+export const everyKeyOf: KeyFilter = { pattern: emptyBytes, prefix: emptyBytes, kind: undefined };
+
+export type KeyspaceOptions = {
+  readonly node: Pick<NodeDriver, "self" | "state" | "map" | "copies">;
+  readonly keys: Pick<KeyScan, "scan">;
+  readonly clock: Clock;
+  readonly databases: Databases;
+  readonly invalidations: Pick<InvalidationService, "invalidate">;
+  readonly statistics: Pick<NamespaceStatistics, "ask">;
+};
+
+/** Up to this many items, a count looks at each, so that it leaves out dead ones. */
+const countedMax = 10_000;
+/** Milliseconds that nodes have to tell their sizes; those that hang are left out. */
+const sizesMsMax = 100;
+/** Milliseconds that FLUSHDB waits for the memory of what it removed, and between two looks. */
+const freedMsMax = 3000;
+const freedPauseMs = 50;
+
+export class Keyspace {
+  readonly #options: KeyspaceOptions;
+
+  constructor(options: KeyspaceOptions) {
+    this.#options = options;
+  }
+
+  /** The mode of reads that name none. */
+  readModeOf(namespace: string): ReadMode {
+    const record = this.#options.node.state.namespaces.get(namespace);
+    return record === undefined ? "linearizable" : readModeOf(record);
+  }
+
+  /** Whether the namespace makes room by evicting items. */
+  evicts(namespace: string): boolean {
+    return this.#options.node.state.namespaces.get(namespace)?.config.eviction !== "none";
+  }
+
+  /** Whether the namespace lets copies answer reads. */
+  isReadNearby(namespace: string): boolean {
+    return this.readModeOf(namespace) !== "linearizable";
+  }
+
+  /** Lists about `count` keys from a cursor on; see {@link KeyScan}. */
+  async scan(
+    client: DataClient,
+    cursor: number,
+    count: number,
+    { kind, ...filter }: KeyFilter,
+  ): Promise<{ readonly cursor: number; readonly keys: Uint8Array[] } | CacheError> {
+    const { namespace, past, readMode, isImporter } = client;
+    if (this.#options.databases.isUnused(namespace)) return { cursor: 0, keys: [] };
+    const mode = { past, readMode, isImporter, type: kind };
+    const what = { namespace, cursor, count, ...filter, headBytes: kind ? headBytes : 0, ...mode };
+    const { node } = this.#options;
+    // Clients of a cluster ask each node for its own keys.
+    const isOwn = (shard: ShardId) => node.map().shards[shard]?.primary?.node === node.self;
+    const request = client.kind === "cluster" ? { ...what, includes: isOwn } : what;
+    const answer = await new Promise<ScannedKeys | CacheError>((resolve) => {
+      this.#options.keys.scan(request, this.#deadline(), resolve);
+    });
+    if (answer instanceof CacheError) return answer;
+    const isAny = kind === undefined || answer.isOfType === true;
+    const entries = answer.entries.filter(({ head }) => isAny || kindOf(head) === kind);
+    return { cursor: answer.cursor, keys: entries.map(({ key }) => key) };
+  }
+
+  /** All keys that fit. */
+  async all(client: DataClient, filter: KeyFilter): Promise<Uint8Array[] | CacheError> {
+    const keys: Uint8Array[] = [];
+    let cursor = 0;
+    let bytes = 0;
+    do {
+      const part = await this.scan(client, cursor, limits.scanLooksMax, filter);
+      if (part instanceof CacheError) return part;
+      for (const key of part.keys) bytes += key.length;
+      keys.push(...part.keys);
+      if (bytes > limits.respRequestBytesMax) {
+        return new CacheError("INVALID_ARGUMENT", "the keys are too many for one reply: use SCAN");
+      }
+      cursor = part.cursor;
+      // Pages that this node answers by itself come at once: others have their turn in between.
+      await nextTurn();
+    } while (cursor !== 0);
+    return keys;
+  }
+
+  /** The number of keys. Large numbers may include some that are dead. */
+  async count(client: DataClient): Promise<number | CacheError> {
+    const { namespace } = client;
+    if (this.#options.databases.isUnused(namespace)) return 0;
+    const about = client.kind === "cluster" ? this.#here(namespace) : await this.#held(namespace);
+    if (about instanceof CacheError || about > countedMax) return about;
+    const keys = await this.all(client, everyKeyOf);
+    return keys instanceof CacheError ? keys : keys.length;
+  }
+
+  /** Items by namespace in the whole cluster. They may include some that are dead. */
+  async sizes(): Promise<ReadonlyMap<string, number>> {
+    const rows = await this.#sums("", after(this.#options.clock.now(), sizesMsMax));
+    if (rows instanceof CacheError) return new Map();
+    return new Map(rows.map(({ namespace, counts }) => [namespace, counts.items]));
+  }
+
+  /** The same as {@link count} tells for each database. */
+  async exactSizes(): Promise<ReadonlyMap<string, number>> {
+    const sizes = new Map(await this.sizes());
+    for (const [, namespace] of this.#options.databases.all()) {
+      const about = sizes.get(namespace) ?? 0;
+      if (about === 0 || about > countedMax) continue;
+      const client = { kind: "proxy", version: 2, tracker: undefined, namespace } as const;
+      const keys = await this.all(client, everyKeyOf);
+      if (!(keys instanceof CacheError)) sizes.set(namespace, keys.length);
+    }
+    return sizes;
+  }
+
+  /**
+   * Resolves once emptied namespaces have freed so many items that {@link count} is exact again, or
+   * some time has passed.
+   */
+  async freed(namespaces: readonly string[]): Promise<void> {
+    const until = performance.now() + freedMsMax;
+    while (performance.now() < until) {
+      const sizes = await this.sizes();
+      if (namespaces.every((name) => (sizes.get(name) ?? 0) <= countedMax)) return;
+      await delay(freedPauseMs);
+    }
+  }
+
+  /** Invalidates a whole namespace, or the items with some tags. */
+  invalidate(
+    namespace: string,
+    tags: readonly string[] | "everything",
+  ): Promise<InvalidationReceipt | CacheError> {
+    const { invalidations } = this.#options;
+    const isWhole = tags === "everything";
+    const invalidation: Invalidation = {
+      namespace,
+      keys: [],
+      tags: isWhole ? [] : tags,
+      wholeNamespace: isWhole,
+      soft: false,
+      wait: "IN_SYNC",
+      deadline: this.#deadline(),
+    };
+    return new Promise((resolve) => {
+      invalidations.invalidate(invalidation, (result) => {
+        resolve(result.ok ? result.receipt : result.error);
+      });
+    });
+  }
+
+  #deadline(): Instant {
+    return after(this.#options.clock.now(), limits.defaultDeadlineMs);
+  }
+
+  /** Items of the namespace in the shards that this node leads. */
+  #here(namespace: string): number {
+    let items = 0;
+    for (const { store, replica } of this.#options.node.copies()) {
+      if (replica.role() !== "primary") continue;
+      items += store.stats().find(({ name }) => name === namespace)?.items ?? 0;
+    }
+    return items;
+  }
+
+  async #held(namespace: string): Promise<number | CacheError> {
+    const rows = await this.#sums(namespace);
+    if (rows instanceof CacheError) return rows;
+    return rows.reduce((sum, { counts }) => sum + counts.items, 0);
+  }
+
+  /** @param namespace empty = all */
+  #sums(namespace: string, deadline = this.#deadline()): Promise<readonly StatsRow[] | CacheError> {
+    const { statistics } = this.#options;
+    return new Promise((resolve) => {
+      statistics.ask({ namespace, byShard: false }, deadline, (answer) => {
+        resolve(answer instanceof CacheError ? answer : answer.rows);
+      });
+    });
+  }
+}

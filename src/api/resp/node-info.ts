@@ -1,0 +1,277 @@
+// The fields of INFO about a node. Tools read them.
+
+import { createHash } from "node:crypto";
+import { totalmem } from "node:os";
+import { keysOf } from "../../redis/commands/command.js";
+import { redisVersion } from "../../redis/types/version.js";
+import { textOf } from "../../redis/types/words.js";
+import type { CommandStats } from "./command-stats.js";
+import type { Databases } from "./databases.js";
+import type { Notifications } from "./push/notifications.js";
+import type { PubSub } from "./push/pubsub.js";
+import type { Tracking } from "./push/tracking.js";
+import type { ScriptStore } from "./script-store.js";
+import type { Waits } from "./waiting.js";
+
+export type NodeInfoOptions = {
+  readonly version: string;
+  readonly port: number;
+  readonly databases: Pick<Databases, "all">;
+  readonly tracking: Pick<Tracking, "counts">;
+  readonly scripts: Pick<ScriptStore, "size">;
+  readonly stats: CommandStats;
+  readonly pubsub: Pick<PubSub, "count">;
+  readonly notifications: Pick<Notifications, "dropped">;
+  /** Unlike that of any other process. */
+  readonly runId: string;
+  readonly facts: () => {
+    readonly clients: number;
+    /** Clients that wait for something to do. */
+    readonly waiting: number;
+    readonly clientsMax: number;
+    /** Bytes of requests and replies that clients make this node keep. */
+    readonly clientBytes: number;
+    readonly subscribers: number;
+    /** The keys that they wait for, and those of them that have to exist. */
+    readonly awaitedKeys: number;
+    readonly awaitedStreams: number;
+    /** Clients that watch keys. */
+    readonly watching: number;
+    /** Connections so far. */
+    readonly accepted: number;
+    readonly rejected: number;
+    readonly bytesIn: number;
+    readonly bytesOut: number;
+    readonly memoryUsed: number;
+    readonly memoryMax: number;
+    readonly isReady: boolean;
+    readonly hits: number;
+    readonly misses: number;
+    readonly evicted: number;
+    readonly expired: number;
+    /** Items by namespace, as far as this node leads their shards. */
+    readonly items: ReadonlyMap<string, number>;
+  };
+};
+
+type Facts = ReturnType<NodeInfoOptions["facts"]>;
+type Fields = Record<string, string | number>;
+
+/** Counts that CONFIG RESETSTAT begins anew. */
+const counted = [
+  "hits",
+  "misses",
+  "evicted",
+  "expired",
+  "accepted",
+  "rejected",
+  "bytesIn",
+  "bytesOut",
+] as const;
+/** Milliseconds over which commands a second are measured. */
+const rateMs = 1000;
+
+export class NodeInfo {
+  readonly #options: NodeInfoOptions;
+  #before: Partial<Facts> = {};
+  #rate = { at: 0, commands: 0, perSecond: 0 };
+  /** The most memory that INFO has shown. */
+  #memoryPeak = 0;
+
+  constructor(options: NodeInfoOptions) {
+    this.#options = options;
+  }
+
+  /** Lets the counts begin at zero. */
+  reset(): void {
+    this.#before = this.#options.facts();
+    this.#options.stats.reset();
+  }
+
+  tick(now: number): void {
+    const { at, commands: before } = this.#rate;
+    if (now - at < rateMs) return;
+    const { commands } = this.#options.stats;
+    const perSecond = Math.round((1000 * Math.max(0, commands - before)) / (now - at));
+    this.#rate = { at: now, commands, perSecond };
+  }
+
+  /**
+   * The sections that were asked for; without names, all that Redis tells by default.
+   * @param items items of the whole cluster by namespace, for clients that take it for one server;
+   * undefined = the client came by the cluster port, and asks each node
+   * @param ofDatabase fields that are otherwise in the client's database
+   * @param isShown whether the client may see the size of a namespace
+   */
+  text(
+    names: readonly string[],
+    items: ReadonlyMap<string, number> | undefined,
+    ofDatabase: Readonly<Record<string, string>>,
+    isShown: (namespace: string) => boolean,
+  ): string {
+    const wanted = new Set(names.map((name) => name.toLowerCase()));
+    const isAll = wanted.has("all") || wanted.has("everything");
+    const isUsual = wanted.size === 0 || wanted.has("default");
+    const sections = Object.entries(this.#sections(items, isShown)).filter(
+      ([name]) => isAll || wanted.has(name.toLowerCase()) || (isUsual && name !== "Commandstats"),
+    );
+    return sections
+      .map(([name, fields]) => {
+        const lines = Object.entries(fields).map(([field, value]) => {
+          return `${field}:${ofDatabase[field] ?? value}\r\n`;
+        });
+        return `# ${name}\r\n${lines.join("")}`;
+      })
+      .join("\r\n");
+  }
+
+  #sections(
+    items: ReadonlyMap<string, number> | undefined,
+    isShown: (namespace: string) => boolean,
+  ): Record<string, Fields> {
+    const isCluster = items === undefined;
+    const { databases, tracking, stats, facts } = this.#options;
+    const now = { ...facts() };
+    for (const name of counted) now[name] = Math.max(0, now[name] - (this.#before[name] ?? 0));
+    const sizes = databases.all().flatMap(([number, namespace]) => {
+      const keys = isShown(namespace) ? ((items ?? now.items).get(namespace) ?? 0) : 0;
+      return keys === 0 ? [] : [[`db${number}`, `keys=${keys},expires=0,avg_ttl=0`] as const];
+    });
+    const commands = Array.from(stats.byCommand, ([name, { calls, us, rejected, failed }]) => {
+      const time = `usec=${Math.round(us)},usec_per_call=${(us / (calls || 1)).toFixed(2)}`;
+      return [
+        `cmdstat_${name}`,
+        `calls=${calls},${time},rejected_calls=${rejected},failed_calls=${failed}`,
+      ];
+    });
+    const errors = Array.from(stats.byError, ([kind, count]) => [
+      `errorstat_${kind}`,
+      `count=${count}`,
+    ]);
+    const { user, system } = process.cpuUsage();
+    return {
+      Server: this.#server(isCluster),
+      Clients: {
+        connected_clients: now.clients,
+        maxclients: now.clientsMax,
+        blocked_clients: now.waiting,
+        tracking_clients: tracking.counts().clients,
+        pubsub_clients: now.subscribers,
+        watching_clients: now.watching,
+        total_blocking_keys: now.awaitedKeys,
+        total_blocking_keys_on_nokey: now.awaitedStreams,
+      },
+      Memory: this.#memory(now),
+      Persistence: {
+        loading: now.isReady ? 0 : 1,
+        async_loading: 0,
+        rdb_changes_since_last_save: 0,
+        rdb_bgsave_in_progress: 0,
+        rdb_last_bgsave_status: "ok",
+        aof_enabled: 0,
+        aof_rewrite_in_progress: 0,
+      },
+      Stats: this.#counts(now),
+      Replication: { role: "master", connected_slaves: 0, master_repl_offset: 0 },
+      CPU: { used_cpu_sys: (system / 1e6).toFixed(6), used_cpu_user: (user / 1e6).toFixed(6) },
+      Modules: {},
+      Commandstats: Object.fromEntries(commands),
+      Errorstats: Object.fromEntries(errors),
+      Cluster: { cluster_enabled: isCluster ? 1 : 0 },
+      Keyspace: Object.fromEntries(sizes),
+    };
+  }
+
+  #server(isCluster: boolean): Fields {
+    const { version, port, runId } = this.#options;
+    const uptime = Math.floor(process.uptime());
+    return {
+      redis_version: redisVersion,
+      redis_mode: isCluster ? "cluster" : "standalone",
+      server_name: "holdfast",
+      holdfast_version: version,
+      os: `${process.platform} ${process.arch}`,
+      arch_bits: 64,
+      process_id: process.pid,
+      run_id: createHash("sha1").update(runId).digest("hex"),
+      tcp_port: port,
+      server_time_usec: Date.now() * 1000,
+      uptime_in_seconds: uptime,
+      uptime_in_days: Math.floor(uptime / 86_400),
+    };
+  }
+
+  #memory({ memoryUsed, memoryMax, clientBytes }: Facts): Fields {
+    const rss = process.memoryUsage.rss();
+    this.#memoryPeak = Math.max(this.#memoryPeak, memoryUsed);
+    const sizes = {
+      used_memory: memoryUsed,
+      used_memory_rss: rss,
+      used_memory_peak: this.#memoryPeak,
+      total_system_memory: totalmem(),
+      maxmemory: memoryMax,
+    };
+    const both = Object.entries(sizes).flatMap(([name, bytes]) => [
+      [name, bytes],
+      [`${name}_human`, human(bytes)],
+    ]);
+    return {
+      ...Object.fromEntries(both),
+      maxmemory_policy: "allkeys-lfu",
+      mem_fragmentation_ratio: (memoryUsed === 0 ? 0 : rss / memoryUsed).toFixed(2),
+      mem_clients_normal: clientBytes,
+      mem_allocator: "libc",
+      number_of_cached_scripts: this.#options.scripts.size,
+      lazyfree_pending_objects: 0,
+    };
+  }
+
+  #counts(now: Facts): Fields {
+    const { stats, pubsub, tracking, notifications } = this.#options;
+    const kept = tracking.counts();
+    return {
+      total_connections_received: now.accepted,
+      total_commands_processed: stats.commands,
+      instantaneous_ops_per_sec: this.#rate.perSecond,
+      total_net_input_bytes: now.bytesIn,
+      total_net_output_bytes: now.bytesOut,
+      rejected_connections: now.rejected,
+      expired_keys: now.expired,
+      evicted_keys: now.evicted,
+      keyspace_hits: now.hits,
+      keyspace_misses: now.misses,
+      pubsub_channels: pubsub.count("channel"),
+      pubsub_patterns: pubsub.count("pattern"),
+      pubsubshard_channels: pubsub.count("shard"),
+      dropped_notifications: notifications.dropped,
+      tracking_total_keys: kept.keys,
+      tracking_total_items: kept.items,
+      tracking_total_prefixes: kept.prefixes,
+      total_error_replies: stats.errors,
+    };
+  }
+}
+
+/** Counts the keys that clients wait for. */
+export function awaitedKeys(
+  clients: Iterable<{ readonly namespace: string; readonly waits: Pick<Waits, "awaited"> }>,
+): Pick<Facts, "awaitedKeys" | "awaitedStreams"> {
+  const [all, ofGroups] = [new Set<string>(), new Set<string>()];
+  for (const {
+    namespace,
+    waits: { awaited },
+  } of clients) {
+    for (const key of awaited === undefined ? [] : keysOf(awaited.command, awaited.words)) {
+      const name = `${namespace} ${textOf(key)}`;
+      all.add(name);
+      if (awaited?.command.name === "xreadgroup") ofGroups.add(name);
+    }
+  }
+  return { awaitedKeys: all.size, awaitedStreams: ofGroups.size };
+}
+
+function human(bytes: number): string {
+  const units = ["B", "K", "M", "G", "T"];
+  const power = bytes < 1 ? 0 : Math.min(units.length - 1, Math.floor(Math.log2(bytes) / 10));
+  return `${(bytes / 1024 ** power).toFixed(power === 0 ? 0 : 2)}${units[power]}`;
+}

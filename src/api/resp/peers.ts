@@ -1,0 +1,291 @@
+// Messages between the Redis doors of the nodes: where they are, messages to subscribers, and
+// scripts. All of it needs cluster version 2.
+
+import {
+  bytes,
+  counter,
+  flag,
+  list,
+  message,
+  optional,
+  since,
+  struct,
+  text,
+  union,
+  type ValueOf,
+  word,
+} from "../../base/shape.js";
+import { after, type Instant, isSameBeat, longAgo } from "../../base/time.js";
+import type { PeerCalls } from "../../driver/peer-calls.js";
+import type { Incarnation, NodeId } from "../../model/ids.js";
+import type { ShardMap } from "../../model/shard-map.js";
+import type { Clock } from "../../ports/clock.js";
+import { textOf } from "../../redis/types/words.js";
+import { askNodes } from "../../service/admin/ask-nodes.js";
+
+/** A message for subscribers. */
+export type Published = {
+  /**
+   * The namespace of the database that the message comes from. Only its readers receive it.
+   * undefined = unknown: below cluster version 4, other nodes do not send it.
+   */
+  readonly namespace: string | undefined;
+  readonly channel: Uint8Array;
+  readonly message: Uint8Array;
+  readonly isSharded: boolean;
+};
+
+/** A user who may not list every connection; see client-visibility.ts. */
+export type Viewer = {
+  readonly user: string;
+  /** The namespaces of the databases that the user may read. */
+  readonly namespaces: readonly string[];
+};
+
+const question = union({
+  /** Where is your cluster port? */
+  address: struct({}),
+  /** Pass this on to your subscribers. */
+  publish: struct({ channel: bytes, message: bytes, isSharded: flag }),
+  /** Keep this script, since clients may name it by its hash. */
+  script: struct({ source: bytes }),
+  "forget-scripts": struct({}),
+  /** Pass these on to your subscribers. Since cluster version 3. */
+  "publish-all": struct({ messages: list(struct({ channel: bytes, message: bytes })) }),
+  /** Pass these on to subscribers who may read their namespace. Since cluster version 4. */
+  messages: struct({
+    messages: list(
+      struct({ namespace: optional(text()), channel: bytes, message: bytes, isSharded: flag }),
+    ),
+  }),
+});
+export type DoorQuestion = ValueOf<typeof question>;
+const doorQuestion = message(question);
+const doorAnswer = message(
+  struct({
+    /** "host:port" of the cluster port; empty = none. */
+    address: text(),
+    /** Subscribers that got the message. */
+    receivers: counter(),
+  }),
+);
+
+/** What the clients of a node follow, or the clients themselves. */
+const rowsFields = struct({
+  of: word(["channel", "pattern", "shard", "client"]),
+  /** Empty = all. */
+  names: list(bytes),
+  /** Only connections that this user may see count; absent = all. */
+  viewer: since(4, optional(struct({ user: text(), namespaces: list(text()) })), undefined),
+});
+const rowsQuestion = message(rowsFields);
+const filteredRowsQuestion = message(rowsFields, undefined, 4);
+export type RowsQuestion = ReturnType<typeof rowsQuestion.decode>;
+const rowsAnswer = message(list(struct({ name: bytes, count: counter() })));
+export type DoorRows = ReturnType<typeof rowsAnswer.decode>;
+
+export type PeersOptions = {
+  readonly self: NodeId;
+  readonly calls: PeerCalls;
+  readonly clock: Clock;
+  readonly map: () => ShardMap;
+  readonly clusterVersion: () => number;
+  /** This node's cluster port, "host:port"; empty = none. */
+  readonly address: () => string;
+  /** Whether there is a connection to another node. */
+  readonly isConnected: (node: NodeId) => boolean;
+  /** Carries out what another node asks for; returns the number of receivers. */
+  readonly receive: (question: DoorQuestion) => number;
+  readonly rows: (question: RowsQuestion) => DoorRows;
+};
+
+/** Milliseconds that other nodes have to answer, and between two rounds of questions. */
+const answerMs = 1000;
+const roundMs = 1000;
+/** Milliseconds that a client waits for the address of a node. Many give up after a second. */
+const addressWaitMs = 200;
+/**
+ * Milliseconds for which a lost node counts as dead. After that, the cluster would have replaced
+ * it: if it still leads shards, only this node cannot reach it.
+ */
+const missedMs = 3000;
+/** Milliseconds between two looks for lost nodes while no client asks for one. */
+const lookMs = 500;
+const versionNeeded = 2;
+const rowsVersion = 3;
+/** The cluster version from which on messages name their namespace, and questions their viewer. */
+const accessVersion = 4;
+
+export class Peers {
+  readonly #options: PeersOptions;
+  /** The cluster ports of other nodes, each with the process that told it. */
+  readonly #addresses = new Map<NodeId, { readonly of: Incarnation; readonly address: string }>();
+  /** Since when there has been no connection to a node. */
+  readonly #lostAt = new Map<NodeId, Instant>();
+  /**
+   * Nodes whose connection stands, but that let a question time out. Nobody waits for them until
+   * they answer again: a machine without power would hold up every message.
+   */
+  readonly #silent = new Set<NodeId>();
+  #askedAt: Instant = longAgo;
+  #lookedAt: Instant = longAgo;
+  /** A map of whose nodes all have told their address. */
+  #lastMap: ShardMap | undefined;
+
+  constructor(options: PeersOptions) {
+    this.#options = options;
+    const { address, receive, rows } = options;
+    options.calls.serve("door-rows", ({ payload, reply }) => {
+      reply(rowsAnswer.encode(rows(rowsQuestion.decode(payload))));
+    });
+    options.calls.serve("door-rows-4", ({ payload, reply }) => {
+      reply(rowsAnswer.encode(rows(filteredRowsQuestion.decode(payload))));
+    });
+    options.calls.serve("door", ({ payload, reply }) => {
+      const asked = doorQuestion.decode(payload);
+      reply(doorAnswer.encode({ address: address(), receivers: receive(asked) }));
+    });
+  }
+
+  /**
+   * The cluster port of a node, "host:port"; undefined = it has none, has not told it yet, or was
+   * just lost. Its clients then stay here, and wait here for the next owner.
+   */
+  addressOf(node: NodeId): string | undefined {
+    if (node === this.#options.self) return this.#options.address() || undefined;
+    return this.#isMissed(node) ? undefined : this.#addresses.get(node)?.address || undefined;
+  }
+
+  #isMissed(node: NodeId): boolean {
+    const { isConnected, clock } = this.#options;
+    if (isConnected(node)) {
+      this.#lostAt.delete(node);
+      return false;
+    }
+    const now = clock.now();
+    const lostAt = this.#lostAt.get(node) ?? now;
+    this.#lostAt.set(node, lostAt);
+    return now < lostAt + missedMs;
+  }
+
+  /** Asks nodes that have not told their address. Call it every tick. */
+  tick(now: Instant): void {
+    if (!isSameBeat(this.#lookedAt, now, lookMs)) {
+      this.#lookedAt = now;
+      for (const node of this.#addresses.keys()) this.#isMissed(node);
+    }
+    const map = this.#options.map();
+    const isSettled = map === this.#lastMap && this.#silent.size === 0;
+    if (isSettled || now < this.#askedAt + roundMs) return;
+    const unknown = [...new Set([...this.#unknown(), ...this.#silent])];
+    if (unknown.length === 0) {
+      this.#lastMap = map;
+      return;
+    }
+    this.#askedAt = now;
+    this.#ask({ kind: "address" }, unknown).catch(() => undefined);
+  }
+
+  /** Resolves once all primaries' addresses are known, or some time has passed. */
+  async awaitAddresses(): Promise<void> {
+    const unknown = this.#unknown();
+    if (unknown.length > 0) await this.#ask({ kind: "address" }, unknown, addressWaitMs);
+  }
+
+  /** Sends messages to the subscribers of all other nodes. Resolves with their number. */
+  publish(messages: readonly Published[]): Promise<number> {
+    const [only] = messages;
+    if (this.#options.clusterVersion() >= accessVersion) {
+      return this.tell({ kind: "messages", messages });
+    }
+    // Batches are keyspace notifications, which need cluster version 3 themselves.
+    const isOne = only !== undefined && messages.length === 1;
+    return this.tell(isOne ? { kind: "publish", ...only } : { kind: "publish-all", messages });
+  }
+
+  /** Tells all other nodes. Resolves with the number of receivers there. */
+  tell(what: DoorQuestion): Promise<number> {
+    const others = this.#others();
+    if (this.#silent.size === 0) return this.#ask(what, others);
+    // They get it all the same, in case they are only slow.
+    void this.#ask(what, [...this.#silent], 1);
+    return this.#ask(
+      what,
+      others.filter((node) => !this.#silent.has(node)),
+    );
+  }
+
+  /** The rows of this node and of all others that answer, with the sum for each name. */
+  async rows(question: RowsQuestion): Promise<DoorRows> {
+    const { calls, clock, clusterVersion, rows } = this.#options;
+    const all = [...rows(question)];
+    const others = this.#others().filter((node) => !this.#silent.has(node));
+    if (others.length > 0 && clusterVersion() >= rowsVersion) {
+      const isFiltered = clusterVersion() >= accessVersion;
+      const asked = {
+        method: isFiltered ? "door-rows-4" : "door-rows",
+        payload: (isFiltered ? filteredRowsQuestion : rowsQuestion).encode(question),
+        deadline: after(clock.now(), answerMs),
+        decode: rowsAnswer.decode,
+      } as const;
+      await new Promise<void>((resolve) => {
+        askNodes(calls, others, asked, {
+          take: (_from, theirs) => {
+            for (const row of theirs) all.push(row);
+          },
+          done: () => resolve(),
+        });
+      });
+    }
+    const sums = new Map<string, DoorRows[number]>();
+    for (const { name, count } of all) {
+      const text = textOf(name);
+      sums.set(text, { name, count: count + (sums.get(text)?.count ?? 0) });
+    }
+    return [...sums.values()];
+  }
+
+  #others(): NodeId[] {
+    const { nodes } = this.#options.map();
+    const present = [...nodes.values()].filter(({ state }) => state !== "GONE");
+    return present.map(({ id }) => id).filter((id) => id !== this.#options.self);
+  }
+
+  /** Nodes that lead shards and whose present process has not told its address. */
+  #unknown(): NodeId[] {
+    const { nodes, shards } = this.#options.map();
+    const leading = new Set(shards.map(({ primary }) => primary?.node));
+    return this.#others().filter((id) => {
+      return leading.has(id) && this.#addresses.get(id)?.of !== nodes.get(id)?.incarnation;
+    });
+  }
+
+  #ask(what: DoorQuestion, nodes: readonly NodeId[], waitMs = answerMs): Promise<number> {
+    const { calls, clock, clusterVersion, map, isConnected } = this.#options;
+    if (nodes.length === 0 || clusterVersion() < versionNeeded) return Promise.resolve(0);
+    const asked = {
+      method: "door",
+      payload: doorQuestion.encode(what),
+      deadline: after(clock.now(), waitMs),
+      decode: doorAnswer.decode,
+    } as const;
+    return new Promise((resolve) => {
+      let receivers = 0;
+      askNodes(calls, nodes, asked, {
+        take: (from, answer) => {
+          receivers += answer.receivers;
+          this.#silent.delete(from);
+          const of = map().nodes.get(from)?.incarnation;
+          if (of !== undefined) this.#addresses.set(from, { of, address: answer.address });
+        },
+        done: (silent) => {
+          for (const node of waitMs === answerMs ? silent : []) {
+            if (isConnected(node)) this.#silent.add(node);
+            else this.#silent.delete(node);
+          }
+          resolve(receivers);
+        },
+      });
+    });
+  }
+}

@@ -1,0 +1,114 @@
+// The permission of every Redis command, and the check that enforces it. A command that has no
+// entry is denied to everybody, so a new command cannot be left open by accident.
+
+import type { Permission } from "../../model/access.js";
+import { isHelp } from "../../redis/commands/command.js";
+import { textOf, type Words } from "../../redis/types/words.js";
+import { type ErrorReply, errorReply } from "../../resp/reply.js";
+import { type Client, type Command, isClientCommand } from "./client.js";
+import { callName } from "./command-stats.js";
+
+export type CommandPermission = Permission & {
+  /**
+   * The databases in which the action must be allowed, if not the selected one: the one that the
+   * `argument` names, `any` one, or `every` one.
+   */
+  readonly databases?: "argument" | "any" | "every";
+};
+
+const open: CommandPermission = { scope: "connection", action: "none" };
+const ownConnection: CommandPermission = { scope: "connection", action: "see" };
+const read: CommandPermission = { scope: "namespace", action: "read" };
+const write: CommandPermission = { scope: "namespace", action: "write" };
+const seeNode: CommandPermission = { scope: "node", action: "see" };
+const operateNode: CommandPermission = { scope: "node", action: "operate" };
+const seeCluster: CommandPermission = { scope: "cluster", action: "see" };
+const readAny: CommandPermission = { scope: "cluster", action: "read", databases: "any" };
+
+/** Commands by permission. `name|subcommand` where a command has subcommands. */
+const declared: readonly (readonly [CommandPermission, commands: string])[] = [
+  [open, "auth hello quit reset"],
+  [
+    ownConnection,
+    `ping echo readonly readwrite asking multi exec discard unwatch wait unsubscribe punsubscribe
+     sunsubscribe client|id client|getname client|setname client|setinfo client|info client|reply
+     client|caching client|getredir client|trackinginfo client|no-evict client|no-touch`,
+  ],
+  [{ ...read, databases: "argument" }, "select"],
+  [read, "scan keys dbsize randomkey watch eval_ro evalsha_ro"],
+  [
+    write,
+    `flushdb eval evalsha publish spublish holdfast.invalidate holdfast.limit holdfast.lock|take
+     holdfast.lock|renew holdfast.lock|leave`,
+  ],
+  // These show or affect only what belongs to the caller; see client-visibility.ts. CONFIG SET
+  // checks each setting that it would change.
+  [
+    seeNode,
+    `info time role command command|count command|docs command|getkeys command|info command|list
+     config|get config|set module|list function|list function|flush script|kill slowlog|get
+     slowlog|len slowlog|reset client|kill client|unblock`,
+  ],
+  [operateNode, "config|resetstat config|rewrite"],
+  [seeCluster, "cluster client|list"],
+  // Each message and invalidation is checked against the database that it comes from.
+  [
+    readAny,
+    `subscribe psubscribe ssubscribe client|tracking script|load script|exists pubsub|channels
+     pubsub|shardchannels pubsub|numsub pubsub|shardnumsub pubsub|numpat`,
+  ],
+  [{ scope: "cluster", action: "write", databases: "every" }, "flushall"],
+  [{ scope: "cluster", action: "operate" }, "script|flush"],
+];
+
+/** The permissions of all commands but those on items, which follow from their `writes` flag. */
+export const commandPermissions: ReadonlyMap<string, CommandPermission> = new Map(
+  declared.flatMap(([permission, names]) => names.split(/\s+/).map((name) => [name, permission])),
+);
+
+/** The permission that a well-formed request needs; undefined = none is declared. */
+export function permissionOf(command: Command, words: Words): CommandPermission | undefined {
+  if (!isClientCommand(command)) return command.writes === true ? write : read;
+  if (command.parts !== undefined && isHelp(words)) return ownConnection;
+  return commandPermissions.get(callName(command, words));
+}
+
+/**
+ * Why a client may not run a well-formed request; undefined = it may.
+ * @param namespace of the database that is selected when the request runs
+ */
+export function denialOf(
+  client: Client,
+  namespace: string,
+  command: Command,
+  words: Words,
+): ErrorReply | undefined {
+  const permission = permissionOf(command, words);
+  if (permission === undefined) return errorReply(`NOPERM ${command.name} has no permission`);
+  const { scope, action, databases: which } = permission;
+  const { databases, settings } = client.services;
+  if (action === "none") return undefined;
+  switch (which) {
+    case "argument": {
+      const named = databases.namespaceOf(Number(textOf(words[1] ?? new Uint8Array(0))));
+      // SELECT itself reports a database that does not exist.
+      return named === undefined ? client.denial("see") : client.denial(action, named);
+    }
+    case "any":
+      return readsAnyDatabase(client) ? undefined : client.denial(action, namespace);
+    case "every": {
+      const denied = databases.all().find(([, name]) => !client.may(action, name));
+      return denied && client.denial(action, denied[1]);
+    }
+    default: {
+      const denial = client.denial(action, scope === "namespace" ? namespace : undefined);
+      if (denial !== undefined || callName(command, words) !== "config|set") return denial;
+      return settings.denial(words.slice(2).map(textOf), client, namespace);
+    }
+  }
+}
+
+export function readsAnyDatabase(client: Client): boolean {
+  if (client.may("read", client.namespace)) return true;
+  return client.services.databases.namespaces().some((name) => client.may("read", name));
+}

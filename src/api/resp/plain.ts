@@ -1,0 +1,111 @@
+// The commands that most programs send most of the time, as plain requests of the data plane: they
+// need no step, and so they work in every cluster version. Hot path: bench:resp.
+
+import { emptyBytes } from "../../base/bytes.js";
+import type { Executed } from "../../driver/shard/shard-call.js";
+import type { DataRequest, SetRequest, TtlChoice } from "../../model/data-request.js";
+import { setOptions } from "../../redis/commands/strings.js";
+import { kindOf } from "../../redis/types/collections.js";
+import { boundedTtl } from "../../redis/types/items.js";
+import { bigintOf, type Words, wrongType } from "../../redis/types/words.js";
+import { errorReply, ok, type Reply } from "../../resp/reply.js";
+import { errorOf } from "./data.js";
+
+const always = { kind: "none" } as const;
+
+function setRequest(
+  namespace: string,
+  key: Uint8Array,
+  value: Uint8Array,
+  ttl: TtlChoice,
+  condition: SetRequest["condition"] = always,
+): SetRequest {
+  return {
+    kind: "set",
+    namespace,
+    key,
+    value,
+    ttl,
+    ttlJitterPct: ttl === "default" ? undefined : 0,
+    tags: [],
+    graceMs: undefined,
+    condition,
+    writeConcern: undefined,
+    loadStamp: undefined,
+    identity: undefined,
+  };
+}
+
+function increment(namespace: string, key: Uint8Array, by: bigint): DataRequest | undefined {
+  const delta = Number(by);
+  if (!Number.isSafeInteger(delta)) return undefined;
+  const rest = {
+    initial: 0,
+    ttl: "default",
+    writeConcern: undefined,
+    identity: undefined,
+  } as const;
+  return { kind: "increment", namespace, key, delta, ...rest };
+}
+
+/**
+ * The plain request of a command; undefined = it needs a step.
+ * @throws {CommandError} when the words are malformed
+ */
+export function plainRequest(
+  name: string,
+  words: Words,
+  namespace: string,
+  wall: () => number,
+): DataRequest | undefined {
+  const [, key = emptyBytes, value = emptyBytes] = words;
+  switch (name) {
+    case "get":
+      return { kind: "get", namespace, key, readMode: undefined };
+    case "set": {
+      if (words.length === 3) return setRequest(namespace, key, value, "default");
+      const { condition, returnsOld, ttl } = setOptions(words, wall());
+      if (returnsOld || ttl === "keep" || (typeof ttl === "number" && ttl <= 0)) return undefined;
+      const when = { NX: "if-absent", XX: "if-present" } as const;
+      const kind = condition === undefined ? "none" : when[condition];
+      const time = typeof ttl === "number" ? boundedTtl(ttl) : ttl;
+      return setRequest(namespace, key, value, time, { kind });
+    }
+    case "incr":
+      return increment(namespace, key, 1n);
+    case "decr":
+      return increment(namespace, key, -1n);
+    case "incrby":
+      return increment(namespace, key, bigintOf(value));
+    case "decrby":
+      return increment(namespace, key, -bigintOf(value));
+    case "del":
+    case "unlink":
+      return words.length === 2 ? { kind: "delete", namespace, key } : undefined;
+    default:
+      return undefined;
+  }
+}
+
+/** The reply to a plain request; undefined = only a step can tell. */
+export function plainReply(executed: Executed): Reply | undefined {
+  if (!executed.ok) {
+    // A large number, or no number at all.
+    return executed.error.code === "NOT_AN_INTEGER" ? undefined : errorOf(executed.error);
+  }
+  const { reply } = executed;
+  switch (reply.kind) {
+    case "get":
+      // A region that is cut off answers with values of any age, where the namespace wants that.
+      if (reply.status !== "HIT" && reply.status !== "STALE") return null;
+      return kindOf(reply.value) === "string" ? reply.value : errorReply(wrongType);
+    case "set":
+      return reply.status === "STORED" ? ok : null;
+    case "increment":
+      return reply.value;
+    case "delete":
+      return reply.existed ? 1 : 0;
+    default:
+      return undefined;
+  }
+}

@@ -1,0 +1,84 @@
+// Keyspace notifications: publishes the events that a namespace's `keyspace_events` chooses, to the
+// subscribers of all nodes. As in Redis, an event that nobody hears is gone.
+
+import { concatBytes } from "../../../base/bytes.js";
+import type { RemovalCause, RemovalListener } from "../../../model/shard-store.js";
+import { announces, type KeyEvent } from "../../../redis/key-events.js";
+import { bytesOf } from "../../../redis/types/words.js";
+import type { OneSlots } from "../../../service/one-slots.js";
+import type { Databases } from "../databases.js";
+import type { Published } from "../peers.js";
+import type { PubSub } from "./pubsub.js";
+
+export type NotificationsOptions = {
+  readonly databases: Pick<Databases, "configOf" | "numberOf">;
+  readonly slots: Pick<OneSlots, "shown">;
+  readonly pubsub: Pick<PubSub, "send">;
+};
+
+const eventOfCause: Readonly<Record<RemovalCause, Omit<KeyEvent, "key">>> = {
+  deleted: { letter: "g", name: "del" },
+  expired: { letter: "x", name: "expired" },
+  evicted: { letter: "e", name: "evicted" },
+};
+
+/** Messages that leave together, and the bytes of those that may wait for their turn. */
+const batchMax = 1024;
+const waitingBytesMax = 16 * 1024 * 1024;
+/** About what a waiting message costs beside its bytes. */
+const messageBytes = 256;
+
+export class Notifications implements RemovalListener {
+  readonly #options: NotificationsOptions;
+  readonly #waiting: Published[] = [];
+  #bytes = 0;
+  /** Messages that were dropped, since too many were waiting. */
+  dropped = 0;
+
+  constructor(options: NotificationsOptions) {
+    this.#options = options;
+  }
+
+  wants(namespace: string): boolean {
+    return this.#options.databases.configOf(namespace).keyspaceEvents !== "none";
+  }
+
+  removed(namespace: string, stored: Uint8Array, cause: RemovalCause): void {
+    const key = this.#options.slots.shown(namespace, stored).slice();
+    this.announce(namespace, { key, ...eventOfCause[cause] });
+  }
+
+  /** Publishes it after this turn, so that no subscriber is served in the middle of a change. */
+  announce(namespace: string, { letter, name, key }: KeyEvent): void {
+    const { databases } = this.#options;
+    const letters = databases.configOf(namespace).keyspaceEvents;
+    const database = databases.numberOf(namespace);
+    if (database === undefined || !announces(letters, letter)) return;
+    const add = (channel: Uint8Array, message: Uint8Array): void =>
+      this.#add({ namespace, channel, message, isSharded: false });
+    if (letters.includes("K")) {
+      add(concatBytes([bytesOf(`__keyspace@${database}__:`), key]), bytesOf(name));
+    }
+    if (letters.includes("E")) add(bytesOf(`__keyevent@${database}__:${name}`), key);
+  }
+
+  #add(published: Published): void {
+    if (this.#bytes > waitingBytesMax) {
+      this.dropped++;
+      return;
+    }
+    this.#bytes += sizeOf(published);
+    if (this.#waiting.push(published) === 1) setImmediate(() => this.#publish());
+  }
+
+  #publish(): void {
+    const batch = this.#waiting.splice(0, batchMax);
+    for (const one of batch) this.#bytes -= sizeOf(one);
+    if (this.#waiting.length > 0) setImmediate(() => this.#publish());
+    this.#options.pubsub.send(batch);
+  }
+}
+
+function sizeOf({ channel, message }: Published): number {
+  return channel.length + message.length + messageBytes;
+}

@@ -1,0 +1,63 @@
+// A client's own changes, for clients that must not hear of them with those of others: NOLOOP and
+// BCAST. A write's record is known only when it is answered, and the change may be heard before.
+// So changes that are heard while a write is on its way wait for the answer.
+
+import type { Sequence, ShardId } from "../../../model/ids.js";
+
+/** A record in the log of a shard. */
+export type ShardRecord = { readonly shard: ShardId; readonly sequence: Sequence };
+
+/** The client's last records, and changes that wait. Beyond that, it hears of its own, too. */
+const recordsMax = 4096;
+
+export class OwnChanges {
+  readonly #records = new Set<string>();
+  /** Writes on their way, by number, oldest first. */
+  readonly #writes = new Set<number>();
+  #last = 0;
+  #waiting: { readonly name: string; readonly write: number; readonly tell: () => void }[] = [];
+
+  /** Whether the client has never written. */
+  get isEmpty(): boolean {
+    return this.#records.size + this.#writes.size === 0;
+  }
+
+  /** Call it before a write is sent, and the result with its record, if it has changed anything. */
+  begin(): (record: ShardRecord | undefined) => void {
+    const write = ++this.#last;
+    this.#writes.add(write);
+    return (record) => {
+      this.#writes.delete(write);
+      if (record !== undefined) this.#records.add(nameOf(record));
+      if (this.#records.size > recordsMax) {
+        for (const oldest of this.#records) {
+          this.#records.delete(oldest);
+          break;
+        }
+      }
+      this.#release();
+    };
+  }
+
+  /** Calls `tell`, now or soon, unless the client has written the record. */
+  hear(record: ShardRecord, tell: () => void): void {
+    this.#waiting.push({ name: nameOf(record), write: this.#last, tell });
+    this.#release();
+  }
+
+  #release(): void {
+    const [oldest = Number.POSITIVE_INFINITY] = this.#writes;
+    const isFull = this.#waiting.length > recordsMax;
+    let handled = 0;
+    for (const { name, write, tell } of this.#waiting) {
+      if (oldest <= write && !isFull) break;
+      if (!this.#records.has(name)) tell();
+      handled++;
+    }
+    if (handled > 0) this.#waiting.splice(0, handled);
+  }
+}
+
+function nameOf({ shard, sequence }: ShardRecord): string {
+  return `${shard} ${sequence}`;
+}

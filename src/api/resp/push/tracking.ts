@@ -1,0 +1,403 @@
+// CLIENT TRACKING: clients keep values in their own process, and are told when to forget them. What
+// is told follows the replies that it concerns, so that no client keeps a value that is on its way.
+
+import type { Sequence, ShardId } from "../../../model/ids.js";
+import type { ShardMap } from "../../../model/shard-map.js";
+import type { SeenKey } from "../../../redis/types/items.js";
+import { bytesOf, textOf } from "../../../redis/types/words.js";
+import type { Reply } from "../../../resp/reply.js";
+import type { SentNews } from "../../../service/invalidation/news-since.js";
+import type { OneSlots } from "../../../service/one-slots.js";
+import type { ChangeFeed, ChangeFeedOptions } from "./change-feed.js";
+import type { OwnChanges, ShardRecord } from "./own-changes.js";
+
+export type TrackingMode = "default" | "optin" | "optout" | "bcast";
+
+/** A client that keeps values. */
+export type Tracker = {
+  mode: TrackingMode;
+  /** Only with `bcast`: beginnings of keys; empty = all. Names as in {@link textOf}. */
+  prefixes: readonly string[];
+  /** Whether it is notified of changes in a namespace. */
+  follows(namespace: string): boolean;
+  /** The number of the client that is told instead; 0 = this one. */
+  redirect: number;
+  /** Whether it does not want to hear of its own changes. */
+  isNoLoop: boolean;
+  readonly own: OwnChanges;
+  /** What its last command has changed, until it is told so: {@link Tracking.tellOwn}. */
+  changed: { readonly namespace: string; readonly keys: readonly Uint8Array[] }[];
+  /** The answer to the next command: CLIENT CACHING. */
+  caching: boolean | undefined;
+  /** Tells it to forget keys; null = everything. */
+  forget(keys: readonly Uint8Array[] | null): void;
+};
+
+/** The client's knowledge of a key. */
+type Reading = {
+  /** The item's version; undefined = the answer is on its way. */
+  version: Sequence | undefined;
+  /** The last change that was heard of meanwhile. */
+  changedAt: number;
+  /** The step of time in which the item expires; undefined = it does not. */
+  due: number | undefined;
+};
+
+/** The answer to a step of a client that keeps values. */
+export type StepNews = {
+  /** The record of the step, or the last one that it reveals. */
+  readonly record: ShardRecord;
+  readonly isChanged: boolean;
+  readonly seen: readonly SeenKey[];
+};
+
+type ItemName = { readonly namespace: string; readonly key: string };
+
+const keysMost = 1_000_000;
+/** Expiries are noticed in steps of this many milliseconds. */
+const stepMs = 100;
+
+export class Tracking {
+  /** Keys that are remembered for clients. Beyond that, the oldest are forgotten, and told so. */
+  #keysMax = keysMost;
+  readonly #map: () => ShardMap;
+  readonly #slots: OneSlots;
+  readonly #feed: ChangeFeed;
+  readonly #trackers = new Set<Tracker>();
+  readonly #beginning = new Set<Tracker>();
+  /** The readers of each key, by namespace and key. */
+  readonly #readers = new Map<string, Map<Tracker, Reading>>();
+  /** Keys by the step in which they expire. */
+  readonly #expiring = new Map<number, Set<string>>();
+  #timer: NodeJS.Timeout | undefined;
+  /** Those that are told to forget everything at the end of this turn, once. */
+  readonly #clearing = new Set<Tracker>();
+
+  constructor(
+    { map, slots }: { readonly map: () => ShardMap; readonly slots: OneSlots },
+    feed: (hear: Pick<ChangeFeedOptions, "hear" | "missed">) => ChangeFeed,
+  ) {
+    this.#map = map;
+    this.#slots = slots;
+    this.#feed = feed({
+      hear: (news) => this.#hear(news),
+      missed: (shard) => this.#forgetShard(shard),
+    });
+  }
+
+  /** The counts that INFO tells. */
+  counts(): { clients: number; keys: number; items: number; prefixes: number } {
+    let items = 0;
+    for (const readers of this.#readers.values()) items += readers.size;
+    const followed = [...this.#trackers].filter(({ mode }) => mode === "bcast");
+    const prefixes = new Set(followed.flatMap((one) => (one.prefixes[0] ? one.prefixes : [""])));
+    const { size: keys } = this.#readers;
+    return { clients: this.#trackers.size, keys, items, prefixes: prefixes.size };
+  }
+
+  get keysMax(): number {
+    return this.#keysMax;
+  }
+
+  /** 0 = as many as possible. */
+  set keysMax(most: number) {
+    this.#keysMax = most > 0 ? Math.min(most, keysMost) : keysMost;
+    this.#bound();
+  }
+
+  /** Resolves when all clients have been told of the changes until now. */
+  async caughtUp(): Promise<void> {
+    if (this.#trackers.size > 0) await this.#feed.caughtUp();
+  }
+
+  /** Resolves when the client is told of all changes from now on, and of none before. */
+  async begin(tracker: Tracker): Promise<void> {
+    this.#feed.start();
+    this.#beginning.add(tracker);
+    await this.#feed.caughtUp();
+    if (!this.#beginning.delete(tracker)) return;
+    this.#trackers.add(tracker);
+    this.#timer ??= setInterval(() => this.#expire(), stepMs).unref();
+  }
+
+  end(tracker: Tracker): void {
+    if (!this.#beginning.delete(tracker) && !this.#trackers.delete(tracker)) return;
+    for (const [name, readers] of this.#readers) {
+      readers.delete(tracker);
+      if (readers.size === 0) this.#readers.delete(name);
+    }
+    if (this.#trackers.size + this.#beginning.size > 0) return;
+    this.#feed.stop();
+    clearInterval(this.#timer);
+    this.#timer = undefined;
+    this.#expiring.clear();
+  }
+
+  /** Whether the client keeps what its next command reads. Call it once for each command. */
+  keepsNext(tracker: Tracker): boolean {
+    const { mode, caching } = tracker;
+    tracker.caching = undefined;
+    return mode === "optin" ? caching === true : mode === "optout" ? caching !== false : true;
+  }
+
+  /**
+   * Call it before a client's step is sent, and the result when the reply has its place in the
+   * client's queue; without an answer if it failed.
+   * @param read the keys that the client will keep
+   */
+  sends(
+    tracker: Tracker,
+    namespace: string,
+    read: readonly Uint8Array[],
+  ): (answer?: StepNews) => void {
+    const names = read.map((key) => trackedName(namespace, textOf(key)));
+    if (tracker.mode !== "bcast") for (const name of names) this.#note(tracker, name);
+    const ended = knowsOwnChanges(tracker) ? tracker.own.begin() : undefined;
+    return (answer) => {
+      const keeps = new Set(names);
+      for (const one of answer?.seen ?? []) {
+        const name = trackedName(namespace, textOf(one.key));
+        const isRead = one.isRead && keeps.delete(name);
+        if (isRead) this.#keep(tracker, name, one, answer?.record);
+        // Followers of beginnings hear of changes, but not of expiry. A client that is not told of
+        // its own writes may keep the values that it has written.
+        const isHeld = tracker.mode === "bcast" && (isRead || tracker.isNoLoop);
+        if (isHeld && one.ttlMs >= 0) this.#note(tracker, name, 0 as Sequence);
+        this.#expireLater(tracker, name, one.ttlMs);
+      }
+      // Keys that it has not read after all need no notice, unless it has them from before.
+      for (const name of keeps) {
+        const reading = this.#readers.get(name)?.get(tracker);
+        if (reading?.version === undefined) this.#leave(tracker, name);
+      }
+      ended?.(answer?.isChanged === true ? answer.record : undefined);
+    };
+  }
+
+  /**
+   * Tells a client to forget what it has just changed itself, before it gets the reply. The news
+   * that all others wait for would come later, and it would read the old value meanwhile.
+   */
+  tellOwn(tracker: Tracker): void {
+    for (const { namespace, keys } of tracker.changed.splice(0)) {
+      if (tracker.mode === "bcast") {
+        tellOfBeginnings(
+          tracker,
+          keys.map((key) => ({ name: textOf(key), key })),
+        );
+      }
+      for (const key of keys) {
+        const name = trackedName(namespace, textOf(key));
+        if (this.#readers.get(name)?.get(tracker)?.version === undefined) continue;
+        this.#leave(tracker, name);
+        if (tracker.mode !== "bcast") tracker.forget([key]);
+      }
+    }
+  }
+
+  /** The client has read a key. */
+  #keep(tracker: Tracker, name: string, seen: SeenKey, record: ShardRecord | undefined): void {
+    const reading = this.#readers.get(name)?.get(tracker);
+    const version = (seen.isNew ? (record?.sequence ?? 0) : seen.version) as Sequence;
+    const isKnown =
+      tracker.mode === "bcast" || (reading?.changedAt ?? Number.POSITIVE_INFINITY) <= version;
+    // Later changes of this key would not be heard, or one was heard already.
+    const slot = this.#slots.slotsOf(itemNameOf(name).namespace)(seen.key);
+    if (!isKnown || !this.#feed.covers(slot)) {
+      this.#leave(tracker, name);
+      tracker.forget([seen.key]);
+    } else if (reading !== undefined) reading.version = version;
+  }
+
+  /** A client that keeps the key is told when it expires. */
+  #expireLater(tracker: Tracker, name: string, ttlMs: number): void {
+    const reading = this.#readers.get(name)?.get(tracker);
+    if (reading === undefined) return;
+    reading.due = ttlMs < 0 ? undefined : Math.ceil((performance.now() + ttlMs) / stepMs);
+    if (reading.due === undefined) return;
+    const due = this.#expiring.get(reading.due) ?? new Set();
+    this.#expiring.set(reading.due, due.add(name));
+  }
+
+  #leave(tracker: Tracker, name: string): void {
+    const readers = this.#readers.get(name);
+    readers?.delete(tracker);
+    if (readers?.size === 0) this.#readers.delete(name);
+  }
+
+  #note(tracker: Tracker, name: string, version?: Sequence): void {
+    const readers = this.#readers.get(name) ?? new Map<Tracker, Reading>();
+    this.#readers.set(name, readers);
+    if (!readers.has(tracker)) readers.set(tracker, { version, changedAt: 0, due: undefined });
+    this.#bound();
+  }
+
+  #bound(): void {
+    for (const oldest of this.#readers.keys()) {
+      if (this.#readers.size <= this.#keysMax) return;
+      this.#forget(oldest);
+      this.#readers.delete(oldest);
+    }
+  }
+
+  #hear({ shard, events }: SentNews): void {
+    const changed: ChangedKey[] = [];
+    for (const event of events) {
+      if (event.kind === "key") {
+        const { sequence } = event;
+        const key = this.#slots.shown(event.namespace, event.key);
+        const name = textOf(key);
+        changed.push({ name, key, namespace: event.namespace, record: { shard, sequence } });
+        this.#forget(trackedName(event.namespace, name), changed.at(-1)?.record);
+      } else if (event.kind === "namespace") this.#forgetAll(event.namespace);
+      else if (event.kind === "lost") this.#forgetShard(shard);
+      // Nobody here knows which keys have the tag.
+      else this.#forgetShard(shard, event.namespace);
+    }
+    if (changed.length === 0) return;
+    for (const tracker of this.#trackers)
+      if (tracker.mode === "bcast") tellFollower(tracker, changed);
+  }
+
+  /**
+   * Tells its readers to forget a key, if they have it as it was before a change.
+   * @param change the record of the change; absent = the key must be forgotten in any case
+   */
+  #forget(name: string, change?: ShardRecord): void {
+    for (const tracker of [...(this.#readers.get(name)?.keys() ?? [])]) {
+      const tell = (): void => this.#tellReader(tracker, name, change?.sequence);
+      if (change !== undefined && tracker.isNoLoop) tracker.own.hear(change, tell);
+      else tell();
+    }
+  }
+
+  #tellReader(tracker: Tracker, name: string, changedAt: number = Number.POSITIVE_INFINITY): void {
+    const reading = this.#readers.get(name)?.get(tracker);
+    if (reading === undefined) return;
+    if (reading.version === undefined) {
+      reading.changedAt = Math.max(reading.changedAt, changedAt);
+      return;
+    }
+    if (reading.version >= changedAt) return;
+    this.#leave(tracker, name);
+    // Those that follow beginnings of keys hear of changes in another way.
+    if (tracker.mode === "bcast" && changedAt !== Number.POSITIVE_INFINITY) return;
+    const { namespace, key } = itemNameOf(name);
+    if (tracker.follows(namespace)) tracker.forget([bytesOf(key)]);
+  }
+
+  /** Tells everybody to forget everything, as Redis does after FLUSHDB. */
+  #forgetAll(namespace: string): void {
+    const notified = new Set([...this.#trackers].filter((tracker) => tracker.follows(namespace)));
+    for (const [name, readers] of this.#readers) {
+      for (const [tracker, reading] of readers) {
+        if (!notified.has(tracker)) continue;
+        if (reading.version === undefined) reading.changedAt = Number.POSITIVE_INFINITY;
+        else readers.delete(tracker);
+      }
+      if (readers.size === 0) this.#readers.delete(name);
+    }
+    for (const tracker of notified) this.#clear(tracker);
+  }
+
+  /** Forgets everything of a shard, or only of one namespace in it. */
+  #forgetShard(shard: ShardId, only?: string): void {
+    const { shards, slotTable } = this.#map();
+    for (const name of [...this.#readers.keys()]) {
+      const { namespace, key } = itemNameOf(name);
+      if (only !== undefined && namespace !== only) continue;
+      const slot = this.#slots.slotsOf(namespace)(bytesOf(key));
+      if (shards[slotTable[slot] ?? -1]?.id === shard) this.#forget(name);
+    }
+    for (const tracker of this.#trackers) {
+      if (tracker.mode !== "bcast") continue;
+      if (only === undefined || tracker.follows(only)) this.#clear(tracker);
+    }
+  }
+
+  /** One message is enough for all shards that are heard of in this turn. */
+  #clear(tracker: Tracker): void {
+    if (this.#clearing.size === 0) {
+      queueMicrotask(() => {
+        const recipients = [...this.#clearing];
+        this.#clearing.clear();
+        for (const one of recipients) one.forget(null);
+      });
+    }
+    this.#clearing.add(tracker);
+  }
+
+  #expire(): void {
+    const now = Math.floor(performance.now() / stepMs);
+    for (const [step, due] of this.#expiring) {
+      if (step > now) continue;
+      this.#expiring.delete(step);
+      for (const name of due) {
+        for (const [tracker, reading] of [...(this.#readers.get(name) ?? [])]) {
+          if (reading.due === step) this.#tellReader(tracker, name);
+        }
+      }
+    }
+  }
+}
+
+/** The message that tells a client what to forget. */
+export function invalidation(keys: readonly Uint8Array[] | null): Reply {
+  return { kind: "push", items: ["invalidate", keys] };
+}
+
+/** A changed key. Its name as in {@link textOf}. */
+type ChangedKey = {
+  readonly name: string;
+  readonly key: Uint8Array;
+  readonly namespace: string;
+  readonly record: ShardRecord;
+};
+
+/** Tells a client of changed keys: one message for each beginning that it follows. */
+function tellOfBeginnings(
+  { prefixes, forget }: Tracker,
+  keys: readonly Pick<ChangedKey, "name" | "key">[],
+): void {
+  for (const prefix of prefixes.length === 0 ? [""] : prefixes) {
+    const fits = new Map(keys.map(({ name, key }) => [name, key]));
+    for (const name of fits.keys()) if (!name.startsWith(prefix)) fits.delete(name);
+    if (fits.size > 0) forget([...fits.values()]);
+  }
+}
+
+function tellFollower(tracker: Tracker, all: readonly ChangedKey[]): void {
+  const changed = all.filter(({ namespace }) => tracker.follows(namespace));
+  // Without writes of its own, one message for each beginning is enough.
+  if (tracker.own.isEmpty) {
+    tellOfBeginnings(tracker, changed);
+    return;
+  }
+  const byRecord = new Map<number, ChangedKey[]>();
+  for (const one of changed) {
+    const together = byRecord.get(one.record.sequence);
+    if (together === undefined) byRecord.set(one.record.sequence, [one]);
+    else together.push(one);
+  }
+  for (const together of byRecord.values()) {
+    const record = together[0]?.record;
+    if (record !== undefined) tracker.own.hear(record, () => tellOfBeginnings(tracker, together));
+  }
+}
+
+/**
+ * Whether the news of its own writes must not reach a client: it does not want them, or it follows
+ * beginnings and is told with the reply, and would hear them twice.
+ */
+export function knowsOwnChanges({ isNoLoop, mode }: Tracker): boolean {
+  return isNoLoop || mode === "bcast";
+}
+
+function trackedName(namespace: string, key: string): string {
+  return `${namespace}\0${key}`;
+}
+
+function itemNameOf(name: string): ItemName {
+  const end = name.indexOf("\0");
+  return { namespace: name.slice(0, end), key: name.slice(end + 1) };
+}

@@ -1,0 +1,228 @@
+// The settings of CONFIG GET and CONFIG SET. Those by which Redis tunes its memory, its log and its
+// timers are remembered, since tools and tests set them, but change nothing here.
+
+import type { Action } from "../../model/access.js";
+import { matchesGlob } from "../../model/glob.js";
+import { settingOfLetters, shownLetters } from "../../redis/key-events.js";
+import { bytesOf, CommandError } from "../../redis/types/words.js";
+import type { ErrorReply } from "../../resp/reply.js";
+import { errorOf } from "./data.js";
+import type { Databases } from "./databases.js";
+
+const inNamespaces = "budgets and policies are those of namespaces: see cachectl namespace set";
+const inNodes = "the disks and ports are the node's own work: see docs/operating.md";
+
+/** Settings that have one value here, and what to do instead of changing them. */
+const fixed: Readonly<Record<string, readonly [value: string, instead: string]>> = {
+  save: ["", inNodes],
+  appendonly: ["no", inNodes],
+  databases: ["16", "any namespace is a database by its setting redis_db"],
+  maxmemory: ["0", inNamespaces],
+  "maxmemory-policy": ["allkeys-lfu", inNamespaces],
+  "proto-max-bulk-len": ["8388608", inNodes],
+  requirepass: ["", "users sign in with tokens: see cachectl user"],
+  timeout: ["0", inNodes],
+};
+
+/** Remembered without effect, with the values that Redis begins with. */
+const remembered: Readonly<Record<string, string>> = {
+  "active-expire-effort": "1",
+  activerehashing: "yes",
+  "busy-reply-threshold": "5000",
+  "dynamic-hz": "yes",
+  "hash-max-listpack-entries": "512",
+  "hash-max-listpack-value": "64",
+  "hll-sparse-max-bytes": "3000",
+  hz: "10",
+  "latency-monitor-threshold": "0",
+  "latency-tracking": "yes",
+  "lazyfree-lazy-expire": "no",
+  "lazyfree-lazy-server-del": "no",
+  "lazyfree-lazy-user-del": "no",
+  "lfu-decay-time": "1",
+  "lfu-log-factor": "10",
+  "list-compress-depth": "0",
+  "list-max-listpack-size": "-2",
+  "maxmemory-samples": "5",
+  "set-max-intset-entries": "512",
+  "set-max-listpack-entries": "128",
+  "set-max-listpack-value": "64",
+  "stream-node-max-bytes": "4096",
+  "stream-node-max-entries": "100",
+  "tcp-keepalive": "300",
+  "zset-max-listpack-entries": "128",
+  "zset-max-listpack-value": "64",
+};
+
+/** Older names of settings. */
+const aliases: Readonly<Record<string, string>> = {
+  "hash-max-ziplist-entries": "hash-max-listpack-entries",
+  "hash-max-ziplist-value": "hash-max-listpack-value",
+  "list-max-ziplist-size": "list-max-listpack-size",
+  "lua-time-limit": "busy-reply-threshold",
+  "zset-max-ziplist-entries": "zset-max-listpack-entries",
+  "zset-max-ziplist-value": "zset-max-listpack-value",
+};
+
+/** What a setting needs to know of the client that reads or changes it. */
+type Client = {
+  readonly namespace: string;
+  readonly services: { readonly databases: Databases };
+  denial(action: Action, namespace?: string): ErrorReply | undefined;
+  may(action: Action, namespace?: string): boolean;
+};
+
+/** A setting that has an effect. */
+type LiveSetting = {
+  readonly read: (client: Client) => string;
+  /** Why a client may not change it while a namespace is selected; absent = operators may. */
+  readonly denial?: (client: Client, namespace: string) => ErrorReply | undefined;
+  /** Why it cannot have a value; absent = it takes whole numbers. */
+  readonly problem?: (value: string) => string | undefined;
+  /** @throws {CommandError} when that fails */
+  readonly write: (value: string, client: Client) => void | Promise<void>;
+};
+
+/** A whole number of this node. */
+function numberSetting<Name extends string>(
+  holder: Record<Name, number>,
+  name: Name,
+  min = 0,
+): LiveSetting {
+  return {
+    read: () => String(holder[name]),
+    write: (value) => {
+      holder[name] = Math.max(min, Number(value));
+    },
+  };
+}
+
+function mayChangeEvents(client: Client, namespace: string): boolean {
+  return client.may("write", namespace) || client.may("operate", namespace);
+}
+
+/** `notify-keyspace-events` is the server's in Redis, so it changes all databases of the client. */
+const keyspaceEventsSetting: LiveSetting = {
+  read: ({ services, namespace }) =>
+    shownLetters(services.databases.configOf(namespace).keyspaceEvents),
+  denial: (client, namespace) =>
+    mayChangeEvents(client, namespace) ? undefined : client.denial("write", namespace),
+  problem: (value) =>
+    settingOfLetters(value) === undefined
+      ? "Invalid event class character. Use 'Ag$lshzxeKEtdn'."
+      : undefined,
+  write: async (value, client) => {
+    const { databases } = client.services;
+    if (databases.isUnused(client.namespace)) await databases.begin(client.namespace);
+    for (const [, namespace] of databases.all()) {
+      if (!mayChangeEvents(client, namespace)) continue;
+      const failure = await databases.setKeyspaceEvents(
+        namespace,
+        settingOfLetters(value) ?? "none",
+      );
+      if (failure !== undefined) throw new CommandError(errorOf(failure).text);
+    }
+  },
+};
+
+/** The settings that have an effect. */
+export function liveSettings(
+  stats: Record<"slowUs" | "slowLength", number>,
+  tracking: Record<"keysMax", number>,
+): Record<string, LiveSetting> {
+  return {
+    "notify-keyspace-events": keyspaceEventsSetting,
+    "slowlog-log-slower-than": numberSetting(stats, "slowUs", -1),
+    "slowlog-max-len": numberSetting(stats, "slowLength"),
+    "tracking-table-max-keys": numberSetting(tracking, "keysMax"),
+  };
+}
+
+export class Settings {
+  readonly #live: Readonly<Record<string, LiveSetting>>;
+  readonly #values = new Map(Object.entries(remembered));
+
+  constructor(live: Readonly<Record<string, LiveSetting>>) {
+    this.#live = live;
+  }
+
+  /** Settings with names that match one of the patterns, and their values. */
+  matching(
+    patterns: readonly string[],
+    client: Client,
+  ): (readonly [name: string, value: string])[] {
+    const globs = patterns.map((pattern) => bytesOf(pattern.toLowerCase()));
+    const names = [fixed, remembered, aliases, this.#live].flatMap((all) => Object.keys(all));
+    return names
+      .filter((name) => globs.some((glob) => matchesGlob(glob, bytesOf(name))))
+      .sort()
+      .map((name) => [name, this.#valueOf(name, client) ?? ""] as const);
+  }
+
+  /**
+   * Why a client may not make all of these changes while a namespace is selected.
+   * @param args of CONFIG SET: names and values in turn
+   */
+  denial(args: readonly string[], client: Client, namespace: string): ErrorReply | undefined {
+    for (const [given, value] of pairsOf(args)) {
+      const name = given.toLowerCase();
+      const own = Object.hasOwn(this.#live, name) ? this.#live[name]?.denial : undefined;
+      // Applications set what is true already, which changes nothing for others.
+      if (own === undefined && this.#valueOf(name, client) === value) continue;
+      const denial = own === undefined ? client.denial("operate") : own(client, namespace);
+      if (denial !== undefined) return denial;
+    }
+    return undefined;
+  }
+
+  /**
+   * Changes settings, unless one is invalid.
+   * @param args of CONFIG SET: names and values in turn
+   * @throws {CommandError} when one cannot be changed so
+   */
+  async change(args: readonly string[], client: Client): Promise<void> {
+    const pairs = pairsOf(args);
+    for (const [name, value] of pairs) this.#check(name.toLowerCase(), value, client);
+    for (const [given, value] of pairs) {
+      const name = aliases[given.toLowerCase()] ?? given.toLowerCase();
+      if (Object.hasOwn(this.#live, name)) await this.#live[name]?.write(value, client);
+      else if (this.#values.has(name)) this.#values.set(name, value);
+    }
+  }
+
+  #valueOf(name: string, client: Client): string | undefined {
+    if (Object.hasOwn(fixed, name)) return fixed[name]?.[0];
+    if (Object.hasOwn(this.#live, name)) return this.#live[name]?.read(client);
+    return this.#values.get(aliases[name] ?? name);
+  }
+
+  #check(name: string, value: string, client: Client): void {
+    const present = this.#valueOf(name, client);
+    if (present === undefined) {
+      const what = "Unknown option or number of arguments for CONFIG SET";
+      throw new CommandError(`ERR ${what} - '${name}'`);
+    }
+    // Tools set what is true already, to be sure.
+    if (present === value) return;
+    const own = this.#live[name]?.problem;
+    const problem = own === undefined ? problemOf(name, { present, value }) : own(value);
+    if (problem === undefined) return;
+    const where = `(possibly related to argument '${name}')`;
+    throw new CommandError(`ERR CONFIG SET failed ${where} - ${problem}`);
+  }
+}
+
+function pairsOf(args: readonly string[]): (readonly [name: string, value: string])[] {
+  return args.flatMap((name, at) => (at % 2 === 0 ? [[name, args[at + 1] ?? ""] as const] : []));
+}
+
+function problemOf(
+  name: string,
+  { present, value }: { readonly present: string; readonly value: string },
+): string | undefined {
+  if (Object.hasOwn(fixed, name)) return fixed[name]?.[1];
+  if (/^(?:yes|no)$/.test(present)) {
+    return /^(?:yes|no)$/i.test(value) ? undefined : "argument must be 'yes' or 'no'";
+  }
+  return /^-?\d{1,15}$/.test(value) ? undefined : "argument couldn't be parsed into an integer";
+}

@@ -1,0 +1,51 @@
+// Rejections that are knowable before a transaction runs. Each of them aborts the whole
+// transaction: otherwise a DEL would run although the command that saves its data was rejected.
+
+import { CacheError } from "../../model/cache-error.js";
+import { demandOneSlot, keysOf } from "../../redis/commands/command.js";
+import { CommandError, type Words } from "../../redis/types/words.js";
+import { type ErrorReply, errorReply } from "../../resp/reply.js";
+import { type Client, type Command, isClientCommand, type Transaction } from "./client.js";
+import { isScript, mayUseSeveralSlots } from "./commands/scripting.js";
+import { errorOf } from "./data.js";
+
+/**
+ * Checks a command that is to be queued, and follows its SELECT. Returns the reply if the command
+ * is rejected, and marks the transaction as failed then. Permissions are checked by the caller.
+ */
+export function admitToTransaction(
+  client: Client,
+  transaction: Transaction,
+  command: Command,
+  words: Words,
+): ErrorReply | undefined {
+  try {
+    if (command.name !== "select") check(client, transaction.selected.namespace, command, words);
+    else transaction.selected = client.services.databases.named(words[1], client.kind);
+    return undefined;
+  } catch (error) {
+    transaction.failed = true;
+    if (error instanceof CacheError) return errorOf(error);
+    if (error instanceof CommandError) return errorReply(error.message);
+    throw error;
+  }
+}
+
+/** @throws {CacheError} when the command would be rejected, whatever the data */
+function check(client: Client, namespace: string, command: Command, words: Words): void {
+  const { data } = client.services;
+  const slotOf = data.options.slots.slotsOf(namespace);
+  const keys = keysOf(command, words);
+  try {
+    command.precheck?.(words, slotOf);
+  } catch (error) {
+    // Redis reports malformed options when the command runs, and runs the other commands.
+    if (!(error instanceof CommandError)) throw error;
+  }
+  // A script need not use the keys that it declares.
+  if (!isScript(command)) data.checkKeys(namespace, keys);
+  const maySpread = isClientCommand(command)
+    ? isScript(command) && mayUseSeveralSlots(client, words, slotOf)
+    : command.spread !== undefined && client.kind === "proxy";
+  if (!maySpread) demandOneSlot(keys, slotOf);
+}

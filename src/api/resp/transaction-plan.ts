@@ -1,0 +1,151 @@
+// Turns the queued commands of a transaction into stages that run one after another. All commands
+// and scripts on one slot become one step, so that a rejection undoes them together.
+
+import { emptyBytes } from "../../base/bytes.js";
+import type { Slot } from "../../model/ids.js";
+import { CommandError, type Words } from "../../redis/types/words.js";
+import { errorReply, ok, type Reply } from "../../resp/reply.js";
+import type { OneSlots } from "../../service/one-slots.js";
+import { type Client, type Command, isClientCommand, type Queued } from "./client.js";
+import { isScript, noScript, type ScriptCall, scriptCallOf } from "./commands/scripting.js";
+import type { Database } from "./databases.js";
+import { commandsOfShare, joinShares, sharesOf } from "./spread.js";
+
+/** A command, a script, or the share of a command in one slot. */
+export type Piece = {
+  readonly command: Command;
+  readonly words: Words;
+  readonly script?: ScriptCall;
+  /** Receives its reply. The pieces of one share have the same list. */
+  readonly replies: Reply[];
+};
+
+export type SlotStep = Database & {
+  readonly slot: Slot;
+  readonly key: Uint8Array;
+  readonly pieces: Piece[];
+};
+
+export type Stage =
+  /** The steps that one command has started. They may run concurrently. */
+  | { readonly steps: readonly SlotStep[] }
+  /** A command that this node serves, or that may concern any slot. */
+  | { readonly single: Queued; readonly replies: Reply[] };
+
+export type TransactionPlan = {
+  readonly stages: readonly Stage[];
+  /** The reply of each queued command, once the stages have run. */
+  readonly replies: readonly (() => Reply)[];
+};
+
+const withoutItems = new Set("time role command module function slowlog wait unwatch".split(" "));
+
+/** Whether a command reads and writes no items, so that it may run after those that follow it. */
+export function isIndependent(command: Command): boolean {
+  const { name, group } = command;
+  if (!isClientCommand(command)) return true;
+  return ["pubsub", "cluster", "connection"].includes(group) || withoutItems.has(name);
+}
+
+export function planTransaction(client: Client, queued: readonly Queued[]): TransactionPlan {
+  const planner = new Planner(client);
+  const replies = queued.map((one) => planner.add(one));
+  return { stages: planner.finish(), replies };
+}
+
+class Planner {
+  readonly #client: Client;
+  readonly #slots: OneSlots;
+  readonly #stages: Stage[] = [];
+  /** The steps that later commands may join, by namespace and slot. */
+  readonly #open = new Map<string, SlotStep>();
+  /** Independent commands, which run after the open steps. */
+  readonly #deferred: Stage[] = [];
+  /** Whether a SCRIPT command will have changed the scripts that this node knows. */
+  #areScriptsChanged = false;
+
+  constructor(client: Client) {
+    this.#client = client;
+    this.#slots = client.services.data.options.slots;
+  }
+
+  /** Returns how to get the command's reply. */
+  add(queued: Queued): () => Reply {
+    const { command, words, namespace } = queued;
+    // Every command carries its database.
+    if (command.name === "select") return () => ok;
+    if (isScript(command)) return this.#addScript(queued);
+    if (command.name === "script") this.#areScriptsChanged = true;
+    if (isClientCommand(command)) return this.#addSingle(queued);
+    const shares = sharesOf(command, words, this.#slots.slotsOf(namespace));
+    const [only] = shares;
+    // Such as OBJECT HELP.
+    if (only === undefined) return this.#addSingle(queued);
+    if (shares.length === 1) return this.#addPiece(queued, only, { command, words, replies: [] });
+    const started: SlotStep[] = [];
+    const replies = shares.map((share) => {
+      const { pieces } = this.#stepFor(queued, share, started);
+      const own: Reply[] = [];
+      for (const part of commandsOfShare(command, words, share)) {
+        pieces.push({ command, words: part, replies: own });
+      }
+      return own;
+    });
+    return () => joinShares(command, shares, replies);
+  }
+
+  finish(): Stage[] {
+    for (const stage of this.#deferred.splice(0)) this.#stages.push(stage);
+    this.#open.clear();
+    return this.#stages;
+  }
+
+  #addScript(queued: Queued): () => Reply {
+    const { command, words, namespace } = queued;
+    if (this.#areScriptsChanged && command.name.startsWith("evalsha")) {
+      return this.#addSingle(queued);
+    }
+    let script: ScriptCall | undefined;
+    try {
+      script = scriptCallOf(this.#client, words);
+    } catch (error) {
+      if (!(error instanceof CommandError)) throw error;
+      return () => errorReply(error.message);
+    }
+    if (script === undefined) return () => errorReply(noScript);
+    const slots = new Set(script.keys.map(this.#slots.slotsOf(namespace)));
+    const [slot = this.#slots.homeOf(namespace)?.slot] = slots;
+    // It finds its slot while it runs, or reads keys of other slots first.
+    if (slot === undefined || slots.size > 1) return this.#addSingle(queued);
+    const [key = emptyBytes] = script.keys;
+    return this.#addPiece(queued, { slot, key }, { command, words, script, replies: [] });
+  }
+
+  #addPiece(queued: Queued, place: Pick<SlotStep, "slot" | "key">, piece: Piece): () => Reply {
+    this.#stepFor(queued, place, []).pieces.push(piece);
+    return () => piece.replies[0] ?? null;
+  }
+
+  /** @param started the steps that the present command has started; a new one is added */
+  #stepFor(
+    { database, namespace }: Database,
+    { slot, key }: Pick<SlotStep, "slot" | "key">,
+    started: SlotStep[],
+  ): SlotStep {
+    const name = `${namespace} ${slot}`;
+    const open = this.#open.get(name);
+    if (open !== undefined) return open;
+    const step = { database, namespace, slot, key, pieces: [] };
+    this.#open.set(name, step);
+    if (started.push(step) === 1) this.#stages.push({ steps: started });
+    return step;
+  }
+
+  #addSingle(single: Queued): () => Reply {
+    const replies: Reply[] = [];
+    if (isIndependent(single.command)) this.#deferred.push({ single, replies });
+    // It must see the earlier commands, and none of the later ones.
+    else this.finish().push({ single, replies });
+    return () => replies[0] ?? null;
+  }
+}

@@ -1,0 +1,333 @@
+// EXEC: checks the whole transaction, then runs the stages of its plan. A step that is rejected
+// has no effect, and no later command of its slot runs. Other slots may commit.
+
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { CacheError } from "../../model/cache-error.js";
+import type { Slot } from "../../model/ids.js";
+import { keysOf } from "../../redis/commands/command.js";
+import type { StepCall } from "../../redis/steps.js";
+import { bytesOf, CommandError, crossSlot } from "../../redis/types/words.js";
+import { type ErrorReply, errorReply, isError, type Reply } from "../../resp/reply.js";
+import { type Client, isClientCommand, type Queued, type WatchedKey } from "./client.js";
+import { isScript } from "./commands/scripting.js";
+import {
+  commandsOf,
+  errorOf,
+  type Rejection,
+  type StepAnswer,
+  slotsAtOnce,
+  tooLongForStep,
+} from "./data.js";
+import type { Database } from "./databases.js";
+import { denialOf } from "./permissions.js";
+import {
+  isIndependent,
+  type Piece,
+  planTransaction,
+  type SlotStep,
+  type Stage,
+} from "./transaction-plan.js";
+
+/** The reply of EXEC when a watched key has changed. */
+const watchFailed: Reply = { kind: "no-list" };
+const watchedApart =
+  "CROSSSLOT Watched keys and the transaction's must be in one slot; give them a common {tag}";
+
+/** Scripts that share one step. More would hold their node for too long. */
+const scriptsTogetherMax = 256;
+/** The cluster version from which on a step may have several scripts. */
+const mixedSince = 3;
+/** From this cluster version on, a script's own error is a reply, not a rejection of its step. */
+const scriptErrorsSince = 4;
+
+/** ITEM_TOO_LARGE also rejects a single item, which fits no better into a smaller step. */
+const ofOneItem = /^ERR (?:value has|the item's footprint)/;
+
+/** Commands that change the watched keys of their own transaction. */
+const invalidating = new Set(["flushdb", "flushall", "holdfast.invalidate"]);
+
+/** Nothing is awaited before the first step, which so takes effect in the turn of its EXEC. */
+export async function runTransaction(
+  client: Client,
+  queued: readonly Queued[],
+  watched: readonly WatchedKey[],
+): Promise<Reply> {
+  // Roles may have changed since the commands were queued.
+  for (const { namespace, command, words } of queued) {
+    const denied = denialOf(client, namespace, command, words);
+    if (denied !== undefined) return denied;
+  }
+  const { stages, replies } = planTransaction(client, queued);
+  const rejection = slotRejection(client, queued, stages, watched);
+  if (rejection !== undefined) return rejection;
+  const { database, namespace } = client;
+  const ended = await new TransactionRun(client, watched)
+    .run(stages)
+    .finally(() => select(client, { database, namespace }));
+  if (ended !== undefined) return ended;
+  const last = queued.findLast(({ command }) => command.name === "select");
+  if (last !== undefined) select(client, last);
+  return replies.map((reply) => reply());
+}
+
+function select(client: Client, { database, namespace }: Database): void {
+  client.database = database;
+  client.namespace = namespace;
+}
+
+function stepsOf(stages: readonly Stage[]): SlotStep[] {
+  return stages.flatMap((stage) => ("steps" in stage ? stage.steps : []));
+}
+
+/** Why the transaction cannot run with its keys in these slots; undefined = it can. */
+function slotRejection(
+  client: Client,
+  queued: readonly Queued[],
+  stages: readonly Stage[],
+  watched: readonly WatchedKey[],
+): ErrorReply | undefined {
+  const { data } = client.services;
+  for (const { pieces } of stepsOf(stages)) {
+    // With scripts it can still be divided.
+    if (pieces.some(({ script }) => script !== undefined)) continue;
+    const bytes = pieces.flatMap(({ words }) => words).reduce((sum, { length }) => sum + length, 0);
+    const tooLong = tooLongForStep(bytes);
+    if (tooLong !== undefined) return tooLong;
+  }
+  if (client.kind === "proxy" && watched.length === 0) return undefined;
+  const slotsOf = (namespace: string, keys: readonly Uint8Array[]): Set<string> =>
+    new Set(keys.map((key) => `${namespace} ${data.options.slots.slotsOf(namespace)(key)}`));
+  const onItems = queued
+    .filter(({ command }) => !isClientCommand(command))
+    .map(({ namespace, command, words }) => slotsOf(namespace, keysOf(command, words)))
+    .filter(({ size }) => size > 0);
+  // A watch is checked atomically with one step. Commands of several slots may follow that step.
+  const [first, ...others] = onItems.flatMap((slots) => (slots.size === 1 ? [...slots] : []));
+  for (const { namespace, key } of watched) others.push(...slotsOf(namespace, [key]));
+  if (onItems.length > 0 && others.some((slot) => slot !== first)) return errorReply(watchedApart);
+  const keys = queued.flatMap(({ command, words }) => keysOf(command, words));
+  const moved = keys.map((key) => data.redirection(client, key)).find((one) => one !== undefined);
+  if (moved === undefined) return undefined;
+  return slotsOf(client.namespace, keys).size > 1 ? errorReply(crossSlot) : moved;
+}
+
+class TransactionRun {
+  readonly #client: Client;
+  readonly #watched: readonly WatchedKey[];
+  readonly #keeps: boolean;
+  /** By namespace and slot; by namespace alone where the slot is unknown. */
+  readonly #rejected = new Map<string, Map<Slot | undefined, ErrorReply>>();
+
+  constructor(client: Client, watched: readonly WatchedKey[]) {
+    this.#client = client;
+    this.#watched = watched;
+    this.#keeps = client.services.data.keepsNext(client);
+  }
+
+  /** Returns the reply of EXEC if the transaction was given up as a whole. */
+  async run(stages: readonly Stage[]): Promise<Reply | undefined> {
+    const steps = stepsOf(stages);
+    const { guarded, isFirst } = this.#guardedStep(stages);
+    const first = isFirst ? guarded : undefined;
+    if (first !== undefined) {
+      const ended = await this.#runStep(first, this.#watched);
+      if (ended !== undefined) return ended;
+    } else if (this.#watched.length > 0) {
+      const ended = await this.#checkWatched();
+      if (ended !== undefined) return ended;
+    }
+    // The rejection of the only step is that of the whole transaction.
+    const isOneStep = steps.length === 1 && !stages.some(isBarrier);
+    for (const stage of stages) {
+      if ("single" in stage) {
+        stage.replies.push(await this.#runSingle(stage.single));
+        continue;
+      }
+      const rest = stage.steps.filter((step) => step !== first);
+      for (let from = 0; from < rest.length; from += slotsAtOnce) {
+        // Other clients have their turn in between.
+        if (from > 0) await nextTurn();
+        const ends = await Promise.all(
+          rest
+            .slice(from, from + slotsAtOnce)
+            .map((step) => this.#runStep(step, step === guarded ? this.#watched : [])),
+        );
+        if (ends.includes(watchFailed)) return watchFailed;
+        if (isOneStep && ends[0] !== undefined) return ends[0];
+      }
+    }
+    return undefined;
+  }
+
+  /** The step that checks the watched keys atomically, and whether it may run before all else. */
+  #guardedStep(stages: readonly Stage[]): { guarded?: SlotStep; isFirst: boolean } {
+    if (this.#watched.length === 0) return { isFirst: false };
+    const { slots } = this.#client.services.data.options;
+    const hasAll = ({ namespace, slot }: SlotStep): boolean =>
+      this.#watched.every(
+        (one) => one.namespace === namespace && slots.slotsOf(namespace)(one.key) === slot,
+      );
+    let isFirst = true;
+    for (const stage of stages) {
+      const guarded = "steps" in stage ? stage.steps.find(hasAll) : undefined;
+      if (guarded !== undefined) return { guarded, isFirst };
+      if ("single" in stage && invalidating.has(stage.single.command.name)) break;
+      isFirst &&= !isBarrier(stage);
+    }
+    return { isFirst: false };
+  }
+
+  /** Checks the watched keys by themselves. Returns the reply of EXEC unless all are unchanged. */
+  async #checkWatched(): Promise<Reply | undefined> {
+    const { kind, version, tracker, services } = this.#client;
+    for (const one of this.#watched) {
+      const { key, namespace } = one;
+      const how = { work: commandsOf([]), isRead: true, watched: [one] };
+      const answer = await services.data.step({ kind, version, tracker, namespace }, key, how);
+      if ("kind" in answer) return answer;
+      if (answer.isAborted) return watchFailed;
+    }
+    return undefined;
+  }
+
+  /** Runs a step and stores its replies. Returns why none of it has run, if so. */
+  async #runStep(step: SlotStep, watched: readonly WatchedKey[]): Promise<Reply | undefined> {
+    const { namespace, pieces } = step;
+    const scripts = pieces.filter(({ script }) => script !== undefined).length;
+    if (scripts === 0 || this.#mayMix(namespace, scripts)) {
+      const answer = await this.#send(step, pieces, watched);
+      const isDivided = "kind" in answer && watched.length === 0 && this.#divides(answer, scripts);
+      if (!isDivided) return this.#store(step, pieces, answer);
+    }
+    let noneRan: Reply | undefined;
+    for (const [at, part] of divided(pieces).entries()) {
+      const answer = await this.#send(step, part, at === 0 ? watched : []);
+      const isOwnError = "kind" in answer && this.#isScriptError(part[0], answer);
+      if (isOwnError) part[0]?.replies.push(answer);
+      const ended = isOwnError ? undefined : this.#store(step, part, answer);
+      if (at === 0) noneRan = ended;
+      if (ended === watchFailed) break;
+    }
+    return noneRan;
+  }
+
+  #mayMix(namespace: string, scripts: number): boolean {
+    const { clusterVersion, imports } = this.#client.services.data.options;
+    if (scripts > scriptsTogetherMax || clusterVersion() < mixedSince) return false;
+    return !imports.relays(namespace);
+  }
+
+  /** Whether the scripts of a rejected step may succeed one by one, with limits of their own. */
+  #divides({ code, text }: ErrorReply & Partial<Rejection>, scripts: number): boolean {
+    if (this.#client.services.data.options.clusterVersion() >= scriptErrorsSince) {
+      return scripts > 1 && code === "ITEM_TOO_LARGE" && !ofOneItem.test(text);
+    }
+    return scripts > 0 && (code === "ITEM_TOO_LARGE" || code === "INVALID_ARGUMENT");
+  }
+
+  /** Whether an older primary may have rejected a script for an error that Redis has, too. */
+  #isScriptError(piece: Pick<Piece, "command"> | undefined, error: ErrorReply): boolean {
+    if (piece === undefined || !isScript(piece.command)) return false;
+    const version = this.#client.services.data.options.clusterVersion();
+    return version < scriptErrorsSince && "code" in error && error.code === "INVALID_ARGUMENT";
+  }
+
+  #send(
+    step: SlotStep,
+    pieces: readonly Piece[],
+    watched: readonly WatchedKey[],
+  ): Promise<StepAnswer> {
+    const earlier = this.#rejectionOf(step.namespace, [step.slot]);
+    if (earlier !== undefined) return Promise.resolve(earlier);
+    const isRead = pieces.every(({ command }) => command.writes !== true);
+    const how = { work: workOf(pieces, step.key), isRead, keeps: this.#keeps, watched };
+    select(this.#client, step);
+    return this.#client.services.data.step(this.#client, step.key, how);
+  }
+
+  #store(step: SlotStep, pieces: readonly Piece[], answer: StepAnswer): Reply | undefined {
+    if ("kind" in answer) {
+      this.#reject(step.namespace, [step.slot], answer);
+      for (const { replies } of pieces) replies.push(answer);
+      return answer;
+    }
+    if (answer.isAborted) return watchFailed;
+    for (const [at, { replies }] of pieces.entries()) replies.push(answer.replies[at] ?? null);
+    return undefined;
+  }
+
+  async #runSingle(single: Queued): Promise<Reply> {
+    const { command, words, namespace } = single;
+    select(this.#client, single);
+    if (isIndependent(command)) return serve(this.#client, single);
+    const slotOf = this.#client.services.data.options.slots.slotsOf(namespace);
+    const slots = keysOf(command, words).map(slotOf);
+    const earlier = command.writes === true ? this.#rejectionOf(namespace, slots) : undefined;
+    const reply = earlier ?? (await serve(this.#client, single));
+    const isRejection = isError(reply) && "code" in reply && !this.#isScriptError(single, reply);
+    if (isRejection && earlier === undefined) this.#reject(namespace, slots, reply);
+    return reply;
+  }
+
+  /** @param slots empty = unknown */
+  #reject(namespace: string, slots: readonly Slot[], error: ErrorReply): void {
+    const rejected = this.#rejected.get(namespace) ?? new Map();
+    this.#rejected.set(namespace, rejected);
+    for (const slot of slots.length === 0 ? [undefined] : slots) rejected.set(slot, error);
+  }
+
+  /** The rejection that keeps commands on these slots from running. @param slots empty = any */
+  #rejectionOf(namespace: string, slots: readonly Slot[]): ErrorReply | undefined {
+    const rejected = this.#rejected.get(namespace);
+    if (rejected === undefined) return undefined;
+    const among = slots.length === 0 ? [...rejected.keys()] : [undefined, ...slots];
+    return rejected.get(among.find((slot) => rejected.has(slot)));
+  }
+}
+
+function isBarrier(stage: Stage): boolean {
+  return "single" in stage && !isIndependent(stage.single.command);
+}
+
+/** Each script by itself, and the commands between them together. */
+function divided(pieces: readonly Piece[]): Piece[][] {
+  const parts: Piece[][] = [];
+  for (const piece of pieces) {
+    const last = parts.at(-1);
+    const joins = last !== undefined && last[0]?.script === undefined && piece.script === undefined;
+    if (joins) last.push(piece);
+    else parts.push([piece]);
+  }
+  return parts;
+}
+
+function workOf(pieces: readonly Piece[], home: Uint8Array): StepCall["work"] {
+  const only = pieces.length === 1 ? pieces[0]?.script : undefined;
+  if (only !== undefined) return { kind: "script", ...only, home };
+  const sources = new Map<string, Uint8Array>();
+  const commands = pieces.map(({ words, script }) => {
+    if (script === undefined) return words;
+    sources.set(script.sha, script.source);
+    const name = script.isRead ? "evalsha_ro" : "evalsha";
+    return [bytesOf(name), bytesOf(script.sha), ...words.slice(2)];
+  });
+  if (sources.size === 0) return commandsOf(commands);
+  return {
+    kind: "mixed",
+    commands,
+    scripts: [...sources].map(([sha, source]) => ({ sha, source })),
+  };
+}
+
+async function serve(client: Client, { command, words }: Queued): Promise<Reply> {
+  try {
+    if (!isClientCommand(command)) return await client.services.data.run(client, command, words);
+    if (command.tells === undefined) return (await command.serve(client, words)) ?? null;
+    const replies = command.tells(client, words);
+    return replies.length === 1 ? (replies[0] ?? null) : replies;
+  } catch (error) {
+    if (error instanceof CommandError) return errorReply(error.message);
+    if (error instanceof CacheError) return errorOf(error);
+    throw error;
+  }
+}

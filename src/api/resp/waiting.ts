@@ -1,0 +1,153 @@
+// Lets a client wait until a command finds something. The shard's primary knows who came first.
+// This node asks it again from time to time, since no request lasts for ever.
+
+import { emptyBytes } from "../../base/bytes.js";
+import { type ClientId, clientId } from "../../model/ids.js";
+import type { ItemCommand } from "../../redis/commands/command.js";
+import { itemCommand } from "../../redis/commands/item-commands.js";
+import { lastIdsIn } from "../../redis/commands/stream-reads.js";
+import { bytesOf, textOf, type Words } from "../../redis/types/words.js";
+import { type ErrorReply, errorReply, isError, type Reply } from "../../resp/reply.js";
+import { Caller } from "../../service/ongoing.js";
+import type { Data, DataClient, StepTurn } from "./data.js";
+
+/** Milliseconds until a primary is asked anew. */
+const turnMs = 30_000;
+const timedOut: Reply = { kind: "no-list" };
+/** What a client is told whose wait is ended, unless it has just found something. */
+const endings = {
+  timeout: timedOut,
+  error: errorReply("UNBLOCKED client unblocked via CLIENT UNBLOCK"),
+  // It asks another node again, and would take an early reply for the end of its time.
+  silence: { kind: "encoded", bytes: emptyBytes },
+} satisfies Record<string, Reply>;
+
+/** The requests of one client that wait, one after the other. */
+export class Waits {
+  readonly #id: ClientId;
+  #lastSeq = 0;
+  #present: { readonly caller: Pick<Caller, "leave">; reply: Reply | undefined } | undefined;
+
+  /** What the present one waits for. */
+  awaited: { readonly command: ItemCommand; readonly words: Words } | undefined;
+
+  /** @param name of the client, unlike that of any other of the cluster */
+  constructor(name: string) {
+    this.#id = clientId(name);
+  }
+
+  /** Whether one waits now. */
+  get isWaiting(): boolean {
+    return this.#present !== undefined;
+  }
+
+  /** Ends the present one, in a usual way or with an error. Returns false if there is none. */
+  end(how: keyof typeof endings | ErrorReply): boolean {
+    if (this.#present === undefined) return false;
+    this.#present.reply = typeof how === "string" ? endings[how] : how;
+    this.#present.caller.leave();
+    return true;
+  }
+
+  /** A wait for something else. The signal ends it: after so many milliseconds, unless 0. */
+  begin(ms: number): { readonly signal: AbortSignal; readonly done: () => void } {
+    const ending = new AbortController();
+    const timer = ms === 0 ? undefined : setTimeout(() => ending.abort(), ms);
+    this.#present = { caller: { leave: () => ending.abort() }, reply: undefined };
+    const done = (): void => {
+      clearTimeout(timer);
+      this.#present = undefined;
+    };
+    return { signal: ending.signal, done };
+  }
+
+  /** Runs a command until it finds something, or its time is over; 0 = without end. */
+  async run(
+    data: Data,
+    client: DataClient,
+    asked: { readonly command: ItemCommand; readonly words: Words; readonly ms: number },
+  ): Promise<Reply> {
+    const { command, ms } = asked;
+    const caller = new Caller();
+    let giveUp: ((reply: null) => void) | undefined;
+    const leave = (): void => {
+      // A read takes nothing, so it need not wait until a primary on another node has let it go.
+      if (command.writes !== true) giveUp?.(null);
+      caller.leave();
+    };
+    const present = { caller: { leave }, reply: undefined as Reply | undefined };
+    this.#present = present;
+    this.awaited = asked;
+    const begun = performance.now();
+    try {
+      const words = await withLastIds(data, client, asked);
+      if ("kind" in words) return words;
+      // The first turn has not waited, however long it took to get here: it refuses other types.
+      for (let waitedMs = 0; ; waitedMs = Math.ceil(performance.now() - begun)) {
+        const left = ms === 0 ? turnMs : Math.min(turnMs, ms - waitedMs);
+        if (left <= 0) return timedOut;
+        if (present.reply !== undefined) return present.reply;
+        const turn = { ...this.#turn(), waitMs: left, waitedMs, caller };
+        const reply = await new Promise<Reply>((resolve, reject) => {
+          giveUp = resolve;
+          data.run(client, command, words, turn).then(resolve, reject);
+        });
+        // What was taken in the same moment belongs to the client all the same.
+        if (present.reply !== undefined) return isFound(reply) ? reply : present.reply;
+        if (!isNothing(reply)) return reply;
+      }
+    } finally {
+      this.awaited = undefined;
+      this.#present = undefined;
+    }
+  }
+
+  /** Each turn has its effect once, also if its answer was lost with a primary. */
+  #turn(): Pick<StepTurn, "identity"> {
+    const requestSeq = ++this.#lastSeq;
+    return { identity: { clientId: this.#id, requestSeq, ackedUpTo: requestSeq - 1 } };
+  }
+}
+
+/** XREAD waits for what comes after its beginning, so `$` has to be an id from then on. */
+async function withLastIds(
+  data: Data,
+  client: DataClient,
+  { command, words }: { readonly command: ItemCommand; readonly words: Words },
+): Promise<Words | ErrorReply> {
+  const indexes = command.name === "xread" ? lastIdsIn(words) : new Map<number, number>();
+  const last = itemCommand("xrevrange");
+  if (indexes.size === 0 || last === undefined) return words;
+  const fixed = [...words];
+  for (const [key, from] of indexes) {
+    const asked = [last.name, words[key] ?? emptyBytes, "+", "-", "COUNT", "1"];
+    const question = asked.map((word) => (typeof word === "string" ? bytesOf(word) : word));
+    const answer = await data.run(client, last, question);
+    // Taking the stream for empty would give the client all its old entries.
+    if (isError(answer)) return answer;
+    const reply = encodedIn(answer) ?? emptyBytes;
+    // The entry is a list that begins with its id.
+    const match = /^\*1\r\n\*2\r\n\$\d+\r\n(\d+-\d+)\r/.exec(textOf(reply.subarray(0, 64)));
+    fixed[from] = bytesOf(match?.[1] ?? "0-0");
+  }
+  return fixed;
+}
+
+const minus = 0x2d;
+
+function encodedIn(reply: Reply): Uint8Array | undefined {
+  const isEncoded = typeof reply === "object" && reply !== null && "kind" in reply;
+  return isEncoded && reply.kind === "encoded" ? reply.bytes : undefined;
+}
+
+/** Whether the reply is null, in either version of the protocol. */
+function isNothing(reply: Reply): boolean {
+  const bytes = encodedIn(reply);
+  if (bytes === undefined) return reply === null;
+  return bytes[0] === 0x5f || bytes[1] === minus;
+}
+
+function isFound(reply: Reply): boolean {
+  const bytes = encodedIn(reply);
+  return bytes !== undefined && bytes[0] !== minus && !isNothing(reply);
+}

@@ -1,0 +1,78 @@
+// What a connection runs on: a socket, or whatever another door puts in its place.
+
+import type { ClientBound } from "../admission/client-bounds.js";
+import type { Caller, DoorGuard } from "../admission/guard.js";
+import { certificateOf } from "../admission/shown-credentials.js";
+
+export type Wire = {
+  readonly remoteAddress?: string | undefined;
+  readonly remotePort?: number | undefined;
+  readonly destroyed: boolean;
+  /** Bytes that were written and have not left. */
+  readonly writableLength: number;
+  on(event: "data", listener: (chunk: Buffer) => void): unknown;
+  /** "end" = the client sends nothing more, but may still read. */
+  on(event: "drain" | "end", listener: () => void): unknown;
+  /** Instead of "data": lends the first `length` bytes of a buffer for the time of each call. */
+  borrow?(listener: (bytes: Buffer, length: number) => void): void;
+  /** Sends what it can at once, and keeps nothing. Returns how many bytes that were. */
+  writeNow?(bytes: Uint8Array, start: number, length: number): number;
+  once(event: "close", listener: () => void): unknown;
+  /** Takes whole replies. Returns false when more should wait for `drain`. */
+  write(bytes: Uint8Array): boolean;
+  end(done: () => void): unknown;
+  destroy(): unknown;
+  pause(): unknown;
+  resume(): unknown;
+};
+
+/** A client that its door has signed in. */
+export type Visitor = {
+  readonly caller: Caller;
+  /** How many requests it may send; undefined = any number. */
+  readonly bound: ClientBound | undefined;
+  /** Whether the connection lasts for one request only. */
+  readonly isBrief: boolean;
+  /** The database that it begins in, and the namespace. Default: database 0. */
+  readonly database?: number;
+  readonly namespace?: string;
+  /** Whether it reaches the cluster's own items while the old Redis of an import decides. */
+  readonly isImporter?: boolean;
+  /** Whether its requests and transactions may overtake each other. Replies keep their order. */
+  readonly isUnordered?: boolean;
+};
+
+/** What is read ahead from a client that waits. */
+const lateMax = { chunks: 4096, bytes: 1024 * 1024 };
+
+export function hasRoomForMore(late: readonly Uint8Array[]): boolean {
+  const bytes = late.reduce((sum, { length }) => sum + length, 0);
+  return late.length < lateMax.chunks && bytes < lateMax.bytes;
+}
+
+/** Milliseconds that a client has to take its last replies, and then to hang up. */
+const lastReplyMs = 10_000;
+const lingerMs = 1000;
+
+/** Ends a connection. A client that does not hang up is cut off. */
+export function takeLeave(socket: Wire): void {
+  const cutAfter = (ms: number) => setTimeout(() => socket.destroy(), ms);
+  let cut = cutAfter(lastReplyMs);
+  socket.end(() => {
+    clearTimeout(cut);
+    if (!socket.destroyed) cut = cutAfter(lingerMs);
+  });
+  // Later requests are read and dropped: with unread bytes, the last reply could be lost.
+  socket.resume();
+  socket.once("close", () => clearTimeout(cut));
+}
+
+/** Whom the connection itself names; undefined = it has to sign in. */
+export function callerOn(socket: Wire, guard: DoorGuard): Caller | undefined {
+  try {
+    const certificate = certificateOf(socket);
+    return guard.authenticate({ address: socket.remoteAddress ?? "", certificate });
+  } catch {
+    return undefined;
+  }
+}

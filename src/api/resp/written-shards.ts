@@ -1,0 +1,136 @@
+// How far a connection has written in each shard, and WAIT, which asks how many copies have that.
+// Hot path: bench:resp.
+
+import { setTimeout as delay } from "node:timers/promises";
+import { utf8 } from "../../base/bytes.js";
+import type { Executed } from "../../driver/shard/shard-call.js";
+import { CacheError } from "../../model/cache-error.js";
+import type { ReplyFence } from "../../model/data-request.js";
+import type { Sequence } from "../../model/ids.js";
+import { noSequence, ordinalOf } from "../../model/sequence.js";
+import { isReplaced, lastRenumbering, type Shard } from "../../model/shard-map.js";
+import { slotCount } from "../../model/slot.js";
+import { encodeCall } from "../../redis/steps.js";
+import type { Data } from "./data.js";
+
+/** Milliseconds between two questions while too few copies are in sync. */
+const pauseMs = 100;
+/**
+ * Epochs of one shard whose last writes are kept apart. With more of them, WAIT promises nothing.
+ */
+const epochsMax = 16;
+
+export class WrittenShards {
+  /** The sequence of the last write, by shard; `noSequence` = none. */
+  #last: number[] = [];
+  /** The last writes of earlier epochs: a later write does not prove that they have survived. */
+  #earlier: Map<number, Sequence[]> | undefined;
+  #namespaces: string[] = [];
+  /** The version of the map at the first of these writes. */
+  #since = Number.POSITIVE_INFINITY;
+
+  note(namespace: string, shard: number, sequence: number, mapVersion: number): void {
+    if (mapVersion < this.#since) this.#since = mapVersion;
+    while (this.#last.length <= shard) this.#last.push(noSequence);
+    const before = this.#last[shard] ?? noSequence;
+    this.#last[shard] = sequence;
+    const namespaces = this.#namespaces;
+    if (namespaces[0] !== namespace && !namespaces.includes(namespace)) namespaces.push(namespace);
+    if (before === noSequence || ordinalOf(before as Sequence) === ordinalOf(sequence as Sequence))
+      return;
+    this.#earlier ??= new Map();
+    const earlier = this.#earlier.get(shard) ?? [];
+    if (earlier.length <= epochsMax) this.#earlier.set(shard, [...earlier, before as Sequence]);
+  }
+
+  noteResult(namespace: string, executed: Executed): void {
+    if (executed.ok && "fence" in executed.reply) this.noteFence(namespace, executed.reply.fence);
+  }
+
+  noteFence(namespace: string, { shard, sequence, mapVersion }: ReplyFence): void {
+    this.note(namespace, shard, sequence, mapVersion);
+  }
+
+  /**
+   * How many copies beside the primaries have all writes since the last call. It asks until they
+   * are `wanted`, the time is over, or nobody waits any more.
+   */
+  async copies(
+    data: Data,
+    wait: { readonly wanted: number; readonly signal: AbortSignal },
+  ): Promise<number> {
+    const { wanted, signal } = wait;
+    const ended = new Promise<undefined>((resolve) => {
+      signal.addEventListener("abort", () => resolve(undefined));
+    });
+    let copies = 0;
+    do {
+      const counts = Promise.all(data.options.map().shards.map((one) => this.#count(data, one)));
+      const round = await Promise.race([counts, ended]);
+      if (round === undefined) return copies;
+      // Shards that it has not written to count only if there are no others.
+      const written = round.filter((count) => count !== undefined);
+      const { shards } = data.options.map();
+      // A merge has given the last shard another id.
+      const isGone = this.#last.length > shards.length && lastRenumbering(shards) > this.#since;
+      if (isGone) written.push(lost);
+      const inSync = shards.map(({ inSync }) => inSync.length - 1);
+      copies = Math.max(0, Math.min(...(written.length > 0 ? written : inSync)));
+      // No wait brings back a write that a failover has lost.
+      if (copies >= wanted || written.includes(lost)) {
+        [this.#last, this.#earlier, this.#namespaces] = [[], undefined, []];
+        this.#since = Number.POSITIVE_INFINITY;
+        return copies;
+      }
+      await Promise.race([delay(pauseMs), ended]);
+    } while (!signal.aborted);
+    return copies;
+  }
+
+  /** The copies of a shard that have its writes; undefined = it has had none. */
+  async #count(data: Data, shard: Shard): Promise<number | undefined> {
+    const last = (this.#last[shard.id] ?? noSequence) as Sequence;
+    if (last === noSequence) return undefined;
+    // Nobody knows any more which slots the writes before a merge had.
+    if (isReplaced(this.#since, shard)) return lost;
+    const target = this.#keyIn(data, shard);
+    const seen = [...(this.#earlier?.get(shard.id) ?? []), last];
+    if (target === undefined || seen.length > epochsMax + 1) return lost;
+    const work = { kind: "copies" } as const;
+    const call = encodeCall(
+      { version: 2, watched: [], isKept: false, work },
+      data.options.clusterVersion(),
+    );
+    const how = {
+      isRead: true,
+      readMode: "linearizable",
+      writeConcern: undefined,
+      identity: undefined,
+    } as const;
+    const answer = await data.ask({ kind: "step", call, ...target, ...how });
+    if (answer instanceof CacheError || answer.kind !== "step") return 0;
+    if (
+      seen.some((sequence) => ordinalOf(sequence) !== ordinalOf(answer.fence.sequence as Sequence))
+    ) {
+      const check = await data.ask({ kind: "get", ...target, readMode: "linearizable", seen });
+      if (check instanceof CacheError) return check.code === "WRITE_LOST" ? lost : 0;
+    }
+    return answer.achieved - 1;
+  }
+
+  /** Some key that belongs to the shard: requests find their shard by a key. */
+  #keyIn(data: Data, { slots }: Shard): { namespace: string; key: Uint8Array } | undefined {
+    for (const namespace of this.#namespaces) {
+      const slotOf = data.options.slots.slotsOf(namespace);
+      const tries = data.options.slots.homeOf(namespace) === undefined ? 16 * slotCount : 1;
+      for (let number = 0; number < tries; number++) {
+        const key = utf8(`\0wait:${number}`);
+        if (slotOf(key) >= slots.lo && slotOf(key) <= slots.hi) return { namespace, key };
+      }
+    }
+    return undefined;
+  }
+}
+
+/** Stands for the copies of a write that no copy has. */
+const lost = -1;

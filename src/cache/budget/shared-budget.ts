@@ -1,0 +1,215 @@
+// The budget that the shards of a namespace have together, as far as this node leads them. A single
+// shard may use more than its share, so that large items fit and rarely used shards waste nothing.
+
+import type { NamespaceId } from "../../model/ids.js";
+import type { StoredConfig } from "../../model/namespace-config.js";
+import type { ResolvedNamespace } from "../../model/shard-store.js";
+import type { CurveSampler } from "../curve/curve-sampler.js";
+
+/** Writes may add to an overdraft as much again, up to this part of the budget. */
+const headroomPart = 1 / 8;
+
+/** Bytes and items. */
+export type Amount = { readonly bytes: number; readonly items: number };
+
+export const nothing: Amount = { bytes: 0, items: 0 };
+
+export const unlimited: Amount = {
+  bytes: Number.POSITIVE_INFINITY,
+  items: Number.POSITIVE_INFINITY,
+};
+
+/** What shards may have together, and what they have. */
+export class Budget {
+  readonly namespace: NamespaceId;
+  /** Whether several shards may use it. */
+  readonly isCommon: boolean;
+  /** Σ of their shares, as far as the nodes' memory allows. */
+  readonly share = { bytes: 0, items: 0 };
+  /** Σ of their items. */
+  readonly held = { bytes: 0, items: 0 };
+  /** Their surplus from shards that came or left; see {@link CommonBudgets.reassign}. */
+  overdraft = nothing;
+  /** The same with room for writes, which would otherwise evict although more shards are coming. */
+  #extra = nothing;
+  /** The lowest limits of the namespace that the overdraft has been shrunk for. */
+  #shrunkFor = unlimited;
+  /** The room that a refused write waits for. */
+  wanted = nothing;
+  /** Bytes to free although the budget is not full, because the node has no memory left. */
+  shortBy = 0;
+  /** Whether its surplus has only stayed because items that may not leave were in the way. */
+  isBehind = false;
+  /** Finds out what another size would bring. Only common budgets have one. */
+  sampler: CurveSampler | undefined = undefined;
+  /** How many shards use it. */
+  #shards = 0;
+
+  constructor(namespace: NamespaceId, isCommon: boolean) {
+    this.namespace = namespace;
+    this.isCommon = isCommon;
+  }
+
+  get isUnused(): boolean {
+    return this.#shards === 0;
+  }
+
+  /** Adds a shard's share, or removes it with `sign` −1. */
+  count({ bytes, items }: Amount, sign: 1 | -1): void {
+    this.#shards += sign;
+    this.share.bytes += sign * bytes;
+    this.share.items += sign * items;
+  }
+
+  /**
+   * What must leave so that the budget is kept, and a waiting write fits.
+   * @param isLimited whether the number of items is
+   */
+  surplus(isLimited: boolean): Amount {
+    const { held, bytesMax, shortBy } = this;
+    // The waiting write may have become too large for any amount of room.
+    if (this.wanted.bytes > bytesMax) this.wanted = nothing;
+    const { wanted } = this;
+    // An item that is larger than this node's part of the budget may stay alone.
+    const itemsKept = this.isCommon && wanted === nothing ? 1 : 0;
+    if (held.items <= itemsKept) return nothing;
+    return {
+      bytes: Math.max(held.bytes + wanted.bytes - bytesMax, shortBy),
+      items: isLimited ? held.items + wanted.items - this.itemsMax : 0,
+    };
+  }
+
+  /** No write waits for room any more, or nothing more can leave. */
+  endWait(): void {
+    this.wanted = nothing;
+    this.shortBy = 0;
+  }
+
+  /** @param spare the most that writes may add */
+  overdraw(overdraft: Amount, spare: Amount): void {
+    this.overdraft = overdraft;
+    this.#shrunkFor = unlimited;
+    this.#extra = amountOf((measure) => {
+      const over = overdraft[measure];
+      const headroom = Math.floor((this.share[measure] + over) * headroomPart);
+      return over + Math.min(over, headroom, spare[measure]);
+    });
+  }
+
+  /** Shrinks the overdraft as the namespace's limits do, once, although every shard tells of it. */
+  followLimits(before: Amount, now: Amount): void {
+    if (this.overdraft === nothing) return;
+    const from = amountOf((measure) => Math.min(before[measure], this.#shrunkFor[measure]));
+    const shrunk = (amount: Amount): Amount =>
+      amountOf((measure) => {
+        const part = now[measure] < from[measure] ? now[measure] / from[measure] : 1;
+        return Math.floor(amount[measure] * part);
+      });
+    this.overdraft = shrunk(this.overdraft);
+    this.#extra = shrunk(this.#extra);
+    this.#shrunkFor = amountOf((measure) => Math.min(now[measure], from[measure]));
+  }
+
+  get bytesMax(): number {
+    return this.share.bytes + this.#extra.bytes;
+  }
+
+  /** A node may keep one item, even if its part of `max_items` is less. */
+  get itemsMax(): number {
+    const items = this.share.items + this.#extra.items;
+    return this.isCommon ? Math.max(1, items) : items;
+  }
+}
+
+/** The common budgets of a node, by namespace. */
+export class CommonBudgets {
+  readonly #budgets = new Map<NamespaceId, Budget>();
+  /** Those that are exceeded, or where a write waits for room. */
+  readonly crowded = new Set<Budget>();
+
+  of(namespace: NamespaceId): Budget {
+    let budget = this.#budgets.get(namespace);
+    if (budget === undefined) {
+      budget = new Budget(namespace, true);
+      this.#budgets.set(namespace, budget);
+    }
+    return budget;
+  }
+
+  /**
+   * Runs a change of the shards that the node leads. Shards come and go one by one, so a full one
+   * may be here without the empty ones whose room it uses. The surplus that the change causes
+   * becomes an overdraft, and need not leave. Returns whether any overdraft was set.
+   * @param spareOf the most that writes may add to a namespace's overdraft
+   */
+  reassign(change: () => void, spareOf: (namespace: NamespaceId) => Amount): boolean {
+    const before = new Map<Budget, { readonly over: Amount; readonly overdraft: Amount }>();
+    for (const budget of this.#budgets.values()) {
+      before.set(budget, { over: less(budget.held, budget.share), overdraft: budget.overdraft });
+    }
+    change();
+    let isSet = false;
+    for (const budget of this.#budgets.values()) {
+      const { over = nothing, overdraft = nothing } = before.get(budget) ?? {};
+      const overNow = less(budget.held, budget.share);
+      if (overNow.bytes === over.bytes && overNow.items === over.items) continue;
+      // What was too much for other reasons stays so.
+      budget.overdraw(less(overNow, less(over, overdraft)), spareOf(budget.namespace));
+      this.crowded.add(budget);
+      isSet = true;
+    }
+    return isSet;
+  }
+
+  /** No more shards are expected, so the budgets must be kept again. */
+  endOverdrafts(): void {
+    for (const budget of this.#budgets.values()) {
+      if (budget.overdraft === nothing) continue;
+      budget.overdraw(nothing, nothing);
+      this.crowded.add(budget);
+    }
+  }
+
+  /** Nothing more can or must leave now. */
+  settle(): void {
+    for (const budget of this.crowded) {
+      budget.endWait();
+      if (!budget.isBehind) this.crowded.delete(budget);
+      budget.isBehind = false;
+    }
+  }
+
+  /**
+   * A shard's share has left the budget. What the others have may now exceed it. Forgets a budget
+   * that no shard uses any more.
+   * @param isLimited whether the number of items is
+   */
+  release(budget: Budget, isLimited: boolean): void {
+    if (!budget.isUnused) {
+      const { bytes, items } = budget.surplus(isLimited);
+      if (bytes > 0 || items > 0) this.crowded.add(budget);
+      return;
+    }
+    this.#budgets.delete(budget.namespace);
+    this.crowded.delete(budget);
+  }
+}
+
+function amountOf(of: (measure: keyof Amount) => number): Amount {
+  return { bytes: of("bytes"), items: of("items") };
+}
+
+/** The difference, as far as it is positive. */
+export function less(from: Amount, { bytes, items }: Amount): Amount {
+  return { bytes: Math.max(0, from.bytes - bytes), items: Math.max(0, from.items - items) };
+}
+
+export function limitsOf({ maxBytes, maxItems }: StoredConfig): Amount {
+  return { bytes: maxBytes, items: maxItems === 0 ? unlimited.items : maxItems };
+}
+
+/** A shard's share, as far as the nodes' memory allows. `eviction: none` keeps all of it. */
+export function shareOf({ config, ...shares }: ResolvedNamespace, allowance: number): Amount {
+  const part = config.eviction === "none" ? 1 : allowance;
+  return { bytes: Math.floor(shares.shareBytes * part), items: shares.shareItems };
+}

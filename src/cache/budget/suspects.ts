@@ -1,0 +1,57 @@
+// The namespaces of one shard that may exceed their budgets, so that a turn need not look at all.
+
+import type { Namespace } from "../namespace.js";
+import type { NamespaceTable } from "../namespace-table.js";
+import type { CommonBudgets } from "./shared-budget.js";
+
+export class Suspects {
+  readonly #namespaces: NamespaceTable;
+  /** It lists the suspects among common budgets, for all shards. */
+  readonly #common: CommonBudgets;
+  /** Those with a budget of their own. */
+  #own: Namespace[] = [];
+
+  constructor(namespaces: NamespaceTable, common: CommonBudgets) {
+    this.#namespaces = namespaces;
+    this.#common = common;
+  }
+
+  /** Marks a namespace that may exceed its budget, or where a write waits for room. */
+  add(namespace: Namespace): void {
+    const { budget } = namespace;
+    if (budget.isCommon) {
+      if (namespace.isCrowded()) this.#common.crowded.add(budget);
+      return;
+    }
+    if (namespace.isSuspect) return;
+    namespace.isSuspect = true;
+    this.#own.push(namespace);
+  }
+
+  /** Marks all namespaces, because their shares may have changed. */
+  addAll(): void {
+    for (const namespace of this.#namespaces.values()) this.add(namespace);
+  }
+
+  /** Those whose budgets are exceeded, or where a write waits for room. */
+  crowded(): readonly Namespace[] {
+    const { crowded } = this.#common;
+    if (this.#own.length === 0 && crowded.size === 0) return this.#own;
+    this.#own = this.#own.filter((namespace) => {
+      const isCrowded = namespace.droppedAt === 0 && namespace.isCrowded();
+      if (!isCrowded) namespace.budget.endWait();
+      namespace.isSuspect = isCrowded && !namespace.budget.isCommon;
+      return namespace.isSuspect;
+    });
+    const suspects = [...this.#own];
+    for (const budget of crowded) {
+      const namespace = this.#namespaces.get(budget.namespace);
+      if (namespace?.budget === budget && namespace.isCrowded()) suspects.push(namespace);
+    }
+    return suspects;
+  }
+
+  clear(): void {
+    this.#own = [];
+  }
+}

@@ -1,0 +1,273 @@
+// One choice of the items that leave a namespace. With a common budget they are the coldest of all
+// shards that the node leads; a shard that has no such budget, or has reached its own maximum,
+// gives its own. Items may change their places here, but none leaves. Hot path: bench:resp.
+
+import type { ShardTime } from "../../model/ids.js";
+import type { Eviction } from "../../model/shard-store.js";
+import type { Handle } from "../order/item-access.js";
+import type { NodeOrder } from "../order/node-order.js";
+import type { Holder } from "../shard-state.js";
+import type { Amount } from "./shared-budget.js";
+
+/** How many expired items to take before asking the policy, and how far to look for them. */
+const expiredMax = { max: 16, slotsMax: 1024 };
+
+/** When the policy never evicts, this many items of an order are checked for dead ones. */
+const deadVisitMax = 256;
+
+/**
+ * Items that may not leave are moved out of the way as they are met. A choice ends after the usual
+ * number of them if the budget is then exceeded by a small part at most: later ones make up for it.
+ */
+const passes = { usual: 64, max: 1024 };
+const slackPart = 1 / 32;
+
+/** What must leave: of the budget, and in bytes of the one shard. 0 or less = nothing. */
+export type Lack = { bytes: number; items: number; own: number };
+
+const noLack: Lack = { bytes: 0, items: 0, own: 0 };
+
+export class Victims {
+  readonly evictions: Eviction[] = [];
+  /** Whether more could be found later. */
+  areCutShort = false;
+  /** Whether items of copies that give none were in the way. Unlike dirty ones, they get fewer. */
+  hasMetStrays = false;
+  readonly #writer: Holder;
+  readonly #lack: Lack;
+  readonly #replaced: readonly Handle[];
+  readonly #max: number;
+  readonly #taken: Handle[] = [];
+  /** What the present visit must skip: replaced items, and the victims of earlier visits. */
+  #spared: ReadonlySet<Handle> | undefined = undefined;
+  /** What it has passed: dirty items, and those of copies that give none. */
+  #dirty: Handle[] | undefined = undefined;
+  #strays: Handle[] | undefined = undefined;
+  #passes = 0;
+  #excess = noLack;
+  #excessFrom: number;
+
+  /** @param lack shrinks with every victim */
+  constructor(writer: Holder, lack: Lack, replaced: readonly Handle[], max: number) {
+    this.#writer = writer;
+    this.#lack = lack;
+    this.#replaced = replaced;
+    this.#max = max;
+    this.#excessFrom = max;
+  }
+
+  /** From so many victims on, it is enough that no more is lacking than this. */
+  tolerate(excess: Lack, from: number): void {
+    this.#excess = excess;
+    this.#excessFrom = from;
+  }
+
+  get areEnough(): boolean {
+    const lack = this.#lack;
+    const left = this.#tolerated();
+    if (lack.bytes > Math.max(0, left.bytes)) return false;
+    return lack.items <= Math.max(0, left.items) && this.#isOwnMet();
+  }
+
+  /** Whether so little is lacking that it may leave later. */
+  get areNearlyEnough(): boolean {
+    const { budget, bytesMax, evicts } = this.#writer.namespace;
+    const { bytes, items, own } = this.#lack;
+    if (!evicts || budget.shortBy > 0 || own > bytesMax * slackPart) return false;
+    return bytes <= budget.share.bytes * slackPart && items <= budget.share.items * slackPart;
+  }
+
+  takeExpired(now: ShardTime): void {
+    const writer = this.#writer;
+    const { index, items } = writer.state;
+    if (!index.hasDue(now)) return;
+    this.#beginVisit();
+    index.visitDue(now, expiredMax, (item) => {
+      if (!this.areEnough && items.owner(item) === writer.namespace.owner) this.#take(writer, item);
+    });
+  }
+
+  /** @param now the time of this shard, for a namespace that gives only dead items */
+  takeColdest(now: ShardTime): void {
+    const { state, namespace } = this.#writer;
+    if (this.areEnough) return;
+    const { isCommon } = namespace.budget;
+    if (!isCommon || this.#lack.own > 0 || !namespace.evicts) this.#takeOwn(now);
+    const node = isCommon && this.#isOwnMet() ? state.memory.orderOf(namespace.id) : undefined;
+    if (node === undefined || this.#isDone()) return;
+    const lacksBytes = this.#lack.bytes > 0;
+    if (namespace.evicts) this.#gather(node, false);
+    do this.#takeShared(node, now);
+    while (namespace.evicts && !this.#isDone() && this.#gather(node, true));
+    node.bytesBeyond = lacksBytes ? Math.max(0, -this.#lack.bytes) : 0;
+  }
+
+  #takeOwn(now: ShardTime): void {
+    const writer = this.#writer;
+    const { state, namespace } = writer;
+    const { order, budget, evicts } = namespace;
+    const isDone = (): boolean => this.#isDone() || (evicts && budget.isCommon && this.#isOwnMet());
+    if (evicts && budget.isCommon) {
+      namespace.rankAlone();
+      // A few that are left in the node's order are not worth a search for each write.
+      const isFound = order.shared <= order.size / 16 || order.recall(this.#lack.own);
+      if (!isFound) state.withdrawSome(namespace);
+    } else if (evicts) state.waitingItems?.bringColdest(state, namespace.id, this.#lack);
+    let visited = 0;
+    this.#beginVisit();
+    order.visitOwn((item) => {
+      if (evicts || !state.isLive(namespace, item, now)) this.#take(writer, item);
+      return !isDone() && (evicts || ++visited < deadVisitMax);
+    });
+    this.#clearWay();
+    if (isDone() || !evicts || (order.shared === 0 && namespace.waiting === undefined)) return;
+    state.withdrawSome(namespace);
+    this.areCutShort = true;
+  }
+
+  #takeShared(node: NodeOrder, now: ShardTime): void {
+    const writer = this.#writer;
+    const { evicts } = writer.namespace;
+    let visited = 0;
+    this.#beginVisit();
+    node.order.visit((item) => {
+      const holder = writer.state.heirOf(item);
+      // ⚑ only-a-primary-gives-items
+      const gives = holder?.namespace.order.gives;
+      if (holder === undefined || !gives) {
+        this.hasMetStrays = true;
+        this.#strays = this.#pass(item, this.#strays);
+        return !this.areCutShort;
+      }
+      const { state, namespace } = holder;
+      const time = state === writer.state ? now : (0 as ShardTime);
+      // A shard may have a newer config than the one that writes.
+      const mayLeave = (evicts && namespace.evicts) || this.#isDead(holder, item, time);
+      if (mayLeave) this.#take(holder, item);
+      return !this.#isDone() && (mayLeave || ++visited < deadVisitMax);
+    });
+    this.#clearWay();
+  }
+
+  /** An item that still waits after a split or merge is not judged by its heir's records. */
+  #isDead({ state, namespace }: Holder, item: Handle, now: ShardTime): boolean {
+    return state.items.owner(item) === namespace.owner && !state.isLive(namespace, item, now);
+  }
+
+  /**
+   * Brings the latecomers' part of the victims to the cold end of the node's order, where the
+   * policy judges them. Returns whether any item has come.
+   * @param isLast whether that order has nothing more, so that they must give all
+   */
+  #gather(node: NodeOrder, isLast: boolean): boolean {
+    const { state, namespace } = this.#writer;
+    const { held } = namespace.budget;
+    const { latecomers } = node;
+    if (latecomers.size === 0 && state.waitingItems === undefined) return false;
+    const need = this.#need(held);
+    // A new shard may have no item yet.
+    if (!latecomers.has(namespace.owner))
+      state.waitingItems?.bringColdest(state, namespace.id, need);
+    let hasCome = false;
+    const each = 1 / latecomers.size;
+    for (const owner of latecomers) {
+      const holder = state.holders[owner];
+      if (holder === undefined) continue;
+      if (!isLast && (held.items === 0 || holder.namespace.isExempt())) continue;
+      const { namespace: late } = holder;
+      const { owed } = late.order;
+      if (isLast) Object.assign(owed, { bytes: need.bytes * each, items: need.items * each });
+      else {
+        owed.bytes += ((need.bytes + node.bytesBeyond) * late.heldBytes()) / held.bytes;
+        owed.items += (need.items * late.heldItems()) / held.items;
+      }
+      const max = this.#max * (isLast ? each : late.heldItems() / held.items);
+      if (this.#bring(holder, owed, max)) hasCome = true;
+    }
+    return hasCome;
+  }
+
+  /** About what this choice will take of a budget with these contents. */
+  #need(held: Amount): Amount {
+    const [lack, excess, count] = [this.#lack, this.#excess, this.#excessFrom];
+    const bytesLeft = Math.max(0, excess.bytes - (count * held.bytes) / held.items);
+    const itemsLeft = Math.max(0, excess.items - count);
+    return {
+      bytes: Math.max(0, lack.bytes - bytesLeft),
+      items: Math.max(0, lack.items - itemsLeft),
+    };
+  }
+
+  /** Moves a latecomer's coldest items into the node's order, until it owes nothing. */
+  #bring(holder: Holder, owed: { bytes: number; items: number }, max: number): boolean {
+    const { state, namespace } = holder;
+    const { order } = namespace;
+    if (owed.bytes <= 0 && owed.items <= 0) return false;
+    state.waitingItems?.bringColdest(state, namespace.id, owed);
+    const coldest: Handle[] = [];
+    this.#beginVisit();
+    order.visitOwn((item) => {
+      if (!this.#mayLeave(holder, item)) return !this.areCutShort;
+      if (owed.bytes > 0) owed.bytes -= state.items.bytes(item);
+      if (owed.items > 0) owed.items--;
+      return coldest.push(item) < max && (owed.bytes > 0 || owed.items > 0);
+    });
+    this.#clearWay();
+    order.bring(coldest);
+    return coldest.length > 0;
+  }
+
+  #mayLeave({ state, namespace }: Holder, item: Handle): boolean {
+    if (this.#spared?.has(item)) return false;
+    // ⚑ dirty-is-not-evicted
+    const mustStay = state.isDirty(namespace, item);
+    if (mustStay) this.#dirty = this.#pass(item, this.#dirty);
+    return !mustStay;
+  }
+
+  #take(holder: Holder, item: Handle): void {
+    if (!this.#mayLeave(holder, item)) return;
+    const { state, namespace } = holder;
+    const lack = this.#lack;
+    const bytes = state.items.bytes(item);
+    lack.bytes -= bytes;
+    lack.items--;
+    if (state === this.#writer.state) lack.own -= bytes;
+    this.#taken.push(item);
+    const key = state.items.key(item);
+    this.evictions.push({ kind: "evict", namespace: namespace.id, key, shard: state.shard });
+  }
+
+  #pass(item: Handle, passed: Handle[] = []): Handle[] {
+    passed.push(item);
+    const most = this.areNearlyEnough ? passes.usual : passes.max;
+    if (++this.#passes >= most) this.areCutShort = true;
+    return passed;
+  }
+
+  /** Keeps the next choice from meeting the items that this visit has passed. */
+  #clearWay(): void {
+    const { memory } = this.#writer.state;
+    for (const item of this.#strays?.reverse() ?? []) memory.orderOfItem(item)?.withdraw(item);
+    for (const item of this.#dirty ?? []) memory.orderOfItem(item)?.spare(item);
+    this.#strays = undefined;
+    this.#dirty = undefined;
+  }
+
+  #beginVisit(): void {
+    if (this.#taken.length + this.#replaced.length === (this.#spared?.size ?? 0)) return;
+    this.#spared = new Set([...this.#taken, ...this.#replaced]);
+  }
+
+  #isDone(): boolean {
+    return this.areCutShort || this.#taken.length >= this.#max || this.areEnough;
+  }
+
+  #isOwnMet(): boolean {
+    return this.#lack.own <= Math.max(0, this.#tolerated().own);
+  }
+
+  #tolerated(): Lack {
+    return this.#taken.length >= this.#excessFrom ? this.#excess : noLack;
+  }
+}

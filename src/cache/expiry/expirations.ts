@@ -1,0 +1,55 @@
+// Expiration by TIME records (PROTOCOL §5). Everything that expires at or before a record's time is
+// dead at once. Its memory is freed in steps, and only after the record is acknowledged, since a
+// copy may have to undo the record.
+
+import type { Sequence, ShardTime } from "../../model/ids.js";
+
+/**
+ * The expiry of a negative entry. It is before every real expiry, since a shard's time begins at 1.
+ * So no read hits the entry, and its grace tells how long it is valid.
+ */
+export const neverFresh = 1 as ShardTime;
+
+/** The most records remembered until they are acknowledged. Later ones replace the last. */
+const pendingMax = 64;
+
+/** Up to which time items are dead, and up to which time they may be freed. */
+export class Expirations {
+  /** Items that expire at or before this time are dead. */
+  through = 0 as ShardTime;
+  /** The record that killed them. */
+  passedAt = 0 as Sequence;
+  /** Items that expire at or before this time may be freed. */
+  freeable = 0 as ShardTime;
+  #pending: { readonly sequence: Sequence; readonly time: ShardTime }[] = [];
+
+  /** Whether a TIME record has killed an item that ends at this time. */
+  killed(endsAt: ShardTime): boolean {
+    return endsAt !== 0 && endsAt <= this.through;
+  }
+
+  pass(sequence: Sequence, time: ShardTime): void {
+    if (time <= this.through) return;
+    this.through = time;
+    this.passedAt = sequence;
+    if (this.#pending.length === pendingMax) this.#pending.pop();
+    this.#pending.push({ sequence, time });
+  }
+
+  /** Everything up to `sequence` is acknowledged by every copy that may be promoted. */
+  acknowledge(sequence: Sequence): void {
+    for (let first = this.#pending[0]; first !== undefined; first = this.#pending[0]) {
+      if (first.sequence > sequence) return;
+      this.freeable = first.time;
+      this.#pending.shift();
+    }
+  }
+
+  /** Takes over another copy's state, in which nothing expired by a record after `sequence`. */
+  load(time: ShardTime, sequence: Sequence): void {
+    this.through = time;
+    this.passedAt = sequence;
+    this.freeable = 0 as ShardTime;
+    this.#pending = time === 0 ? [] : [{ sequence, time }];
+  }
+}

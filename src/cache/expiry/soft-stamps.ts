@@ -1,0 +1,119 @@
+// Soft invalidations by tag and namespace (PROTOCOL §C3). They make items stale, not dead. Stale
+// items may be served while a new value is loaded, until their grace after the last soft
+// invalidation ends.
+
+import {
+  counter,
+  double,
+  list,
+  optional,
+  pair,
+  since,
+  struct,
+  text,
+  type ValueOf,
+} from "../../base/shape.js";
+import type { Sequence, ShardTime } from "../../model/ids.js";
+
+/** A soft invalidation: its record, and the shard time of it. */
+const softMark = struct({ sequence: counter<Sequence>(), time: double<ShardTime>() });
+export type SoftMark = ValueOf<typeof softMark> & {
+  /** Milliseconds for which the value may be served at least, whatever its own grace is. */
+  readonly graceMs?: number;
+};
+
+/** The soft invalidations of one namespace, as its tables have them. */
+export const softMarks = struct({
+  /** The last one of the whole namespace. */
+  whole: optional(softMark),
+  /** The last one of a forgotten tag. */
+  forgotten: optional(softMark),
+  /** The last one of each tag, in their order. */
+  tags: list(pair(text(), softMark)),
+  /** The end of the last outage after which the namespace was not trusted. */
+  distrusted: since(2, optional(softMark), undefined),
+});
+type SoftMarks = ValueOf<typeof softMarks>;
+
+/**
+ * After an outage all callers ask for everything at once. They get the old values while new ones
+ * are loaded one after the other.
+ */
+const outageGraceMs = 60_000;
+
+/**
+ * The most remembered tags. The newest forgotten one stands for all forgotten tags. Every copy
+ * forgets the same ones, since all apply the same records in the same order.
+ */
+const tagsMax = 4096;
+
+/** The soft invalidations of one namespace in one shard. */
+export class SoftStamps implements SoftMarks {
+  /** The last one; 0 = none. */
+  newest = 0 as Sequence;
+  whole: SoftMark | undefined;
+  forgotten: SoftMark | undefined;
+  distrusted: SoftMark | undefined;
+  readonly #tags = new Map<string, SoftMark>();
+
+  /** The last one of the whole namespace; 0 = none. */
+  get all(): Sequence {
+    return Math.max(this.whole?.sequence ?? 0, this.distrusted?.sequence ?? 0) as Sequence;
+  }
+
+  /** Makes everything stale, since invalidations may be missing. */
+  distrust({ sequence, time }: SoftMark): void {
+    this.newest = sequence;
+    this.distrusted = { sequence, time, graceMs: outageGraceMs };
+  }
+
+  /** Records a soft invalidation of a tag, or with an empty tag of the whole namespace. */
+  note(tag: string, mark: SoftMark): void {
+    this.newest = mark.sequence;
+    if (tag === "") {
+      this.whole = mark;
+      return;
+    }
+    // Deleted first, so that the map stays in order.
+    this.#tags.delete(tag);
+    this.#tags.set(tag, mark);
+    if (this.#tags.size <= tagsMax) return;
+    for (const [oldest, forgotten] of this.#tags) {
+      this.#tags.delete(oldest);
+      this.forgotten = forgotten;
+      return;
+    }
+  }
+
+  /** The last mark that affects a value with these tags whose load began at `stamp`. */
+  of(stamp: number, tags: readonly string[]): SoftMark | undefined {
+    if (stamp >= this.newest) return undefined;
+    let last = this.whole;
+    const consider = (mark: SoftMark | undefined): void => {
+      if (mark !== undefined && mark.sequence > (last?.sequence ?? 0)) last = mark;
+    };
+    consider(this.distrusted);
+    if (tags.length > 0) consider(this.forgotten);
+    for (const tag of tags) consider(this.#tags.get(tag));
+    return last !== undefined && last.sequence > stamp ? last : undefined;
+  }
+
+  get tags(): SoftMarks["tags"] {
+    return [...this.#tags];
+  }
+
+  /** Replaces everything by another copy's state. */
+  load({ whole, forgotten, tags, distrusted }: SoftMarks): void {
+    this.whole = whole;
+    this.forgotten = forgotten;
+    this.#tags.clear();
+    for (const [tag, mark] of tags) this.#tags.set(tag, mark);
+    const marks = [whole, forgotten, ...this.#tags.values()];
+    this.newest = Math.max(0, ...marks.map((mark) => mark?.sequence ?? 0)) as Sequence;
+    this.distrusted = undefined;
+    if (distrusted === undefined) return;
+    const { newest } = this;
+    this.distrust(distrusted);
+    this.newest = Math.max(newest, distrusted.sequence) as Sequence;
+  }
+}

@@ -1,0 +1,53 @@
+// Decides whether an item that no read hits is still useful: as a stale value within its grace, or
+// as the knowledge that the origin has none. Also decides when to load a new value early.
+
+import { mix32 } from "../../base/hash.js";
+import type { ShardTime } from "../../model/ids.js";
+import type { Namespace } from "../namespace.js";
+import { type Handle, none } from "../order/item-access.js";
+import type { ShardState } from "../shard-state.js";
+import { neverFresh } from "./expirations.js";
+
+/** The use of an item that no read hits, at this time. */
+export function staleness(
+  state: ShardState,
+  namespace: Namespace,
+  item: Handle,
+  now: ShardTime,
+): "stale" | "negative" | "miss" {
+  if (item === none || state.isDead(namespace, item)) return "miss";
+  // Only a deleted one is no hit. Its origin still has it, so nobody may load it.
+  // ⚑ dirty-delete-answers
+  if (state.isDirty(namespace, item)) return "negative";
+  const { items } = state;
+  const softened = namespace.softenedBy(item);
+  if (softened !== undefined) {
+    const graceMs = Math.max(items.kept(item).graceMs, softened.graceMs ?? 0);
+    const isOver = softened.time + graceMs <= now;
+    // The origin may have the value by now.
+    if (isOver || items.expiresAt(item) === neverFresh) return "miss";
+  }
+  // Without a grace, an item ends with its expiry, even before a TIME record.
+  if (items.endsAt(item) <= now && items.expiresAt(item) !== 0) return "miss";
+  return items.expiresAt(item) === neverFresh ? "negative" : "stale";
+}
+
+/** Nothing is loaded anew before so many times the usual time of a load remain until it expires. */
+export const refreshLoadsMax = 32 * Math.LN2;
+
+/**
+ * Whether to load a new value now, before the old one expires at `expiresAt`. The sooner that is
+ * and the longer a load takes, the likelier. After Vattani et al., "Optimal Probabilistic Cache
+ * Stampede Prevention" (XFetch, beta 1).
+ * @param hash of the key; together with the time, it determines the random draw
+ */
+export function isRefreshDue(
+  hash: number,
+  now: ShardTime,
+  expiresAt: ShardTime,
+  loadMs: number,
+): boolean {
+  if (expiresAt === 0 || loadMs <= 0) return false;
+  const drawn = (mix32(hash ^ mix32(now % 2 ** 32)) + 1) / 2 ** 32;
+  return expiresAt - now <= -Math.log(drawn) * loadMs;
+}

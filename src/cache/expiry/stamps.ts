@@ -1,0 +1,190 @@
+// Invalidation by stamps: which items are dead, and which values come too late to be stored
+// (PROTOCOL §C3). There are no sets of keys and no clocks. Only sequences are compared.
+
+import type { Sequence, ShardTime } from "../../model/ids.js";
+import type { ItemLayout } from "../item/item-layout.js";
+import type { Handle } from "../order/item-access.js";
+import type { TagOwner } from "../tags/tag-names.js";
+import type { TagStamps } from "../tags/tag-stamps.js";
+
+const alive = 0 as Sequence;
+
+/** The invalidations that affect a whole namespace, as its tables contain them. */
+export type NamespaceStamps = {
+  /** The last invalidation of the whole namespace: by record, generation or first config. */
+  readonly all: Sequence;
+  /** Tagged items with a lower stamp are dead, since cluster version 1 forgot which tags died. */
+  readonly floor: Sequence;
+  /** The record that raised the floor. */
+  readonly floorRaisedAt: Sequence;
+  /** The last record of any kind that may have killed an item. */
+  readonly newest: Sequence;
+  /**
+   * The last tag invalidation that this copy has forgotten. The items that it killed are gone, but
+   * a tagged value whose load began earlier comes too late.
+   */
+  readonly forgotten: Sequence;
+};
+
+/** The invalidations of one namespace in one shard. */
+export class InvalidationStamps implements NamespaceStamps {
+  all = 0 as Sequence;
+  floor = 0 as Sequence;
+  floorRaisedAt = 0 as Sequence;
+  newest = 0 as Sequence;
+  forgotten = 0 as Sequence;
+  /**
+   * The invalidation before `all`. Items that it killed may be freed once it is acknowledged, even
+   * if further invalidations follow.
+   */
+  #allBefore = 0 as Sequence;
+  /**
+   * The mark of a tagged item that has survived everything so far: `newest`, or more after a
+   * rewind. Earlier marks may then be higher than records that the copy did not have yet.
+   */
+  #survivor = 0 as Sequence;
+  readonly #owner: TagOwner;
+  readonly #tags: TagStamps;
+
+  /** @param tags those of the whole shard */
+  constructor(owner: TagOwner, tags: TagStamps) {
+    this.#owner = owner;
+    this.#tags = tags;
+  }
+
+  invalidateAll(sequence: Sequence): void {
+    this.#allBefore = this.all;
+    this.all = sequence;
+    this.#kills(sequence);
+  }
+
+  invalidateTag(tag: string, sequence: Sequence, now: ShardTime): void {
+    this.#tags.invalidate(this.#owner, tag, sequence, now);
+    this.#kills(sequence);
+  }
+
+  /** Forgets a tag, and treats all tagged items as dead that it may have killed. */
+  raiseFloor(tag: string, floor: Sequence, sequence: Sequence): void {
+    this.#tags.drop(this.#owner, tag, sequence);
+    if (floor <= this.floor) return;
+    this.floor = floor;
+    this.floorRaisedAt = sequence;
+    this.#kills(sequence);
+  }
+
+  /** This copy has forgotten a tag's invalidation. No item that it killed is still here. */
+  noteForgotten(stamp: Sequence): void {
+    if (stamp > this.forgotten) this.forgotten = stamp;
+  }
+
+  /** Replaces this by another copy's state. The stamps of tags are loaded separately. */
+  load(from: NamespaceStamps): void {
+    this.all = from.all;
+    this.#allBefore = #allBefore in from ? from.#allBefore : alive;
+    this.floor = from.floor;
+    this.floorRaisedAt = from.floorRaisedAt;
+    this.forgotten = from.forgotten;
+    this.#kills(from.newest);
+  }
+
+  /** Records were undone, and others may replace them, so all items must be checked again. */
+  checkAnew(): void {
+    // ⚑ survivors-checked-anew
+    this.#survivor++;
+  }
+
+  /**
+   * The earliest known record that killed the item, or 0 while it is alive. A tagged item remembers
+   * what it has survived, so the common case is a single comparison.
+   */
+  killOf(items: ItemLayout, item: Handle): Sequence {
+    const stamp = items.stamp(item);
+    if (stamp >= this.newest) return alive;
+    if (!items.isTagged(item)) return stamp < this.all ? this.#killOfAll(stamp) : alive;
+    return items.survived(item) >= this.#survivor ? alive : this.#killOfTagged(items, item);
+  }
+
+  #kills(sequence: Sequence): void {
+    this.newest = sequence;
+    if (sequence > this.#survivor) this.#survivor = sequence;
+  }
+
+  #killOfAll(stamp: Sequence): Sequence {
+    return stamp < this.#allBefore ? this.#allBefore : this.all;
+  }
+
+  #killOfTagged(items: ItemLayout, item: Handle): Sequence {
+    const stamp = items.stamp(item);
+    const count = items.locateTags(item);
+    let kill = this.#tags.killOf(this.#owner, stamp, items.source, items.start, count);
+    if (stamp < this.all) kill = Math.min(kill, this.#killOfAll(stamp));
+    if (stamp < this.floor) kill = Math.min(kill, this.floorRaisedAt);
+    if (kill !== Number.POSITIVE_INFINITY) return kill as Sequence;
+    items.setSurvived(item, this.#survivor);
+    return alive;
+  }
+
+  /**
+   * The last record that makes a value with these tags outdated, if its load began at `stamp`; 0
+   * when it may be stored.
+   */
+  tooLateFor(stamp: number, tags: readonly string[]): Sequence {
+    let late = 0;
+    if (stamp < this.all) late = this.all;
+    if (tags.length > 0 && stamp < this.floor) late = Math.max(late, this.floorRaisedAt);
+    // ⚑ late-for-forgotten-tags
+    if (tags.length > 0 && stamp < this.forgotten) late = Math.max(late, this.forgotten);
+    for (const tag of tags) {
+      const invalidated = this.#tags.of(this.#owner, tag);
+      if (stamp < invalidated) late = Math.max(late, invalidated);
+    }
+    return late as Sequence;
+  }
+}
+
+/**
+ * The last delete in each bucket of keys. It refuses fills whose load began before the delete. Keys
+ * that share a bucket may be refused unnecessarily, but never accepted wrongly.
+ */
+export class KeyStamps {
+  readonly #buckets: number;
+  /** Created with the first delete, since many shards never have one. */
+  #stamps: Float64Array | undefined;
+
+  constructor(buckets: number) {
+    this.#buckets = buckets;
+  }
+
+  /** The last delete in this hash's bucket; 0 = none. */
+  at(hash: number): Sequence {
+    return (this.#stamps?.[hash % this.#buckets] ?? 0) as Sequence;
+  }
+
+  raise(hash: number, sequence: Sequence): void {
+    this.#stamps ??= new Float64Array(this.#buckets);
+    const bucket = hash % this.#buckets;
+    if (sequence > this.#stamps[bucket]!) this.#stamps[bucket] = sequence;
+  }
+
+  /** Copies all stamps of a table with the same number of buckets. */
+  copy(from: KeyStamps): void {
+    this.#stamps = from.#stamps?.slice();
+  }
+
+  /** The buckets with a stamp, in ascending order. */
+  entries(): { readonly bucket: number; readonly stamp: Sequence }[] {
+    const entries: { bucket: number; stamp: Sequence }[] = [];
+    this.#stamps?.forEach((stamp, bucket) => {
+      if (stamp !== 0) entries.push({ bucket, stamp: stamp as Sequence });
+    });
+    return entries;
+  }
+
+  /** Replaces everything. Returns false and changes nothing when a bucket is out of range. */
+  load(entries: readonly { readonly bucket: number; readonly stamp: Sequence }[]): boolean {
+    if (entries.some((entry) => entry.bucket >= this.#buckets)) return false;
+    this.#stamps = undefined;
+    for (const { bucket, stamp } of entries) this.raise(bucket, stamp);
+    return true;
+  }
+}

@@ -1,0 +1,148 @@
+// Frees items that invalidations and time have killed. Each copy does so on its own, without
+// records, but only up to the acknowledged sequence, since later records may have to be undone.
+
+import type { Sequence } from "../../model/ids.js";
+import { walkEnd } from "../../model/shard-store.js";
+import type { Namespace } from "../namespace.js";
+import type { Handle } from "../order/item-access.js";
+import type { ShardState } from "../shard-state.js";
+
+/** The most pending kills. If there are more, only the last is kept. */
+const killsMax = 64;
+
+/** Index slots to check for each expired item that one call may free. */
+const slotsPerItem = 16;
+
+/** Items checked in one step while a namespace exceeds its share. */
+const reliefStep = 256;
+
+/** Finds expired items by the index, and invalidated ones by a walk after each kill. */
+export class Sweeper {
+  readonly #state: ShardState;
+  /** The highest acknowledged sequence. */
+  #acked = 0 as Sequence;
+  /** The value of `#acked` at the start of the present or last pass. */
+  #ackedAtBegin = 0 as Sequence;
+  #clearedTo = 0 as Sequence;
+  /** The cursor of the present pass; undefined between passes. */
+  #cursor: number | undefined = undefined;
+  /** Records that may have killed items, and that no pass has covered yet, ascending. */
+  #kills: Sequence[] = [];
+  #lastKill = 0 as Sequence;
+  readonly #range: Handle[] = [];
+  readonly #expire = (item: Handle) => {
+    if (this.#state.counts) this.#state.ownerOf(item).counts.expirations++;
+    this.#state.announce(item, undefined, this.#state.expirations.through);
+    this.#state.take(item, false);
+  };
+
+  constructor(state: ShardState) {
+    this.#state = state;
+  }
+
+  /** No item is left here that an invalidation up to this sequence killed. */
+  get clearedTo(): Sequence {
+    const isIdle = this.#cursor === undefined && this.#kills.length === 0;
+    // ⚑ freed-by-a-whole-pass
+    return isIdle ? this.#acked : this.#clearedTo;
+  }
+
+  /** A record that may have killed items was applied. */
+  note(sequence: Sequence): void {
+    this.#lastKill = sequence;
+    if (this.#kills.length < killsMax) this.#kills.push(sequence);
+  }
+
+  /**
+   * Frees items killed at or below `acked`. Checks about `max` items, and returns how many it
+   * freed.
+   */
+  sweep(acked: Sequence, max: number): number {
+    if (acked > this.#acked) {
+      this.#acked = acked;
+      this.#state.expirations.acknowledge(acked);
+      this.#state.tags.acknowledge(acked);
+    }
+    if (max <= 0) return 0;
+    return this.#sweepPages(max) + this.#sweepExpired(max) + this.#sweepKilled(max);
+  }
+
+  /** Frees some dead items, because a namespace has more than its share. */
+  relieve(): void {
+    this.#sweepPages(reliefStep);
+    this.#sweepExpired(reliefStep);
+    this.#sweepKilled(reliefStep);
+  }
+
+  /** Checks about `max` more items for dead ones, because memory for tags is short. */
+  hasten(max: number): void {
+    this.#sweepKilled(max);
+  }
+
+  /** Starts anew after the tables were replaced, or everything was removed. */
+  restart(): void {
+    this.#acked = 0 as Sequence;
+    this.#clearedTo = 0 as Sequence;
+    this.#cursor = undefined;
+    this.#kills = [];
+    this.note(this.#state.newestKill());
+  }
+
+  /** Frees pages whose items have left. */
+  #sweepPages(max: number): number {
+    const { pages, waitingItems, freePage } = this.#state;
+    // Their items may still wait.
+    return waitingItems === undefined ? pages.free(this.#acked, max, freePage) : 0;
+  }
+
+  #sweepExpired(max: number): number {
+    const { index, expirations } = this.#state;
+    const limits = { max, slotsMax: max * slotsPerItem };
+    return index.visitDue(expirations.freeable, limits, this.#expire);
+  }
+
+  #sweepKilled(max: number): number {
+    const range = this.#range;
+    let freed = 0;
+    let looked = 0;
+    while (looked < max) {
+      const from = this.#begin();
+      if (from === undefined) break;
+      this.#cursor = this.#state.range(from, range, max - looked);
+      looked += range.length;
+      for (const item of range) {
+        const namespace = this.#state.ownerOf(item);
+        const kill = namespace.killOf(item);
+        if (kill === 0 || kill > this.#acked || this.#state.isDirty(namespace, item)) continue;
+        this.#state.take(item, false);
+        freed++;
+      }
+      if (this.#cursor >= walkEnd) this.#end();
+    }
+    range.length = 0;
+    return freed;
+  }
+
+  /** The cursor where the pass continues or starts; undefined when no kill is acknowledged. */
+  #begin(): number | undefined {
+    if (this.#cursor !== undefined) return this.#cursor;
+    const [first] = this.#kills;
+    if (first === undefined || first > this.#acked) return undefined;
+    this.#kills = this.#kills.filter((kill) => kill > this.#acked);
+    if (this.#kills.length === 0 && this.#lastKill > this.#acked) this.#kills = [this.#lastKill];
+    this.#cursor = 0;
+    this.#ackedAtBegin = this.#acked;
+    return 0;
+  }
+
+  #end(): void {
+    this.#cursor = undefined;
+    this.#clearedTo = this.#ackedAtBegin;
+    for (const namespace of [...this.#state.namespaces.values()]) this.#forgetWhenEmpty(namespace);
+  }
+
+  #forgetWhenEmpty(namespace: Namespace): void {
+    if (namespace.droppedAt === 0 || namespace.items > 0) return;
+    this.#state.forget(namespace);
+  }
+}

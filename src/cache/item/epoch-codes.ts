@@ -1,0 +1,48 @@
+// Small numbers for the epochs in the versions of a node's items, of which few are in use at once.
+// Hot path: bench:engine.
+
+import type { Epoch } from "../../model/ids.js";
+
+/** The code of an epoch that has none, since too many others are in use. */
+export const uncoded = 63;
+const guessesMax = 64;
+
+/** The epochs that items have now, by code. */
+export class EpochCodes {
+  readonly #epochs = new Float64Array(uncoded);
+  /** The number of items with each code. */
+  readonly #items = new Uint32Array(uncoded + 1);
+  /** The code that an epoch had last, by its low bits. Shards differ in epoch, and take turns. */
+  readonly #guesses = new Uint8Array(guessesMax);
+
+  epochOf(code: number): Epoch {
+    return this.#epochs[code]! as Epoch;
+  }
+
+  /** The code of an epoch, or {@link uncoded}. It stays valid as long as an item has it. */
+  codeOf(epoch: number): number {
+    const guess = this.#guesses[epoch & (guessesMax - 1)]!;
+    return this.#epochs[guess] === epoch ? guess : this.#seek(epoch);
+  }
+
+  #seek(epoch: number): number {
+    let code = this.#epochs.indexOf(epoch);
+    if (code < 0) {
+      code = this.#items.indexOf(0);
+      if (code < 0 || code === uncoded) return uncoded;
+      this.#epochs[code] = epoch;
+    }
+    this.#guesses[epoch & (guessesMax - 1)] = code;
+    return code;
+  }
+
+  /** An item has got this code. */
+  add(code: number): void {
+    this.#items[code]!++;
+  }
+
+  /** An item with this code is gone. */
+  remove(code: number): void {
+    this.#items[code]!--;
+  }
+}

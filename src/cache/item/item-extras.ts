@@ -1,0 +1,108 @@
+// The extra fields of some items, stored after the value: tags, the kept fields of
+// model/data-record.ts, and a stamp or epoch that does not fit into its field in the slot's header.
+//
+//   0 charge (u32)   4 number of tags   5 what a tagged item survived (f64, only with tags)
+//   then varints: epoch, stamp back; then the tags; then the kept fields
+
+import { Reader, Writer } from "../../base/binary.js";
+import type { ValueOf } from "../../base/shape.js";
+import { hasKeptFields, keptFields } from "../../model/data-record.js";
+import type { Sequence } from "../../model/ids.js";
+import type { ItemCopy } from "../../model/shard-store.js";
+import { footprintOf } from "../footprint.js";
+
+/** The fields that an item has itself. Its time follows from its version (write-times.ts). */
+export type StoredFields = Omit<ItemCopy, "namespace" | "key" | "frequency" | "writtenAt">;
+
+/** The same without the version, which an item gets from its record's place. */
+export type ItemContent = Omit<StoredFields, "version">;
+
+export type KeptFields = ValueOf<typeof keptFields>;
+
+export type Extras = {
+  /** The version's epoch, and the difference from the stamp to the version. */
+  readonly epoch: number;
+  readonly back: number;
+  readonly tags: readonly string[];
+  readonly kept: KeptFields;
+};
+
+const half = 0x1_0000_0000;
+/** From this value on, the stamp's distance does not fit the header. */
+export const backMax = 2 ** 5 - 1;
+
+const tagsOffset = 4;
+const survivedOffset = 5;
+const taggedHeadBytes = 13;
+
+export const noExtras: Extras = { epoch: 0, back: 0, tags: [], kept: keptFields.usual };
+const noBytes = new Uint8Array(0);
+
+const float = new Float64Array(1);
+const floatBytes = new Uint8Array(float.buffer);
+
+/**
+ * Encodes the extras of an item with a key of this length, written at `version`. Most items need
+ * none, and get no bytes.
+ * @param hasEpoch whether the header has the version's epoch
+ */
+export function encodeExtras(
+  key: number,
+  item: ItemContent,
+  version: Sequence,
+  hasEpoch: boolean,
+): Uint8Array {
+  const back = version - item.stamp;
+  const { tags, pages } = item;
+  const rare = hasKeptFields(item);
+  if (!rare && tags.length === 0 && back < backMax && hasEpoch) return noBytes;
+  const writer = new Writer();
+  const footprint = footprintOf({ key, value: item.value.length, tags, rare, pages });
+  writer.u32(footprint).u8(tags.length);
+  if (tags.length > 0) writer.f64(0);
+  writer.varint(Math.floor(version / half)).varint(back);
+  for (const tag of tags) writer.string(tag);
+  keptFields.write(writer, item);
+  return writer.finish();
+}
+
+export function decodeExtras(bytes: Uint8Array, at: number): Extras {
+  const count = bytes[at + tagsOffset]!;
+  const reader = new Reader(bytes.subarray(at + (count > 0 ? taggedHeadBytes : survivedOffset)));
+  const epoch = reader.varint();
+  const back = reader.varint();
+  const tags: string[] = [];
+  for (let i = 0; i < count; i++) tags.push(reader.string());
+  const kept = keptFields.read(reader);
+  if (kept.pages === undefined) return { epoch, back, tags, kept };
+  // A step's record names the pages, and is logged after it has changed these very bytes.
+  const pages = { id: kept.pages.id.slice(), footprint: kept.pages.footprint };
+  return { epoch, back, tags, kept: { ...kept, pages } };
+}
+
+export function chargeIn(bytes: Uint8Array, at: number): number {
+  const high = (bytes[at + 2]! | (bytes[at + 3]! << 8)) << 16;
+  return (bytes[at]! | (bytes[at + 1]! << 8) | high) >>> 0;
+}
+
+export function tagCountIn(bytes: Uint8Array, at: number): number {
+  return bytes[at + tagsOffset]!;
+}
+
+/** The start of a tagged item's first tag. Each tag has its length before it. */
+export function firstTagIn(bytes: Uint8Array, at: number): number {
+  let start = at + taggedHeadBytes;
+  for (let varints = 0; varints < 2; start++) if (bytes[start]! < 0x80) varints++;
+  return start;
+}
+
+/** The last invalidation that a tagged item was checked against and survived; 0 = none. */
+export function survivedIn(bytes: Uint8Array, at: number): Sequence {
+  for (let i = 0; i < 8; i++) floatBytes[i] = bytes[at + survivedOffset + i]!;
+  return float[0]! as Sequence;
+}
+
+export function setSurvived(bytes: Uint8Array, at: number, sequence: Sequence): void {
+  float[0] = sequence;
+  for (let i = 0; i < 8; i++) bytes[at + survivedOffset + i] = floatBytes[i]!;
+}

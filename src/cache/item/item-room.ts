@@ -1,0 +1,135 @@
+// Allocates the memory for items' contents: a slot, plus pieces if they are too large for it. Also
+// reserves memory for an accepted item until it is written. Hot path: bench:engine.
+
+import { sizeClassOf } from "../footprint.js";
+import type { Arena } from "../memory/arena.js";
+import { unitBytes } from "../memory/size-class.js";
+import { type Handle, none } from "../order/item-access.js";
+import { headBytes, inlineValueMax, shortKeyMax, shortValueMax } from "./item-head.js";
+import { largeBytes } from "./large-items.js";
+import { headerBytes, type Pieces } from "./pieces.js";
+
+export class ItemRoom {
+  /** Contents up to this size are stored in the slot. */
+  readonly inlineMax: number;
+  readonly #arena: Arena;
+  readonly #pieces: Pieces;
+  #slot: Handle = none;
+  #first: Handle = none;
+  #content = 0;
+  /** Reserved for the other items of a group. */
+  readonly #more: { readonly content: number; slot: Handle; first: Handle }[] = [];
+
+  constructor(arena: Arena, pieces: Pieces) {
+    this.#arena = arena;
+    this.#pieces = pieces;
+    this.inlineMax = Math.min(inlineValueMax, arena.slotBytesMax - headerBytes);
+  }
+
+  /** The size of an item's contents, with a head if it needs one (item-head.ts). */
+  contentOf(key: number, value: number, extras: number): number {
+    const plain = key + value + extras;
+    const isShort = key <= shortKeyMax && value <= shortValueMax && plain <= this.inlineMax;
+    return isShort ? plain : headBytes + plain;
+  }
+
+  /** Whether contents of this size can be in this slot, and would not waste much of it. */
+  suits(slot: Handle, content: number): boolean {
+    if (content > this.inlineMax) return false;
+    const bytes = headerBytes + content;
+    const held = this.#arena.slotBytes(slot);
+    return bytes <= held && held <= sizeClassOf(bytes) + unitBytes;
+  }
+
+  /**
+   * Reserves memory for contents of this size, so that the next write surely finds it. Replaces an
+   * earlier reservation. False = there is no memory.
+   */
+  keep(content: number): boolean {
+    // Writes that replace an item of the same size leave the reservation as it is.
+    const isKept = content === this.#content && this.#slot !== none;
+    if (isKept && this.#more.length === 0) return true;
+    this.release();
+    this.#content = content;
+    this.#slot = this.#allocateSlot(content);
+    if (this.#slot === none || content <= this.inlineMax) return this.#slot !== none;
+    this.#first = this.#pieces.allocate(content);
+    if (this.#first === none) this.release();
+    return this.#first !== none;
+  }
+
+  /** Reserves memory for one more item, besides those before. False = there is no memory. */
+  keepMore(content: number): boolean {
+    const slot = this.#allocateSlot(content);
+    if (slot === none) return false;
+    const isInline = content <= this.inlineMax;
+    const first = isInline ? none : this.#pieces.allocate(content);
+    if (!isInline && first === none) {
+      this.#arena.free(slot);
+      return false;
+    }
+    this.#more.push({ content, slot, first });
+    return true;
+  }
+
+  /** Releases all reservations. */
+  release(): void {
+    for (const { slot, first } of this.#more.splice(0)) {
+      if (slot !== none) this.#arena.free(slot);
+      this.#pieces.free(first);
+    }
+    if (this.#slot !== none) this.#arena.free(this.#slot);
+    this.#pieces.free(this.#first);
+    this.#slot = none;
+    this.#first = none;
+  }
+
+  /** Follows a slot that has moved. Returns whether it is the reserved one, not an item yet. */
+  follow(from: Handle, to: Handle): boolean {
+    for (const one of this.#more) {
+      if (from === one.first) one.first = to;
+      if (from !== one.slot) continue;
+      one.slot = to;
+      return true;
+    }
+    if (from === this.#first) this.#first = to;
+    if (from !== this.#slot) return false;
+    this.#slot = to;
+    return true;
+  }
+
+  /** A slot for contents of this size; {@link none} = no memory. */
+  takeSlot(content: number): Handle {
+    if (this.#more.length > 0) {
+      const kept = this.#more.find((one) => one.content === content && one.slot !== none);
+      if (kept !== undefined) {
+        const { slot: taken } = kept;
+        kept.slot = none;
+        return taken;
+      }
+    }
+    if (this.#slot === none || content !== this.#content) return this.#allocateSlot(content);
+    const slot = this.#slot;
+    this.#slot = none;
+    return slot;
+  }
+
+  /** Pieces for contents that are too large for a slot; {@link none} = no memory. */
+  takePieces(content: number): Handle {
+    const kept = this.#more.find((one) => one.content === content && one.first !== none);
+    if (kept !== undefined) {
+      const { first: taken } = kept;
+      kept.first = none;
+      return taken;
+    }
+    if (this.#first === none || content !== this.#content) return this.#pieces.allocate(content);
+    const first = this.#first;
+    this.#first = none;
+    return first;
+  }
+
+  #allocateSlot(content: number): Handle {
+    const bytes = content <= this.inlineMax ? content : largeBytes;
+    return this.#arena.allocate(headerBytes + bytes);
+  }
+}

@@ -1,0 +1,120 @@
+// Contents that are too large for a slot, divided into pieces with their own slots. So they share
+// memory with all other items, and can be compacted like them.
+//
+// A piece begins like an item, with words of which three are used:
+//
+//   0 what is before it: a piece, or the item   1 the piece behind it   4 zero, as no item has
+
+import type { Arena } from "../memory/arena.js";
+import { type Handle, none } from "../order/item-access.js";
+
+const regionShift = 22;
+const slotMask = 2 ** regionShift - 1;
+const ownerWord = 4;
+
+/** Bytes of every slot before its contents. */
+export const headerBytes = 24;
+
+/** The word of a large item with its first piece. */
+export const firstPieceWord = headerBytes / 4;
+
+/** Reads and writes chains of pieces, identified by their first piece. */
+export class Pieces {
+  readonly #arena: Arena;
+  /** The contents of every piece except the last, in bytes. */
+  readonly #pieceBytes: number;
+
+  constructor(arena: Arena) {
+    this.#arena = arena;
+    this.#pieceBytes = arena.slotBytesMax - headerBytes;
+  }
+
+  /** At least one piece, for contents of this size; {@link none} = no memory. */
+  allocate(bytes: number): Handle {
+    let first: Handle = none;
+    // From the last to the first, so that each can refer to the next.
+    for (let rest = bytes; rest > 0; ) {
+      const length = rest % this.#pieceBytes || this.#pieceBytes;
+      const piece = this.#arena.allocate(headerBytes + length);
+      if (piece === none) {
+        this.free(first);
+        return none;
+      }
+      this.setWord(piece, 0, none);
+      this.setWord(piece, 1, first);
+      this.setWord(piece, ownerWord, 0);
+      if (first !== none) this.setWord(first, 0, piece);
+      first = piece;
+      rest -= length;
+    }
+    return first;
+  }
+
+  /** Frees this piece and all after it. */
+  free(first: Handle): void {
+    for (let piece = first; piece !== none; ) {
+      const next = this.word(piece, 1);
+      this.#arena.free(piece);
+      piece = next;
+    }
+  }
+
+  /** Sets the item that the pieces belong to. The item must refer to the first piece itself. */
+  attach(first: Handle, item: Handle): void {
+    this.setWord(first, 0, item);
+  }
+
+  /** Whether the slot is a piece and not an item. */
+  isPiece(slot: Handle): boolean {
+    return this.word(slot, ownerWord) === 0;
+  }
+
+  /** A piece was copied here. Updates its neighbours. */
+  moved(to: Handle): void {
+    const [before, behind] = [this.word(to, 0), this.word(to, 1)];
+    if (behind !== none) this.setWord(behind, 0, to);
+    if (before !== none) this.setWord(before, this.isPiece(before) ? 1 : firstPieceWord, to);
+  }
+
+  /** Overwrites the contents from `offset` on. */
+  write(first: Handle, offset: number, from: Uint8Array): void {
+    this.#each(first, { offset, length: from.length }, (bytes, at, done, length) => {
+      bytes.set(from.subarray(done, done + length), at);
+    });
+  }
+
+  copy(first: Handle, offset: number, length: number): Uint8Array {
+    const copy = new Uint8Array(length);
+    this.#each(first, { offset, length }, (bytes, at, done, part) => {
+      copy.set(bytes.subarray(at, at + part), done);
+    });
+    return copy;
+  }
+
+  #each(
+    first: Handle,
+    { offset, length }: { readonly offset: number; readonly length: number },
+    see: (bytes: Uint8Array, at: number, done: number, length: number) => void,
+  ): void {
+    let piece = first;
+    let start = offset;
+    for (; start >= this.#pieceBytes; start -= this.#pieceBytes) piece = this.word(piece, 1);
+    for (let done = 0; done < length; ) {
+      const part = Math.min(length - done, this.#pieceBytes - start);
+      const at = (piece & slotMask) * 8 + headerBytes + start;
+      see(this.#arena.bytes[piece >>> regionShift]!, at, done, part);
+      done += part;
+      start = 0;
+      piece = this.word(piece, 1);
+    }
+  }
+
+  /** A word of a slot, which may be a piece or a large item. */
+  word(slot: Handle, word: number): number {
+    return this.#arena.words[slot >>> regionShift]![((slot & slotMask) << 1) + word]!;
+  }
+
+  setWord(slot: Handle, word: number, value: number): void {
+    this.#arena.words[slot >>> regionShift]![((slot & slotMask) << 1) + word] = value;
+  }
+}

@@ -1,0 +1,316 @@
+// Planned hand-overs (PROTOCOL §7) for moves and for nodes that are being emptied. The leader
+// repeats its request until the primary's Release arrives, then proposes a Transfer, or gives up.
+
+import { after, type Duration, type Instant, longAgo } from "../../../base/time.js";
+import type { NodeId, ShardId } from "../../../model/ids.js";
+import { limits } from "../../../model/limits.js";
+import {
+  expectationOf,
+  hasMember,
+  type Member,
+  type Shard,
+  type ShardExpectation,
+  sameMember,
+} from "../../../model/shard-map.js";
+import type { BeginHandOver, Split, Transfer } from "../../commands/command.js";
+import type { ReleasedShard, ReleaseRequest } from "../../lease/message.js";
+import type { NodeRecord } from "../../state/control-state.js";
+import {
+  type HandOverRecord,
+  handOverOf,
+  type MoveRecord,
+  mergeOf,
+  movesByShard,
+  type SplitOperation,
+  splitsByShard,
+} from "../../state/operation.js";
+import { primaryCounts } from "../candidates.js";
+import type { ProposalBook } from "../proposals.js";
+import { Homecoming } from "../regions/homecoming.js";
+import type { LeaderView, RosterEntry } from "../roster.js";
+import { groupOf } from "./departures.js";
+
+/** A hand-over without a release after this time is given up. */
+const handOverPatienceMs: Duration = 3000;
+/** How long a shard is left alone after its hand-over was given up. */
+const handOverPauseMs: Duration = 1000;
+
+type ReleaseItem = ReleaseRequest["items"][number];
+
+/** The result of checking all shards. */
+type Findings = {
+  /** By reason. */
+  readonly begin: Map<string, BeginHandOver["items"][number][]>;
+  readonly transfer: Transfer["items"][number][];
+  readonly split: Omit<Split, "kind">[];
+  readonly abort: { readonly expect: ShardExpectation }[];
+  readonly requests: Map<NodeId, ReleaseItem[]>;
+};
+
+/** Facts that decide whether to hand a shard over, and to which node. */
+type Beginning = {
+  readonly primary: RosterEntry;
+  readonly load: Map<NodeId, number>;
+  /** How many shards each node is handing over. */
+  readonly releasing: Map<NodeId, number>;
+  /** How many shards each node leads, those that it is handing over included. */
+  readonly led: ReadonlyMap<NodeId, number>;
+  readonly move: MoveRecord | undefined;
+  readonly split: SplitOperation | undefined;
+  /** The region where primaries belong, once it is whole. */
+  readonly home: string | undefined;
+};
+
+/** The hand-overs of one leadership. */
+export class HandOvers {
+  readonly #homecoming = new Homecoming();
+  readonly #firstSeen = new Map<number, Instant>();
+  readonly #askedAt = new Map<number, Instant>();
+  readonly #pausedUntil = new Map<ShardId, Instant>();
+  /** Nodes that are still handing shards over, by the last plan. */
+  #giving: ReadonlySet<NodeId> = new Set();
+
+  /**
+   * Whether the node still hands shards over. Whatever else its end causes comes after that, since
+   * callers wait for hand-overs alone.
+   */
+  isGiving(node: NodeId): boolean {
+    return this.#giving.has(node);
+  }
+
+  /** Proposes what is due and returns the requests to send. */
+  plan(
+    cluster: LeaderView,
+    book: ProposalBook,
+  ): readonly { readonly to: NodeId; readonly message: ReleaseRequest }[] {
+    const findings: Findings = {
+      begin: new Map(),
+      transfer: [],
+      split: [],
+      abort: [],
+      requests: new Map(),
+    };
+    const load = primariesByNode(cluster);
+    const releasing = releasesByNode(cluster, book);
+    const led = primaryCounts(cluster.state.shards);
+    const moves = movesByShard(cluster.state.underWay);
+    const splits = splitsByShard(cluster.state.underWay);
+    const home = this.#homecoming.region(cluster);
+    for (const shard of cluster.state.shards) {
+      if (book.isShardBusy(shard.id)) continue;
+      const primary = cluster.roster.current(shard.primary);
+      if (primary?.live !== true) continue;
+      const operation = handOverOf(cluster.state.operations, shard);
+      if (operation !== undefined) {
+        const isOver = this.#drive(shard, { operation, primary }, cluster, findings);
+        const { id } = primary.record;
+        if (isOver) releasing.set(id, (releasing.get(id) ?? 0) - 1);
+      } else {
+        const [move, split] = [moves.get(shard.id), splits.get(shard.id)];
+        const facts = { primary, load, releasing, led, move, split, home };
+        this.#begin(shard, facts, cluster, findings);
+      }
+    }
+    this.#forgetEnded(cluster);
+    this.#giving = new Set(
+      cluster.roster.all
+        .filter(({ member }) => cluster.roster.isLeaving(member))
+        .filter(({ record }) => (releasing.get(record.id) ?? 0) > 0 || isAsked(record, led))
+        .map(({ record }) => record.id),
+    );
+    propose(findings, book);
+    return [...findings.requests].map(([to, items]) => ({
+      to,
+      message: { kind: "release-request", items },
+    }));
+  }
+
+  /** Returns whether the hand-over ends now, so that the next may begin in the same batch. */
+  #drive(
+    shard: Shard,
+    { operation, primary }: { operation: HandOverRecord; primary: RosterEntry },
+    cluster: LeaderView,
+    findings: Findings,
+  ): boolean {
+    const { roster, state, time } = cluster;
+    const { id, to } = operation;
+    const expect = expectationOf(shard);
+    const since = this.#firstSeen.get(id) ?? time.now;
+    this.#firstSeen.set(id, since);
+    // ⚑ release-first
+    const released = releaseOf(shard, id, primary);
+    const inSync = hasMember(shard.inSync, to);
+    const ready = inSync && roster.isLive(to);
+    const patience = ready ? handOverPatienceMs : state.settings.leaseMs;
+    // ⚑ hand-over-ends
+    const isHopeless = !inSync || time.hasCome(after(since, patience));
+    // Shards that pause for a merge go on together; see merging.ts.
+    const isMerged = sameMember(to, shard.primary) && mergeOf(state.underWay) !== undefined;
+    if (ready && released !== undefined && !isMerged) {
+      const { lastSequence } = released;
+      // A shard that its primary released to itself is to be split.
+      if (sameMember(to, shard.primary)) findings.split.push({ expect, lastSequence });
+      else findings.transfer.push({ expect, to, lastSequence });
+      return true;
+    }
+    if (isHopeless) {
+      findings.abort.push({ expect });
+      this.#pausedUntil.set(shard.id, after(time.now, handOverPauseMs));
+      return true;
+    }
+    if (time.hasCome(after(this.#askedAt.get(id) ?? longAgo, state.settings.heartbeatMs))) {
+      this.#askedAt.set(id, time.now);
+      const requests = findings.requests.get(primary.record.id) ?? [];
+      requests.push({ shard: shard.id, epoch: shard.epoch, operation: id, to });
+      findings.requests.set(primary.record.id, requests);
+    }
+    return false;
+  }
+
+  #begin(
+    shard: Shard,
+    { primary, load, releasing, led, move, split, home }: Beginning,
+    cluster: LeaderView,
+    findings: Findings,
+  ): void {
+    const pausedUntil = this.#pausedUntil.get(shard.id);
+    if (pausedUntil !== undefined && !cluster.time.hasCome(pausedUntil)) return;
+    const successor = successorOfMove(shard, move, cluster);
+    const isEmptied = primary.record.state === "DRAINING";
+    const from = primary.record.id;
+    const underWay = releasing.get(from) ?? 0;
+    const isLeaving = primary.heartbeat?.leaving === true;
+    if (underWay >= (isLeaving ? groupOf(led.get(from) ?? 0) : limits.handOversPerNodeMax)) return;
+    const isAway = home !== undefined && move === undefined && primary.record.region !== home;
+    const goesHome = isAway && !isEmptied ? targetOf(shard, cluster, load, home) : undefined;
+    const target =
+      successor ?? goesHome ?? (isEmptied ? targetOf(shard, cluster, load) : undefined);
+    if (target !== undefined) {
+      releasing.set(from, underWay + 1);
+      load.set(target.node, (load.get(target.node) ?? 0) + 1);
+      const reason =
+        successor !== undefined
+          ? `operation ${move?.id} moves it`
+          : goesHome !== undefined
+            ? "its home region is whole"
+            : "its node is being emptied";
+      this.#add(shard, target, reason, findings);
+    } else if (!isEmptied && mayBeSplit(shard, split, move)) {
+      releasing.set(from, underWay + 1);
+      // A hand-over to the primary itself: the released shard is then split.
+      this.#add(shard, primary.member, `operation ${split?.id} splits it`, findings);
+    }
+  }
+
+  #add(shard: Shard, target: Member, reason: string, findings: Findings): void {
+    const items = findings.begin.get(reason) ?? [];
+    items.push({ expect: expectationOf(shard), to: target });
+    findings.begin.set(reason, items);
+  }
+
+  #forgetEnded({ state, time }: LeaderView): void {
+    for (const id of this.#firstSeen.keys()) {
+      if (state.operations.get(id)?.phase === "releasing") continue;
+      this.#firstSeen.delete(id);
+      this.#askedAt.delete(id);
+    }
+    for (const [shard, until] of this.#pausedUntil) {
+      if (time.now >= until) this.#pausedUntil.delete(shard);
+    }
+  }
+}
+
+/** Only while no copy is being filled: it would have to begin again. */
+function mayBeSplit(
+  shard: Shard,
+  split: SplitOperation | undefined,
+  move: MoveRecord | undefined,
+): boolean {
+  return split !== undefined && move?.phase !== "moving" && shard.joining.length === 0;
+}
+
+function propose({ begin, transfer, split, abort }: Findings, book: ProposalBook): void {
+  const scope = (items: readonly { readonly expect: ShardExpectation }[]) => ({
+    shards: items.map(({ expect }) => expect.shard),
+    nodes: [],
+  });
+  if (transfer.length > 0) book.propose({ kind: "transfer", items: transfer }, scope(transfer));
+  for (const one of split) book.propose({ kind: "split", ...one }, scope([one]));
+  for (const [reason, items] of begin) {
+    book.propose({ kind: "begin-hand-over", items, reason }, scope(items));
+  }
+  if (abort.length > 0) {
+    const reason = "the target is not in sync and alive, or the release took too long";
+    book.propose({ kind: "abort-hand-over", items: abort, reason }, scope(abort));
+  }
+}
+
+/** The target of the shard's move, once it is in sync and the move concerns the primary. */
+function successorOfMove(
+  shard: Shard,
+  move: MoveRecord | undefined,
+  { roster }: LeaderView,
+): Member | undefined {
+  if (move === undefined || !sameMember(shard.primary, move.from)) return undefined;
+  const isSuccessor =
+    hasMember(shard.inSync, move.to) &&
+    roster.active.some(({ member }) => sameMember(member, move.to));
+  return isSuccessor ? move.to : undefined;
+}
+
+function releasesByNode({ state }: LeaderView, book: ProposalBook): Map<NodeId, number> {
+  const counts = new Map<NodeId, number>();
+  for (const shard of state.shards) {
+    const node = shard.primary?.node;
+    const isBegun = handOverOf(state.operations, shard) !== undefined;
+    // What is proposed for the shard now begins its hand-over, or ends it.
+    if (node === undefined || isBegun === book.isShardBusy(shard.id)) continue;
+    counts.set(node, (counts.get(node) ?? 0) + 1);
+  }
+  return counts;
+}
+
+/** Whether the node leads shards, and is not even drained yet. */
+function isAsked({ id, state }: NodeRecord, led: ReadonlyMap<NodeId, number>): boolean {
+  return state === "ACTIVE" && led.has(id);
+}
+
+/** How many shards each node leads, including those being handed to it. */
+function primariesByNode({ state }: LeaderView): Map<NodeId, number> {
+  return primaryCounts(
+    state.shards.map((shard) => {
+      const operation = handOverOf(state.operations, shard);
+      return operation === undefined ? shard : { ...shard, primary: operation.to };
+    }),
+  );
+}
+
+/** The in-sync member on an active node, perhaps of one region, that leads the fewest shards. */
+function targetOf(
+  shard: Shard,
+  { roster }: LeaderView,
+  load: ReadonlyMap<NodeId, number>,
+  region?: string,
+): Member | undefined {
+  let best: Member | undefined;
+  for (const { member, record } of roster.active) {
+    if (region !== undefined && record.region !== region) continue;
+    if (!hasMember(shard.inSync, member) || sameMember(member, shard.primary)) continue;
+    if (best === undefined || (load.get(member.node) ?? 0) < (load.get(best.node) ?? 0)) {
+      best = member;
+    }
+  }
+  return best;
+}
+
+/** The Release that this leader itself received from the shard's present primary ⚑. */
+export function releaseOf(
+  shard: Shard,
+  operation: number,
+  primary: RosterEntry,
+): ReleasedShard | undefined {
+  // ⚑ release-of-this-epoch
+  return primary.heartbeat?.released.find(
+    (one) => one.shard === shard.id && one.epoch === shard.epoch && one.operation === operation,
+  );
+}

@@ -1,0 +1,132 @@
+// The leader's steps towards a merge (PROTOCOL §7): it moves one shard to the nodes of the other,
+// lets them pause, and proposes the merge once they are released.
+
+import { after, type Duration, type Instant } from "../../../base/time.js";
+import {
+  expectationOf,
+  hasMember,
+  type Member,
+  type Shard,
+  sameMember,
+} from "../../../model/shard-map.js";
+import type { Command, MergeShards, MoveItem } from "../../commands/command.js";
+import { mergeObstacle } from "../../commands/merges.js";
+import {
+  type MergeOperation,
+  mergeOf,
+  movesByShard,
+  pausedBy,
+  pauseOf,
+} from "../../state/operation.js";
+import type { ProposalBook } from "../proposals.js";
+import type { LeaderView } from "../roster.js";
+import { releaseOf } from "./hand-over.js";
+
+/** A merge is given up when so much time has passed in which none of its shards was moved. */
+const mergePatienceMs: Duration = 10_000;
+/** How long the shards serve before they pause once more. */
+const restMs: Duration = 1000;
+/** It is also given up after so many moves for each copy: something undoes them. */
+const movesPerCopyMax = 4;
+
+type Attempt = { readonly id: number; moves: number; movedAt: Instant; pausedAt?: Instant };
+
+/** The merges of one leadership. */
+export class Merging {
+  #attempt: Attempt | undefined;
+
+  /** Proposes the next step of the merge that is under way. */
+  plan(cluster: LeaderView, book: ProposalBook): void {
+    const { shards, underWay } = cluster.state;
+    const merge = mergeOf(underWay);
+    if (merge === undefined) return;
+    const paused = pausedBy(merge, shards);
+    if (paused.some(({ id }) => book.isShardBusy(id))) return;
+    const command = this.#next(merge, paused, cluster);
+    if (command !== undefined) book.propose(command, { shards: paused.map(idOf), nodes: [] });
+  }
+
+  #next(merge: MergeOperation, shards: readonly Shard[], cluster: LeaderView): Command | undefined {
+    const { state, time, roster } = cluster;
+    const { id } = merge;
+    if (this.#attempt?.id !== id) this.#attempt = { id, moves: 0, movedAt: time.now };
+    const attempt = this.#attempt;
+    const pausing = shards.filter((shard) => pauseOf(state.underWay, shard) !== undefined);
+    const isFit = (member: Member) => roster.active.some((one) => sameMember(one.member, member));
+    const isAble = shards.every(({ inSync }) => inSync.every(isFit));
+    const obstacle = mergeObstacle(state, merge) ?? (isAble ? undefined : "a node is not ready");
+    if (pausing.length > 0) {
+      attempt.pausedAt = time.now;
+      const isWhole = obstacle === undefined && pausing.length === shards.length;
+      return isWhole ? mergeOfReleased(shards, cluster) : abortOf(pausing, obstacle, cluster);
+    }
+    const moves = movesByShard(state.underWay);
+    if (shards.some((shard) => moves.has(shard.id))) {
+      attempt.movedAt = time.now;
+      return undefined;
+    }
+    const isFutile = attempt.moves > movesPerCopyMax * state.settings.copies;
+    if (isFutile || time.hasCome(after(attempt.movedAt, mergePatienceMs))) {
+      return { kind: "cancel-operation", id, reason: obstacle ?? "the shards were not released" };
+    }
+    if (!isAble || shards.some(({ pendingOp }) => pendingOp !== undefined)) return undefined;
+    const reason = `operation ${id} merges it`;
+    if (obstacle !== undefined) {
+      const items = nextMove(shards, cluster);
+      if (items.length === 0) return undefined;
+      attempt.moves++;
+      return { kind: "begin-moves", items, together: false, parent: id, reason };
+    }
+    const { pausedAt } = attempt;
+    if (pausedAt !== undefined && !time.hasCome(after(pausedAt, restMs))) return undefined;
+    const items = shards.flatMap((shard) => {
+      return shard.primary === undefined
+        ? []
+        : [{ expect: expectationOf(shard), to: shard.primary }];
+    });
+    return { kind: "begin-hand-over", items, reason };
+  }
+}
+
+function idOf({ id }: Shard): Shard["id"] {
+  return id;
+}
+
+/** The command that merges the shards; undefined while one of them is not released. */
+function mergeOfReleased(shards: readonly Shard[], { roster }: LeaderView): Command | undefined {
+  const items: MergeShards["items"][number][] = [];
+  for (const shard of shards) {
+    const primary = roster.current(shard.primary);
+    const released = primary && releaseOf(shard, shard.pendingOp ?? 0, primary);
+    if (released?.time === undefined) return undefined;
+    const { lastSequence, time } = released;
+    items.push({ expect: expectationOf(shard), lastSequence, time });
+  }
+  return { kind: "merge", items };
+}
+
+/** No shard pauses for others that will not follow. One without a primary is left to a failover. */
+function abortOf(
+  pausing: readonly Shard[],
+  obstacle: string | undefined,
+  { roster }: LeaderView,
+): Command | undefined {
+  const served = pausing.filter((shard) => roster.isServed(shard));
+  if (served.length === 0) return undefined;
+  const items = served.map((shard) => ({ expect: expectationOf(shard) }));
+  return { kind: "abort-hand-over", items, reason: obstacle ?? "another shard did not pause" };
+}
+
+/** The next move of the second shard towards the first: its copies, then the primary's role. */
+function nextMove([shard, other]: readonly Shard[], { state }: LeaderView): readonly MoveItem[] {
+  if (shard?.primary === undefined || other?.primary === undefined) return [];
+  const regionOf = ({ node }: Member) => state.nodes.get(node)?.region;
+  const to = shard.inSync.find((member) => !hasMember(other.inSync, member));
+  if (to === undefined) {
+    const isLed = sameMember(shard.primary, other.primary);
+    return isLed ? [] : [{ shard: other.id, from: other.primary, to: shard.primary }];
+  }
+  const spare = other.inSync.filter((member) => !hasMember(shard.inSync, member));
+  const from = spare.find((member) => regionOf(member) === regionOf(to)) ?? spare[0];
+  return from === undefined ? [] : [{ shard: other.id, from, to }];
+}

@@ -1,0 +1,64 @@
+// Limits how fast the moves of a rebalance or a drain follow each other: nobody waits for them, but
+// clients would notice if the whole cluster was busy with them.
+
+import { after, type Duration, type Instant } from "../../../base/time.js";
+import { hasMember, type Member, type Shard, sameMember } from "../../../model/shard-map.js";
+import type { MoveRecord } from "../../state/operation.js";
+import type { LeaderView } from "../roster.js";
+
+/** One move at a time for this many nodes: the others serve the clients. */
+const nodesPerMove = 4;
+/** A move is followed by a pause as long as the move itself, but at most this long. */
+const restMsMax: Duration = 250;
+
+/** The pace of the moves during one leadership. */
+export class MovePace {
+  readonly #pace = new Pace();
+
+  /**
+   * How many more moves of a rebalance or drain may begin now. Slow moves and moves that wait for a
+   * node do not count.
+   */
+  room(moves: readonly MoveRecord[], cluster: LeaderView): number {
+    const { state, roster, slow } = cluster;
+    const active = roster.active.map(({ member }) => member);
+    const underWay = moves.filter(
+      ({ phase, what, parent, shard, from, to }) =>
+        phase === "moving" &&
+        !hasArrived(state.shards[shard], from, to) &&
+        what === "copy" &&
+        parent !== 0 &&
+        !slow.has(shard) &&
+        // A target that is away or resting takes over nothing for an unknown time.
+        hasMember(active, to),
+    );
+    return this.#pace.room(
+      underWay.map(({ id }) => id),
+      cluster,
+    );
+  }
+}
+
+/** The pace of any transfers that are told apart by a number. */
+export class Pace {
+  /** Since when a transfer has been under way. */
+  #began: ReadonlyMap<number, Instant> = new Map();
+  #restsUntil: readonly Instant[] = [];
+
+  /** How many more may begin now, beside those that are under way. */
+  room(underWay: readonly number[], { roster, time }: LeaderView): number {
+    const began = new Map(underWay.map((id) => [id, this.#began.get(id) ?? time.now]));
+    const rests = [...this.#began]
+      .filter(([id]) => !began.has(id))
+      .map(([, since]) => after(time.now, Math.min(time.now - since, restMsMax)));
+    this.#restsUntil = [...this.#restsUntil, ...rests].filter((until) => !time.hasCome(until));
+    this.#began = began;
+    const atOnce = Math.max(1, Math.floor(roster.active.length / nodesPerMove));
+    return atOnce - underWay.length - this.#restsUntil.length;
+  }
+}
+
+/** Whether the move only has to drop the old copy, which costs nothing. */
+export function hasArrived(shard: Shard | undefined, from: Member, to: Member): boolean {
+  return shard !== undefined && hasMember(shard.inSync, to) && !sameMember(shard.primary, from);
+}

@@ -1,0 +1,208 @@
+// The leader's part in moves of copies (PROTOCOL §7): it lets a few targets join at a time, gives
+// up moves whose target is away, and requests the moves that empty a draining node. Catching up,
+// the hand-over and the end of the old copy happen as for any other copy.
+
+import { after, type Instant } from "../../../base/time.js";
+import type { NodeId, ShardId } from "../../../model/ids.js";
+import { limits } from "../../../model/limits.js";
+import {
+  copiesOf,
+  expectationOf,
+  hasMember,
+  type Member,
+  type Shard,
+} from "../../../model/shard-map.js";
+import type { ChangeCopies, MoveItem } from "../../commands/command.js";
+import { type DrainRecord, type MoveRecord, movesByShard } from "../../state/operation.js";
+import { isActive } from "../../state/registry.js";
+import type { ProposalBook } from "../proposals.js";
+import type { LeaderView } from "../roster.js";
+import { planCopies } from "./copy-plans.js";
+import { hasArrived, MovePace } from "./move-pace.js";
+
+/** Only one entry with joins at a time. */
+const topic = "joins of moves";
+
+/** The moves of one leadership. */
+export class MoveSchedule {
+  /** Since when the target of a move has been away, by operation. */
+  readonly #awaySince = new Map<number, Instant>();
+  readonly #pace = new MovePace();
+
+  plan(cluster: LeaderView, book: ProposalBook): void {
+    const { underWay } = cluster.state;
+    const moves = movesByShard(underWay);
+    for (const id of this.#awaySince.keys()) if (!underWay.has(id)) this.#awaySince.delete(id);
+    const all = [...moves.values()];
+    const room = this.#pace.room(all, cluster);
+    if (all.length > 0) {
+      joinTargets(all, room, cluster, book);
+      this.#giveUp(all, cluster, book);
+    }
+    for (const operation of underWay.values()) {
+      if (operation.kind === "drain") empty(operation, moves, cluster, book);
+    }
+  }
+
+  /** Gives up moves whose target has been away as long as lost copies are awaited. */
+  #giveUp(
+    moves: readonly MoveRecord[],
+    { state, roster, time }: LeaderView,
+    book: ProposalBook,
+  ): void {
+    for (const { id, shard, to } of moves) {
+      if (roster.isLive(to)) {
+        this.#awaySince.delete(id);
+        continue;
+      }
+      const since = this.#awaySince.get(id) ?? time.now;
+      this.#awaySince.set(id, since);
+      const patience = state.settings.leaseMs + state.settings.restoreAfterMs;
+      // ⚑ dead-target-given-up
+      if (!time.hasCome(after(since, patience)) || book.isShardBusy(shard)) continue;
+      const reason = `${to.node} is away`;
+      book.propose({ kind: "cancel-operation", id, reason }, { shards: [shard], nodes: [] });
+    }
+  }
+}
+
+/**
+ * Lets the targets of queued moves join, within the limits of their nodes and primaries. At most
+ * `room` of them belong to a rebalance or drain.
+ */
+function joinTargets(
+  moves: readonly MoveRecord[],
+  room: number,
+  cluster: LeaderView,
+  book: ProposalBook,
+): void {
+  const { state, roster, slow } = cluster;
+  // The joins proposed a moment ago are not yet counted among the transfers.
+  if (book.isTopicBusy(topic)) return;
+  const queued = inTurn(
+    moves.filter(
+      ({ phase, what, parent }) =>
+        phase === "queued" && what === "copy" && (room > 0 || parent === 0),
+    ),
+    cluster,
+  );
+  if (queued.length === 0) return;
+  const busy = transfersOf(state.shards, moves, slow);
+  const items: ChangeCopies["items"][number][] = [];
+  let left = room;
+  for (const { shard: id, to, parent } of queued) {
+    const shard = state.shards[id];
+    if (shard?.primary === undefined || shard.pendingOp !== undefined) continue;
+    if (book.isShardBusy(id) || !roster.isServed(shard) || !isActive(state.nodes, to)) continue;
+    if (!roster.isLive(to)) continue;
+    const ends = [to.node, shard.primary.node];
+    if (!ends.every((node) => busy.hasRoom(node, parent === 0))) continue;
+    if (parent !== 0 && left-- <= 0) continue;
+    for (const node of ends) busy.add(node, true);
+    items.push({ expect: expectationOf(shard), join: [to], drop: [] });
+  }
+  if (items.length === 0) return;
+  const shards = items.map(({ expect }) => expect.shard);
+  book.propose({ kind: "change-copies", items }, { shards, nodes: [], topic });
+}
+
+/**
+ * The order of moves. Moves of a rebalance come after those that a drain needs: its own, and any
+ * other move of a shard with a copy on the drained node. Last come moves to a node where another
+ * copy has long failed to arrive: it may have no room.
+ */
+function inTurn(moves: readonly MoveRecord[], { state, slow }: LeaderView): readonly MoveRecord[] {
+  const full = new Set(
+    [...slow].flatMap((id) => state.shards[id]?.joining ?? []).map(({ node }) => node),
+  );
+  const isDrained = ({ node }: Member): boolean => state.nodes.get(node)?.state === "DRAINING";
+  const isAwaited = ({ shard: id, parent }: MoveRecord): boolean => {
+    const shard = state.shards[id];
+    return (
+      state.underWay.get(parent)?.kind !== "rebalance" ||
+      (shard !== undefined && copiesOf(shard).some(isDrained))
+    );
+  };
+  const rank = (move: MoveRecord): number =>
+    (full.has(move.to.node) ? 2 : 0) + (isAwaited(move) ? 0 : 1);
+  return moves.toSorted((a, b) => rank(a) - rank(b));
+}
+
+/**
+ * How many copies each node sends or receives in full, or still has to hand over for a move: for a
+ * small shard, a hand-over takes as long as the transfer.
+ */
+class Transfers {
+  readonly #all = new Map<NodeId, number>();
+  readonly #fills = new Map<NodeId, number>();
+
+  add(node: NodeId, isFill: boolean): void {
+    this.#all.set(node, (this.#all.get(node) ?? 0) + 1);
+    if (isFill) this.#fills.set(node, (this.#fills.get(node) ?? 0) + 1);
+  }
+
+  /** @param isAsked whether somebody waits for the very move that is to begin */
+  hasRoom(node: NodeId, isAsked: boolean): boolean {
+    const all = this.#all.get(node) ?? 0;
+    if (!isAsked) return all < limits.transfersPerNodeMax;
+    const fills = this.#fills.get(node) ?? 0;
+    return fills < limits.askedFillsPerNodeMax && all < limits.askedTransfersPerNodeMax;
+  }
+}
+
+function transfersOf(
+  shards: readonly Shard[],
+  moves: readonly MoveRecord[],
+  slow: ReadonlySet<ShardId>,
+): Transfers {
+  const transfers = new Transfers();
+  for (const { id, primary, joining } of shards) {
+    if (slow.has(id)) continue;
+    for (const { node } of joining) {
+      transfers.add(node, true);
+      if (primary !== undefined) transfers.add(primary.node, true);
+    }
+  }
+  for (const { phase, shard, from, to } of moves) {
+    if (phase !== "moving" || shards[shard]?.joining.length !== 0) continue;
+    if (hasArrived(shards[shard], from, to)) continue;
+    transfers.add(from.node, false);
+    transfers.add(to.node, false);
+  }
+  return transfers;
+}
+
+/** Requests moves of the copies that a draining node still holds. */
+function empty(
+  { id: parent, node }: DrainRecord,
+  moves: ReadonlyMap<ShardId, MoveRecord>,
+  { state, roster }: LeaderView,
+  book: ProposalBook,
+): void {
+  const held = state.shards.filter(
+    (shard) =>
+      !moves.has(shard.id) &&
+      !book.isShardBusy(shard.id) &&
+      roster.isServed(shard) &&
+      copiesOf(shard).some(
+        (member) =>
+          member.node === node && (roster.isLive(member) || hasMember(shard.inSync, member)),
+      ),
+  );
+  if (held.length === 0) return;
+  const leaving = [...state.nodes.values()].filter((one) => one.state !== "ACTIVE");
+  const plans = planCopies(state, held, new Set(leaving.map((one) => one.id)));
+  const items: MoveItem[] = [];
+  for (const { shard, join } of plans) {
+    const from = copiesOf(shard).find((member) => member.node === node);
+    const to = join.find((member) => roster.isLive(member));
+    if (from !== undefined && to !== undefined) items.push({ shard: shard.id, from, to });
+  }
+  if (items.length === 0) return;
+  const shards = items.map(({ shard }) => shard);
+  const reason = `${node} is being emptied`;
+  book.propose(
+    { kind: "begin-moves", items, together: false, parent, reason },
+    { shards, nodes: [] },
+  );
+}

@@ -1,0 +1,104 @@
+// Gives nodes that joined their share of the copies while `auto_balance` is on (PROTOCOL §7). The
+// moves form a rebalance, so they keep its pace and can be watched and cancelled. Too few shards
+// are split before, and leveling evens out the primaries afterwards.
+
+import { after, type Duration, type Instant } from "../../../base/time.js";
+import { firstShardsFor } from "../../../model/first-shards.js";
+import { type Incarnation, slot } from "../../../model/ids.js";
+import type { Shard } from "../../../model/shard-map.js";
+import { slotCount } from "../../../model/slot.js";
+import { holdsItems } from "../../state/registry.js";
+import { slotRanges } from "../../state/shard-map-view.js";
+import type { ProposalBook } from "../proposals.js";
+import type { LeaderView, RosterEntry } from "../roster.js";
+import { planShares } from "./rebalance.js";
+import { isQuiet } from "./returned-nodes.js";
+
+/**
+ * How long a process must have been there without a break, and the cluster at rest, before shards
+ * move. A node that crashes at once gets nothing, and nodes that start together share one plan.
+ */
+const restMs: Duration = 5000;
+
+const topic = "newcomers";
+
+/** The newcomers during one leadership. */
+export class Newcomers {
+  #liveSince: ReadonlyMap<Incarnation, Instant> = new Map();
+
+  plan(cluster: LeaderView, book: ProposalBook): void {
+    const { state, roster, time } = cluster;
+    // ⚑ balance-only-if-wanted
+    if (!state.settings.autoBalance) return;
+    const waiting = roster.active.filter(({ record }) => record.isNewcomer === true);
+    const isBusy = waiting.length === 0 || state.underWay.size > 0;
+    const since = ({ member }: RosterEntry) => this.#liveSince.get(member.incarnation) ?? time.now;
+    this.#liveSince = new Map(
+      isBusy ? [] : waiting.map((one) => [one.member.incarnation, since(one)]),
+    );
+    if (isBusy || book.isTopicBusy(topic)) return;
+    const isDue = waiting.every((one) => time.hasCome(after(since(one), restMs)));
+    if (!isDue || !isQuiet(cluster, book)) return;
+    // ⚑ few-shards-are-split-first
+    if (!wasSplitGivenUp(waiting, cluster) && splitFew(cluster, book)) return;
+    give(waiting, cluster, book);
+  }
+}
+
+/** Whether a split was cancelled or has failed since they joined. No other is begun for them. */
+function wasSplitGivenUp(newcomers: readonly RosterEntry[], { state }: LeaderView): boolean {
+  const joinedAt = Math.min(...newcomers.map(({ member }) => member.incarnation));
+  return [...state.operations.values()].some(({ kind, phase, endedAt }) => {
+    return kind === "split" && phase === "aborted" && (endedAt ?? 0) > joinedAt;
+  });
+}
+
+/**
+ * Halves the shards of a cluster that began small, until it has as many as it would begin with now.
+ * False = it has enough, or somebody chose their number.
+ */
+function splitFew({ state, roster }: LeaderView, book: ProposalBook): boolean {
+  const { shards, settings } = state;
+  const nodes = roster.active.filter(({ record }) => holdsItems(record)).length;
+  const wanted = firstShardsFor(nodes);
+  if (!settings.autoSplit || shards.length >= wanted) return false;
+  // ⚑ chosen-shards-stay
+  if (!mayHaveBegunSmall(shards)) return false;
+  // A split would wait for a joining copy, which may in turn wait for the newcomers' memory.
+  const wide = shards.filter(({ slots, joining }) => {
+    return joining.length === 0 && slots.hi - slots.lo + 1 >= (2 * slotCount) / wanted;
+  });
+  const reason = `${shards.length} shards cannot fill ${nodes} nodes evenly`;
+  for (const { id, slots } of wide) {
+    const at = slot(Math.ceil((slots.lo + slots.hi + 1) / 2));
+    book.propose({ kind: "begin-split", shard: id, at, reason }, { shards: [id], nodes: [] });
+  }
+  return wide.length > 0;
+}
+
+/**
+ * Whether the shards may stem from those that a small cluster gets by itself: splits keep every
+ * boundary. The state does not say who chose their number, so a chosen 16 or 32 passes for it.
+ */
+function mayHaveBegunSmall(shards: readonly Shard[]): boolean {
+  const boundaries = new Set(shards.map(({ slots }) => slots.lo));
+  return slotRanges(firstShardsFor(1)).every(({ lo }) => boundaries.has(lo));
+}
+
+/** One round: a shard moves one copy in each, so a cluster that more than doubles needs several. */
+function give(newcomers: readonly RosterEntry[], { state }: LeaderView, book: ProposalBook): void {
+  const names = newcomers.map(({ record }) => record.id);
+  const items = planShares(state, names);
+  if (items.length === 0) {
+    const nodes = newcomers.map(({ member }) => member);
+    // ⚑ share-is-given-once
+    book.propose({ kind: "settle-newcomers", nodes }, { shards: [], nodes: [], topic });
+    return;
+  }
+  const reason = `${names.join(", ")} joined`;
+  const shards = items.map(({ shard }) => shard);
+  book.propose(
+    { kind: "begin-moves", items, together: true, parent: 0, reason },
+    { shards, nodes: [], topic },
+  );
+}

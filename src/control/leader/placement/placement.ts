@@ -1,0 +1,201 @@
+// Places shards on nodes. The ring orders the nodes, bounds on their loads even it out, and copies
+// spread over regions and zones.
+
+import type { NodeId } from "../../../model/ids.js";
+import { type Ring, ringOf } from "./ring.js";
+
+export type PlacementNode = {
+  readonly id: NodeId;
+  readonly region: string;
+  readonly zone: string;
+  readonly memoryBytes: number;
+};
+
+/**
+ * How far a node's load may differ from its fair share by weight, as a fraction, rounded outwards;
+ * for primaries and for copies of any role. Spreading copies over regions and zones has priority.
+ */
+export const tolerance = 0.1;
+
+export type PlacementInput = {
+  readonly nodes: readonly PlacementNode[];
+  readonly shardCount: number;
+  /** Copies of each shard, the primary included; fewer where there are fewer nodes. */
+  readonly copies: number;
+};
+
+/**
+ * The owners of each shard, the primary first, planned without regard to present copies. The same
+ * input gives the same plan, whatever the order of the nodes. Without nodes every list is empty.
+ */
+export function placeShards(input: PlacementInput): readonly (readonly NodeId[])[] {
+  const ground = new Ground(input.nodes);
+  const ids = Array.from({ length: input.shardCount }, (_, id) => id);
+  const owners = ids.map((): NodeId[] => []);
+  const copies = Math.min(input.copies, input.nodes.length);
+  const primaries = new Loads(ground, input.shardCount);
+  const loads = new Loads(ground, input.shardCount * copies);
+  for (let copy = 0; copy < copies; copy++) {
+    for (const id of ids) {
+      const taken = owners[id] ?? [];
+      const node = ground.next(ground.from(id), taken, copy === 0 ? primaries : loads);
+      if (node === undefined) continue;
+      taken.push(node);
+      loads.add(node);
+      if (copy === 0) primaries.add(node);
+    }
+  }
+  for (const id of ids) reconsider(id, owners[id] ?? [], ground, loads);
+  return owners;
+}
+
+/**
+ * Moves backups of a shard from overloaded nodes to nodes with room. The last shards of a plan may
+ * find room only on nodes that have a copy already; earlier shards can use that room.
+ */
+function reconsider(shard: number, owners: NodeId[], ground: Ground, loads: Loads): void {
+  for (let copy = 1; copy < owners.length; copy++) {
+    const node = owners[copy];
+    if (node === undefined || !loads.canSpare(node)) continue;
+    loads.remove(node);
+    const others = owners.filter((one) => one !== node);
+    const other = ground.next(ground.from(shard), others, loads);
+    const chosen = other !== undefined && loads.isBelowBound(other) ? other : node;
+    owners[copy] = chosen;
+    loads.add(chosen);
+  }
+}
+
+/** The nodes that may own shards, on their ring, and the places of all nodes. */
+export class Ground {
+  readonly nodes: readonly PlacementNode[];
+  readonly #ring: Ring;
+  readonly #byId: ReadonlyMap<NodeId, PlacementNode>;
+  readonly #regions: number;
+  readonly #zones: number;
+
+  /** @param holders all nodes that may hold copies, including those that may not own new ones */
+  constructor(nodes: readonly PlacementNode[], holders: readonly PlacementNode[] = nodes) {
+    this.nodes = nodes;
+    this.#ring = ringOf(this.nodes.map((node) => ({ id: node.id, weight: weightOf(node) })));
+    this.#byId = new Map(holders.map((node) => [node.id, node]));
+    this.#regions = new Set(nodes.map((node) => node.region)).size;
+    this.#zones = new Set(nodes.map(zoneOf)).size;
+  }
+
+  /** The nodes that may own a shard: first those in `first`, then all in ring order. */
+  *from(shard: number, first: readonly NodeId[] = []): Generator<NodeId> {
+    yield* first;
+    yield* this.#ring.from(shard);
+  }
+
+  /**
+   * The next owner of a shard, apart from `taken` and `barred`: in a new region, else a new zone,
+   * else anywhere. Among equals the first of `candidates` below its bound, or the one least above
+   * it.
+   */
+  next(
+    candidates: Iterable<NodeId>,
+    taken: readonly NodeId[],
+    loads: Loads,
+    barred?: NodeId,
+  ): NodeId | undefined {
+    const owners = taken.flatMap((id) => this.#byId.get(id) ?? []);
+    const regions = new Set(owners.map((node) => node.region));
+    const zones = new Set(owners.map(zoneOf));
+    // The best rank that can exist; a node that has it ends the search.
+    const spread = (regions.size < this.#regions ? 0 : 2) + (zones.size < this.#zones ? 0 : 1);
+    let best: { node: NodeId; rank: number; load: number } | undefined;
+    for (const id of candidates) {
+      const node = this.#byId.get(id);
+      if (node === undefined || taken.includes(id) || id === barred) continue;
+      const rank = (regions.has(node.region) ? 2 : 0) + (zones.has(zoneOf(node)) ? 1 : 0);
+      const load = loads.isBelowBound(id) ? 0 : loads.relative(id);
+      if (best !== undefined && (rank > best.rank || (rank === best.rank && load >= best.load))) {
+        continue;
+      }
+      best = { node: id, rank, load };
+      if (rank <= spread && load === 0) break;
+    }
+    return best?.node;
+  }
+}
+
+/** The load of each node, against its bounded share of a total by weight. */
+export class Loads {
+  readonly #counts = new Map<NodeId, number>();
+  readonly #weights: ReadonlyMap<NodeId, number>;
+  readonly #perWeight: number;
+  /** How many are still to be placed, and how many of them must go to underloaded nodes. */
+  #rest: number;
+  #owed = 0;
+
+  constructor(ground: Ground, total: number) {
+    this.#weights = new Map(ground.nodes.map((node) => [node.id, weightOf(node)]));
+    let sum = 0;
+    for (const weight of this.#weights.values()) sum += weight;
+    this.#perWeight = total / sum;
+    this.#rest = total;
+    for (const node of this.#weights.keys()) this.#owed += this.#leastOf(node);
+  }
+
+  add(node: NodeId): void {
+    const count = this.#of(node);
+    this.#rest -= 1;
+    if (count < this.#leastOf(node)) this.#owed -= 1;
+    this.#counts.set(node, count + 1);
+  }
+
+  remove(node: NodeId): void {
+    const count = this.#of(node) - 1;
+    this.#rest += 1;
+    if (count < this.#leastOf(node)) this.#owed += 1;
+    this.#counts.set(node, count);
+  }
+
+  /** Whether the node may have one more without taking it from an underloaded node. */
+  isBelowBound(node: NodeId): boolean {
+    if (this.#owed > 0 && this.#rest <= this.#owed) return this.#of(node) < this.#leastOf(node);
+    return this.#of(node) < this.#mostOf(node);
+  }
+
+  /** Whether the node is above its bound, or above its share while others are underloaded. */
+  canSpare(node: NodeId): boolean {
+    const count = this.#of(node);
+    return count > this.#mostOf(node) || (this.#owed > 0 && count > this.#shareOf(node));
+  }
+
+  /** The load by weight if the node had one more. */
+  relative(node: NodeId): number {
+    return (this.#of(node) + 1) / this.#weight(node);
+  }
+
+  #of(node: NodeId): number {
+    return this.#counts.get(node) ?? 0;
+  }
+
+  #shareOf(node: NodeId): number {
+    return this.#weight(node) * this.#perWeight;
+  }
+
+  #mostOf(node: NodeId): number {
+    return Math.ceil(this.#shareOf(node) * (1 + tolerance));
+  }
+
+  #leastOf(node: NodeId): number {
+    return Math.floor(this.#shareOf(node) * (1 - tolerance));
+  }
+
+  #weight(node: NodeId): number {
+    return this.#weights.get(node) ?? 1;
+  }
+}
+
+function weightOf(node: PlacementNode): number {
+  return Math.max(1, node.memoryBytes);
+}
+
+/** Includes the region: zones of different regions may have the same name. */
+export function zoneOf(node: PlacementNode): string {
+  return JSON.stringify([node.region, node.zone]);
+}

@@ -1,0 +1,369 @@
+// Plans the moves that give every node its share: as few as possible, from the present places of
+// the copies. Pure; the same state gives the same plan.
+
+import type { NodeId, ShardId } from "../../../model/ids.js";
+import { limits } from "../../../model/limits.js";
+import {
+  copiesOf,
+  hasMember,
+  type Member,
+  type Shard,
+  sameMember,
+} from "../../../model/shard-map.js";
+import type { ControlState, NodeRecord } from "../../state/control-state.js";
+import { movesByShard } from "../../state/operation.js";
+import { holdsItems, memberOf } from "../../state/registry.js";
+import { isAt, type Site, sitesOf } from "../../state/sites.js";
+import { tolerance, zoneOf } from "./placement.js";
+import { type Ring, ringOf } from "./ring.js";
+
+/** Moves one copy, or only the primary's role if `to` has a copy already. */
+export type PlannedMove = {
+  readonly shard: ShardId;
+  readonly from: Member;
+  readonly to: Member;
+  readonly what: "copy" | "role";
+};
+
+export type NodeLoad = { readonly copies: number; readonly primaries: number };
+
+/**
+ * The moves that give every ACTIVE node its share of copies and of primaries by weight. Shards that
+ * are being moved count as moved and stay as they are, and so does a node whose load is within
+ * `tolerance` of its share. `only`: give shards to this node and to no other.
+ */
+export function planRebalance(state: ControlState, only?: NodeId): readonly PlannedMove[] {
+  const moves: PlannedMove[] = [];
+  for (const site of sitesOf(state)) {
+    const board = new Board(state, site);
+    const takes = (node: NodeId): boolean => only === undefined || node === only;
+    moves.push(...board.steps("copy", takes), ...board.steps("role", takes));
+  }
+  return merged(moves);
+}
+
+/**
+ * The moves of copies that give these nodes their share, when nobody has asked for that: what
+ * operators placed by hand stays.
+ */
+export function planShares(state: ControlState, nodes: readonly NodeId[]): readonly PlannedMove[] {
+  const moves = sitesOf(state).flatMap((site) => {
+    const board = new Board(state, site);
+    // ⚑ placed-copy-stays
+    board.keepPlacedCopies();
+    return board.steps("copy", (node) => nodes.includes(node));
+  });
+  return merged(moves).slice(0, limits.movesPerRebalanceMax);
+}
+
+/** How to even out who leads; see {@link planRoles}. */
+export type RolesWish = {
+  /** Whether the node may be given shards to lead now. */
+  readonly mayLead: (node: NodeId) => boolean;
+  /** Whether loads within `tolerance` are evened out, too. */
+  readonly isExact: boolean;
+};
+
+/**
+ * The hand-overs that give every ACTIVE node its share of primaries without moving any copy. A
+ * shard that somebody wants elsewhere stays there, and counts for the node that it was taken from.
+ */
+export function planRoles(state: ControlState, wish: RolesWish): readonly PlannedMove[] {
+  return sitesOf(state).flatMap((site) => new Board(state, site, wish).steps("role", wish.mayLead));
+}
+
+/** The ACTIVE nodes with less than half their share of copies. */
+export function poorNodes(state: ControlState): ReadonlySet<NodeId> {
+  return new Set(sitesOf(state).flatMap((site) => new Board(state, site).poor()));
+}
+
+/** The load of every node now, or after these moves. */
+export function loadsOf(
+  state: ControlState,
+  moves: readonly PlannedMove[] = [],
+): ReadonlyMap<NodeId, NodeLoad> {
+  const byShard = new Map(moves.map((move) => [move.shard, move]));
+  const loads = new Map<NodeId, { copies: number; primaries: number }>();
+  for (const node of state.nodes.values()) {
+    if (node.state !== "GONE") loads.set(node.id, { copies: 0, primaries: 0 });
+  }
+  for (const shard of state.shards) {
+    const { holders, primary } = placementAfter(shard, byShard.get(shard.id));
+    for (const node of holders) {
+      const load = loads.get(node);
+      if (load === undefined) continue;
+      load.copies += 1;
+      if (node === primary) load.primaries += 1;
+    }
+  }
+  return loads;
+}
+
+type Placement = { holders: NodeId[]; primary: NodeId | undefined };
+
+/** A zone's name counts within its region. */
+type Spot = { readonly region: string; readonly zone: string };
+
+function placementAfter(
+  shard: Shard,
+  move: Pick<PlannedMove, "from" | "to" | "what"> | undefined,
+): Placement {
+  const holders = copiesOf(shard).map(({ node }) => node);
+  const primary = shard.primary?.node;
+  if (move === undefined) return { holders, primary };
+  const leads = sameMember(shard.primary, move.from);
+  const rest = holders.filter((node) => node !== move.to.node && node !== move.from.node);
+  const stays = move.what === "role" ? [move.from.node] : [];
+  return { holders: [...rest, ...stays, move.to.node], primary: leads ? move.to.node : primary };
+}
+
+/** A shard has one move at a time. Other sites move what is left in the next rebalance. */
+function merged(moves: readonly PlannedMove[]): readonly PlannedMove[] {
+  const byShard = new Map(moves.toReversed().map((move) => [move.shard, move]));
+  return [...byShard.values()].sort((a, b) => a.shard - b.shard);
+}
+
+/** Shards that a node could give to another, by whether it leads them. */
+type Candidates = { readonly led: Shard[]; readonly others: Shard[] };
+
+/** The places of all copies while a plan is made. */
+class Board {
+  readonly #nodes: readonly NodeRecord[];
+  readonly #ring: Ring;
+  readonly #spots: ReadonlyMap<NodeId, Spot>;
+  readonly #placements: Placement[];
+  /** The shards that may still be moved, by the nodes that have copies of them. */
+  readonly #movable = new Map<NodeId, Set<Shard>>();
+  /** By node and shard: how many other nodes come before this one on the ring. */
+  readonly #ranks = new Map<NodeId, Map<ShardId, number>>();
+  readonly #ranked = new Map<string, Candidates>();
+  readonly #counts = { copy: new Map<NodeId, number>(), role: new Map<NodeId, number>() };
+  readonly #totals = { copy: 0, role: 0 };
+  readonly #weight: number;
+  readonly #tolerance: number;
+  /** Whether a node that has nothing is out of bounds, however small its share is. */
+  readonly #isFair: boolean;
+
+  /**
+   * @param site copies elsewhere stay where they are
+   * @param wish only roles are to be evened out, and nobody asked for that
+   */
+  constructor(state: ControlState, site: Site, wish?: RolesWish) {
+    this.#isFair = wish !== undefined;
+    this.#tolerance = wish?.isExact === true ? 0 : tolerance;
+    this.#nodes = [...state.nodes.values()].filter(
+      (node) => node.state === "ACTIVE" && isAt(site, node) && holdsItems(node),
+    );
+    const isHere = (node: NodeId) => isAt(site, state.nodes.get(node));
+    this.#weight = this.#nodes.reduce((sum, node) => sum + weightOf(node), 0);
+    this.#ring = ringOf(this.#nodes.map((node) => ({ id: node.id, weight: weightOf(node) })));
+    this.#spots = new Map(
+      [...state.nodes.values()].map((node) => [
+        node.id,
+        { region: node.region, zone: zoneOf(node) },
+      ]),
+    );
+    const moving = movesByShard(state.underWay);
+    this.#placements = state.shards.map((shard) => placementAfter(shard, moving.get(shard.id)));
+    for (const shard of state.shards) {
+      const { holders = [], primary } = this.#placements[shard.id] ?? {};
+      const chosen = wish === undefined ? undefined : chosenOver(shard, state);
+      const isFixed = moving.has(shard.id) || chosen !== undefined;
+      for (const node of holders.filter(isHere)) {
+        this.#count("copy", node, 1);
+        if (!isFixed) this.#movableOf(node).add(shard);
+      }
+      const leads = chosen ?? primary;
+      if (leads !== undefined && isHere(leads)) this.#count("role", leads, 1);
+    }
+  }
+
+  /** Leaves the copies alone that an operator moved, or made the primary. */
+  keepPlacedCopies(): void {
+    for (const [node, shards] of this.#movable) {
+      for (const shard of shards) {
+        const isChosen = shard.chosen?.why === "asked" && shard.primary?.node === node;
+        if (isChosen || shard.pinned?.includes(node)) shards.delete(shard);
+      }
+    }
+  }
+
+  /** All steps towards the shares of the nodes that may take; this board then includes them. */
+  steps(kind: "copy" | "role", takes: (node: NodeId) => boolean): readonly PlannedMove[] {
+    const moves: PlannedMove[] = [];
+    // Every step lowers the total distance from the shares, so this ends.
+    for (let step = this.#next(kind, takes); step !== undefined; step = this.#next(kind, takes)) {
+      moves.push(step);
+    }
+    return moves;
+  }
+
+  #next(kind: "copy" | "role", takes: (node: NodeId) => boolean): PlannedMove | undefined {
+    const byLoad = this.#nodes.toSorted(
+      (a, b) => this.#relative(kind, a) - this.#relative(kind, b) || (a.id < b.id ? -1 : 1),
+    );
+    for (const to of byLoad) {
+      if (!takes(to.id)) continue;
+      for (const from of byLoad.toReversed()) {
+        if (!this.#isWorthwhile(kind, from, to)) break;
+        const move = this.#choose(kind, from, to);
+        if (move !== undefined) return move;
+      }
+    }
+    return undefined;
+  }
+
+  /** The nodes that would have to receive more copies than they have. */
+  poor(): readonly NodeId[] {
+    return this.#nodes
+      .filter((node) => Math.ceil(this.#share("copy", node)) > 2 * this.#of("copy", node.id))
+      .map(({ id }) => id);
+  }
+
+  /** Whether one of the two is out of bounds, and the step brings both nearer to their shares. */
+  #isWorthwhile(kind: "copy" | "role", from: NodeRecord, to: NodeRecord): boolean {
+    const [has, gets] = [this.#of(kind, from.id), this.#of(kind, to.id)];
+    const [most, least] = [this.#share(kind, from), this.#share(kind, to)];
+    const isNeeded =
+      has > Math.ceil(most * (1 + this.#tolerance)) ||
+      gets < Math.floor(least * (1 - this.#tolerance)) ||
+      (this.#isFair && gets === 0 && least >= 1);
+    return isNeeded && has - 1 >= Math.floor(most) && gets + 1 <= Math.ceil(least);
+  }
+
+  /** Of the shards that suit best, the one for which `to` comes first on the ring. */
+  #choose(kind: "copy" | "role", from: NodeRecord, to: NodeRecord): PlannedMove | undefined {
+    const { led, others } = this.#candidates(kind, from, to);
+    const wantsRole = this.#of("role", to.id) < Math.floor(this.#share("role", to));
+    const sparesRole = this.#of("role", from.id) > Math.ceil(this.#share("role", from));
+    const [best, rest] = wantsRole && sparesRole ? [led, others] : [others, led];
+    const shard = this.#firstOf(best, from) ?? this.#firstOf(rest, from);
+    return shard && this.#make(kind, shard, from, to);
+  }
+
+  /**
+   * The shards that could go from one node to another, the best last. Ranked once: a shard stays
+   * where it is until it is moved, and then it is not moved again.
+   */
+  #candidates(kind: "copy" | "role", from: NodeRecord, to: NodeRecord): Candidates {
+    const name = `${kind} ${from.id} ${to.id}`;
+    const cached = this.#ranked.get(name);
+    if (cached !== undefined) return cached;
+    const ranked: { readonly shard: Shard; readonly rank: number }[] = [];
+    for (const shard of this.#movableOf(from.id)) {
+      const rank = kind === "copy" ? this.#rank(shard, from, to) : this.#roleRank(shard, from, to);
+      if (rank !== undefined) ranked.push({ shard, rank });
+    }
+    ranked.sort((a, b) => b.rank - a.rank || b.shard.id - a.shard.id);
+    const candidates: Candidates = { led: [], others: [] };
+    for (const { shard } of ranked) {
+      const isLed = this.#placements[shard.id]?.primary === from.id;
+      candidates[isLed ? "led" : "others"].push(shard);
+    }
+    this.#ranked.set(name, candidates);
+    return candidates;
+  }
+
+  /** The best candidate that has not been moved meanwhile. */
+  #firstOf(candidates: Shard[], from: NodeRecord): Shard | undefined {
+    const movable = this.#movableOf(from.id);
+    for (let last = candidates.at(-1); last !== undefined; last = candidates.at(-1)) {
+      if (movable.has(last)) return last;
+      candidates.pop();
+    }
+    return undefined;
+  }
+
+  /** The rank of a shard's copy on that node: lower is better, undefined = impossible. */
+  #rank(shard: Shard, from: NodeRecord, to: NodeRecord): number | undefined {
+    const placement = this.#placements[shard.id];
+    if (placement === undefined || placement.holders.includes(to.id)) return undefined;
+    const others = placement.holders.filter((node) => node !== from.id);
+    if (this.#spread([...others, to.id]) < this.#spread(placement.holders)) return undefined;
+    return this.#ringRank(shard.id, to.id);
+  }
+
+  #ringRank(shard: ShardId, of: NodeId): number {
+    const ranks = this.#ranks.get(of) ?? new Map<ShardId, number>();
+    this.#ranks.set(of, ranks);
+    let rank = ranks.get(shard);
+    if (rank !== undefined) return rank;
+    rank = 0;
+    for (const node of this.#ring.from(shard)) {
+      if (node === of) break;
+      rank++;
+    }
+    ranks.set(shard, rank);
+    return rank;
+  }
+
+  #roleRank(shard: Shard, from: NodeRecord, to: NodeRecord): number | undefined {
+    const isLed =
+      this.#placements[shard.id]?.primary === from.id && shard.primary?.node === from.id;
+    return isLed && hasMember(shard.inSync, memberOf(to)) ? shard.id : undefined;
+  }
+
+  /** Different regions and zones among the holders, regions first. */
+  #spread(holders: readonly NodeId[]): number {
+    const sites = holders.flatMap((id) => this.#spots.get(id) ?? []);
+    const regions = new Set(sites.map(({ region }) => region)).size;
+    const zones = new Set(sites.map(({ zone }) => zone)).size;
+    return regions * (holders.length + 1) + zones;
+  }
+
+  #make(
+    what: "copy" | "role",
+    shard: Shard,
+    from: NodeRecord,
+    to: NodeRecord,
+  ): PlannedMove | undefined {
+    const placement = this.#placements[shard.id];
+    const member = copiesOf(shard).find(({ node }) => node === from.id);
+    if (placement === undefined || member === undefined) return undefined;
+    for (const node of placement.holders) this.#movableOf(node).delete(shard);
+    if (what === "copy") {
+      placement.holders = [...placement.holders.filter((node) => node !== from.id), to.id];
+      this.#count("copy", from.id, -1);
+      this.#count("copy", to.id, 1);
+    }
+    if (placement.primary === from.id) {
+      placement.primary = to.id;
+      this.#count("role", from.id, -1);
+      this.#count("role", to.id, 1);
+    }
+    return { shard: shard.id, from: member, to: memberOf(to), what };
+  }
+
+  #movableOf(node: NodeId): Set<Shard> {
+    const shards = this.#movable.get(node) ?? new Set();
+    this.#movable.set(node, shards);
+    return shards;
+  }
+
+  #count(kind: "copy" | "role", node: NodeId, by: number): void {
+    this.#counts[kind].set(node, this.#of(kind, node) + by);
+    this.#totals[kind] += by;
+  }
+
+  #of(kind: "copy" | "role", node: NodeId): number {
+    return this.#counts[kind].get(node) ?? 0;
+  }
+
+  #share(kind: "copy" | "role", node: NodeRecord): number {
+    return (this.#totals[kind] * weightOf(node)) / this.#weight;
+  }
+
+  #relative(kind: "copy" | "role", node: NodeRecord): number {
+    return this.#of(kind, node.id) / weightOf(node);
+  }
+}
+
+/** The node that would lead the shard if nobody had asked for another, while it could. */
+function chosenOver({ chosen }: Shard, { nodes }: ControlState): NodeId | undefined {
+  // ⚑ chosen-primary-stays
+  return chosen && nodes.get(chosen.over)?.state === "ACTIVE" ? chosen.over : undefined;
+}
+
+function weightOf(node: NodeRecord): number {
+  return Math.max(1, node.memoryBytes);
+}

@@ -1,0 +1,86 @@
+// Gives shards to nodes that come back empty. A node that was away for long finds its shards
+// restored elsewhere, and would stay idle until somebody asks for a rebalance. The same goes for a
+// late node of a new cluster; any other new node is a newcomer (newcomers.ts).
+
+import { isNodeId, type NodeId } from "../../../model/ids.js";
+import type { Shard } from "../../../model/shard-map.js";
+import type { ControlState } from "../../state/control-state.js";
+import type { ProposalBook } from "../proposals.js";
+import type { LeaderView } from "../roster.js";
+import { loadsOf, planShares, poorNodes } from "./rebalance.js";
+
+/** The returned nodes of one leadership. */
+export class ReturnedNodes {
+  /** Nodes that came back and have not been handled yet. */
+  readonly #open = new Set<NodeId>();
+  /** The last index of the history that was read. */
+  #readThrough = 0;
+  /** How many nodes belong to the cluster from its beginning. */
+  readonly #expectedNodes: number;
+
+  constructor(expectedNodes: number) {
+    this.#expectedNodes = expectedNodes;
+  }
+
+  plan(cluster: LeaderView, book: ProposalBook): void {
+    const { state, roster } = cluster;
+    const isBeginning = state.nodes.size <= this.#expectedNodes;
+    for (const id of comeSince(state, this.#readThrough, isBeginning)) this.#open.add(id);
+    this.#readThrough = state.appliedIndex;
+    if (this.#open.size === 0 || !isQuiet(cluster, book)) return;
+    const poor = poorNodes(state);
+    for (const { record } of roster.active) {
+      const isPoor = this.#open.delete(record.id) && poor.has(record.id);
+      // The next one has its turn when these moves are over.
+      if (isPoor && fill(record.id, state, book)) return;
+    }
+  }
+}
+
+/**
+ * Nodes that registered a new process, or whose old one came back, after this entry. Nodes that
+ * never registered before count only if they are expected.
+ */
+function* comeSince(
+  { history }: ControlState,
+  index: number,
+  areNewExpected: boolean,
+): Generator<NodeId> {
+  for (let at = history.length - 1; at >= 0; at--) {
+    const row = history[at];
+    if (row === undefined || row.index <= index) return;
+    const isKnown = row.from === row.to || areNewExpected;
+    const isBack = row.kind === "unfence" || (row.kind === "register" && isKnown);
+    if (isBack && isNodeId(row.to)) yield row.to;
+  }
+}
+
+/**
+ * Moves copies to the node until it has its share, if it has less than half of that. The other
+ * nodes' primaries stay where they are. Returns whether anything has to be moved.
+ */
+function fill(node: NodeId, state: ControlState, book: ProposalBook): boolean {
+  const items = planShares(state, [node]);
+  if (items.length <= (loadsOf(state).get(node)?.copies ?? 0)) return false;
+  const reason = `${node} came without data`;
+  const shards = items.map(({ shard }) => shard);
+  book.propose(
+    { kind: "begin-moves", items, together: true, parent: 0, reason },
+    { shards, nodes: [] },
+  );
+  return true;
+}
+
+/**
+ * Whether every shard has all its copies: missing copies are restored first. Shards that cannot get
+ * theirs for lack of room do not count.
+ */
+export function isQuiet({ state, roster, slow }: LeaderView, book: ProposalBook): boolean {
+  const copies = Math.min(state.settings.copies, roster.active.length);
+  const isWhole = (shard: Shard): boolean =>
+    roster.isServed(shard) &&
+    shard.pendingOp === undefined &&
+    (slow.has(shard.id) || (shard.joining.length === 0 && shard.inSync.length >= copies)) &&
+    !book.isShardBusy(shard.id);
+  return state.underWay.size === 0 && state.shards.every(isWhole);
+}

@@ -1,0 +1,32 @@
+// Copies that have been joining for long: their node may have no room. Other moves no longer wait
+// for them.
+
+import { after, type Duration, type Instant } from "../../../base/time.js";
+import type { ShardId } from "../../../model/ids.js";
+import { memberText, type Shard } from "../../../model/shard-map.js";
+import type { PlanTime } from "../plan-time.js";
+
+/** Longer than most copies take; while a larger one continues, others may begin. */
+const slowMs: Duration = 30_000;
+
+/** How long the shards' joining copies have been joining, during one leadership. */
+export class SlowJoins {
+  readonly #since = new Map<ShardId, { readonly who: string; readonly at: Instant }>();
+
+  /** The shards whose joining copies nobody should wait for. */
+  among(shards: readonly Shard[], time: PlanTime): ReadonlySet<ShardId> {
+    const slow = new Set<ShardId>();
+    for (const { id, joining } of shards) {
+      if (joining.length === 0) {
+        this.#since.delete(id);
+        continue;
+      }
+      const who = joining.map(memberText).join(" ");
+      const entry = this.#since.get(id);
+      const since = entry?.who === who ? entry : { who, at: time.now };
+      this.#since.set(id, since);
+      if (time.hasCome(after(since.at, slowMs))) slow.add(id);
+    }
+    return slow;
+  }
+}

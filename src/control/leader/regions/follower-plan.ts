@@ -1,0 +1,158 @@
+// Gives every region without a copy of a shard its followers (PROTOCOL §13), spreads them over its
+// nodes, and takes away those that are no longer needed. Only clusters with a home region have
+// followers.
+
+import { after, type Duration, type Instant } from "../../../base/time.js";
+import type { NodeId, ShardId, Term } from "../../../model/ids.js";
+import { expectationOf, followersOf, type Member, type Shard } from "../../../model/shard-map.js";
+import type { ChangeFollowers } from "../../commands/command.js";
+import type { PositionAnswer, PositionQuery } from "../../lease/message.js";
+import type { NodeRecord } from "../../state/control-state.js";
+import { Pace } from "../placement/move-pace.js";
+import type { PositionQuestion } from "../positions.js";
+import type { ProposalBook } from "../proposals.js";
+import type { LeaderView } from "../roster.js";
+import { FollowerArrivals } from "./follower-arrivals.js";
+import { type AddedFollower, spreadFollowers } from "./follower-spread.js";
+import { FollowingRegion } from "./following-region.js";
+
+type Change = ChangeFollowers["items"][number];
+
+/** How long a follower stays beside a copy, which may fall out of sync again. */
+const overlapMs: Duration = 10_000;
+/** A follower that takes longer to arrive may have no room: no others are moved meanwhile. */
+const slowMs: Duration = 30_000;
+/** Only one entry that spreads followers at a time. */
+const topic = "followers spread anew";
+
+/** The regions' followers as one leadership plans them. */
+export class FollowerPlan {
+  readonly #arrivals: FollowerArrivals;
+  readonly #pace = new Pace();
+  /** Since when a shard has had followers that may go. */
+  readonly #spareSince = new Map<ShardId, Instant>();
+
+  constructor(term: Term) {
+    this.#arrivals = new FollowerArrivals(term);
+  }
+
+  /** Returns false for an answer from another round. */
+  answered(from: NodeId, answer: PositionAnswer): boolean {
+    return this.#arrivals.answered(from, answer);
+  }
+
+  /**
+   * Proposes what is due and returns the questions to send.
+   * @param lost nodes whose copies do not count any more
+   */
+  plan(
+    cluster: LeaderView,
+    book: ProposalBook,
+    lost: ReadonlySet<NodeId>,
+  ): readonly { readonly to: NodeId; readonly message: PositionQuery }[] {
+    const { state, roster, time } = cluster;
+    const isWanted = state.settings.home !== "";
+    if (!isWanted && state.shards.every(({ followers }) => followers === undefined)) return [];
+    const regions = isWanted ? regionsOf(cluster, lost) : [];
+    this.#arrivals.look(time);
+    const items: Change[] = [];
+    const questions: PositionQuestion[] = [];
+    for (const shard of state.shards) {
+      if (!isFree(shard, cluster, book)) continue;
+      const join = regions.flatMap((region) => region.joins(shard));
+      const { drop, awaited } = isWanted
+        ? this.#drops(shard, regions, cluster)
+        : { drop: followersOf(shard), awaited: [] };
+      if (join.length + drop.length > 0) items.push({ expect: expectationOf(shard), join, drop });
+      const candidates = awaited.filter((member) => roster.isLive(member));
+      if (candidates.length > 0) questions.push({ shard, candidates });
+    }
+    if (items.length > 0) propose(items, book);
+    else this.#spread(regions, cluster, book);
+    return this.#arrivals.ask(questions, time);
+  }
+
+  /**
+   * The followers that go now, and those that must arrive before others can go: reads of the region
+   * would go home meanwhile.
+   */
+  #drops(
+    shard: Shard,
+    regions: readonly FollowingRegion[],
+    { time, roster }: LeaderView,
+  ): { readonly drop: readonly Member[]; readonly awaited: readonly Member[] } {
+    const drop: Member[] = [];
+    const awaited: Member[] = [];
+    const replaced = regions
+      .map((region) => region.replaced(shard))
+      .filter(({ spare }) => spare.length > 0);
+    if (replaced.length === 0) {
+      this.#spareSince.delete(shard.id);
+      return { drop, awaited };
+    }
+    const since = this.#spareSince.get(shard.id) ?? time.now;
+    this.#spareSince.set(shard.id, since);
+    for (const { spare, heirs } of replaced) {
+      const isBesideCopy = heirs.length === 0;
+      // ⚑ follower-arrives-first
+      const isCovered = isBesideCopy
+        ? time.hasCome(after(since, overlapMs))
+        : this.#arrivals.haveArrived(shard, heirs);
+      drop.push(...spare.filter((member) => isCovered || !roster.isLive(member)));
+      if (!isCovered) awaited.push(...heirs);
+    }
+    return { drop, awaited };
+  }
+
+  /** Lets other nodes follow, a few shards at a time, where some have far more than their share. */
+  #spread(regions: readonly FollowingRegion[], cluster: LeaderView, book: ProposalBook): void {
+    const { state, time } = cluster;
+    const slow = [...this.#spareSince].filter(([, at]) => time.hasCome(after(at, slowMs)));
+    const room = this.#pace.room([...this.#spareSince.keys()], cluster);
+    // Moves of copies come first.
+    if (state.underWay.size > 0 || slow.length > 0 || book.isTopicBusy(topic)) return;
+    const added: AddedFollower[] = [];
+    for (const region of regions) {
+      if (added.length >= room) break;
+      const shards = state.shards.map((shard) => {
+        const { spare, heirs } = region.replaced(shard);
+        return { shard, by: heirs, isFree: spare.length === 0 && isFree(shard, cluster, book) };
+      });
+      added.push(...spreadFollowers(region.nodes, shards, room - added.length));
+    }
+    const items = added.map(({ shard, to }) => {
+      return { expect: expectationOf(shard), join: [to], drop: [] };
+    });
+    if (items.length > 0) propose(items, book, topic);
+  }
+}
+
+/** Whether the shard's followers may change now. */
+function isFree(shard: Shard, { roster }: LeaderView, book: ProposalBook): boolean {
+  return !book.isShardBusy(shard.id) && shard.pendingOp === undefined && roster.isServed(shard);
+}
+
+/** A region that is cut off is left out: it continues with the followers that it had. */
+function regionsOf(
+  { state, roster }: LeaderView,
+  lost: ReadonlySet<NodeId>,
+): readonly FollowingRegion[] {
+  const byRegion = new Map<string, NodeRecord[]>();
+  for (const { record } of roster.active) {
+    const nodes = byRegion.get(record.region) ?? [];
+    byRegion.set(record.region, nodes);
+    nodes.push(record);
+  }
+  return [...byRegion].map(
+    ([region, nodes]) => new FollowingRegion({ region, nodes, state, lost }),
+  );
+}
+
+function propose(items: readonly Change[], book: ProposalBook, about?: string): void {
+  const shards = items.map(({ expect }) => expect.shard);
+  const scope = { shards, nodes: [] };
+  book.propose(
+    { kind: "change-followers", items },
+    about === undefined ? scope : { ...scope, topic: about },
+  );
+}

@@ -1,0 +1,76 @@
+// Spreads the followers of a region anew when one of its nodes has far more of them than another:
+// mostly because that one has just joined the region. Pure.
+
+import type { NodeId } from "../../../model/ids.js";
+import { holdersOf, type Member, type Shard } from "../../../model/shard-map.js";
+import type { NodeRecord } from "../../state/control-state.js";
+import { memberOf } from "../../state/registry.js";
+import { tolerance } from "../placement/placement.js";
+
+export type Followed = {
+  readonly shard: Shard;
+  /** Its followers in the region, apart from those that will go. */
+  readonly by: readonly Member[];
+  /** Whether one of them may be replaced now. */
+  readonly isFree: boolean;
+};
+
+/** Another follower for the shard. An older one, on a fuller node, can then go. */
+export type AddedFollower = { readonly shard: Shard; readonly to: Member };
+
+/**
+ * At most `max` followers to add so that every node comes nearer to its share by weight. None while
+ * all nodes are within `tolerance` of theirs.
+ */
+export function spreadFollowers(
+  nodes: readonly NodeRecord[],
+  shards: readonly Followed[],
+  max: number,
+): readonly AddedFollower[] {
+  const followed = new Map<NodeId, Followed[]>(nodes.map(({ id }) => [id, []]));
+  for (const one of shards) for (const { node } of one.by) followed.get(node)?.push(one);
+  const loads = nodes.map((node) => {
+    const shards = followed.get(node.id) ?? [];
+    return { node, shards, count: shards.length };
+  });
+  const total = loads.reduce((sum, { count }) => sum + count, 0);
+  const weight = nodes.reduce((sum, node) => sum + weightOf(node), 0);
+  const shareOf = (node: NodeRecord): number => (total * weightOf(node)) / weight;
+  const isWorthwhile = (from: Load, to: Load): boolean => {
+    const [most, least] = [shareOf(from.node), shareOf(to.node)];
+    const isNeeded =
+      from.count > Math.ceil(most * (1 + tolerance)) ||
+      to.count < Math.floor(least * (1 - tolerance));
+    return isNeeded && from.count - 1 >= Math.floor(most) && to.count + 1 <= Math.ceil(least);
+  };
+  const added = new Map<Shard, AddedFollower>();
+  const next = (): boolean => {
+    loads.sort((a, b) => a.count / weightOf(a.node) - b.count / weightOf(b.node));
+    for (const to of loads) {
+      for (const from of loads.toReversed()) {
+        if (!isWorthwhile(from, to)) break;
+        const moved = from.shards.find(
+          ({ shard, isFree }) =>
+            isFree &&
+            !added.has(shard) &&
+            holdersOf(shard).every(({ node }) => node !== to.node.id),
+        );
+        if (moved === undefined) continue;
+        added.set(moved.shard, { shard: moved.shard, to: memberOf(to.node) });
+        from.count -= 1;
+        to.count += 1;
+        return true;
+      }
+    }
+    return false;
+  };
+  // Every step brings two nodes nearer to their shares, so this ends.
+  while (added.size < max && next());
+  return [...added.values()];
+}
+
+type Load = { readonly node: NodeRecord; readonly shards: readonly Followed[]; count: number };
+
+function weightOf(node: NodeRecord): number {
+  return Math.max(1, node.memoryBytes);
+}

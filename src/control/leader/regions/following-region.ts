@@ -1,0 +1,100 @@
+// The followers of one region without copies (PROTOCOL §13): which ones a shard lacks there, and
+// which it can do without.
+
+import type { NodeId } from "../../../model/ids.js";
+import {
+  copiesOf,
+  followersOf,
+  hasMember,
+  holdersOf,
+  type Member,
+  type Shard,
+} from "../../../model/shard-map.js";
+import type { ControlState, NodeRecord } from "../../state/control-state.js";
+import { memberOf } from "../../state/registry.js";
+import { Ground, Loads } from "../placement/placement.js";
+
+export type FollowingRegionOptions = {
+  readonly region: string;
+  /** Those that may follow. */
+  readonly nodes: readonly NodeRecord[];
+  readonly state: ControlState;
+  /** Nodes whose copies do not count any more. */
+  readonly lost: ReadonlySet<NodeId>;
+};
+
+/** Followers that may go, and those that must have all items before. */
+export type Replaced = { readonly spare: readonly Member[]; readonly heirs: readonly Member[] };
+
+/** A region whose nodes can follow shards, during one plan. */
+export class FollowingRegion {
+  readonly nodes: readonly NodeRecord[];
+  readonly #options: FollowingRegionOptions;
+  readonly #wanted: number;
+  /** Counted when the first shard has too few followers or too many. */
+  #room: { readonly ground: Ground; readonly loads: Loads } | undefined;
+
+  constructor(options: FollowingRegionOptions) {
+    this.#options = options;
+    this.nodes = options.nodes;
+    this.#wanted = Math.min(options.state.settings.followers, options.nodes.length);
+  }
+
+  /** The followers that the shard lacks here. */
+  joins(shard: Shard): readonly Member[] {
+    const join: Member[] = [];
+    if (copiesOf(shard).some(this.#isHere)) return join;
+    const staying = this.#staying(shard).length;
+    if (staying >= this.#wanted) return join;
+    const { ground, loads } = this.#counted();
+    const taken = holdersOf(shard).map(({ node }) => node);
+    while (staying + join.length < this.#wanted) {
+      const node = ground.next(ground.from(shard.id), taken, loads);
+      const record = node === undefined ? undefined : this.#options.state.nodes.get(node);
+      if (record === undefined) break;
+      join.push(memberOf(record));
+      taken.push(record.id);
+      loads.add(record.id);
+    }
+    return join;
+  }
+
+  /** The followers that the shard can do without. Of too many, those on the fullest nodes go. */
+  replaced(shard: Shard): Replaced {
+    const here = followersOf(shard).filter(this.#isHere);
+    if (shard.inSync.some(this.#isHere)) return { spare: here, heirs: [] };
+    const staying = this.#staying(shard);
+    const surplus = staying.length - this.#wanted;
+    if (surplus < 0) return { spare: [], heirs: staying };
+    const heirs = surplus === 0 ? staying : this.#fullestFirst(staying).slice(surplus);
+    return { spare: here.filter((member) => !hasMember(heirs, member)), heirs };
+  }
+
+  /** Among equals, the one that came first. */
+  #fullestFirst(members: readonly Member[]): readonly Member[] {
+    const { loads } = this.#counted();
+    return members.toSorted((a, b) => loads.relative(b.node) - loads.relative(a.node));
+  }
+
+  #counted(): { readonly ground: Ground; readonly loads: Loads } {
+    if (this.#room !== undefined) return this.#room;
+    const { shards } = this.#options.state;
+    const ground = new Ground(this.nodes);
+    const loads = new Loads(ground, shards.length * this.#wanted);
+    for (const { node } of shards.flatMap(followersOf).filter(this.#isHere)) loads.add(node);
+    this.#room = { ground, loads };
+    return this.#room;
+  }
+
+  readonly #isHere = ({ node }: Member): boolean =>
+    this.#options.state.nodes.get(node)?.region === this.#options.region;
+
+  #staying(shard: Shard): readonly Member[] {
+    const { state, lost } = this.#options;
+    return followersOf(shard).filter((member) => {
+      const standing = state.nodes.get(member.node)?.state;
+      const stays = standing === "ACTIVE" || standing === "FENCED";
+      return stays && this.#isHere(member) && !lost.has(member.node);
+    });
+  }
+}

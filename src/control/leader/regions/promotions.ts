@@ -1,0 +1,73 @@
+// Followers take over when the region with all in-sync copies is given up (PROTOCOL §13). As in a
+// failover, they are asked for their positions first: one that is not complete cannot lead.
+
+import type { NodeId, ShardId, Term } from "../../../model/ids.js";
+import { expectationOf, followersOf, type Shard } from "../../../model/shard-map.js";
+import type { PromoteFollowers } from "../../commands/command.js";
+import type { PositionAnswer, PositionQuery } from "../../lease/message.js";
+import { primaryCounts } from "../candidates.js";
+import { type CandidatePosition, PositionRounds } from "../positions.js";
+import type { ProposalBook } from "../proposals.js";
+import type { LeaderView } from "../roster.js";
+
+/** Apart from the numbers of a failover's rounds. */
+const numbersAfter = 2 ** 32;
+
+/** The promotions of one leadership. */
+export class Promotions {
+  readonly #positions: PositionRounds;
+
+  constructor(term: Term) {
+    this.#positions = new PositionRounds(term, numbersAfter);
+  }
+
+  /** Returns false for an answer from another round. */
+  answered(from: NodeId, answer: PositionAnswer): boolean {
+    return this.#positions.answered(from, answer);
+  }
+
+  /** Proposes what the last round decided and begins the next one if needed. */
+  plan(
+    shards: readonly Shard[],
+    cluster: LeaderView,
+    book: ProposalBook,
+  ): readonly { readonly to: NodeId; readonly message: PositionQuery }[] {
+    const { time, roster } = cluster;
+    if (this.#positions.shards !== undefined) {
+      if (!this.#positions.isOver(time, true)) return [];
+      this.#promote(this.#positions.finish(), shards, cluster, book);
+    }
+    const questions = shards
+      .filter(({ id }) => !book.isShardBusy(id))
+      .map((shard) => {
+        return { shard, candidates: followersOf(shard).filter((member) => roster.isLive(member)) };
+      })
+      .filter(({ candidates }) => candidates.length > 0);
+    return questions.length === 0 ? [] : this.#positions.begin(questions, time.now);
+  }
+
+  #promote(
+    reports: ReadonlyMap<ShardId, readonly CandidatePosition[]>,
+    shards: readonly Shard[],
+    { state }: LeaderView,
+    book: ProposalBook,
+  ): void {
+    const primaries = primaryCounts(state.shards);
+    const load = (node: NodeId): number => primaries.get(node) ?? 0;
+    const items: PromoteFollowers["items"][number][] = [];
+    for (const shard of shards) {
+      // A follower's items from before the last cold start are void.
+      const [best] = (reports.get(shard.id) ?? [])
+        .filter(({ tailEpoch }) => tailEpoch >= shard.coldEpoch)
+        .sort((a, b) => b.position - a.position || load(a.member.node) - load(b.member.node));
+      if (best === undefined || book.isShardBusy(shard.id)) continue;
+      const { member: to, position: keptThrough } = best;
+      primaries.set(to.node, load(to.node) + 1);
+      items.push({ expect: expectationOf(shard), to, keptThrough });
+    }
+    if (items.length === 0) return;
+    const reason = "the region with its copies is lost";
+    const ids = items.map(({ expect }) => expect.shard);
+    book.propose({ kind: "promote-followers", items, reason }, { shards: ids, nodes: [] });
+  }
+}

@@ -1,0 +1,44 @@
+// Regions of which the leader hears nothing at all (PROTOCOL §13). A cut link to another continent
+// looks like the death of everything there, so nobody discards what that region has in a hurry.
+
+import type { Shard } from "../../../model/shard-map.js";
+import type { ControlState } from "../../state/control-state.js";
+import type { LeaderView } from "../roster.js";
+
+/** The regions without any node that is heard. */
+export function silentRegions({ roster }: LeaderView): ReadonlySet<string> {
+  const silent = new Set(roster.all.map(({ record }) => record.region));
+  for (const { record, live, returned } of roster.all) {
+    if (live || returned) silent.delete(record.region);
+  }
+  return silent;
+}
+
+/** Whether every in-sync copy that may still come back is in one of these regions. */
+export function isBehind(
+  regions: ReadonlySet<string>,
+  shard: Shard,
+  { roster, state }: LeaderView,
+): boolean {
+  return shard.inSync
+    .filter((member) => roster.mayReturn(member))
+    .every(({ node }) => regions.has(state.nodes.get(node)?.region ?? ""));
+}
+
+/**
+ * The same by the log, for a leader that was not there: all copies are fenced, and each other node
+ * of their regions is fenced, too, or has come back since.
+ */
+export function wasBehind({ inSync }: Shard, { nodes, history }: ControlState): boolean {
+  if (inSync.length === 0) return false;
+  const holders = new Set<string>(inSync.map(({ node }) => node));
+  const fencedAt = history.findLastIndex(({ kind, from }) => kind === "fence" && holders.has(from));
+  const returns = history.slice(fencedAt + 1).filter(({ kind }) => {
+    return kind === "unfence" || kind === "register";
+  });
+  const regions = new Set(inSync.map(({ node }) => nodes.get(node)?.region));
+  return [...nodes.values()].every(({ id, region, state }) => {
+    if (!regions.has(region) || state === "FENCED" || state === "GONE") return true;
+    return !holders.has(id) && returns.some(({ to }) => to === id);
+  });
+}

@@ -1,0 +1,49 @@
+// The control state as a file: policies, epochs and everything else that a new cluster needs after
+// the old one has lost its voters. It is a snapshot of the log with its own header.
+
+import { DecodeError } from "../../base/binary.js";
+import { concatBytes, fromUtf8, utf8 } from "../../base/bytes.js";
+import { encodeControlState } from "../../control/codec.js";
+import type { ControlState } from "../../control/state/control-state.js";
+import { CacheError } from "../../model/cache-error.js";
+import { logIndex } from "../../model/ids.js";
+import type { StoredLog } from "../../ports/log-store.js";
+import { decodeSnapshot, encodeHardState, encodeSnapshot } from "../../raft/record-codec.js";
+import { makeSnapshot } from "../../raft/snapshot.js";
+import type { RaftStatus } from "../../raft/status.js";
+
+const mark = utf8("Holdfast backup\n");
+
+export function encodeBackup(state: ControlState, { term, membership }: RaftStatus): Uint8Array {
+  const snapshot = makeSnapshot({
+    lastIndex: logIndex(state.appliedIndex),
+    lastTerm: term,
+    membership,
+    state: encodeControlState(state),
+  });
+  return concatBytes([mark, encodeSnapshot(snapshot)]);
+}
+
+/**
+ * The contents of a store with the same state as the backup.
+ * @throws {CacheError} CORRUPT when the bytes are not a complete backup
+ */
+export function storedInBackup(bytes: Uint8Array): StoredLog {
+  if (fromUtf8(bytes.subarray(0, mark.length)) !== fromUtf8(mark)) {
+    throw new CacheError("CORRUPT", "the file is not a backup of a cluster");
+  }
+  const snapshot = bytes.subarray(mark.length);
+  try {
+    const { lastIndex, lastTerm } = decodeSnapshot(snapshot).meta;
+    const hardState = encodeHardState({
+      term: lastTerm,
+      votedFor: undefined,
+      commitIndex: lastIndex,
+      lastDurableIndex: lastIndex,
+    });
+    return { hardState, snapshot, entries: [] };
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    throw new CacheError("CORRUPT", `the backup is damaged: ${error.message}`);
+  }
+}

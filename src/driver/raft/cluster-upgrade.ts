@@ -1,0 +1,92 @@
+// Upgrades of the cluster version on one node: finds nodes that do not support the next version, by
+// this node's own connections, and raises the version while this node leads.
+
+import type { Instant } from "../../base/time.js";
+import type { Command, CommandResult, RaiseVersion } from "../../control/commands/command.js";
+import {
+  nextVersion,
+  obstacleText,
+  type SeenNode,
+  type UpgradeFacts,
+  type UpgradeObstacle,
+  Upgrades,
+} from "../../control/leader/upgrade.js";
+import { type ClusterVersion, spokenVersions } from "../../model/cluster-version.js";
+import type { NodeId } from "../../model/ids.js";
+import type { PeerTransport } from "../../ports/peer-transport.js";
+import type { Raft } from "../../raft/raft.js";
+import type { ControlMachine } from "./control-machine.js";
+
+export type ClusterUpgradeOptions = {
+  readonly self: NodeId;
+  readonly raft: Raft;
+  readonly machine: ControlMachine;
+  readonly transport: PeerTransport;
+  /** Nodes that a new cluster waits for. */
+  readonly expectedNodes: number;
+};
+
+/** The next version, and the nodes that block it. */
+export type NextVersion = {
+  readonly version: ClusterVersion;
+  readonly obstacles: readonly UpgradeObstacle[];
+};
+
+export class ClusterUpgrade {
+  readonly #options: ClusterUpgradeOptions;
+  #upgrades: Upgrades | undefined;
+
+  constructor(options: ClusterUpgradeOptions) {
+    this.#options = options;
+  }
+
+  /** The next version; undefined when this release does not know one. */
+  next(): NextVersion | undefined {
+    return nextVersion(this.#facts(), this.#newest());
+  }
+
+  /** This node has become the leader, or is no longer. */
+  changeRole(leading: boolean): void {
+    const { machine, expectedNodes } = this.#options;
+    const isFounder = machine.state.clusterId === undefined;
+    const awaited = isFounder ? expectedNodes : 0;
+    this.#upgrades = leading ? new Upgrades(this.#newest(), awaited) : undefined;
+  }
+
+  /** The command that raises the version, if it is due and this node leads. */
+  due(now: Instant): RaiseVersion | undefined {
+    return this.#upgrades?.look(this.#facts(), now);
+  }
+
+  /**
+   * The reason to refuse a command, if any. An operator may raise the version even if a node is
+   * configured to hold it, but never beyond what all nodes support ⚑.
+   */
+  refusal(command: Command): CommandResult | undefined {
+    if (command.kind !== "raise-version" || this.#upgrades === undefined) return undefined;
+    const obstacle = this.#obstacle(command.to);
+    if (obstacle === undefined) return undefined;
+    const message = `version ${command.to} has to wait: ${obstacleText(obstacle)}`;
+    return { ok: false, index: 0, code: "CONFLICT", message };
+  }
+
+  #obstacle(to: ClusterVersion): UpgradeObstacle | undefined {
+    if (to > this.#newest()) return { node: this.#options.self, why: "old" };
+    return this.next()?.obstacles.find(({ why }) => why !== "held");
+  }
+
+  #newest(): ClusterVersion {
+    const { self, transport } = this.#options;
+    return transport.factsOf(self)?.versions.newest ?? spokenVersions.newest;
+  }
+
+  #facts(): UpgradeFacts {
+    const { raft, machine, transport } = this.#options;
+    const { voters, votersOutgoing = [], learners } = raft.membership();
+    return {
+      state: machine.state,
+      members: [...voters, ...votersOutgoing, ...learners].map(({ id }) => id),
+      see: (node): SeenNode => transport.factsOf(node),
+    };
+  }
+}

@@ -1,0 +1,98 @@
+// The control state as the state machine of the Raft log. It decodes and applies commands, keeps
+// the results of the last batch for their proposers, and notifies listeners of new states.
+
+import { DecodeError } from "../../base/binary.js";
+import {
+  decodeControlState,
+  decodeLoggedCommand,
+  encodeControlState,
+} from "../../control/codec.js";
+import { applyCommand, initialControlState } from "../../control/commands/apply.js";
+import type { CommandResult } from "../../control/commands/command.js";
+import type { ControlState } from "../../control/state/control-state.js";
+import type { ClusterVersion } from "../../model/cluster-version.js";
+import type { LogIndex } from "../../model/ids.js";
+import type { LogEntry } from "../../raft/log-entry.js";
+import type { StateMachine } from "./raft-driver.js";
+
+/** Called when the state has changed from `before` to `after`. */
+export type ControlListener = (after: ControlState, before: ControlState) => void;
+
+export class ControlMachine implements StateMachine {
+  #state: ControlState = initialControlState;
+  readonly #results = new Map<number, CommandResult>();
+  readonly #listeners: ControlListener[] = [];
+  readonly #onUnreadable: (index: number, reason: string) => void;
+  #stopped = false;
+
+  /**
+   * @param onUnreadable called once if this release cannot read a committed entry. Nothing is
+   * applied after that, since this state would differ from that of all other nodes ⚑
+   */
+  constructor(onUnreadable: (index: number, reason: string) => void) {
+    this.#onUnreadable = onUnreadable;
+  }
+
+  get version(): ClusterVersion {
+    return this.#state.clusterVersion;
+  }
+
+  /** The state after the last applied entry. */
+  get state(): ControlState {
+    return this.#state;
+  }
+
+  /** Adds a listener, called once after every applied batch that changed something. */
+  listen(listener: ControlListener): void {
+    this.#listeners.push(listener);
+  }
+
+  /** The result of an entry in the last applied batch. */
+  resultAt(index: number): CommandResult | undefined {
+    return this.#results.get(index);
+  }
+
+  apply(entries: readonly LogEntry[]): void {
+    const before = this.#state;
+    this.#results.clear();
+    for (const entry of entries) {
+      if (this.#stopped) return;
+      if (entry.kind === "command") this.#applyOne(entry);
+      else this.#state = { ...this.#state, appliedIndex: entry.index };
+    }
+    if (this.#stopped) return;
+    for (const listener of this.#listeners) listener(this.#state, before);
+  }
+
+  restore(state: Uint8Array, lastIndex: LogIndex): void {
+    const before = this.#state;
+    const restored = this.#readable(lastIndex, () => decodeControlState(state));
+    if (restored === undefined) return;
+    this.#state = { ...restored, appliedIndex: lastIndex };
+    for (const listener of this.#listeners) listener(this.#state, before);
+  }
+
+  encode(): Uint8Array {
+    return encodeControlState(this.#state);
+  }
+
+  #applyOne(entry: LogEntry): void {
+    const logged = this.#readable(entry.index, () => decodeLoggedCommand(entry.data));
+    if (logged === undefined) return;
+    const { state, result } = applyCommand(this.#state, entry.index, logged);
+    this.#state = state;
+    this.#results.set(entry.index, result);
+  }
+
+  /** The result of `read`. If this release cannot read the entry, the machine stops; undefined. */
+  #readable<T>(index: number, read: () => T): T | undefined {
+    try {
+      return read();
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error;
+      this.#stopped = true;
+      this.#onUnreadable(index, error.message);
+      return undefined;
+    }
+  }
+}

@@ -1,0 +1,82 @@
+// Votes move to where a new home region needs them before it becomes home (PROTOCOL §13). The
+// leader keeps the wish for a moment only: if nobody repeats it, votes return to what the present
+// home needs. So whatever ends in between, the votes suit home in the end.
+
+import { message, struct, text } from "../../base/shape.js";
+import { after, type Duration, type Instant, longAgo } from "../../base/time.js";
+import { spreadProblem } from "../../control/leader/vote-spread.js";
+import type { ControlState } from "../../control/state/control-state.js";
+import type { NodeId } from "../../model/ids.js";
+import type { Clock } from "../../ports/clock.js";
+import type { Raft } from "../../raft/raft.js";
+import type { PeerCalls } from "../peer-calls.js";
+
+export type HomeVotesOptions = {
+  readonly self: NodeId;
+  readonly raft: Raft;
+  readonly calls: PeerCalls;
+  readonly clock: Clock;
+  readonly leader: () => NodeId | undefined;
+  readonly state: () => ControlState;
+  readonly wake: () => void;
+};
+
+const version = 3;
+const question = message(struct({ home: text() }), undefined, version);
+/** Empty = the votes suit that home. */
+const answer = message(struct({ missing: text() }), undefined, version);
+
+/** How long the leader keeps a wish that nobody repeats. */
+const wishMs: Duration = 3000;
+
+export class HomeVotes {
+  readonly #options: HomeVotesOptions;
+  #wished = { home: "", until: longAgo };
+
+  constructor(options: HomeVotesOptions) {
+    this.#options = options;
+    options.calls.serve("home-votes", ({ payload, reply }) => {
+      reply(answer.encode({ missing: this.#missingFor(question.decode(payload).home) }));
+    });
+  }
+
+  /** The region that votes belong to now: the next home, or the present one. */
+  regionAt(now: Instant): string {
+    const { home, until } = this.#wished;
+    // ⚑ forgotten-home-wish-ends
+    const isWished = now < until;
+    return isWished ? home : this.#options.state().settings.home;
+  }
+
+  /**
+   * Lets the leader move votes for a region that is to be home. `done` gets what is missing, or an
+   * empty text: then it may become home now. Repeat it until then.
+   */
+  ask(home: string, deadline: Instant, done: (missing: string) => void): void {
+    const { self, calls, leader } = this.#options;
+    const to = leader();
+    if (to === undefined) done("no node is known to lead");
+    else if (to === self) done(this.#missingFor(home));
+    else {
+      const payload = question.encode({ home });
+      const call = { to, method: "home-votes", payload, deadline, decode: answer.decode } as const;
+      calls.call(call, (outcome) => {
+        done(outcome.kind === "answered" ? outcome.answer.missing : `${to} leads, but is silent`);
+      });
+    }
+  }
+
+  #missingFor(home: string): string {
+    const { self, raft, clock, state, wake } = this.#options;
+    if (raft.status().role !== "leader") return `${self} does not lead`;
+    this.#wished = { home, until: after(clock.now(), wishMs) };
+    wake();
+    // A change that is not committed may still be undone.
+    const { voters, votersOutgoing } = raft.committedMembership();
+    const ids = voters.map(({ id }) => id);
+    const present = raft.membership().voters;
+    const isSettled = votersOutgoing === undefined && present.every(({ id }) => ids.includes(id));
+    if (!isSettled) return "votes are on their way";
+    return spreadProblem(state().nodes, home, ids) ?? "";
+  }
+}

@@ -1,0 +1,32 @@
+// The cluster version needed to read a node's Raft log. An entry counts as soon as it is in the
+// log, even before it is committed, like a change of membership. A node that cannot read an entry
+// must not receive it, or it would continue without it ⚑.
+
+import type { ClusterVersion } from "../../model/cluster-version.js";
+
+/** The version needed for a log, while entries are added and removed at its end. */
+export class LogVersion {
+  /** Where the version rises, and to what, in the order of the log. */
+  readonly #rises: { readonly index: number; readonly version: ClusterVersion }[];
+
+  /** @param version the version needed for the beginning of the log */
+  constructor(version: ClusterVersion) {
+    this.#rises = [{ index: 0, version }];
+  }
+
+  /** The version needed for the whole log. */
+  get needed(): ClusterVersion {
+    return this.#rises[this.#rises.length - 1]?.version ?? 1;
+  }
+
+  appended(index: number, version: ClusterVersion): void {
+    if (version > this.needed) this.#rises.push({ index, version });
+  }
+
+  /** The entries from `index` on were removed. */
+  truncated(index: number): void {
+    while (this.#rises.length > 1 && (this.#rises[this.#rises.length - 1]?.index ?? 0) >= index) {
+      this.#rises.pop();
+    }
+  }
+}

@@ -1,0 +1,50 @@
+// Detects voters whose vote nobody can cast (R9): the node is there, but with another data
+// directory than the voter's. Its disk was lost, or a first voter's store id was mistyped. The
+// group then has one voter fewer, which nobody would notice before the next one fails.
+
+import type { ControlState } from "../../control/state/control-state.js";
+import type { NodeId } from "../../model/ids.js";
+import type { Logger } from "../../ports/logger.js";
+import type { GroupMember } from "../../raft/membership.js";
+
+export type LostVotesOptions = {
+  readonly self: GroupMember;
+  readonly voters: () => readonly GroupMember[];
+  readonly logger: Logger;
+};
+
+export class LostVotes {
+  readonly #options: LostVotesOptions;
+  #reported: readonly NodeId[] = [];
+  /** What the last look was based on. */
+  #seen: readonly unknown[] = [];
+
+  constructor(options: LostVotesOptions) {
+    this.#options = options;
+  }
+
+  /** The voters whose vote is lost. */
+  in({ nodes }: ControlState): readonly NodeId[] {
+    const { self, voters } = this.#options;
+    const storeOf = (id: NodeId) => (id === self.id ? self.storeId : nodes.get(id)?.storeId);
+    return voters()
+      .filter(({ id, storeId }) => (storeOf(id) ?? storeId) !== storeId)
+      .map(({ id }) => id);
+  }
+
+  /** Logs a warning for each new one. Called often, since nodes and voters change separately. */
+  tell(state: ControlState): void {
+    const voters = this.#options.voters();
+    if (this.#seen[0] === state.nodes && this.#seen[1] === voters) return;
+    this.#seen = [state.nodes, voters];
+    const lost = this.in(state);
+    for (const node of lost) {
+      if (this.#reported.includes(node)) continue;
+      const voter = voters.find(({ id }) => id === node);
+      const hint = `run cachectl raft remove ${node}, then cachectl raft promote ${node}`;
+      const fields = { voter: node, votingStore: voter?.storeId ?? "", hint };
+      this.#options.logger.warn("a voter has no vote: its data directory is another one", fields);
+    }
+    this.#reported = lost;
+  }
+}

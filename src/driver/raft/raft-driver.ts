@@ -1,0 +1,365 @@
+// Connects the Raft core to disk, network and state machine, in the order that its Ready requires:
+// persist, then send messages that promise durability, then apply.
+
+import { type Instant, longAgo } from "../../base/time.js";
+import { versionNeeded } from "../../control/codec.js";
+import type { ClusterVersion } from "../../model/cluster-version.js";
+import type { LogIndex, NodeId, Term } from "../../model/ids.js";
+import type { Clock } from "../../ports/clock.js";
+import type { LogStore } from "../../ports/log-store.js";
+import type { Logger } from "../../ports/logger.js";
+import type { Metrics } from "../../ports/metrics.js";
+import type { PeerTransport } from "../../ports/peer-transport.js";
+import { decodeMessage, encodeMessage } from "../../raft/codec.js";
+import type { LogEntry } from "../../raft/log-entry.js";
+import type { MessageKind, RaftMessage } from "../../raft/message.js";
+import type { ProposeResult, Raft } from "../../raft/raft.js";
+import type { ReadState, Ready, RoleState, StoredState } from "../../raft/ready.js";
+import { encodeEntry, encodeHardState, encodeSnapshot } from "../../raft/record-codec.js";
+import { LogVersion } from "./log-version.js";
+import { SlowDisk } from "./slow-disk.js";
+
+export type StateMachine = {
+  /** The cluster version in the applied state, which the transport was told. */
+  readonly version: ClusterVersion;
+  /** Applies committed entries in order. */
+  apply(entries: readonly LogEntry[]): void;
+  /** Replaces the whole state. */
+  restore(state: Uint8Array, lastIndex: LogIndex): void;
+  /** The whole state after the last applied entry. */
+  encode(): Uint8Array;
+};
+
+export type RaftDriverOptions = {
+  readonly raft: Raft;
+  /** The state that the core started from. */
+  readonly stored: StoredState;
+  readonly store: LogStore;
+  readonly transport: PeerTransport;
+  readonly machine: StateMachine;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly metrics: Metrics;
+  /** Default: {@link defaultCompaction}. */
+  readonly compaction: CompactionPolicy | undefined;
+  /** Whether this process must take no part in the group now. */
+  readonly isSilent: () => boolean;
+  readonly onRole: (role: RoleState) => void;
+  /** Schedules a call of `settle`. */
+  readonly wake: () => void;
+  /** The disk has failed, so the node must stop. */
+  readonly onFatal: (reason: string) => void;
+};
+
+/** When to replace the log by a snapshot, and how much of it to keep. */
+export type CompactionPolicy = {
+  /** Make a snapshot after this many applied entries. */
+  readonly everyEntries: number;
+  /** Make a snapshot after this many applied bytes. */
+  readonly everyBytes: number;
+  /** Entries kept before a snapshot, for peers that are slightly behind. */
+  readonly keepEntries: number;
+};
+
+/**
+ * Messages for nodes that cannot read this log: answers, which promise only what exists. Others
+ * would lead to entries, or to a leader, that such a node cannot follow.
+ */
+const harmless: ReadonlySet<MessageKind> = new Set([
+  "voteReply",
+  "appendAccepted",
+  "appendRejected",
+  "heartbeatReply",
+  "snapshotReply",
+]);
+
+/** If a write takes longer than this many milliseconds, a leader stops sending to its group. */
+const diskPatienceMs = 500;
+
+/** Rare enough to cost nothing, and often enough for a restart within a second. */
+const defaultCompaction: CompactionPolicy = {
+  everyEntries: 10_000,
+  everyBytes: 8 * 1024 * 1024,
+  keepEntries: 1000,
+};
+
+/** The end of a proposal: applied here in its own term, replaced by another entry, or unknown. */
+export type ProposalEnd = "applied" | "replaced" | "unknown";
+
+type Proposal = { readonly term: Term; readonly done: (end: ProposalEnd) => void };
+
+export class RaftDriver {
+  readonly #options: RaftDriverOptions;
+  readonly #proposals = new Map<number, Proposal>();
+  readonly #reads = new Map<number, (index: LogIndex | undefined) => void>();
+  readonly #log: LogVersion;
+  readonly #slowDisk: SlowDisk;
+  #lastReadToken = 0;
+  #writing = false;
+  #writingSince: Instant = longAgo;
+  #snapshotting = false;
+  #appliedIndex = 0;
+  #entriesSinceSnapshot = 0;
+  #bytesSinceSnapshot = 0;
+  #stopped = false;
+  /** Whether the loss of entries here was logged. */
+  #hasLost = false;
+
+  constructor(options: RaftDriverOptions) {
+    this.#options = options;
+    const { snapshot, entries } = options.stored;
+    this.#slowDisk = new SlowDisk(options.logger);
+    this.#log = new LogVersion(snapshot === undefined ? 1 : versionNeeded(snapshot.state));
+    this.#noteEntries(entries);
+  }
+
+  /**
+   * The cluster version when the next entry is applied. Commands are encoded for it, even if this
+   * node has not applied everything before yet.
+   */
+  get version(): ClusterVersion {
+    return this.#log.needed;
+  }
+
+  get appliedIndex(): number {
+    return this.#appliedIndex;
+  }
+
+  /** Sets the state machine's position after a restart from a snapshot. */
+  startFrom(index: LogIndex): void {
+    this.#appliedIndex = index;
+  }
+
+  /** Handles a peer's message. @throws {DecodeError} when it is malformed */
+  receive(payload: Uint8Array, now: Instant): void {
+    this.#options.raft.step(decodeMessage(payload), now);
+    this.#options.wake();
+  }
+
+  tick(now: Instant): void {
+    this.#options.raft.tick(now);
+    if (this.#writing) this.#slowDisk.waits(now - this.#writingSince);
+    this.#tellOfLoss();
+    this.#options.wake();
+  }
+
+  /** Proposes commands. Calls `done` once for each when it has ended here. */
+  propose(
+    commands: readonly Uint8Array[],
+    now: Instant,
+    done: (end: ProposalEnd, offset: number) => void,
+  ): ProposeResult {
+    const result = this.#options.raft.propose(commands, now);
+    if (!result.ok) return result;
+    for (const [i, command] of commands.entries()) {
+      this.#log.appended(result.firstIndex + i, versionNeeded(command));
+      this.#proposals.set(result.firstIndex + i, {
+        term: result.term,
+        done: (end) => done(end, i),
+      });
+    }
+    this.#options.wake();
+    return result;
+  }
+
+  /** Starts a ReadIndex round. `done` gets the index, or undefined when this node does not lead. */
+  readIndex(done: (index: LogIndex | undefined) => void): void {
+    const token = ++this.#lastReadToken;
+    this.#reads.set(token, done);
+    if (this.#options.raft.readIndex(token)) {
+      this.#options.wake();
+      return;
+    }
+    this.#reads.delete(token);
+    done(undefined);
+  }
+
+  /** Carries out all effects of the core. The node calls it once a turn, never recursively. */
+  settle(now: Instant): void {
+    if (this.#stopped) return;
+    const messages = this.#options.raft.takeMessages();
+    // A leader with a hanging disk can neither commit nor confirm, so its heartbeats must not
+    // prevent the election of another. Raft repeats the messages dropped here.
+    // Answers to the leader go on: with another node away, they may be all that a leader gets.
+    const isHanging = this.#writing && now - this.#writingSince >= diskPatienceMs;
+    if (!isHanging || this.#options.raft.status().role !== "leader") this.#send(messages);
+    while (!this.#writing) {
+      const ready = this.#options.raft.ready();
+      if (ready === undefined) break;
+      this.#noteLog(ready);
+      this.#send(ready.messages);
+      if (ready.hardState === undefined) {
+        this.#finish(ready);
+      } else {
+        this.#writingSince = now;
+        this.#persist(ready);
+      }
+    }
+    this.#applyCommitted();
+    this.#maybeSnapshot();
+  }
+
+  /** Ends everything that waits. Sends nothing afterwards. */
+  stop(): void {
+    this.#stopped = true;
+    this.#forgetProposals();
+    for (const done of this.#reads.values()) done(undefined);
+    this.#reads.clear();
+  }
+
+  #tellOfLoss(): void {
+    const { raft, logger } = this.#options;
+    if (raft.hasLostEntries === this.#hasLost) return;
+    this.#hasLost = raft.hasLostEntries;
+    if (this.#hasLost) {
+      const text = "the data directory is an older copy of itself: no vote until the log is whole";
+      logger.warn(text, { lastIndex: raft.status().lastIndex });
+    } else logger.info("the log is whole again", { lastIndex: raft.status().lastIndex });
+  }
+
+  #persist(ready: Ready): void {
+    if (ready.hardState === undefined) return;
+    this.#writing = true;
+    const batch = {
+      version: this.#log.needed,
+      hardState: encodeHardState(ready.hardState),
+      entries: ready.entries.map((entry) => ({ index: entry.index, bytes: encodeEntry(entry) })),
+      ...(ready.truncateFrom === undefined ? {} : { truncateFrom: ready.truncateFrom }),
+      ...(ready.snapshot === undefined ? {} : { snapshot: encodeSnapshot(ready.snapshot) }),
+    };
+    this.#options.metrics.count("holdfast_raft_syncs_total");
+    this.#options.store.write(batch, (error) => {
+      if (this.#stopped) return;
+      if (error !== undefined) {
+        this.#stopped = true;
+        this.#options.onFatal(`the log cannot be written: ${error.message}`);
+        return;
+      }
+      this.#writing = false;
+      this.#slowDisk.wrote(this.#options.clock.now() - this.#writingSince);
+      this.#finish(ready);
+      this.#options.wake();
+    });
+  }
+
+  #finish(ready: Ready): void {
+    this.#send(ready.messagesAfterPersist);
+    if (ready.roleChange !== undefined) this.#changeRole(ready.roleChange);
+    if (ready.snapshot !== undefined) {
+      this.#appliedIndex = ready.snapshot.meta.lastIndex;
+      this.#entriesSinceSnapshot = 0;
+      this.#bytesSinceSnapshot = 0;
+      this.#options.machine.restore(ready.snapshot.state, ready.snapshot.meta.lastIndex);
+    }
+    this.#options.raft.advance(ready);
+    // Others should learn of new commits before this node spends time on applying them.
+    this.#send(this.#options.raft.takeMessages());
+    this.#applyCommitted();
+    for (const read of ready.readStates) this.#answerRead(read);
+  }
+
+  #applyCommitted(): void {
+    const { raft } = this.#options;
+    for (let next = raft.takeCommitted(); next.length > 0; next = raft.takeCommitted()) {
+      this.#apply(next);
+    }
+  }
+
+  #apply(entries: readonly LogEntry[]): void {
+    this.#options.machine.apply(entries);
+    if (this.#stopped) return;
+    for (const entry of entries) {
+      this.#appliedIndex = entry.index;
+      this.#entriesSinceSnapshot++;
+      this.#bytesSinceSnapshot += entry.data.length;
+      const proposal = this.#proposals.get(entry.index);
+      if (proposal === undefined) continue;
+      this.#proposals.delete(entry.index);
+      proposal.done(proposal.term === entry.term ? "applied" : "replaced");
+    }
+  }
+
+  #answerRead(read: ReadState): void {
+    const done = this.#reads.get(read.token);
+    this.#reads.delete(read.token);
+    done?.(read.outcome === "confirmed" ? read.index : undefined);
+  }
+
+  #changeRole(role: RoleState): void {
+    if (role.role !== "leader") this.#forgetProposals();
+    this.#options.onRole(role);
+  }
+
+  #forgetProposals(): void {
+    const proposals = [...this.#proposals.values()];
+    this.#proposals.clear();
+    for (const proposal of proposals) proposal.done("unknown");
+  }
+
+  /** Updates the log's version from the Ready. */
+  #noteLog({ truncateFrom, snapshot, entries }: Ready): void {
+    if (truncateFrom !== undefined) this.#log.truncated(truncateFrom);
+    if (snapshot !== undefined) {
+      this.#log.appended(snapshot.meta.lastIndex, versionNeeded(snapshot.state));
+    }
+    this.#noteEntries(entries);
+  }
+
+  #noteEntries(entries: readonly LogEntry[]): void {
+    for (const { index, kind, data } of entries) {
+      if (kind === "command") this.#log.appended(index, versionNeeded(data));
+    }
+  }
+
+  /** Whether a peer may get the message. It may not if it cannot read this node's log. */
+  #mayHear(message: RaftMessage): boolean {
+    const { machine, transport } = this.#options;
+    const { needed } = this.#log;
+    // ⚑ log-for-readers
+    if (machine.version >= needed || harmless.has(message.kind)) return true;
+    const newest = transport.factsOf(message.to)?.versions.newest ?? machine.version;
+    return newest >= needed;
+  }
+
+  #send(messages: readonly RaftMessage[]): void {
+    if (messages.length > 0 && this.#options.isSilent()) return;
+    for (const message of messages) {
+      if (!this.#mayHear(message)) continue;
+      const payload = encodeMessage(message);
+      const lane = message.kind === "snapshotChunk" ? "bulk" : "control";
+      this.#options.transport.send(message.to as NodeId, lane, { kind: "raft", payload });
+    }
+  }
+
+  #maybeSnapshot(): void {
+    if (this.#stopped) return;
+    const policy = this.#options.compaction ?? defaultCompaction;
+    const due =
+      this.#entriesSinceSnapshot >= policy.everyEntries ||
+      this.#bytesSinceSnapshot >= policy.everyBytes;
+    if (!due || this.#writing || this.#snapshotting) return;
+    this.#snapshotting = true;
+    this.#entriesSinceSnapshot = 0;
+    this.#bytesSinceSnapshot = 0;
+    const { raft, store, machine } = this.#options;
+    const snapshot = raft.makeSnapshot(this.#appliedIndex as LogIndex, machine.encode());
+    if (snapshot === undefined) {
+      this.#snapshotting = false;
+      return;
+    }
+    const purgeTo = Math.max(0, snapshot.meta.lastIndex - policy.keepEntries) as LogIndex;
+    const version = this.#log.needed;
+    const batch = { version, entries: [], snapshot: encodeSnapshot(snapshot), purgeTo };
+    store.write(batch, (error) => {
+      if (this.#stopped) return;
+      this.#snapshotting = false;
+      if (error !== undefined) {
+        this.#stopped = true;
+        this.#options.onFatal(`the snapshot cannot be written: ${error.message}`);
+        return;
+      }
+      raft.compact(purgeTo, snapshot);
+      this.#options.metrics.count("holdfast_raft_snapshots_total");
+    });
+  }
+}

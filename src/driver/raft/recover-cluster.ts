@@ -1,0 +1,54 @@
+// Creates the first batch of a new cluster's store from the store of a lost cluster's voter.
+
+import { encodeControlState } from "../../control/codec.js";
+import type { ControlState } from "../../control/state/control-state.js";
+import { generationStep, recoveredState } from "../../control/state/recovery.js";
+import { CacheError } from "../../model/cache-error.js";
+import { logIndex, successorId, term } from "../../model/ids.js";
+import type { StoreBatch, StoredLog } from "../../ports/log-store.js";
+import type { GroupMember } from "../../raft/membership.js";
+import { encodeHardState, encodeSnapshot } from "../../raft/record-codec.js";
+import { recover } from "../../raft/recovery.js";
+import { makeSnapshot } from "../../raft/snapshot.js";
+import { ControlMachine } from "./control-machine.js";
+
+/** The first batch of the new cluster, and its state. */
+export type RecoveredCluster = { readonly batch: StoreBatch; readonly state: ControlState };
+
+/**
+ * Starts a cluster of one voter with everything in the store. Includes entries that may not have
+ * been committed, since the lost voters may have committed any of them.
+ * @throws {CacheError} CORRUPT when the store is damaged, or has no cluster
+ */
+export function recoverCluster(
+  stored: StoredLog,
+  next: { readonly self: GroupMember; readonly unique: string; readonly at: number },
+): RecoveredCluster {
+  const recovery = recover(stored, { voters: [], learners: [] });
+  if (!recovery.ok) throw new CacheError("CORRUPT", `the log is damaged: ${recovery.detail}`);
+  const { snapshot, entries, hardState } = recovery.stored;
+  const machine = new ControlMachine((index, reason) => {
+    throw new CacheError("CORRUPT", `entry ${index} of the log cannot be read: ${reason}`);
+  });
+  const from = snapshot?.meta.lastIndex ?? 0;
+  if (snapshot !== undefined) machine.restore(snapshot.state, snapshot.meta.lastIndex);
+  machine.apply(entries.filter(({ index }) => index > from));
+  const lost = machine.state;
+  if (lost.clusterId === undefined) throw new CacheError("CORRUPT", "the log holds no cluster");
+  // ⚑ recovery-above-old-indexes
+  const lastIndex = logIndex(lost.appliedIndex + generationStep);
+  // ⚑ recovery-above-old-terms
+  const lastTerm = term(hardState.term + generationStep);
+  const clusterId = successorId(lost.clusterId, next.unique);
+  const state = recoveredState(lost, { clusterId, at: next.at, index: lastIndex });
+  const membership = { voters: [next.self], learners: [] };
+  const first = makeSnapshot({ lastIndex, lastTerm, membership, state: encodeControlState(state) });
+  const promised = { commitIndex: lastIndex, lastDurableIndex: lastIndex };
+  const batch = {
+    version: state.clusterVersion,
+    hardState: encodeHardState({ term: lastTerm, votedFor: undefined, ...promised }),
+    snapshot: encodeSnapshot(first),
+    entries: [],
+  };
+  return { batch, state };
+}

@@ -1,0 +1,102 @@
+// The state that a node starts from: its stored log, as far as it can be trusted (raft/recovery.ts
+// decides), and the first members of its group, which the store keeps as a snapshot at index 0.
+
+import { encodeControlState } from "../../control/codec.js";
+import { initialControlState } from "../../control/state/control-state.js";
+import { CacheError } from "../../model/cache-error.js";
+import { logIndex, type Term } from "../../model/ids.js";
+import type { StoreBatch } from "../../ports/log-store.js";
+import type { GivenUp } from "../../raft/founding.js";
+import { type GroupMember, isRightfulVoter, type Membership } from "../../raft/membership.js";
+import { initialHardState, type StoredState } from "../../raft/ready.js";
+import { encodeHardState, encodeSnapshot } from "../../raft/record-codec.js";
+import { recover } from "../../raft/recovery.js";
+import { makeSnapshot } from "../../raft/snapshot.js";
+import type { NodeOptions } from "../node-options.js";
+
+/** A node's log, and whether its group still has to be founded or found. */
+export type RecoveredLog = {
+  readonly stored: StoredState;
+  /** Present when this node does not know its group yet. */
+  readonly founding: GivenUp | undefined;
+};
+
+/**
+ * The state to start from. Removes an unfinished write from the store.
+ * @throws {CacheError} CORRUPT when the stored log must not be used
+ */
+export function recoverLog(options: NodeOptions): RecoveredLog {
+  const { self, voters, founders, ports } = options;
+  const write = (batch: StoreBatch): void => {
+    ports.logStore.write(batch, (error) => {
+      if (error !== undefined) options.onFatal(error.message);
+    });
+  };
+  const recovery = recover(options.stored, { voters, learners: [] });
+  if (!recovery.ok) {
+    const at = recovery.index === 0 ? "" : ` at index ${recovery.index}`;
+    throw new CacheError("CORRUPT", `the log of ${self.id} is damaged${at}: ${recovery.detail}`);
+  }
+  if (recovery.droppedFrom !== undefined) {
+    write({ entries: [], truncateFrom: recovery.droppedFrom });
+  }
+  const { snapshot, ...log } = recovery.stored;
+  if (snapshot !== undefined && snapshot.meta.lastIndex > 0) {
+    return { stored: recovery.stored, founding: undefined };
+  }
+  const membership = snapshot?.meta.membership;
+  if (voters.length > 0) {
+    // Fully configured members override the stored ones, which lets an operator correct a mistake.
+    const bootstrap = { voters, learners: [] };
+    if (!hasVoters(membership, voters)) write(firstBatch(voters, options.stored.hardState));
+    return { stored: { ...log, snapshot: undefined, bootstrap }, founding: undefined };
+  }
+  const isEmpty = log.entries.length === 0;
+  if (membership === undefined && !isEmpty) {
+    const text = `the data directory of ${self.id} does not name the first voters`;
+    throw new CacheError("INVALID_ARGUMENT", `${text}; start it once with the original --voters`);
+  }
+  const bootstrap = membership ?? { voters: [], learners: [] };
+  const stored = { ...log, snapshot: undefined, bootstrap };
+  // A node that has voted was part of a group, so the group exists.
+  const isFounded = !isEmpty || log.hardState.term > 0 || founders.length === 0;
+  const { voters: agreed, learners: gone } = bootstrap;
+  if (isFounded || (agreed.length > 0 && !isRightfulVoter(bootstrap, self))) {
+    return { stored, founding: undefined };
+  }
+  // Its Raft core knows nobody before the group begins, or it would campaign.
+  const idle = { ...stored, bootstrap: { voters: [], learners: [] } };
+  return { stored: idle, founding: { agreed: agreed.length > 0 ? agreed : undefined, gone } };
+}
+
+/** A founder's promises: what it agreed to as voters, and the lost ones as learners. */
+export function promiseBatch({ agreed, gone }: GivenUp): StoreBatch {
+  return firstBatch(agreed ?? [], undefined, gone);
+}
+
+/** The group begins with these voters. The first term shows that for ever (`recoverLog`). */
+export function beginningBatch(voters: readonly GroupMember[]): StoreBatch {
+  return firstBatch(voters, encodeHardState({ ...initialHardState, term: 1 as Term }));
+}
+
+/** The first members of a group as a snapshot without state, which every release can read. */
+export function firstBatch(
+  voters: readonly GroupMember[],
+  hardState: Uint8Array = encodeHardState(initialHardState),
+  learners: readonly GroupMember[] = [],
+): StoreBatch {
+  const first = makeSnapshot({
+    lastIndex: logIndex(0),
+    lastTerm: 0 as Term,
+    membership: { voters, learners },
+    state: encodeControlState(initialControlState),
+  });
+  return { hardState, snapshot: encodeSnapshot(first), entries: [] };
+}
+
+function hasVoters(membership: Membership | undefined, voters: readonly GroupMember[]): boolean {
+  return (
+    membership?.voters.length === voters.length &&
+    voters.every((one) => isRightfulVoter(membership, one))
+  );
+}

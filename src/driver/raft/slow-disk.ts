@@ -1,0 +1,47 @@
+// Notices when the disk is too slow for the control log, and names it: whatever waits for a
+// decision then waits for this disk.
+
+import type { Duration } from "../../base/time.js";
+import type { Logger } from "../../ports/logger.js";
+
+/** A sync that takes longer delays failovers and changes noticeably. */
+const slowMs: Duration = 500;
+/** Quick syncs after which the disk counts as well again. */
+const quickSyncsMin = 10;
+
+export class SlowDisk {
+  readonly #logger: Logger;
+  #lastMs: Duration | undefined;
+  #quickSyncs = 0;
+
+  constructor(logger: Logger) {
+    this.#logger = logger;
+  }
+
+  /** A sync has been under way for so long. */
+  waits(milliseconds: Duration): void {
+    if (milliseconds >= slowMs) this.#noteSlow(milliseconds);
+  }
+
+  /** A sync has ended. */
+  wrote(milliseconds: Duration): void {
+    if (milliseconds >= slowMs) {
+      this.#noteSlow(milliseconds);
+    } else if (this.#lastMs !== undefined && ++this.#quickSyncs >= quickSyncsMin) {
+      this.#lastMs = undefined;
+      this.#logger.info("the disk syncs the control log quickly again");
+    }
+  }
+
+  #noteSlow(milliseconds: Duration): void {
+    const isNew = this.#lastMs === undefined;
+    this.#lastMs = Math.round(milliseconds);
+    this.#quickSyncs = 0;
+    if (!isNew) return;
+    const hint = "decisions of the cluster wait for it: see what else uses this disk";
+    this.#logger.warn("the disk is slow: a sync of the control log takes too long", {
+      tookMs: this.#lastMs,
+      hint,
+    });
+  }
+}

@@ -1,0 +1,278 @@
+// Submits a command to the Raft log from any node. If this node leads, it proposes the command,
+// otherwise it asks the leader, repeatedly until the deadline. Repetitions are safe, because admin
+// requests have an identity, and all others a compare-and-set.
+
+import { Reader, Writer } from "../../base/binary.js";
+import { after, earlier, type Instant } from "../../base/time.js";
+import {
+  decodeCommandResult,
+  decodeLoggedCommand,
+  encodeCommandResult,
+  encodeLoggedCommand,
+} from "../../control/codec.js";
+import {
+  type Command,
+  type CommandResult,
+  firstVersionOf,
+  type LoggedCommand,
+  loggedCommand,
+} from "../../control/commands/command.js";
+import type { ControlState } from "../../control/state/control-state.js";
+import { CacheError } from "../../model/cache-error.js";
+import type { ClusterVersion } from "../../model/cluster-version.js";
+import type { NodeId } from "../../model/ids.js";
+import { limits } from "../../model/limits.js";
+import type { Clock } from "../../ports/clock.js";
+import type { Timers } from "../../ports/timers.js";
+import type { PeerCalls } from "../peer-calls.js";
+import type { ControlMachine } from "./control-machine.js";
+import type { RaftDriver } from "./raft-driver.js";
+
+export type Submitted =
+  | { readonly ok: true; readonly result: CommandResult }
+  | { readonly ok: false; readonly error: CacheError };
+
+export type Submission = {
+  readonly command: Command;
+  /** Makes the command exactly-once; undefined for commands with their own expectation. */
+  readonly requestId: string | undefined;
+  /** The user who asked for it, for the history. */
+  readonly by?: string | undefined;
+  readonly basisIndex: number;
+  readonly deadline: Instant;
+  /** If no leader is known at this time, the command is refused; undefined = at the deadline. */
+  readonly leaderBy?: Instant;
+};
+
+export type SubmitterOptions = {
+  readonly self: NodeId;
+  readonly raft: RaftDriver;
+  readonly machine: ControlMachine;
+  readonly calls: PeerCalls;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  /** The leader, as far as this node knows. */
+  readonly leader: () => NodeId | undefined;
+  /** The reason why this node, as the leader, refuses a command now. */
+  readonly refusal: (command: Command) => CommandResult | undefined;
+  /** The nodes to ask in turn while no leader is known. */
+  readonly voters: () => readonly NodeId[];
+};
+
+/** Milliseconds that the leader has for one attempt. */
+const attemptMs = 1000;
+/** Milliseconds for asking a voter while no leader is known: most only say they do not lead. */
+const searchMs = 200;
+/** Milliseconds before the next attempt. */
+const pauseMs = 50;
+
+/** The first cluster version in which nodes come back with copies that they kept. */
+const keptCopiesVersion = 2;
+
+/** `not-leader` = this attempt surely did not add it to the log. */
+type AttemptCode = "done" | "not-leader" | "unknown";
+
+const codes: readonly AttemptCode[] = ["done", "not-leader", "unknown"];
+
+type Settle = (code: AttemptCode, result: CommandResult | undefined) => void;
+
+type Answer = { readonly code: AttemptCode; readonly result: CommandResult | undefined };
+
+export class Submitter {
+  readonly #options: SubmitterOptions;
+  #turn = 0;
+  /** Offers that are still unanswered. */
+  #offers = 0;
+
+  constructor(options: SubmitterOptions) {
+    this.#options = options;
+    options.calls.serve("submit", ({ from, payload, reply }) => {
+      const logged = decodeLoggedCommand(payload);
+      const settle: Settle = (code, result) =>
+        reply(encodeAnswer({ code, result }, options.machine.version));
+      const leader = options.leader();
+      // A registering node may know only the first voters, of which none may lead any more.
+      const isLost = logged.command.kind === "register" && logged.command.node === from;
+      if (isLost && leader !== undefined && leader !== options.self && leader !== from) {
+        this.#ask(leader, payload, after(options.clock.now(), searchMs), settle);
+      } else this.#proposeHere(logged, settle);
+    });
+  }
+
+  /** Submits a command. Calls `done` exactly once, at the deadline at the latest. */
+  submit(submission: Submission, done: (submitted: Submitted) => void): void {
+    const { command, requestId, by, basisIndex } = submission;
+    // An entry that cannot be decoded would stop the state machine of every node.
+    const wrong = loggedCommand.wrong?.({ command, requestId, by, basisIndex, at: 0 });
+    if (wrong === undefined) {
+      this.#attempt(submission, false, done);
+      return;
+    }
+    const index = this.#options.machine.state.appliedIndex;
+    done({ ok: true, result: { ok: false, index, code: "INVALID_ARGUMENT", message: wrong } });
+  }
+
+  /**
+   * Sends a command to the leader once. Its proposer repeats it until it is applied. Does nothing
+   * while no leader is known, or `limits.offersMax` others are unanswered. Repetitions faster than
+   * a busy leader answers would prevent it from leading at all.
+   */
+  offer(command: Command, basisIndex: number): void {
+    const { clock, leader, self } = this.#options;
+    const to = leader();
+    if (to === undefined || this.#offers >= limits.offersMax) return;
+    this.#offers++;
+    const logged = { requestId: undefined, basisIndex, at: clock.wall(), command };
+    const deadline = after(clock.now(), attemptMs);
+    const settle: Settle = () => {
+      this.#offers--;
+    };
+    if (to === self) this.#proposeHere(logged, this.#inTime(deadline, settle));
+    else
+      this.#ask(to, encodeLoggedCommand(logged, this.#options.machine.version), deadline, settle);
+  }
+
+  #attempt(submission: Submission, maybeDone: boolean, done: (submitted: Submitted) => void): void {
+    const { clock, self } = this.#options;
+    const now = clock.now();
+    const leaderless = this.#options.leader() === undefined;
+    const hopeless = leaderless && now >= leaderBy(submission);
+    if (now >= submission.deadline || hopeless) {
+      done({ ok: false, error: this.#tooLate(maybeDone) });
+      return;
+    }
+    if (leaderless && submission.requestId !== undefined) {
+      // A registered node hears of every leader that it can reach. So it asks nobody else, and the
+      // later refusal leaves no doubt about the outcome.
+      this.#later(submission, maybeDone, done);
+      return;
+    }
+    const logged: LoggedCommand = {
+      requestId: submission.requestId,
+      basisIndex: submission.basisIndex,
+      at: clock.wall(),
+      by: submission.by,
+      command: submission.command,
+    };
+    const target = this.#target();
+    const settle: Settle = (code, result) => {
+      if (code === "done" && result !== undefined) done({ ok: true, result });
+      else this.#later(submission, maybeDone || code === "unknown", done);
+    };
+    if (target === self) {
+      const settleOnce = this.#inTime(submission.deadline, settle);
+      this.#proposeHere(logged, settleOnce);
+      return;
+    }
+    const patience = leaderless ? searchMs : attemptMs;
+    const deadline = earlier(submission.deadline, after(now, patience));
+    this.#ask(target, encodeLoggedCommand(logged, this.#versionFor(logged)), deadline, settle);
+  }
+
+  /** The version to send a command in. */
+  #versionFor({ command }: LoggedCommand): ClusterVersion {
+    const { version } = this.#options.machine;
+    // A process that has just started may have applied nothing yet. But copies are kept only from
+    // this version on, and versions never fall.
+    const keepsCopies = command.kind === "register" && command.sealed !== undefined;
+    return keepsCopies ? Math.max(version, keptCopiesVersion) : version;
+  }
+
+  #ask(to: NodeId, payload: Uint8Array, deadline: Instant, settle: Settle): void {
+    const question = { to, method: "submit", payload, deadline, decode: decodeAnswer } as const;
+    this.#options.calls.call(question, (outcome) => {
+      if (outcome.kind === "answered") settle(outcome.answer.code, outcome.answer.result);
+      else settle(outcome.kind === "unsent" ? "not-leader" : "unknown", undefined);
+    });
+  }
+
+  /** Settles a proposal as unknown if it has not ended by the deadline. */
+  #inTime(deadline: Instant, settle: Settle): Settle {
+    let open = true;
+    const once: Settle = (code, result) => {
+      if (!open) return;
+      open = false;
+      timer.cancel();
+      settle(code, result);
+    };
+    const { timers, clock } = this.#options;
+    const timer = timers.after(deadline - clock.now(), () => once("unknown", undefined));
+    return once;
+  }
+
+  #later(submission: Submission, maybeDone: boolean, done: (submitted: Submitted) => void): void {
+    const { timers, clock } = this.#options;
+    const pause = Math.max(0, Math.min(pauseMs, submission.deadline - clock.now()));
+    timers.after(pause, () => this.#attempt(submission, maybeDone, done));
+  }
+
+  #target(): NodeId {
+    const { leader, self } = this.#options;
+    const leaderId = leader();
+    if (leaderId !== undefined) return leaderId;
+    this.#turn++;
+    const voters = this.#options.voters();
+    return voters[this.#turn % Math.max(1, voters.length)] ?? self;
+  }
+
+  #tooLate(maybeDone: boolean): CacheError {
+    return maybeDone
+      ? new CacheError("INDETERMINATE", "no leader confirmed the request before its deadline")
+      : new CacheError(
+          "NO_LEADER",
+          "no node is known to lead: changes need a majority of the voters",
+        );
+  }
+
+  #proposeHere(logged: LoggedCommand, settle: Settle): void {
+    const { raft, machine, clock, refusal, leader, self } = this.#options;
+    const registration = leader() === self ? registered(logged.command, machine.state) : undefined;
+    const answer = refusal(logged.command) ?? registration;
+    if (answer !== undefined) {
+      settle("done", answer);
+      return;
+    }
+    // The sender has applied an upgrade that this node has not: it asks again.
+    if (firstVersionOf(logged.command.kind) > raft.version) {
+      settle("not-leader", undefined);
+      return;
+    }
+    let index = 0;
+    const bytes = encodeLoggedCommand(logged, raft.version);
+    const proposed = raft.propose([bytes], clock.now(), (end) => {
+      if (end === "applied") settle("done", machine.resultAt(index));
+      else settle(end === "replaced" ? "not-leader" : "unknown", undefined);
+    });
+    if (proposed.ok) index = proposed.firstIndex;
+    else settle("not-leader", undefined);
+  }
+}
+
+/**
+ * The result of a registration that was applied before. A process that is far behind would
+ * otherwise add more entries to the log that it waits for.
+ */
+function registered(command: Command, state: ControlState): CommandResult | undefined {
+  if (command.kind !== "register") return undefined;
+  const record = state.nodes.get(command.node);
+  if (record?.bootId !== command.bootId || record.state === "GONE") return undefined;
+  return { ok: true, index: state.appliedIndex, conflicts: [], value: record.incarnation };
+}
+
+function leaderBy({ leaderBy: by, deadline }: Submission): Instant {
+  return by === undefined ? deadline : earlier(by, deadline);
+}
+
+/** The leader's answer to a forwarded command. */
+export function encodeAnswer({ code, result }: Answer, version: ClusterVersion): Uint8Array {
+  const writer = new Writer(64).u8(codes.indexOf(code));
+  const write = (to: Writer, value: CommandResult) => to.raw(encodeCommandResult(value, version));
+  return writer.optional(result, write).finish();
+}
+
+/** @throws {DecodeError} when the bytes are malformed */
+export function decodeAnswer(bytes: Uint8Array): Answer {
+  const reader = new Reader(bytes);
+  const code = codes[reader.u8()] ?? "unknown";
+  return { code, result: reader.optional((from) => decodeCommandResult(from.raw(from.remaining))) };
+}

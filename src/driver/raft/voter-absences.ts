@@ -1,0 +1,61 @@
+// Which voters the leader misses, and for how long: a short absence takes no vote away.
+
+import { after, type Duration, type Instant } from "../../base/time.js";
+import type { VoterQuestion } from "../../control/leader/gone-voters.js";
+import type { ControlState } from "../../control/state/control-state.js";
+import type { NodeId, Term } from "../../model/ids.js";
+import { majority } from "../../raft/quorum.js";
+import type { RaftStatus } from "../../raft/status.js";
+
+/** Silence after which a voter counts as away. */
+const silenceMs: Duration = 1000;
+
+/** The absences of voters that this node has seen while it led. */
+export class VoterAbsences {
+  readonly #self: NodeId;
+  readonly #since = new Map<NodeId, Instant>();
+  #term: Term | undefined;
+
+  constructor(self: NodeId) {
+    this.#self = self;
+  }
+
+  /** The voters whose votes are lost. */
+  of(
+    { term, membership, peers }: RaftStatus,
+    { nodes, settings }: ControlState,
+    now: Instant,
+  ): Pick<VoterQuestion, "gone" | "wiped" | "leaving"> {
+    if (term !== this.#term) this.#since.clear();
+    this.#term = term;
+    const { voters } = membership;
+    const wiped = voters.filter(({ id, storeId }) => {
+      const node = nodes.get(id);
+      return id !== this.#self && node?.state === "ACTIVE" && node.storeId !== storeId;
+    });
+    const others = voters.filter((one) => one.id !== this.#self && !wiped.includes(one));
+    const isAway = (id: NodeId): boolean => {
+      const heardAt = peers.find((peer) => peer.id === id)?.heardAt;
+      return heardAt === undefined || heardAt < after(now, -silenceMs);
+    };
+    const away = others.map(({ id }) => id).filter(isAway);
+    for (const id of this.#since.keys()) if (!away.includes(id)) this.#since.delete(id);
+    for (const id of away) if (!this.#since.has(id)) this.#since.set(id, now);
+    // Nobody waits for a node that was emptied.
+    // ⚑ drained-voter-is-not-awaited
+    const isDrained = (id: NodeId): boolean => nodes.get(id)?.drained === true;
+    // ⚑ short-absence-keeps-the-vote
+    const gone = away.filter(
+      (id) => isDrained(id) || now >= after(this.#since.get(id) ?? now, settings.returnWaitMs),
+    );
+    // A voter that leaves while others are away would take the majority with it.
+    const leaving = others
+      .map(({ id }) => id)
+      .filter((id) => !away.includes(id))
+      .filter((id) => isDrained(id) || nodes.get(id)?.leftAt !== undefined);
+    const left = voters.length - wiped.length - away.length - leaving.length;
+    // ⚑ majority-stays
+    const isEnough = left >= majority(voters.length);
+    return { wiped: wiped.map(({ id }) => id), gone, leaving: isEnough ? [] : leaving };
+  }
+}

@@ -1,0 +1,310 @@
+// Changes of the control plane's voters. Any node accepts the request, the leader starts the
+// change, and later leaders complete it (PROTOCOL §3, joint consensus).
+
+import { message, sentAs, struct, text, type ValueOf } from "../../base/shape.js";
+import { after, type Instant, longAgo } from "../../base/time.js";
+import { type Command, firstVersionOf } from "../../control/commands/command.js";
+import { nextVoterStep } from "../../control/leader/gone-voters.js";
+import { nextSwap } from "../../control/leader/vote-spread.js";
+import { bySpread, nextVoters } from "../../control/leader/voters.js";
+import type { ControlState } from "../../control/state/control-state.js";
+import { CacheError } from "../../model/cache-error.js";
+import { type NodeId, nodeNameOrNone } from "../../model/ids.js";
+import type { Clock } from "../../ports/clock.js";
+import type { GroupMember } from "../../raft/membership.js";
+import type { Raft } from "../../raft/raft.js";
+import { planVoters, voterWish } from "../../raft/voter-change.js";
+import type { NodeOptions } from "../node-options.js";
+import type { PeerCalls } from "../peer-calls.js";
+import { HomeVotes } from "./home-votes.js";
+import { VoterAbsences } from "./voter-absences.js";
+
+export type VoterChangesOptions = {
+  readonly self: NodeId;
+  readonly raft: Raft;
+  readonly calls: PeerCalls;
+  readonly clock: Clock;
+  readonly leader: () => NodeId | undefined;
+  readonly node: NodeOptions;
+  /** Adds a command to the leader's log at once, before any later entry. */
+  readonly propose: (command: Command) => void;
+  /** The control state as applied here. */
+  readonly state: () => ControlState;
+  readonly wake: () => void;
+};
+
+const wish = struct({ ...voterWish.fields, lead: nodeNameOrNone });
+/** A request to the leader: other voters, or another leader. */
+export type ControlPlaneWish = ValueOf<typeof wish>;
+export const controlPlaneWish = message(wish);
+
+/** The leader's answer: an error, or undefined. */
+export const voterAnswer = message(
+  sentAs<CacheError | undefined, { readonly code: string; readonly message: string }>(
+    struct({ code: text(), message: text() }),
+    {
+      to: (error) => ({ code: error?.code ?? "", message: error?.message ?? "" }),
+      from: ({ code, message: reason }) => {
+        if (code === "") return undefined;
+        return new CacheError(code === "CONFLICT" ? "CONFLICT" : "NO_LEADER", reason);
+      },
+    },
+  ),
+);
+
+/** Before this cluster version, no setting says whether votes are given automatically. */
+const settingsVersion = firstVersionOf("change-settings");
+
+/** Before this cluster version, no node says that it comes back. */
+const returnsVersion = 3;
+/** From this cluster version on, votes move to where the home region needs them. */
+const spreadVersion = 3;
+
+/** Milliseconds of silence after which a member counts as not answering. */
+const silenceMs = 1000;
+
+export class VoterChanges {
+  /** Where votes belong while home moves. */
+  readonly home: HomeVotes;
+  readonly #options: VoterChangesOptions;
+  readonly #absences: VoterAbsences;
+  #decidedUntil: Instant = longAgo;
+
+  constructor(options: VoterChangesOptions) {
+    this.#options = options;
+    this.home = new HomeVotes(options);
+    this.#absences = new VoterAbsences(options.self);
+    options.calls.serve("voters", ({ payload, reply }) =>
+      reply(voterAnswer.encode(this.#make(controlPlaneWish.decode(payload)))),
+    );
+  }
+
+  /**
+   * Whether this node is a voter, or is being replaced as one. Until the last step of that is
+   * committed, a new leader may lack it and need this node's vote.
+   */
+  get votes(): boolean {
+    const { raft, self } = this.#options;
+    return [raft.membership(), raft.committedMembership()].some(({ voters, votersOutgoing = [] }) =>
+      [...voters, ...votersOutgoing].some(({ id }) => id === self),
+    );
+  }
+
+  /** Asks the leader. `done` gets an error, or undefined once the change is in the log. */
+  ask(
+    wish: ControlPlaneWish,
+    deadline: Instant,
+    done: (error: CacheError | undefined) => void,
+  ): void {
+    const { self, calls, leader } = this.#options;
+    const to = leader();
+    if (to === undefined) done(new CacheError("NO_LEADER", "no node is known to lead"));
+    else if (to === self) done(this.#make(wish));
+    else {
+      const payload = controlPlaneWish.encode(wish);
+      const question = { to, method: "voters", payload, deadline } as const;
+      calls.call({ ...question, decode: voterAnswer.decode }, (outcome) => {
+        if (outcome.kind === "answered") done(outcome.answer);
+        else done(new CacheError("INDETERMINATE", `${to} leads and did not answer`));
+      });
+    }
+  }
+
+  /** Continues a running change. True = there was something to do. */
+  tend(state: ControlState, now: Instant): boolean {
+    const { raft } = this.#options;
+    const { votersOutgoing, learners } = raft.membership();
+    // ⚑ joint-ends
+    if (votersOutgoing !== undefined) {
+      const left = raft.proposeMembership({ kind: "leaveJoint" }, now);
+      if (!left.ok && left.reason === "LEADER_LEAVES") this.#handOver(now);
+      return true;
+    }
+    if (this.#replaceRemoved(state, now) || this.#replaceGone(state, now)) return true;
+    const { peers } = raft.status();
+    // A removed node learns of its removal from the log and ends. Only then does it leave the log.
+    const gone = learners.find(({ id }) => {
+      const heardAt = peers.find((peer) => peer.id === id)?.heardAt ?? longAgo;
+      return state.nodes.get(id)?.state === "GONE" && heardAt < after(now, -silenceMs);
+    });
+    if (gone === undefined) return this.#giveVotes(state, now);
+    raft.proposeMembership({ kind: "removeLearner", id: gone.id }, now);
+    return true;
+  }
+
+  /** Passes on, or takes away, votes that nobody will cast. One change at a time. */
+  #replaceGone(state: ControlState, now: Instant): boolean {
+    const { clusterVersion, settings } = state;
+    // What operators decided stays.
+    if (clusterVersion < returnsVersion || settings.autoVoters !== true) return false;
+    const { raft, self } = this.#options;
+    const status = raft.status();
+    const { voters, learners } = status.membership;
+    const lost = this.#absences.of(status, state, now);
+    if (lost.gone.length + lost.wiped.length + lost.leaving.length === 0) return false;
+    const heardSince = after(now, -silenceMs);
+    const isAble = ({ id }: GroupMember): boolean =>
+      state.nodes.get(id)?.state === "ACTIVE" &&
+      planVoters(status, self, { add: [id], remove: [], force: true }, heardSince).ok;
+    const able = learners.filter(isAble).map(({ id }) => id);
+    const step = nextVoterStep(state, { voters: voters.map(({ id }) => id), ...lost, able });
+    if (step === undefined) return false;
+    const plan = planVoters(status, self, { ...step, force: false }, heardSince);
+    if (!plan.ok) return false;
+    const begun = raft.proposeMembership({ kind: "changeVoters", voters: plan.voters }, now);
+    if (!begun.ok && begun.reason === "LEADER_LEAVES") this.#handOver(now, plan.voters);
+    return true;
+  }
+
+  /** Adds voters until there are enough, unless operators control the voters (R11). */
+  #giveVotes(state: ControlState, now: Instant): boolean {
+    // ⚑ operators-voters-stay
+    if (state.clusterVersion < settingsVersion || state.settings.autoVoters === false) return false;
+    const { raft, self } = this.#options;
+    const status = raft.status();
+    const voters = status.membership.voters.map(({ id }) => id);
+    if (state.settings.autoVoters === undefined) {
+      this.#decide(this.#areFirst(voters), now);
+      return false;
+    }
+    const heardSince = after(now, -silenceMs);
+    const candidates = status.membership.learners.flatMap(({ id }) => {
+      const wish = { add: [id], remove: [], force: true };
+      return planVoters(status, self, wish, heardSince).ok ? [id] : [];
+    });
+    const add = nextVoters(state, voters, candidates);
+    if (add.length === 0) return this.#spreadVotes(state, candidates, now);
+    const plan = planVoters(status, self, { add, remove: [], force: false }, heardSince);
+    if (!plan.ok) return false;
+    return raft.proposeMembership({ kind: "changeVoters", voters: plan.voters }, now).ok;
+  }
+
+  /** Moves a vote to where the home region needs it, or the one that is to be home next. */
+  #spreadVotes(
+    { nodes, settings, clusterVersion }: ControlState,
+    candidates: readonly NodeId[],
+    now: Instant,
+  ): boolean {
+    const { raft, self } = this.#options;
+    if (clusterVersion < spreadVersion) return false;
+    const status = raft.status();
+    const voters = status.membership.voters.map(({ id }) => id);
+    const wanted = { nodes, settings: { ...settings, home: this.home.regionAt(now) } };
+    // ⚑ home-has-votes
+    const swap = nextSwap(wanted, voters, candidates);
+    if (swap === undefined) return false;
+    const wish = { add: [swap.add], remove: [swap.remove], force: false };
+    const plan = planVoters(status, self, wish, after(now, -silenceMs));
+    if (!plan.ok) return false;
+    const begun = raft.proposeMembership({ kind: "changeVoters", voters: plan.voters }, now);
+    if (!begun.ok && begun.reason === "LEADER_LEAVES") this.#handOver(now, plan.voters);
+    return true;
+  }
+
+  /**
+   * Whether the voters are those that founded the cluster. If not, operators have changed them
+   * before the setting existed.
+   */
+  #areFirst(voters: readonly NodeId[]): boolean {
+    const { node } = this.#options;
+    const first = node.founders.length > 0 ? node.founders : node.voters.map(({ id }) => id);
+    const isSame = first.length === voters.length && first.every((id) => voters.includes(id));
+    return isSame && !node.joined;
+  }
+
+  /** Records whether votes are assigned automatically, and waits until that is applied. */
+  #decide(autoVoters: boolean, now: Instant): void {
+    if (now < this.#decidedUntil) return;
+    this.#decidedUntil = after(now, silenceMs);
+    const change = { leaseMs: undefined, copies: undefined, autoUpgrade: undefined, autoVoters };
+    this.#options.propose({ kind: "change-settings", change });
+  }
+
+  /**
+   * Replaces a removed node's vote by a learner's. Without a learner, the other voters continue
+   * alone. The removed node votes until then.
+   */
+  #replaceRemoved(state: ControlState, now: Instant): boolean {
+    const { raft, self } = this.#options;
+    const status = raft.status();
+    const { voters, learners } = status.membership;
+    const isGone = ({ id }: { readonly id: NodeId }) => state.nodes.get(id)?.state === "GONE";
+    const removed = voters.find(isGone);
+    if (removed === undefined) return false;
+    const staying = voters.filter((one) => !isGone(one)).map(({ id }) => id);
+    const able = learners.filter((one) => !isGone(one)).map(({ id }) => id);
+    const ranked = bySpread(state, staying, able);
+    // Some may have the log before they are registered.
+    const rest = able.filter((id) => !ranked.includes(id));
+    const successors = [...ranked, ...rest].map((id) => [id]);
+    for (const add of successors.length > 0 ? successors : [[]]) {
+      const wish = { add, remove: [removed.id], force: false };
+      const plan = planVoters(status, self, wish, after(now, -silenceMs));
+      if (!plan.ok) continue;
+      const begun = raft.proposeMembership({ kind: "changeVoters", voters: plan.voters }, now);
+      if (begun.ok || begun.reason !== "LEADER_LEAVES") return true;
+      // The only voter cannot transfer leadership, so its successor first becomes a second voter.
+      const stays = voters.some(({ id }) => plan.voters.includes(id));
+      if (stays) this.#handOver(now, plan.voters);
+      else raft.proposeMembership({ kind: "changeVoters", voters: [self, ...add] }, now);
+      return true;
+    }
+    return false;
+  }
+
+  #make({ lead, ...wish }: ControlPlaneWish): CacheError | undefined {
+    const { raft, self, clock, wake } = this.#options;
+    const now = clock.now();
+    const status = raft.status();
+    if (status.role !== "leader") return new CacheError("NO_LEADER", `${self} does not lead`);
+    wake();
+    if (lead !== undefined) {
+      if (lead === self || raft.transferLeadership(lead, now)) return undefined;
+      return new CacheError("CONFLICT", `${lead} is no voter that could lead now`);
+    }
+    // The removed node's process is ending or has ended, so it could never vote.
+    const removed = wish.add.find((id) => this.#options.state().nodes.get(id)?.state === "GONE");
+    if (removed !== undefined) {
+      return new CacheError("CONFLICT", `${removed} was removed from the cluster`);
+    }
+    const plan = planVoters(status, self, wish, after(now, -silenceMs));
+    if (!plan.ok) return new CacheError("CONFLICT", plan.reason);
+    this.#takeOver();
+    const begun = raft.proposeMembership({ kind: "changeVoters", voters: plan.voters }, now);
+    if (begun.ok) return undefined;
+    if (begun.reason !== "LEADER_LEAVES") {
+      return new CacheError("NO_LEADER", `another change is under way (${begun.reason})`);
+    }
+    if (!status.membership.voters.some(({ id }) => plan.voters.includes(id))) {
+      const text = `${self} leads, and none of those who vote now would stay`;
+      return new CacheError(
+        "CONFLICT",
+        `${text}; add ${wish.add.join(", ")} first, then remove it`,
+      );
+    }
+    this.#handOver(now, plan.voters);
+    return new CacheError("NO_LEADER", `${self} leads and hands that over first`);
+  }
+
+  /** Records that an operator controls the voters from now on, before the change itself. */
+  #takeOver(): void {
+    const { clusterVersion, settings } = this.#options.state();
+    if (clusterVersion < settingsVersion || settings.autoVoters === false) return;
+    this.#decidedUntil = longAgo;
+    this.#decide(false, this.#options.clock.now());
+  }
+
+  /** Transfers leadership to the remaining voter with the longest log. */
+  #handOver(
+    now: Instant,
+    stay: readonly NodeId[] = this.#options.raft.membership().voters.map(({ id }) => id),
+  ): void {
+    const { raft, self } = this.#options;
+    const successors = raft
+      .status()
+      .peers.filter(({ id, voter, storeMatches }) => voter && storeMatches && stay.includes(id))
+      .sort((a, b) => b.matchIndex - a.matchIndex);
+    const successor = successors.find(({ id }) => id !== self);
+    if (successor !== undefined) raft.transferLeadership(successor.id, now);
+  }
+}

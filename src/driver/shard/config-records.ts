@@ -1,0 +1,113 @@
+// The records that a primary must log so that its shard has the namespaces of the control state.
+
+import { SortedMap } from "../../base/sorted-map.js";
+import type { ControlState, NamespaceRecord } from "../../control/state/control-state.js";
+import type { DataRecord } from "../../model/data-record.js";
+import type { NamespaceId } from "../../model/ids.js";
+import { firstSettingsOf } from "../../model/namespace-config.js";
+import { shareOf } from "../../model/namespace-schema.js";
+import { homeSlotOf } from "../../model/one-slot.js";
+import type { SlotRange } from "../../model/shard-map.js";
+import type { ShardStore } from "../../model/shard-store.js";
+
+type Namespaces = ControlState["namespaces"];
+
+/** The difference between the namespaces of two control states. */
+export type NamespaceNews = {
+  readonly changed: readonly NamespaceRecord[];
+  readonly removed: readonly NamespaceId[];
+};
+
+/** The changes since the namespaces were `before`. */
+export type LatestNews = { readonly before: Namespaces; readonly news: NamespaceNews };
+
+/** What one shard's primary has logged of the control state's namespaces. */
+export class ConfigLog {
+  readonly #store: ShardStore;
+  /** Configs committed up to this control index are logged at the present epoch; 0 = none. */
+  loggedTo = 0;
+  /** The namespaces at that index; undefined while some configs may be missing. */
+  #namespaces: Namespaces | undefined;
+
+  constructor(store: ShardStore) {
+    this.#store = store;
+  }
+
+  beginEpoch(): void {
+    this.#namespaces = undefined;
+  }
+
+  /** This copy is no primary, so it logs nothing. */
+  retire(): void {
+    this.loggedTo = 0;
+  }
+
+  /**
+   * The records that the shard lacks. They must be logged at once.
+   * @param latest saves it from comparing all namespaces
+   */
+  take(
+    { namespaces, appliedIndex }: ControlState,
+    slots: SlotRange,
+    latest: LatestNews | undefined,
+  ): readonly DataRecord[] {
+    const store = this.#store;
+    const before = this.#namespaces;
+    this.#namespaces = namespaces;
+    this.loggedTo = appliedIndex;
+    if (before === namespaces) return [];
+    const isNext = latest !== undefined && latest.before === before;
+    const news = isNext ? latest.news : allNamespaces(namespaces, store);
+    return missingConfigs(news, slots, store, appliedIndex);
+  }
+}
+
+/** The difference since `before`. Computed once for all shards. */
+export function namespaceNews(after: Namespaces, before: Namespaces): NamespaceNews {
+  const [now, then] = [SortedMap.of(after), SortedMap.of(before)];
+  const removed: NamespaceId[] = [];
+  for (const [name, { id }] of then.unlike(now)) if (now.get(name)?.id !== id) removed.push(id);
+  return { changed: Array.from(now.unlike(then), ([, record]) => record), removed };
+}
+
+/** Everything that may be new to a shard whose namespaces are unknown. */
+function allNamespaces(after: Namespaces, store: ShardStore): NamespaceNews {
+  const removed = new Set(store.namespaces().map(({ id }) => id));
+  for (const { id } of after.values()) removed.delete(id);
+  return { changed: [...after.values()], removed: [...removed] };
+}
+
+/** A shard's part of a budget. Where all keys are in one slot, its shard has everything. */
+function partOf(total: number, { id, config }: NamespaceRecord, slots: SlotRange): number {
+  if (!config.oneSlot) return shareOf(total, slots);
+  const home = homeSlotOf(id);
+  return slots.lo <= home && home <= slots.hi ? total : 0;
+}
+
+/** The CONFIG and DROP records that a shard with these slots lacks. */
+function missingConfigs(
+  news: NamespaceNews,
+  slots: SlotRange,
+  store: ShardStore,
+  appliedIndex: number,
+): readonly DataRecord[] {
+  const records: DataRecord[] = [];
+  for (const record of news.changed) {
+    const { id: namespace, name, version, generation, config } = record;
+    const present = store.configOf(namespace);
+    const shareBytes = partOf(config.maxBytes, record, slots);
+    const shareItems = partOf(config.maxItems, record, slots);
+    // After a split, the shard has the same configs, but smaller shares.
+    const hasShares = present?.shareBytes === shareBytes && present.shareItems === shareItems;
+    // ⚑ config-in-stream
+    if (present !== undefined && present.version >= version && hasShares) continue;
+    const shares = { shareBytes, shareItems };
+    const streamed = { config: firstSettingsOf(config), ...shares };
+    records.push({ kind: "config", namespace, name, version, generation, ...streamed });
+  }
+  for (const namespace of news.removed) {
+    if (store.configOf(namespace) === undefined) continue;
+    records.push({ kind: "drop", namespace, version: appliedIndex });
+  }
+  return records;
+}

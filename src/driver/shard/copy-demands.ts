@@ -1,0 +1,79 @@
+// The copies that a shard's writes need: enough of them in sync, and with `survive=region` in two
+// regions. Both are checked before a write is applied and again before it is acknowledged.
+
+import { CacheError } from "../../model/cache-error.js";
+import type { Settings } from "../../model/settings.js";
+import type { Member } from "../../model/shard-map.js";
+import type { Evaluation, MutationRequest, ShardStore } from "../../model/shard-store.js";
+import type { Replica } from "../../replication/replica.js";
+
+/** The in-sync copies that must have a change before its origin does. */
+const dirtyCopiesMin = 2;
+
+export type CopyDemandsOptions = {
+  readonly replica: Pick<Replica, "inSyncCount" | "inSyncSets">;
+  readonly store: Pick<ShardStore, "resolve">;
+  readonly settings: Settings;
+  readonly regionOf: (member: Member) => string | undefined;
+};
+
+export class CopyDemands {
+  readonly #options: CopyDemandsOptions;
+  #settings: Settings;
+
+  constructor(options: CopyDemandsOptions) {
+    this.#options = options;
+    this.#settings = options.settings;
+  }
+
+  changeSettings(settings: Settings): void {
+    this.#settings = settings;
+  }
+
+  /** Whether an in-sync write outlives the loss of a region, if the cluster promises that. */
+  survivesRegion(): boolean {
+    const { home, survive, leftOut } = this.#settings;
+    if (home === "" || survive !== "region") return true;
+    // Nobody there could take over, and invalidations must be possible.
+    if (leftOut !== "") return true;
+    const { replica, regionOf } = this.#options;
+    // ⚑ two-regions-in-every-set
+    return replica.inSyncSets().every((set) => new Set(set.map(regionOf)).size > 1);
+  }
+
+  /** The in-sync copies that an in-sync write needs. */
+  copiesFor({ kind, namespace }: MutationRequest): number {
+    const wanted = this.#options.store.resolve(namespace)?.config.minInSync ?? 1;
+    // Until the origin has it, the cache has the only copies.
+    // ⚑ dirty-on-two-copies
+    return kind === "behind" ? Math.max(wanted, dirtyCopiesMin) : wanted;
+  }
+
+  /** Why a write cannot be applied now that needs this many copies, and perhaps two regions. */
+  obstacle(minInSync: number, insync: boolean): CacheError | undefined {
+    // ⚑ two-regions-before
+    if (insync && !this.survivesRegion()) {
+      const message =
+        "all in-sync copies are in one region, and survive is region; " +
+        "after region_patience, writes go on without the others";
+      return new CacheError("NOT_ENOUGH_REPLICAS", message);
+    }
+    const inSync = minInSync > 1 ? this.#options.replica.inSyncCount() : minInSync;
+    // ⚑ min-in-sync-before
+    if (minInSync > inSync) {
+      const message = `${inSync} copies are in sync, the write needs ${minInSync}`;
+      return new CacheError("NOT_ENOUGH_REPLICAS", message);
+    }
+    return undefined;
+  }
+}
+
+/** The greatest sequence that a step has read and reveals by its result. */
+export function readBy(evaluation: Evaluation): number {
+  // ⚑ step-waits-for-what-it-read
+  return evaluation.kind === "apply" ? (evaluation.step?.reveals ?? 0) : 0;
+}
+
+export function waitsForPrimaryOnly(request: MutationRequest): boolean {
+  return request.kind === "invalidate" && request.wait === "PRIMARY";
+}

@@ -1,0 +1,41 @@
+// Remembers which nodes have lately led which slots. It goes by slots, since shards are split and
+// merged, and by the map, since a node may come to lead a shard of which it never had a copy.
+
+import type { Instant } from "../../base/time.js";
+import type { NodeId, Slot } from "../../model/ids.js";
+import { limits } from "../../model/limits.js";
+import type { Shard, SlotRange } from "../../model/shard-map.js";
+
+type Former = { readonly node: NodeId; readonly slots: SlotRange; readonly until: Instant };
+
+/** Enough for every shard of the largest map to change hands twice. */
+const formersMax = 2 * limits.shardsMax;
+
+export class FormerPrimaries {
+  /** The oldest first. */
+  readonly #formers: Former[] = [];
+
+  /** Notes the primaries that a change of the map takes slots from, to be remembered `until`. */
+  follow(next: readonly Shard[], before: readonly Shard[], until: Instant): void {
+    for (const was of before) {
+      const is = next[was.id];
+      if (is === was || was.primary === undefined) continue;
+      const { slots, primary } = was;
+      const hasSameSlots = is?.slots.lo === slots.lo && is.slots.hi === slots.hi;
+      if (hasSameSlots && is.primary?.node === primary.node) continue;
+      this.#formers.push({ node: primary.node, slots, until });
+    }
+    const surplus = this.#formers.length - formersMax;
+    if (surplus > 0) this.#formers.splice(0, surplus);
+  }
+
+  of(slot: Slot, now: Instant): ReadonlySet<NodeId> {
+    const formers = this.#formers;
+    formers.splice(0, formers.findLastIndex(({ until }) => until <= now) + 1);
+    const nodes = new Set<NodeId>();
+    for (const { node, slots } of formers) {
+      if (slots.lo <= slot && slot <= slots.hi) nodes.add(node);
+    }
+    return nodes;
+  }
+}

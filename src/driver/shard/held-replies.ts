@@ -1,0 +1,111 @@
+// Replies that must wait until the records that they reveal are acknowledged, and the lease is
+// valid. They leave in order, so a reply may wait a little longer behind one that needs more.
+
+import { NumberQueue } from "../../base/number-queue.js";
+import { RingBuffer } from "../../base/ring-buffer.js";
+import type { Instant } from "../../base/time.js";
+import type { CacheError } from "../../model/cache-error.js";
+import { limits } from "../../model/limits.js";
+import { type HeldFailure, staleRead, unconfirmed } from "./refusals.js";
+
+/** What was promised to the caller of a write. */
+export type WritePromise = {
+  /** Whether all in-sync copies must have it. */
+  readonly insync: boolean;
+  readonly minInSync: number;
+};
+
+/** Hears once what becomes of each of its replies, which it tells apart by their tickets. */
+export type Waiter = {
+  /** @param need the sequence that it has waited for */
+  release(need: number, ticket: number): void;
+  fail(error: CacheError, ticket: number): void;
+};
+
+export type HeldReply = {
+  /** The greatest sequence that it reveals. */
+  readonly need: number;
+  readonly deadline: Instant;
+  /** undefined = nothing was written. */
+  readonly promise: WritePromise | undefined;
+  readonly waiter: Waiter;
+  readonly ticket: number;
+};
+
+/** The numbers of a reply: need, deadline and ticket. */
+const rowLength = 3;
+
+/** The replies that one shard holds back, limited by `limits.heldRepliesMax`. */
+export class HeldReplies {
+  /** In columns, so that a reply whose waiter has many is no object while it waits. */
+  readonly #numbers = new NumberQueue();
+  readonly #promises = new RingBuffer<WritePromise | undefined>();
+  readonly #waiters = new RingBuffer<Waiter>();
+  /** Ticks that have found the first reply waiting. */
+  #ticks = 0;
+
+  get length(): number {
+    return this.#waiters.length;
+  }
+
+  /** How many calls before have found the same reply waiting first. Call it once a tick. */
+  ticksWaited(): number {
+    return this.length === 0 ? 0 : this.#ticks++;
+  }
+
+  get full(): boolean {
+    return this.length >= limits.heldRepliesMax;
+  }
+
+  push({ need, deadline, promise, waiter, ticket }: HeldReply): void {
+    this.#numbers.push(need);
+    this.#numbers.push(deadline);
+    this.#numbers.push(ticket);
+    this.#promises.push(promise);
+    this.#waiters.push(waiter);
+  }
+
+  /** Whether the first reply needs at most `acked`. */
+  isDue(acked: number): boolean {
+    return this.length > 0 && this.#numbers.at(0) <= acked;
+  }
+
+  /** Takes the first reply. There must be one. */
+  take(): HeldReply {
+    const numbers = this.#numbers;
+    const need = numbers.at(0);
+    const deadline = numbers.at(1) as Instant;
+    const ticket = numbers.at(2) | 0;
+    numbers.drop(rowLength);
+    this.#ticks = 0;
+    const waiter = this.#waiters.shift() as Waiter;
+    return { need, deadline, promise: this.#promises.shift(), waiter, ticket };
+  }
+
+  /** Ends all replies whose deadline has passed. */
+  expire(now: Instant): void {
+    const numbers = this.#numbers;
+    let late = 1;
+    while (late < numbers.length && numbers.at(late) > now) late += rowLength;
+    if (late >= numbers.length) return;
+    const ticks = late < rowLength ? 0 : this.#ticks;
+    const all = this.#takeAll();
+    for (const reply of all) if (reply.deadline > now) this.push(reply);
+    this.#ticks = ticks;
+    for (const reply of all) if (reply.deadline <= now) fail(reply, "deadline");
+  }
+
+  /** Ends all replies, because this copy is no longer the primary that created them. */
+  demote(): void {
+    for (const reply of this.#takeAll()) fail(reply, "demoted");
+  }
+
+  #takeAll(): readonly HeldReply[] {
+    return Array.from({ length: this.length }, () => this.take());
+  }
+}
+
+function fail({ promise, waiter, ticket }: HeldReply, why: HeldFailure): void {
+  // ⚑ late-write-is-unknown
+  waiter.fail(promise !== undefined ? unconfirmed(why) : staleRead(why), ticket);
+}

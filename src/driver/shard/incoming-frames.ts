@@ -1,0 +1,95 @@
+// Hands the messages of another process's frames to the copies here, and finds out what the answer
+// to each frame may say (PROTOCOL §5). Hot path: bench:sdk.
+
+import type { Instant } from "../../base/time.js";
+import type { Incarnation, NodeId, ShardId } from "../../model/ids.js";
+import type { PlainItem } from "../../model/plain-item.js";
+import type { Member } from "../../model/shard-map.js";
+import { decodeFrame, type OnDropped } from "../../replication/codec.js";
+import type { ReplicationMessage } from "../../replication/message.js";
+import type { Allowances } from "./allowances.js";
+import type { PairFrames } from "./pair-frames.js";
+import type { ShardDriver } from "./shard-driver.js";
+
+export type IncomingFramesParts = {
+  readonly self: Incarnation;
+  readonly drivers: ReadonlyMap<ShardId, ShardDriver>;
+  readonly frames: PairFrames;
+  readonly allowances: Allowances;
+  /** Carries out a copy's effects: at once, or at the end of the turn. */
+  readonly drain: (driver: ShardDriver) => void;
+  readonly drainSoon: (driver: ShardDriver) => void;
+  readonly onDropped: OnDropped;
+};
+
+export class IncomingFrames {
+  readonly #parts: IncomingFramesParts;
+  readonly #plainItems: PlainItem[] = [];
+
+  constructor(parts: IncomingFramesParts) {
+    this.#parts = parts;
+  }
+
+  /** @throws {DecodeError} when the payload is malformed */
+  receive(node: NodeId, payload: Uint8Array, now: Instant): void {
+    const { self, frames, allowances, onDropped } = this.#parts;
+    const frame = decodeFrame(payload, this.#plainItems, onDropped);
+    // The message is for an earlier process of this node (I15).
+    if (frame.to !== self) return;
+    const from: Member = { node, incarnation: frame.from };
+    // ⚑ memory-of-copies
+    allowances.learn(node, frame.allowance);
+    const { number, answer, messages } = frame;
+    if (answer !== undefined) frames.redeem(from, answer, (ack) => this.#take(from, ack, now));
+    if (number) this.#takeNumbered(from, number, messages, now);
+    else for (const message of messages) this.#take(from, message, now);
+    // Callers wait for acknowledgements, so these do not wait for the end of the turn.
+    frames.send();
+  }
+
+  /** Takes the messages of a frame whose appends get one answer. */
+  #takeNumbered(
+    from: Member,
+    number: number,
+    messages: readonly ReplicationMessage[],
+    now: Instant,
+  ): void {
+    let exceptions: number[] | undefined;
+    let appends = 0;
+    let isAwaited = false;
+    for (const message of messages) {
+      if (message.kind !== "append") {
+        this.#take(from, message, now);
+        continue;
+      }
+      const driver = this.#parts.drivers.get(message.shard);
+      driver?.receive(from, message, now);
+      const mayBeAwaited = driver?.replica.isAckAwaited === true;
+      // ⚑ answer-names-what-was-not-applied
+      const isAcked = driver?.replica.yieldAck(from, message) === true;
+      if (isAcked) isAwaited ||= mayBeAwaited;
+      else {
+        exceptions ??= [];
+        exceptions.push(appends);
+      }
+      appends++;
+      if (driver !== undefined) this.#carryOn(driver);
+    }
+    if (appends === (exceptions?.length ?? 0)) return;
+    this.#parts.frames.owe(from, number, exceptions, isAwaited);
+  }
+
+  #take(from: Member, message: ReplicationMessage, now: Instant): void {
+    const driver = this.#parts.drivers.get(message.shard);
+    if (driver === undefined) return;
+    driver.receive(from, message, now);
+    driver.settleReplies();
+    this.#carryOn(driver);
+  }
+
+  /** Most messages leave nothing to do. A copy at rest has to show that it still is. */
+  #carryOn(driver: ShardDriver): void {
+    if (driver.replica.isAckAwaited) this.#parts.drain(driver);
+    else if (driver.isResting || driver.replica.isBusy) this.#parts.drainSoon(driver);
+  }
+}

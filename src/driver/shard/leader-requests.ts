@@ -1,0 +1,61 @@
+// The leader's requests to shards that this process leads: to hand one over, or to do without a
+// copy. A request may arrive before the log entry that it refers to, and then waits here for it.
+
+import type { Instant } from "../../base/time.js";
+import type { DropRequest, ReleaseRequest } from "../../control/lease/message.js";
+import type { Epoch, ShardId } from "../../model/ids.js";
+import type { ShardDriver } from "./shard-driver.js";
+
+export type LeaderRequestsOptions = {
+  /** This process's copy of a shard, if any. */
+  readonly shard: (id: ShardId) => ShardDriver | undefined;
+  /** Whether this process, as primary at the epoch, need not wait for its predecessor's lease. */
+  readonly isTakeoverWaitOver: (shard: ShardId, epoch: Epoch) => boolean;
+};
+
+/** The latest request of each kind for each shard, until it is done or outdated. */
+export class LeaderRequests {
+  readonly #options: LeaderRequestsOptions;
+  readonly #releases = new Map<ShardId, ReleaseRequest["items"][number]>();
+  readonly #drops = new Map<ShardId, DropRequest["items"][number]>();
+
+  constructor(options: LeaderRequestsOptions) {
+    this.#options = options;
+  }
+
+  /** Handles a request as soon as possible. */
+  take(request: ReleaseRequest | DropRequest, now: Instant): void {
+    if (request.kind === "release-request") {
+      for (const item of request.items) this.#releases.set(item.shard, item);
+    } else for (const item of request.items) this.#drops.set(item.shard, item);
+    this.act(now);
+  }
+
+  /** Handles waiting requests. Call it after every change of the control state. */
+  act(now: Instant): void {
+    for (const item of this.#releases.values()) this.#release(item, now);
+    for (const item of this.#drops.values()) this.#drop(item, now);
+  }
+
+  #release({ shard, epoch, operation }: ReleaseRequest["items"][number], now: Instant): void {
+    const copy = this.#options.shard(shard);
+    const record = copy?.record;
+    if (record === undefined || record.epoch > epoch) this.#releases.delete(shard);
+    if (record?.epoch !== epoch || record.pendingOp !== operation) return;
+    this.#releases.delete(shard);
+    // The successor does not wait for earlier leases, so this primary must not release the shard
+    // while it still waits itself (§6.4). The leader asks again.
+    // ⚑ release-after-wait
+    if (this.#options.isTakeoverWaitOver(shard, epoch)) copy?.beginRelease(operation, now);
+  }
+
+  #drop({ shard, configVersion, member }: DropRequest["items"][number], now: Instant): void {
+    const copy = this.#options.shard(shard);
+    const record = copy?.record;
+    if (record !== undefined && record.configVersion < configVersion) return;
+    this.#drops.delete(shard);
+    // After a later change of the shard, the request may mean a copy that has joined again since.
+    // ⚑ drop-as-meant
+    if (record?.configVersion === configVersion) copy?.doWithout(member, now);
+  }
+}

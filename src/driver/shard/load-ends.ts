@@ -1,0 +1,73 @@
+// Returns the permit of a load whose shard has changed hands meanwhile (PROTOCOL §C5): the caller
+// reports the end to the new primary, but the permit is at the node that gave the lease.
+
+import { emptyBytes } from "../../base/bytes.js";
+import { counter, message, struct, text, type ValueOf, word } from "../../base/shape.js";
+import { after, type Instant } from "../../base/time.js";
+import type { Origins } from "../../control/origin/origins.js";
+import type { NamespaceId, NodeId, Slot } from "../../model/ids.js";
+import { limits } from "../../model/limits.js";
+import type { Shard } from "../../model/shard-map.js";
+import type { Clock } from "../../ports/clock.js";
+import type { CallServer, PeerCalls } from "../peer-calls.js";
+import { FormerPrimaries } from "./former-primaries.js";
+
+const endedLoadShape = struct({
+  namespace: counter<NamespaceId>(),
+  load: text(),
+  how: word(["worked", "failed", "unused"]),
+});
+const endedLoad = message(endedLoadShape);
+export type EndedLoad = ValueOf<typeof endedLoadShape>;
+
+/** Milliseconds for the call. It is not repeated: a permit also returns when its time is up. */
+const callMs = 1000;
+
+const ignore = (): void => undefined;
+
+export type LoadEndsOptions = {
+  readonly self: NodeId;
+  readonly calls: PeerCalls;
+  readonly clock: Clock;
+  readonly origins: Origins;
+  readonly wake: () => void;
+};
+
+export class LoadEnds {
+  readonly #options: LoadEndsOptions;
+  readonly #formers = new FormerPrimaries();
+
+  constructor(options: LoadEndsOptions) {
+    this.#options = options;
+  }
+
+  /** Notes who loses slots, for as long as a load may run that has its permit from there. */
+  follow(next: readonly Shard[], before: readonly Shard[], now: Instant): void {
+    this.#formers.follow(next, before, after(now, 2 * limits.loadLeaseMsMax));
+  }
+
+  /** Frees a load's permit here, or else at the nodes that have lately led its key's slot. */
+  report(ended: EndedLoad, slot: Slot): void {
+    if (this.#free(ended)) return;
+    const { self, calls, clock } = this.#options;
+    const now = clock.now();
+    const question = { method: "end-load", deadline: after(now, callMs), decode: ignore } as const;
+    for (const to of this.#formers.of(slot, now)) {
+      if (to === self) continue;
+      // ⚑ permit-returns-after-hand-over
+      calls.call({ to, payload: endedLoad.encode(ended), ...question }, ignore);
+    }
+  }
+
+  /** Serves the call of a later primary. */
+  readonly told: CallServer = ({ payload, reply }) => {
+    if (this.#free(endedLoad.decode(payload))) this.#options.wake();
+    reply(emptyBytes);
+  };
+
+  /** Whether this node had the permit. */
+  #free({ namespace, load, how }: EndedLoad): boolean {
+    const { origins, clock } = this.#options;
+    return origins.of(namespace)?.end(load, how, clock.now()) ?? false;
+  }
+}

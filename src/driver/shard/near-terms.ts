@@ -1,0 +1,26 @@
+// A primary's duties to near caches: the terms on which they may keep a value, and how long near
+// caches of its predecessor may still use theirs.
+
+import { after, type Instant } from "../../base/time.js";
+import type { GetRequest, NearTerms } from "../../model/data-request.js";
+import { fullLease, type Settings } from "../../model/settings.js";
+import type { Shard } from "../../model/shard-map.js";
+import type { ShardStore } from "../../model/shard-store.js";
+
+/** The terms on which a near cache may keep the value that was just read. */
+export function nearTerms(
+  store: ShardStore,
+  { namespace, key }: Pick<GetRequest, "namespace" | "key">,
+): NearTerms {
+  const view = store.resolve(namespace);
+  if (view?.config.nearAllowed !== true) return { ttlMs: 0, tags: [] };
+  return { ttlMs: view.config.nearMaxTtlMs, tags: store.tagsOf({ namespace: view.id, key }) };
+}
+
+/**
+ * When the leases of all earlier primaries have surely ended, for a copy that learns now of the
+ * shard's present epoch. A primary that handed over has answered nothing since.
+ */
+export function leaseEndOf({ takeover }: Shard, settings: Settings, now: Instant): Instant {
+  return after(now, takeover === "fenced" ? fullLease(settings) : 0);
+}

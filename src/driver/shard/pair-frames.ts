@@ -1,0 +1,136 @@
+// Gathers the messages of all shards for each other process, so that a turn's records leave as one
+// frame a pair of nodes, and one answer returns for them. Hot path: bench:sdk.
+
+import type { ClusterVersion } from "../../model/cluster-version.js";
+import type { NodeId } from "../../model/ids.js";
+import type { Member } from "../../model/shard-map.js";
+import type { PeerTransport } from "../../ports/peer-transport.js";
+import { FrameEncoder } from "../../replication/codec.js";
+import type { Ack, Answer, ReplicationMessage } from "../../replication/message.js";
+import { Ledger, OwedAnswer } from "../../replication/pair-stream.js";
+import type { Allowances } from "./allowances.js";
+
+/** A frame leaves before the end of its turn once it has so many bytes. */
+const frameBytes = 96 * 1024;
+/** Frames that keep their memory between turns. */
+const framesKeptMax = 8;
+/** The cluster version from which on every node understands numbered frames. */
+const numberedSince = 3;
+
+/** Both streams between this process and another. */
+type Pair = {
+  readonly other: Member;
+  readonly ledger: Ledger;
+  readonly owed: OwedAnswer;
+  /** What leaves at the end of this turn. */
+  frame: FrameEncoder | undefined;
+};
+
+export class PairFrames {
+  readonly #self: Member;
+  readonly #transport: Pick<PeerTransport, "send">;
+  readonly #allowances: Pick<Allowances, "own">;
+  /** With the latest process of each node. */
+  readonly #pairs = new Map<NodeId, Pair>();
+  /** Those with a frame. An array: a Set that is filled and emptied every turn leaves garbage. */
+  readonly #sending: Pair[] = [];
+  readonly #spare: FrameEncoder[] = [];
+  #isNumbered = false;
+  #mayOweAnswers = false;
+
+  constructor(
+    self: Member,
+    transport: Pick<PeerTransport, "send">,
+    allowances: Pick<Allowances, "own">,
+  ) {
+    this.#self = self;
+    this.#transport = transport;
+    this.#allowances = allowances;
+  }
+
+  speak(version: ClusterVersion): void {
+    // ⚑ frames-are-numbered-once-all-understand
+    const isNumbered = version >= numberedSince;
+    // The ledger must have all appends of a frame, or none.
+    if (isNumbered !== this.#isNumbered) this.send();
+    this.#isNumbered = isNumbered;
+  }
+
+  /** Encodes the message at once, while its records and items still lie where they do. */
+  readonly add = (to: Member, message: ReplicationMessage): void => {
+    const pair = this.#pairWith(to);
+    const frame = pair.frame ?? this.#beginFrame(pair);
+    frame.add(message);
+    if (message.kind === "append" && this.#isNumbered) pair.ledger.enter(message);
+    if (frame.length >= frameBytes) this.#send(pair, frame);
+  };
+
+  /** Hands out the acks that an answer stands for. */
+  redeem(from: Member, answer: Answer, take: (ack: Ack) => void): void {
+    this.#pairWith(from).ledger.redeem(answer, take);
+  }
+
+  /**
+   * Owes the answer to a frame. It leaves with the next one to that process.
+   * @param isAwaited whether that must not be left to {@link answerAll}
+   */
+  owe(to: Member, number: number, exceptions: number[] | undefined, isAwaited: boolean): void {
+    const pair = this.#pairWith(to);
+    if (!pair.owed.extendsTo(number)) this.#send(pair, pair.frame ?? this.#beginFrame(pair));
+    pair.owed.add(number, exceptions);
+    this.#mayOweAnswers = true;
+    if (isAwaited && pair.frame === undefined) this.#beginFrame(pair);
+  }
+
+  /** Makes all answers that are owed leave at the end of this turn. */
+  answerAll(): void {
+    if (!this.#mayOweAnswers) return;
+    this.#mayOweAnswers = false;
+    for (const pair of this.#pairs.values()) {
+      if (pair.owed.isOwed && pair.frame === undefined) this.#beginFrame(pair);
+    }
+  }
+
+  send(): void {
+    for (let pair = this.#sending.pop(); pair !== undefined; pair = this.#sending.pop()) {
+      const { frame } = pair;
+      if (frame === undefined) continue;
+      if (frame.length > 0 || pair.owed.isOwed) this.#send(pair, frame);
+      pair.frame = undefined;
+      if (this.#spare.length < framesKeptMax) this.#spare.push(frame);
+    }
+  }
+
+  /** The node was removed. Its process is no copy any more, so its acks would not count. */
+  forget(node: NodeId): void {
+    this.#pairs.delete(node);
+  }
+
+  /** An earlier process of a node gets a pair that is not kept: its answers count for nothing. */
+  #pairWith(other: Member): Pair {
+    const latest = this.#pairs.get(other.node);
+    // ⚑ ledger-is-of-one-process
+    if (latest?.other.incarnation === other.incarnation) return latest;
+    const pair = { other, ledger: new Ledger(), owed: new OwedAnswer(), frame: undefined };
+    const isLater = latest === undefined || latest.other.incarnation < other.incarnation;
+    if (isLater) this.#pairs.set(other.node, pair);
+    return pair;
+  }
+
+  #beginFrame(pair: Pair): FrameEncoder {
+    pair.frame = this.#spare.pop() ?? new FrameEncoder();
+    this.#sending.push(pair);
+    return pair.frame;
+  }
+
+  #send({ other, ledger, owed }: Pair, frame: FrameEncoder): void {
+    const payload = frame.finish({
+      from: this.#self.incarnation,
+      to: other.incarnation,
+      allowance: this.#allowances.own,
+      number: ledger.endFrame(),
+      answer: owed.take(),
+    });
+    this.#transport.send(other.node, "bulk", { kind: "replication", payload });
+  }
+}

@@ -1,0 +1,119 @@
+// Frees dead items in all copies of a process, in steps so short that no request waits long. Every
+// tick checks some copies. If there is much to free, steps follow each other.
+
+import { after, type Duration, type Instant } from "../../base/time.js";
+import type { ShardId } from "../../model/ids.js";
+import type { Clock } from "../../ports/clock.js";
+import type { Timers } from "../../ports/timers.js";
+
+/** Ticks between two checks while there is nothing to free. */
+const ticksPerStep = 2;
+/** The most copies checked in one step. */
+const lookedAtOnce = 5;
+/**
+ * The longest time for a step. It is measured, because the first thousand items that a process
+ * frees take twenty times as long as later ones.
+ */
+const stepMs: Duration = 1;
+/** Items between two readings of the clock, and the most in one check. */
+const itemsPerGlance = 64;
+const itemsPerLook = 1024;
+/** If at least this share of the checked items was dead, the copy has more. */
+const richShare = 1 / 8;
+/**
+ * Milliseconds for requests between two steps if all checked items are freed. Four times as much if
+ * only half of them are, and so on, since checking live items gains little.
+ */
+const restMs: Duration = 1;
+const restMsMax: Duration = 20;
+/** The most maintenance steps of the engine in one tick, and their longest time. */
+const tidyStepsMax = 64;
+const tidyMs: Duration = 1;
+
+export type ReclaimerOptions = {
+  /** The shards with a copy here. */
+  readonly shards: () => Iterable<ShardId>;
+  /** Frees dead items of one copy and checks about `max`. Returns how many it freed. */
+  readonly reclaim: (shard: ShardId, max: number) => number;
+  /** Runs one maintenance step of the engine. Returns false when there is nothing to do. */
+  readonly tidy: () => boolean;
+  readonly clock: Clock;
+  readonly timers: Timers;
+};
+
+export class Reclaimer {
+  readonly #options: ReclaimerOptions;
+  /** The index of the copy to check next. */
+  #next = 0;
+  /** Copies to check before the next tick. Items that expire together are usually in all copies. */
+  #left = 0;
+  #isResting = false;
+  #isUntidy = false;
+  #ticks = 0;
+  /** Items that the present step has checked, and freed. */
+  #looked = 0;
+  #freed = 0;
+
+  constructor(options: ReclaimerOptions) {
+    this.#options = options;
+  }
+
+  /** Whether there was more to free or to tidy than one tick may. */
+  get isBusy(): boolean {
+    return this.#isResting || this.#isUntidy;
+  }
+
+  /**
+   * Checks regularly for items to free. Call it every 25 ms.
+   * @param ticks how many ticks this call stands for: more than one while nothing happens
+   */
+  tick(ticks = 1): void {
+    const { clock, tidy } = this.#options;
+    if (!this.#isResting) this.#ticks += ticks;
+    const steps = Math.floor(this.#ticks / ticksPerStep);
+    this.#ticks %= ticksPerStep;
+    if (steps > 0) this.#step(steps * lookedAtOnce);
+    const until = after(clock.now(), tidyMs);
+    this.#isUntidy = tidy();
+    for (let done = 1; done < tidyStepsMax && this.#isUntidy && clock.now() < until; done++) {
+      this.#isUntidy = tidy();
+    }
+  }
+
+  /** Checks some copies until one has much to free, and continues soon if one had recently. */
+  #step(looksMax = lookedAtOnce): void {
+    const until = after(this.#options.clock.now(), stepMs);
+    this.#looked = 0;
+    this.#freed = 0;
+    const shards = [...this.#options.shards()];
+    for (let looks = 0; looks < looksMax && !this.#look(shards, until); looks++);
+    if (this.#left <= 0) return;
+    this.#isResting = true;
+    const lookedPerFreed = this.#looked / Math.max(1, this.#freed);
+    const rest = Math.min(restMsMax, restMs * Math.max(1, lookedPerFreed) ** 2);
+    this.#options.timers.after(rest, () => {
+      this.#isResting = false;
+      this.#step();
+    });
+  }
+
+  /** Checks the next copy. Returns whether the step ends, because much was dead or time is up. */
+  #look(shards: readonly ShardId[], until: Instant): boolean {
+    const { clock, reclaim } = this.#options;
+    const shard = shards[this.#next];
+    let isRich = shard !== undefined;
+    for (let items = 0; isRich && items < itemsPerLook; items += itemsPerGlance) {
+      const freed = shard === undefined ? 0 : reclaim(shard, itemsPerGlance);
+      this.#looked += itemsPerGlance;
+      this.#freed += freed;
+      isRich = freed >= itemsPerGlance * richShare;
+      if (clock.now() >= until) break;
+    }
+    if (isRich) this.#left = shards.length;
+    else {
+      this.#left--;
+      this.#next = this.#next + 1 < shards.length ? this.#next + 1 : 0;
+    }
+    return isRich || clock.now() >= until;
+  }
+}

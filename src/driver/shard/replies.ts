@@ -1,0 +1,147 @@
+// Creates the reply to a client from the result of a read or an evaluation.
+
+import { unreachable } from "../../base/assert.js";
+import { emptyBytes } from "../../base/bytes.js";
+import type { MutationOutcome } from "../../model/data-record.js";
+import type {
+  BehindRequest,
+  DataReply,
+  GetReply,
+  ReplyFence,
+  ServedBy,
+} from "../../model/data-request.js";
+import type { Sequence, ShardTime } from "../../model/ids.js";
+import type { SlotRange } from "../../model/shard-map.js";
+import type { Evaluation, MutationRequest, ReadResult } from "../../model/shard-store.js";
+
+/** The parts of a read's reply that do not come from the item. */
+export type ReadContext = {
+  readonly now: ShardTime;
+  /** The copy's last sequence. */
+  readonly last: Sequence;
+  readonly servedBy: ServedBy;
+  readonly origin: Omit<ReplyFence, "sequence">;
+};
+
+/** The reply to a read, with a copy of the value. */
+export function replyToRead(read: ReadResult, hit: boolean, context: ReadContext): GetReply {
+  const { now, last, servedBy, origin } = context;
+  const sequence = Math.max(read.reveals, hit ? read.version : 0);
+  return {
+    kind: "get",
+    status: hit ? "HIT" : "MISS",
+    value: hit ? read.bytes.slice(read.start, read.start + read.length) : emptyBytes,
+    version: hit ? read.version : 0,
+    ttlMs: hit ? remaining(read.expiresAt, now) : undefined,
+    ageMs: hit ? Math.max(0, Math.floor(now - read.writtenAt)) : 0,
+    loadStamp: hit ? 0 : last,
+    servedBy,
+    fence: { sequence, ...origin },
+  };
+}
+
+/** The parts of a reply that do not come from the evaluation. */
+export type ReplyContext = {
+  readonly fence: ReplyFence;
+  /** The sequence of the mutation's record, or what an answer without effect reveals. */
+  readonly sequence: Sequence;
+  readonly achieved: number;
+  readonly now: ShardTime;
+  readonly slots: SlotRange;
+};
+
+/** The reply to an evaluated mutation. If it has an effect, it must be logged already. */
+export function replyTo(
+  request: MutationRequest,
+  evaluation: Exclude<Evaluation, { kind: "refuse" }>,
+  context: ReplyContext,
+): DataReply {
+  const { fence, sequence, achieved, slots } = context;
+  const { outcome } = evaluation;
+  const missed = isMissed(evaluation);
+  const version = missed ? outcome.value : versionOf(evaluation, sequence);
+  const ttlMs = remaining(outcome.expiresAt, context.now);
+  switch (request.kind) {
+    case "set": {
+      const status = missed ? "CONDITION_NOT_MET" : "STORED";
+      return { kind: "set", status, version, achieved, fence };
+    }
+    case "fill": {
+      const done = request.loaded.kind === "failed" ? "ENDED" : "STORED";
+      const status = missed ? "SUPERSEDED" : done;
+      return { kind: "fill", status, version, achieved, fence };
+    }
+    case "delete": {
+      const existed = evaluation.kind === "apply" && evaluation.existed;
+      return { kind: "delete", existed, achieved, fence };
+    }
+    case "touch": {
+      const status = missed ? "MISS" : "TOUCHED";
+      return { kind: "touch", status, ttlMs: missed ? undefined : ttlMs, achieved, fence };
+    }
+    case "increment":
+      return {
+        kind: "increment",
+        value: outcome.value,
+        version,
+        ttlMs,
+        achieved,
+        fence,
+      };
+    case "invalidate":
+      return { kind: "invalidate", slots, sequence, achieved, fence };
+    case "behind":
+      if (evaluation.kind === "answer" && evaluation.status === "UNREAD") {
+        return { kind: "behind", fence };
+      }
+      return replyTo(plainRequestOf(request), evaluation, context);
+    case "step": {
+      if (evaluation.kind === "apply") {
+        const { result = emptyBytes } = evaluation.step ?? {};
+        return { kind: "step", result, achieved, fence };
+      }
+      // A session must not go back behind what it has read, acknowledged or not.
+      const seen = Math.max(fence.sequence, evaluation.version);
+      const { result = emptyBytes } = evaluation;
+      const isWhole = evaluation.status !== "MISS";
+      return { kind: "step", result, achieved, fence: { ...fence, sequence: seen }, isWhole };
+    }
+    default:
+      return unreachable(request);
+  }
+}
+
+/** A request of the same kind in a namespace without an origin: it is answered alike. */
+function plainRequestOf({ change, ...common }: BehindRequest): MutationRequest {
+  switch (change.kind) {
+    case "delete":
+      return { ...common, kind: "delete" };
+    case "increment":
+      return { ...common, ...change };
+    case "set":
+      return { ...common, ...change, ...noSetOptions };
+  }
+}
+
+const noSetOptions = {
+  tags: [],
+  ttlJitterPct: undefined,
+  graceMs: undefined,
+  loadStamp: undefined,
+} as const;
+
+/** Whether it had no effect, now or in its first attempt. */
+function isMissed({ outcome }: { readonly outcome: MutationOutcome }): boolean {
+  return outcome.status === "CONDITION_NOT_MET" || outcome.status === "MISS";
+}
+
+function versionOf(
+  evaluation: Exclude<Evaluation, { kind: "refuse" }>,
+  sequence: Sequence,
+): Sequence {
+  return evaluation.kind === "apply" ? sequence : evaluation.version;
+}
+
+function remaining(expiresAt: ShardTime, now: ShardTime): number | undefined {
+  return expiresAt === 0 ? undefined : Math.max(1, Math.ceil(expiresAt - now));
+}

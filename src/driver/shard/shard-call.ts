@@ -1,0 +1,28 @@
+// A request on its way through a shard's copy, and its result.
+
+import type { Instant } from "../../base/time.js";
+import type { CacheError } from "../../model/cache-error.js";
+import type { DataReply } from "../../model/data-request.js";
+
+/** The result of a request that a shard has accepted. */
+export type Executed =
+  | { readonly ok: true; readonly reply: DataReply }
+  | { readonly ok: false; readonly error: CacheError };
+
+/** Called with the result of a request. */
+export type Respond = (executed: Executed) => void;
+
+/** What a shard needs to know of its caller. */
+export type ShardCall = {
+  readonly deadline: Instant;
+  readonly now: Instant;
+  readonly respond: Respond;
+  /** Whether the caller still waits. */
+  readonly isWanted?: () => boolean;
+};
+
+/** Answers with an error. Returns true: the request was accepted. */
+export function refuse(call: ShardCall, error: CacheError): true {
+  call.respond({ ok: false, error });
+  return true;
+}

@@ -1,0 +1,671 @@
+// One shard's copy on this node: its store and its replication. Reads and writes run here
+// synchronously: evaluate, append, and answer when the fence allows it (shard-answers.ts).
+
+import { assert } from "../../base/assert.js";
+import { type Instant, longAgo } from "../../base/time.js";
+import type { Origins } from "../../control/origin/origins.js";
+import type { ControlState, NamespaceRecord } from "../../control/state/control-state.js";
+import { cutOf } from "../../control/state/operation.js";
+import { CacheError } from "../../model/cache-error.js";
+import type { DataRecord } from "../../model/data-record.js";
+import {
+  type CopyRead,
+  type CopyReply,
+  type DataReply,
+  type DataRequest,
+  type GetReply,
+  type GetRequest,
+  isRead,
+  type LoadRequest,
+  type PrimaryPosition,
+  type RefusedRequest,
+  type RequestIdentity,
+  type ScanReply,
+  type ScanRequest,
+  type StepReply,
+  type StepRequest,
+  valueBytesOf,
+} from "../../model/data-request.js";
+import type {
+  Epoch,
+  MapVersion,
+  NamespaceId,
+  Sequence,
+  ShardId,
+  ShardTime,
+  Slot,
+} from "../../model/ids.js";
+import { limits } from "../../model/limits.js";
+import { noSequence } from "../../model/sequence.js";
+import type { Settings } from "../../model/settings.js";
+import type { Member, Shard } from "../../model/shard-map.js";
+import { sameMember } from "../../model/shard-map.js";
+import {
+  type Evaluation,
+  type Eviction,
+  type MutationRequest,
+  ReadResult,
+  type ShardStore,
+} from "../../model/shard-store.js";
+import { slotOf } from "../../model/slot.js";
+import type { Metrics } from "../../ports/metrics.js";
+import type { RoundCounter } from "../../replication/backup.js";
+import type { CatchUpPacer } from "../../replication/catch-up-pacer.js";
+import type { Contacts } from "../../replication/contacts.js";
+import type { LogMemory } from "../../replication/log-memory.js";
+import type { ReplicationMessage } from "../../replication/message.js";
+import type { Send } from "../../replication/ready.js";
+import { type MergedCopy, Replica } from "../../replication/replica.js";
+import type { RestoredCopy } from "../../replication/sealed-copy.js";
+import type { HotKeys } from "../hot-keys/hot-keys.js";
+import { KeyUses } from "../hot-keys/key-uses.js";
+import { ConfigLog, type LatestNews } from "./config-records.js";
+import { CopyDemands, readBy, waitsForPrimaryOnly } from "./copy-demands.js";
+import type { LoadEnds } from "./load-ends.js";
+import { leaseEndOf, nearTerms } from "./near-terms.js";
+import { indeterminate, lapsed, overloaded, unknownNamespace } from "./refusals.js";
+import { type ReplyContext, replyTo, replyToRead } from "./replies.js";
+import type { RoomWaits } from "./room-waits.js";
+import { ShardAnswers } from "./shard-answers.js";
+import { refuse, type ShardCall } from "./shard-call.js";
+import { type FlushStats, type ReadyFlush, ShardFlushes } from "./shard-flushes.js";
+import { type LoadWaiters, ShardLoads } from "./shard-loads.js";
+import { ShardRow, type ShardRowParts } from "./shard-row.js";
+import { ShardWaits } from "./shard-waits.js";
+
+export type ShardDriverOptions = {
+  readonly shard: ShardId;
+  readonly self: Member;
+  readonly store: ShardStore;
+  readonly settings: Settings;
+  readonly metrics: Metrics;
+  /** The copy that this one was split from. */
+  readonly origin?: ShardDriver | undefined;
+  readonly merged?: MergedCopy | undefined;
+  /** The copy as the node's process before this one left it, and the time when it was read. */
+  readonly restored?: { readonly copy: RestoredCopy; readonly now: Instant } | undefined;
+  /** Whether items count after an outage of any length. */
+  readonly trustsOutages: boolean;
+  readonly send: Send;
+  readonly rounds?: RoundCounter;
+  /** Limits the catch-up traffic of all copies that this process feeds. */
+  readonly pacer: CatchUpPacer;
+  /** What all copies that this process feeds tell of their nodes. */
+  readonly contacts: Contacts;
+  readonly logMemory: LogMemory;
+  /** Evictions that all shards of this process together may still log for shrunk budgets. */
+  readonly trims: { left: number };
+  /** Writes of this process that wait until other items have left for them. */
+  readonly roomWaits: RoomWaits;
+  /** Callers in this process that wait for loads. */
+  readonly loadWaiters: LoadWaiters;
+  /** Counts the requests of this process by key. */
+  readonly hotKeys: HotKeys;
+  /** The budgets of the namespaces' origins, for all loads of this process. */
+  readonly origins: Origins;
+  readonly loadEnds: Pick<LoadEnds, "report">;
+  /** Whether lease and takeover wait let this node serve the shard as primary at the epoch. */
+  readonly hasLease: (shard: ShardId, epoch: Epoch) => boolean;
+  /** The map version of this node's control state. */
+  readonly mapVersion: () => MapVersion;
+  /** The copy of another shard in this process. */
+  readonly copyOf: (shard: ShardId) => ShardDriver | undefined;
+  /** Reports that there are effects to carry out. */
+  readonly dirty: (driver: ShardDriver) => void;
+};
+
+/** The copy of one shard on one node. */
+export class ShardDriver {
+  readonly shard: ShardId;
+  readonly replica: Replica;
+  readonly store: ShardStore;
+  /** Whether it is on the list of copies with effects to carry out. */
+  isListed = false;
+  /** Whether it {@link isAtRest} since its last tick, so that it needs few of them. */
+  isResting = false;
+  /** The same copy for plain gets and sets. */
+  readonly row: ShardRow;
+  /** When all earlier primaries have surely stopped answering. */
+  predecessorGoneAt: Instant = longAgo;
+  readonly #options: ShardDriverOptions;
+  readonly #answers: ShardAnswers;
+  readonly #loads: ShardLoads;
+  readonly #waits: ShardWaits;
+  readonly #flushes: ShardFlushes;
+  readonly #read = new ReadResult();
+  #record: Shard | undefined;
+  readonly #demands: CopyDemands;
+  /** How often the keys of this copy are used. */
+  readonly uses: KeyUses;
+  /** The nodes of the cluster when this copy was last configured. */
+  #nodes: ControlState["nodes"] = new Map();
+  /** When this copy last heard from its primary. */
+  #heardAt: Instant = longAgo;
+  readonly #configs: ConfigLog;
+  /** The last record at the last tick. */
+  #tickedTo: Sequence = noSequence;
+  /** The slot where the shard is split once it is released. */
+  #cutAt: Slot | undefined;
+
+  constructor(options: ShardDriverOptions) {
+    this.#options = options;
+    this.shard = options.shard;
+    this.store = options.store;
+    const regionOf = ({ node }: Member) => this.#nodes.get(node)?.region;
+    this.replica = new Replica({
+      shard: options.shard,
+      self: options.self,
+      store: options.store,
+      settings: { inSyncTimeoutMs: options.settings.inSyncTimeoutMs },
+      send: options.send,
+      rounds: options.rounds,
+      pacer: options.pacer,
+      contacts: options.contacts,
+      logMemory: options.logMemory,
+      origin: options.origin?.replica,
+      regionOf,
+      merged: options.merged,
+      restored: options.restored,
+    });
+    const { store, replica } = this;
+    const { shard, settings, origins, loadEnds, loadWaiters: waiters, hotKeys } = options;
+    const mayServe = (): boolean => this.mayServe();
+    const append: ShardRowParts["append"] = (records, now) => this.#append(records, now);
+    const shared = { store, replica, mayServe, append };
+    this.uses = new KeyUses(hotKeys, store);
+    this.#demands = new CopyDemands({ store, replica, settings, regionOf });
+    this.#answers = new ShardAnswers({
+      ...shared,
+      demands: this.#demands,
+      hasLease: () => this.hasLease(),
+      dirty: () => options.dirty(this),
+    });
+    this.#configs = new ConfigLog(store);
+    this.#loads = new ShardLoads({
+      ...shared,
+      shard,
+      settings,
+      origins,
+      loadEnds,
+      waiters,
+      read: this.#read,
+      reply: (request, hit, now) => this.#replyTo(request, hit, now),
+      answer: (call, reply, need) => this.#answers.read(call, reply, need),
+    });
+    const run = (request: DataRequest, call: ShardCall): boolean => this.execute(request, call);
+    this.#waits = new ShardWaits({ store, waiters, mayServe, run });
+    this.#flushes = new ShardFlushes({ ...shared, slots: () => this.#slots() });
+    this.row = new ShardRow({
+      ...shared,
+      uses: this.uses,
+      sampler: hotKeys.sampler,
+      answers: this.#answers,
+      demands: this.#demands,
+      driver: this,
+      evict: (evictions, now) => this.#evict(evictions, now),
+      appended: (records, now) => this.#appended(records, now),
+    });
+  }
+
+  /** The shard's record when this copy was last configured. */
+  get record(): Shard | undefined {
+    return this.#record;
+  }
+
+  /** The greatest control index whose configs this primary has logged; 0 when not primary. */
+  get configsLoggedTo(): number {
+    return this.#configs.loggedTo;
+  }
+
+  get heldReplies(): number {
+    return this.#answers.held;
+  }
+
+  /**
+   * Whether nothing happens here: nobody waits, no copy lacks anything, and the last change was
+   * followed by a tick.
+   */
+  get isAtRest(): boolean {
+    const { replica, store } = this;
+    if (replica.last() !== this.#tickedTo || !replica.isAtRest) return false;
+    const isAwaited = this.#loads.isAwaited || this.#waits.isAwaited;
+    return this.#answers.held === 0 && !isAwaited && !store.hasDirty();
+  }
+
+  /** Applies a changed record of the control state. */
+  configure(shard: Shard, state: ControlState, now: Instant): void {
+    // ⚑ new-record-is-judged-anew
+    this.row.withdraw();
+    const newEpoch = this.#record?.epoch !== shard.epoch;
+    if (newEpoch) this.predecessorGoneAt = leaseEndOf(shard, state.settings, now);
+    const wasPrimary = this.#isPrimary();
+    this.#nodes = state.nodes;
+    this.#record = shard;
+    this.#cutAt = cutOf(state.underWay, shard);
+    this.replica.configure(shard, now);
+    this.store.countFor(this.#isPrimary(), this.replica.releasing());
+    // ⚑ parked-end-with-epoch
+    if (wasPrimary && (newEpoch || !this.#isPrimary())) this.stop();
+    if (newEpoch) this.#configs.beginEpoch();
+    if (newEpoch || !this.#isPrimary()) this.#flushes.beginAnew();
+    if (!this.#isPrimary()) this.#configs.retire();
+    else {
+      if (newEpoch) this.#noteOutage(state, now);
+      if (newEpoch) this.#loads.beginEpoch(shard.takeover, now);
+      this.logConfigs(state, now);
+    }
+    this.#options.dirty(this);
+  }
+
+  changeSettings(settings: Settings): void {
+    this.#demands.changeSettings(settings);
+    this.replica.changeSettings({ inSyncTimeoutMs: settings.inSyncTimeoutMs });
+  }
+
+  /**
+   * As primary: logs all namespace configs that the shard lacks. It evicts nothing: a common budget
+   * is wrong until all shards have done so.
+   * @param latest the changes since the namespaces were `before`; otherwise the shard compares all
+   */
+  logConfigs(state: ControlState, now: Instant, latest?: LatestNews): void {
+    if (!this.replica.isPrimary()) return;
+    const records = this.#configs.take(state, this.#slots(), latest);
+    if (records.length > 0) this.#append(records, now);
+  }
+
+  /** Whether this copy can answer requests as primary now. */
+  mayServe(): boolean {
+    // ⚑ released-serves-no-more
+    return this.replica.isPrimary() && this.#configs.loggedTo > 0 && this.hasLease();
+  }
+
+  /** Whether lease and takeover wait allow the primary to answer at the present epoch now (§4). */
+  hasLease(): boolean {
+    const record = this.#record;
+    return record !== undefined && this.#options.hasLease(this.shard, record.epoch);
+  }
+
+  /**
+   * Runs a request as primary. Returns false, without calling `respond`, when this copy may not
+   * serve now. Otherwise calls `respond` once, by the deadline at the latest.
+   */
+  execute(request: DataRequest, call: ShardCall): boolean {
+    if (!this.mayServe()) return false;
+    if (request.kind === "get") return this.#get(request, call);
+    if (request.kind === "scan") return this.#scan(request, call);
+    if (request.kind === "refused") return this.#settleRefused(request, call);
+    if (request.kind === "load" || request.kind === "step") this.row.mayBeAwaited = true;
+    if (request.kind === "load") {
+      const isTaken = this.#loads.ask(request, call);
+      // A copy at rest is looked at too seldom for those who wait.
+      if (this.#loads.isAwaited) this.#options.dirty(this);
+      return isTaken;
+    }
+    if (request.kind === "fill") this.#loads.returned(request);
+    const isTaken = this.#mutate(request, call);
+    this.#waits.serve();
+    return isTaken;
+  }
+
+  /** The caller of a step that waits has left. */
+  endWait(identity: Pick<RequestIdentity, "clientId" | "requestSeq">): void {
+    this.#waits.end(identity);
+  }
+
+  /** It is the turn of a key whose callers wait for its origin. */
+  admitLoad(hash: number): void {
+    this.#loads.admit(hash);
+    this.#options.dirty(this);
+  }
+
+  /**
+   * Reads from this copy, primary or backup. undefined when it is incomplete or lacks the
+   * namespace.
+   * @param atLeast a lower bound for the shard's present time
+   */
+  readAny(request: CopyRead, now: Instant, atLeast = 0): CopyReply | undefined {
+    const namespace = this.store.resolve(request.namespace);
+    const record = this.#record;
+    if (namespace === undefined || record === undefined) return undefined;
+    // ⚑ removed-copy-is-silent
+    if (this.replica.role() === "none" || !this.replica.position().complete) return undefined;
+    const shardTime = Math.max(this.replica.shardTime(now), atLeast) as ShardTime;
+    if (request.kind === "scan") return this.#list(request, namespace.id, shardTime, now);
+    if (request.kind === "step") return this.#readInStep(request, shardTime, now);
+    const hit = this.store.read(namespace.id, request.key, shardTime, this.#read);
+    const reply = this.#replyTo(request, hit, now);
+    const { hot } = reply;
+    // Only the primary sees the writes, so only it can tell whether the value is worth keeping.
+    const hint = hot === undefined || this.#isPrimary() ? hot : { ms: hot.ms, keep: false };
+    const position = request.near ? this.replica.last() : undefined;
+    return hot === undefined && !request.near ? reply : { ...reply, hot: hint, position };
+  }
+
+  /** Whether this copy is exact at the epoch, and has everything up to the sequence. */
+  has(epoch: Epoch, sequence: Sequence): boolean {
+    const { epoch: present, last, staged, complete } = this.replica.position();
+    return complete && !staged && present === epoch && last >= sequence;
+  }
+
+  /** The oldest allowed answer to a bounded read, in milliseconds of this node's clock. */
+  allowedAge({ namespace, maxStalenessMs }: CopyRead): number {
+    const { driftPct } = this.#options.settings;
+    const allowed = maxStalenessMs ?? this.store.resolve(namespace)?.config.maxStalenessMs ?? 0;
+    return allowed * (1 - driftPct / 100);
+  }
+
+  /** Whether this copy's past lacks something that a session has seen of the key's shard. */
+  hasLost({ key, seen }: GetRequest): boolean {
+    const { replica, store } = this;
+    // ⚑ merged-knows-losses
+    return seen?.some((one) => replica.lost(one) || store.hadLost(slotOf(key), one)) === true;
+  }
+
+  /** As primary: whether something that a session has seen is missing in the shard's past. */
+  surelyLost(request: GetRequest): boolean {
+    const isLost =
+      this.hasLost(request) || Math.max(0, ...(request.seen ?? [])) > this.replica.last();
+    // Only a primary that may serve knows: a deposed one may lack records that exist elsewhere ⚑.
+    // ⚑ lost-needs-lease
+    return isLost && this.mayServe();
+  }
+
+  /** As primary: the shard's position, for a copy that wants to answer a read. */
+  position(now: Instant): PrimaryPosition | undefined {
+    const { replica } = this;
+    const position = { epoch: replica.epoch(), last: replica.last(), time: replica.shardTime(now) };
+    // The lease is checked after the position: only a valid lease makes it the shard's last ⚑.
+    // ⚑ position-needs-lease
+    return this.mayServe() ? position : undefined;
+  }
+
+  /** Handles a peer's replication message. The caller carries out its effects. */
+  receive(from: Member, message: ReplicationMessage, now: Instant): void {
+    if (sameMember(from, this.#record?.primary)) this.#heardAt = now;
+    this.replica.receive(from, message, now);
+  }
+
+  /** Handles deadlines, and evicts items beyond a shrunken budget. */
+  tick(now: Instant): void {
+    this.replica.tick(now);
+    // Frees nothing, but tells the store what is acknowledged.
+    this.replica.sweep(0);
+    this.#answers.expire(now);
+    this.#loads.tick(now);
+    this.#waits.tick(now);
+    this.trim(now);
+    // Most copies are idle most of the time, and a node may have thousands.
+    if (this.replica.isBusy || this.#answers.held > 0 || this.#loads.isAwaited) {
+      this.#options.dirty(this);
+    }
+    this.row.mayBeAwaited = this.#loads.isAwaited || this.#waits.isAwaited;
+    this.#tickedTo = this.replica.last();
+  }
+
+  /**
+   * As primary: evicts what exceeds a budget, and makes room for writes that wait. Returns whether
+   * anything left.
+   */
+  trim(now: Instant): boolean {
+    const { trims } = this.#options;
+    if (trims.left <= 0 || !this.replica.isPrimary()) return false;
+    const evictions = this.store.overflow(trims.left);
+    trims.left -= evictions.length;
+    this.#evict(evictions, now);
+    return evictions.length > 0;
+  }
+
+  /**
+   * As primary: what the origins may get now.
+   * @param behind the namespaces whose origin gets their writes later
+   */
+  takeFlushes(behind: ReadonlySet<NamespaceId>, now: Instant): readonly ReadyFlush[] {
+    return this.#flushes.take(behind, now);
+  }
+
+  /** As primary: what the origins do not have yet. */
+  flushStats(now: Instant): readonly FlushStats[] {
+    return this.#flushes.stats(now);
+  }
+
+  /** Whether callers have long waited for acknowledgements. Call it once a tick. */
+  isSlow(): boolean {
+    return this.#answers.isSlow();
+  }
+
+  /** Takes a copy out of the in-sync set, since the leader asks for that. */
+  doWithout(member: Member, now: Instant): void {
+    this.replica.shrink(member, now);
+    this.#options.dirty(this);
+  }
+
+  /** Starts to hand the shard over. Writes wait until a log entry ends the hand-over. */
+  beginRelease(operation: number, now: Instant): void {
+    if (!this.replica.isPrimary()) return;
+    // ⚑ release-ends-plain-requests
+    this.row.withdraw();
+    if (this.#cutAt !== undefined) this.#append([{ kind: "split", at: this.#cutAt }], now);
+    this.replica.beginRelease(operation, now);
+    this.store.countFor(true, true);
+    this.#options.dirty(this);
+  }
+
+  /** Releases held replies that are acknowledged. Call it after replication has advanced. */
+  settleReplies(): void {
+    this.#loads.settle();
+    this.#waits.serve();
+    this.#answers.settle();
+  }
+
+  /** Ends all that waits here and every change of the copy; see {@link Replica.seal}. */
+  seal(now: Instant): Generator<Uint8Array> | undefined {
+    this.row.withdraw();
+    this.stop();
+    return this.replica.seal(now);
+  }
+
+  /** Ends everything that waits here. */
+  stop(): void {
+    this.#answers.demote();
+    this.#loads.demote();
+    // ⚑ waits-end-with-epoch
+    this.#waits.demote();
+  }
+
+  /** Milliseconds since this copy last heard from its primary; it may lack newer records. */
+  #lagMs(now: Instant): number {
+    return Math.min(Math.ceil(now - this.#heardAt), Number.MAX_SAFE_INTEGER);
+  }
+
+  #isPrimary(): boolean {
+    return this.#record !== undefined && this.replica.role() === "primary";
+  }
+
+  #slots(): Shard["slots"] {
+    const record = this.#record;
+    if (record === undefined) throw new Error("unreachable: a configured copy has a record");
+    return record.slots;
+  }
+
+  /**
+   * The first primary after an outage of the whole cluster says so before anything else: meanwhile
+   * the database may have changed, and nobody could be told. So does a follower that takes over: it
+   * may lack what was acknowledged.
+   */
+  #noteOutage({ namespaces }: ControlState, now: Instant): void {
+    const { outageMs, beganStale } = this.replica;
+    if (outageMs === undefined && !beganStale) return;
+    const isDoubtful = ({ config: { trustedOutageMs: trusted } }: NamespaceRecord): boolean =>
+      beganStale || (trusted > 0 && (outageMs ?? 0) > trusted && !this.#options.trustsOutages);
+    const doubtful = [...namespaces.values()].filter(isDoubtful).map(({ id }) => id);
+    // ⚑ long-outage-is-distrusted
+    this.#append([{ kind: "distrust", namespaces: doubtful }], now);
+  }
+
+  #append(records: readonly DataRecord[], now: Instant): Sequence {
+    const last = this.replica.append(records, now);
+    this.#appended(records, now);
+    return last;
+  }
+
+  #appended(records: readonly DataRecord[], now: Instant): void {
+    if (this.row.mayBeAwaited) {
+      this.#loads.noted(records, now);
+      this.#waits.noted(records, now);
+    }
+    this.#options.dirty(this);
+  }
+
+  #get(request: GetRequest, call: ShardCall): boolean {
+    const namespace = this.store.resolve(request.namespace);
+    if (namespace === undefined) return refuse(call, unknownNamespace(request.namespace));
+    const shardTime = this.replica.shardTime(call.now);
+    const hit = this.store.read(namespace.id, request.key, shardTime, this.#read);
+    // ⚑ read-waits-for-copies
+    const need = this.#read.reveals;
+    return this.#answers.read(call, this.#replyTo(request, hit, call.now), need);
+  }
+
+  #scan(request: ScanRequest, call: ShardCall): boolean {
+    const namespace = this.store.resolve(request.namespace);
+    if (namespace === undefined) return refuse(call, unknownNamespace(request.namespace));
+    const reply = this.#list(request, namespace.id, this.replica.shardTime(call.now), call.now);
+    return this.#answers.read(call, reply, reply.fence.sequence);
+  }
+
+  #list(request: ScanRequest, id: NamespaceId, shardTime: ShardTime, now: Instant): ScanReply {
+    const looks = Math.min(request.looks, limits.scanLooksMax);
+    const query = { ...request, looks };
+    const { entries, to, reveals } = this.store.keys(id, request.cursor, query, shardTime);
+    const { fence, slots } = this.#replyContext(now, reveals);
+    return { kind: "scan", fence, entries, cursor: to, slots };
+  }
+
+  /** Runs a step that only reads, on whatever copy this is; undefined = it is refused. */
+  #readInStep(request: StepRequest, shardTime: ShardTime, now: Instant): StepReply | undefined {
+    const evaluation = this.store.evaluate(request, { now: shardTime, last: this.replica.last() });
+    if (evaluation.kind !== "answer") return undefined;
+    const reply = replyTo(request, evaluation, this.#replyContext(now, evaluation.reveals));
+    return reply.kind === "step" ? reply : undefined;
+  }
+
+  #settleRefused(request: RefusedRequest, call: ShardCall): boolean {
+    const id = this.store.resolve(request.namespace)?.id;
+    if (id === undefined) return refuse(call, unknownNamespace(request.namespace));
+    const { items, need } = this.#flushes.settle(id, request, call.now);
+    const { fence, slots } = this.#replyContext(call.now, need);
+    return this.#answers.read(call, { kind: "refused", fence, items, slots }, need);
+  }
+
+  #mutate(request: MutationRequest, call: ShardCall): boolean {
+    this.uses.write(request);
+    const { replica, store } = this;
+    const now = replica.shardTime(call.now);
+    // The store checks for a repetition before anything else, even before the namespace.
+    const evaluation = store.evaluate(request, { now, last: replica.last() });
+    if (evaluation.kind === "refuse") {
+      if (evaluation.records !== undefined) {
+        if (request.kind === "fill") this.#loads.cannotStore(request);
+        this.#append(evaluation.records, call.now);
+      }
+      const error = new CacheError(evaluation.code, evaluation.message);
+      return (evaluation.isEarly && this.#awaitRoom(request, call, error)) || refuse(call, error);
+    }
+    if (request.kind === "step" && (request.waitMs ?? 0) > 0) {
+      const awaits = evaluation.kind === "answer" ? evaluation.awaits : undefined;
+      if (awaits !== undefined) {
+        this.#waits.add(request, call, awaits);
+        // A copy at rest is looked at too seldom for those who wait.
+        this.#options.dirty(this);
+        return true;
+      }
+    }
+    const insync = evaluation.insync && !waitsForPrimaryOnly(request);
+    const mutation = !isRead(request);
+    const minInSync = insync && mutation ? this.#demands.copiesFor(request) : 1;
+    const obstacle =
+      this.#demands.obstacle(minInSync, insync && mutation) ??
+      (this.#answers.full ? overloaded() : undefined);
+    if (obstacle !== undefined) {
+      // Never tell a retry that the write did not happen: the first attempt may have succeeded.
+      const repeated = evaluation.kind === "answer" && evaluation.status === "REPEATED";
+      return refuse(call, repeated ? indeterminate(obstacle.message) : obstacle);
+    }
+    const sequence = this.#effect(evaluation, call.now);
+    // ⚑ ack-needs-copies
+    const need = insync ? sequence : readBy(evaluation);
+    const reply = (): DataReply =>
+      replyTo(request, evaluation, this.#replyContext(call.now, sequence));
+    if (need <= replica.acked()) {
+      if (this.mayServe()) call.respond({ ok: true, reply: reply() });
+      else call.respond({ ok: false, error: lapsed() });
+      return true;
+    }
+    // The changes that it reveals may have been sent long ago.
+    if (evaluation.kind === "answer" || need !== sequence) replica.askForAcks();
+    this.#answers.write(call, reply, need, mutation ? { insync, minInSync } : undefined);
+    return true;
+  }
+
+  /** Keeps a write until other items have left for it. Returns false when too many wait. */
+  #awaitRoom(request: MutationRequest, call: ShardCall, error: CacheError): boolean {
+    this.#options.dirty(this);
+    const again = (later: ShardCall): boolean => this.execute(request, later);
+    return this.#options.roomWaits.add({ call, bytes: valueBytesOf(request), error, again });
+  }
+
+  /** Logs and applies an evaluation. Returns the sequence that its reply reveals. */
+  #effect(evaluation: Exclude<Evaluation, { kind: "refuse" }>, now: Instant): Sequence {
+    if (evaluation.kind !== "apply") return evaluation.reveals;
+    if (evaluation.elsewhere !== undefined) this.#evict(evaluation.elsewhere, now);
+    return this.#append(evaluation.records, now);
+  }
+
+  #evict(evictions: readonly Eviction[], now: Instant): void {
+    for (const record of evictions) {
+      const holder = this.#options.copyOf(record.shard);
+      assert(holder !== undefined, "an item that is evicted has a copy");
+      holder.#append([record], now);
+    }
+  }
+
+  #replyContext(now: Instant, sequence: Sequence): ReplyContext {
+    return {
+      fence: {
+        shard: this.shard,
+        epoch: this.replica.epoch(),
+        mapVersion: this.#options.mapVersion(),
+        sequence,
+      },
+      sequence,
+      achieved: this.replica.achieved(sequence),
+      now: this.replica.shardTime(now),
+      slots: this.#slots(),
+    };
+  }
+
+  #replyTo(request: GetRequest | LoadRequest, hit: boolean, now: Instant): GetReply {
+    const namespace = this.store.resolve(request.namespace);
+    const hot = namespace && this.uses.read(namespace, request.key, hit ? this.#read.length : 0);
+    const reply = this.#getReply(hit, now);
+    if (hot === undefined && !(hit && request.near)) return reply;
+    return {
+      hot,
+      near: hit && request.near ? nearTerms(this.store, request) : undefined,
+      ...reply,
+    };
+  }
+
+  #getReply(hit: boolean, now: Instant): GetReply {
+    const { replica } = this;
+    const { self, mapVersion } = this.#options;
+    const isPrimary = sameMember(this.#record?.primary, self);
+    const role = isPrimary ? "primary" : "backup";
+    return replyToRead(this.#read, hit, {
+      now: replica.shardTime(now),
+      last: replica.last(),
+      servedBy: { node: self.node, role, lagMs: isPrimary ? 0 : this.#lagMs(now) },
+      origin: { shard: this.shard, epoch: replica.epoch(), mapVersion: mapVersion() },
+    });
+  }
+}

@@ -1,0 +1,81 @@
+// Logs the same event of many shards as one line. Events are collected for a moment, so that the
+// end of a node with a thousand copies does not write a thousand lines.
+
+import { after, type Instant } from "../../base/time.js";
+import { idRanges } from "../../model/id-ranges.js";
+import type { ShardId } from "../../model/ids.js";
+import type { LogFields, Logger } from "../../ports/logger.js";
+
+/** Milliseconds for which events of a kind are collected. */
+const gatherMs = 1000;
+
+type Level = "debug" | "info" | "warn";
+type Group = {
+  readonly level: Level;
+  readonly message: string;
+  readonly fields: LogFields;
+  readonly dueAt: Instant;
+  readonly shards: ShardId[];
+  /** The sums of the events' counts. */
+  readonly counts: Record<string, number>;
+};
+
+export class ShardEvents {
+  readonly #logger: Logger;
+  readonly #groups = new Map<string, Group>();
+
+  constructor(logger: Logger) {
+    this.#logger = logger;
+  }
+
+  /**
+   * Records an event of a shard.
+   * @param event events with different `fields` are logged apart; `counts` are added up
+   */
+  note(
+    shard: ShardId,
+    event: {
+      readonly level: Level;
+      readonly message: string;
+      readonly fields?: LogFields;
+      readonly counts?: Readonly<Record<string, number>>;
+    },
+    now: Instant,
+  ): void {
+    const { level, message, fields = {}, counts = {} } = event;
+    const key = JSON.stringify([level, message, fields]);
+    const group = this.#groups.get(key) ?? {
+      level,
+      message,
+      fields,
+      dueAt: after(now, gatherMs),
+      shards: [],
+      counts: {},
+    };
+    this.#groups.set(key, group);
+    group.shards.push(shard);
+    for (const [name, count] of Object.entries(counts)) {
+      group.counts[name] = (group.counts[name] ?? 0) + count;
+    }
+  }
+
+  /** Logs events that were collected long enough. */
+  tick(now: Instant): void {
+    for (const [key, group] of this.#groups) {
+      if (group.dueAt > now) continue;
+      this.#groups.delete(key);
+      this.#write(group);
+    }
+  }
+
+  /** Logs all remaining events before the process ends. */
+  finish(): void {
+    for (const group of this.#groups.values()) this.#write(group);
+    this.#groups.clear();
+  }
+
+  #write({ level, message, fields, counts, shards }: Group): void {
+    const shardCount = new Set(shards).size;
+    this.#logger[level](message, { ...fields, ...counts, shards: idRanges(shards), shardCount });
+  }
+}

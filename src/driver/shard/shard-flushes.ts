@@ -1,0 +1,183 @@
+// Connects the dirty items of one shard to their origins: logs batches, hands over those that all
+// in-sync copies know, and logs what the origins have (PROTOCOL §14).
+
+import type { Instant } from "../../base/time.js";
+import { type FlushEnd, FlushQueue } from "../../control/origin/flush-queue.js";
+import type { DataRecord } from "../../model/data-record.js";
+import type { RefusedReply, RefusedRequest } from "../../model/data-request.js";
+import type { FlushPart, FlushRow } from "../../model/flush.js";
+import type { NamespaceId, Sequence } from "../../model/ids.js";
+import { limits } from "../../model/limits.js";
+import type { SlotRange } from "../../model/shard-map.js";
+import type { DirtyItem, ShardStore } from "../../model/shard-store.js";
+import type { Replica } from "../../replication/replica.js";
+
+/** A batch that the origin may get now. */
+export type ReadyFlush = FlushPart & {
+  readonly namespace: string;
+  /** To be called once. */
+  readonly ended: (end: FlushEnd, now: Instant) => void;
+};
+
+/** The dirty items of a namespace here. */
+export type FlushStats = {
+  readonly namespace: string;
+  readonly waiting: number;
+  /** Of these, how many the origin has refused for good. */
+  readonly refused: number;
+  /** Milliseconds since the first change that the origin lacks. */
+  readonly oldestMs: number;
+};
+
+export type ShardFlushesOptions = {
+  readonly store: ShardStore;
+  readonly replica: Replica;
+  readonly slots: () => SlotRange;
+  readonly mayServe: () => boolean;
+  readonly append: (records: readonly DataRecord[], now: Instant) => Sequence;
+};
+
+/** The characters of an origin's message that are shown. */
+const messageMax = 500;
+
+const none: readonly ReadyFlush[] = [];
+
+export class ShardFlushes {
+  readonly #options: ShardFlushesOptions;
+  readonly #queues = new Map<NamespaceId, FlushQueue>();
+  /** The values of batches that are not sent yet. */
+  readonly #ready = new Map<FlushQueue, Omit<ReadyFlush, "batch" | "ended">>();
+
+  constructor(options: ShardFlushesOptions) {
+    this.#options = options;
+  }
+
+  /** This copy leads another epoch, or none. What is dirty is sent again. */
+  beginAnew(): void {
+    this.#queues.clear();
+    this.#ready.clear();
+  }
+
+  /**
+   * Begins batches, and returns those that may be sent.
+   * @param behind the namespaces whose origin gets their writes later
+   */
+  take(behind: ReadonlySet<NamespaceId>, now: Instant): readonly ReadyFlush[] {
+    const { store, mayServe, replica } = this.#options;
+    if ((behind.size === 0 && !store.hasDirty()) || !mayServe()) return none;
+    const ready: ReadyFlush[] = [];
+    for (const id of new Set([...store.dirtyNamespaces(), ...behind])) {
+      const queue = this.#queueOf(id);
+      if (queue.isFree(now)) this.#begin(id, queue, behind.has(id), now);
+      const batch = queue.due(replica.acked());
+      const flush = this.#ready.get(queue);
+      if (batch === undefined || flush === undefined) continue;
+      this.#ready.delete(queue);
+      const isFence = flush.fence !== undefined;
+      const ended = (end: FlushEnd, at: Instant): void => {
+        this.#ended({ id, queue, batch, isFence }, end, at);
+      };
+      ready.push({ ...flush, batch, ended });
+    }
+    return ready;
+  }
+
+  /** Lists what origins have refused for good, and settles it. Returns what the answer reveals. */
+  settle(
+    id: NamespaceId,
+    { action, key }: Pick<RefusedRequest, "action" | "key">,
+    now: Instant,
+  ): { readonly items: RefusedReply["items"]; readonly need: Sequence } {
+    const { store, append, replica } = this.#options;
+    const queue = this.#queueOf(id);
+    const items: RefusedReply["items"][number][] = [];
+    const dropped: Pick<DirtyItem, "key" | "version">[] = [];
+    const time = replica.shardTime(now);
+    for (const item of key === undefined ? store.dirty(id) : this.#named(id, key)) {
+      const message = queue.refusalOf(item);
+      if (message === undefined) continue;
+      if (items.length >= limits.flushItemsMax) break;
+      const ageMs = Math.max(0, Math.floor(time - item.since));
+      items.push({ key: item.key, message: message.slice(0, messageMax), ageMs });
+      if (action !== "list") queue.forget(item.key);
+      if (action === "drop") dropped.push({ key: item.key, version: item.version });
+    }
+    if (dropped.length === 0) return { items, need: 0 as Sequence };
+    const record = { kind: "clean", namespace: id, items: dropped, isDropped: true } as const;
+    return { items, need: append([record], now) };
+  }
+
+  stats(now: Instant): readonly FlushStats[] {
+    const { store, replica, mayServe } = this.#options;
+    if (!store.hasDirty() || !mayServe()) return [];
+    const time = replica.shardTime(now);
+    return store.dirtyNamespaces().flatMap((id) => {
+      const namespace = store.configOf(id)?.name;
+      if (namespace === undefined) return [];
+      let [waiting, refused, oldestMs] = [0, 0, 0];
+      for (const item of store.dirty(id)) {
+        waiting++;
+        if (this.#queues.get(id)?.refusalOf(item) !== undefined) refused++;
+        oldestMs = Math.max(oldestMs, time - item.since);
+      }
+      return { namespace, waiting, refused, oldestMs };
+    });
+  }
+
+  #named(id: NamespaceId, key: Uint8Array): readonly DirtyItem[] {
+    const item = this.#options.store.dirtyItem({ namespace: id, key });
+    return item === undefined ? [] : [item];
+  }
+
+  #queueOf(id: NamespaceId): FlushQueue {
+    const queue = this.#queues.get(id) ?? new FlushQueue();
+    this.#queues.set(id, queue);
+    return queue;
+  }
+
+  #begin(id: NamespaceId, queue: FlushQueue, isBehind: boolean, now: Instant): void {
+    const { store, append, slots } = this.#options;
+    const namespace = store.configOf(id)?.name;
+    if (namespace === undefined) return;
+    const isFenced = store.isFenced(id) || !isBehind;
+    const items: Pick<DirtyItem, "key" | "version">[] = [];
+    const rows: FlushRow[] = [];
+    let bytes = 0;
+    for (const { key, version, isGone } of queue.choose(store.dirty(id), now)) {
+      const value = isGone ? undefined : store.copyOf({ namespace: id, key })?.value.slice();
+      if (value === undefined && !isGone) continue;
+      bytes += key.length + (value?.length ?? 0);
+      if (rows.length > 0 && bytes > limits.flushBytesMax) break;
+      items.push({ key, version });
+      rows.push({ key, value });
+    }
+    if (rows.length === 0 && isFenced) return;
+    queue.begin(append([{ kind: "flush" }], now), items);
+    this.#ready.set(queue, { namespace, rows, fence: isFenced ? undefined : slots() });
+  }
+
+  #ended(
+    flush: {
+      readonly id: NamespaceId;
+      readonly queue: FlushQueue;
+      readonly batch: Sequence;
+      readonly isFence: boolean;
+    },
+    end: FlushEnd,
+    now: Instant,
+  ): void {
+    const { id, queue, batch, isFence } = flush;
+    const clean = queue.end(batch, end, now);
+    // If another copy leads the shard by now, it sends them again.
+    if (this.#queues.get(id) !== queue || !this.#options.mayServe()) return;
+    const records: DataRecord[] = [];
+    if (this.#options.store.configOf(id) === undefined) return;
+    if (clean.length > 0) {
+      const items = clean.map(({ key, version }) => ({ key, version }));
+      records.push({ kind: "clean", namespace: id, items, isDropped: false });
+    }
+    // ⚑ fence-after-its-answer
+    if (isFence && end.kind === "written") records.push({ kind: "fence", namespace: id });
+    if (records.length > 0) this.#options.append(records, now);
+  }
+}

@@ -1,0 +1,509 @@
+// The loads of one shard at its primary (PROTOCOL §C4): which caller gets a lease, and which ones
+// wait for another's load. Waiting callers hold no state. When the key is written or its lease
+// ends, their request runs again like a new one. So a fill is visible to them exactly when it is to
+// all readers.
+
+import { bytesEqual } from "../../base/bytes.js";
+import { after, earlier, type Instant, later, longAgo } from "../../base/time.js";
+import { type KeyAddress, keyAddress } from "../../control/origin/key-address.js";
+import { loadMsMax } from "../../control/origin/lender.js";
+import type { LoadEnd, Origin } from "../../control/origin/origin.js";
+import type { Origins } from "../../control/origin/origins.js";
+import type { CacheError } from "../../model/cache-error.js";
+import { type DataRecord, recordsIn } from "../../model/data-record.js";
+import type { FillRequest, GetReply, Loaded, LoadRequest } from "../../model/data-request.js";
+import type { NamespaceId, Sequence, ShardId, ShardTime } from "../../model/ids.js";
+import { limits } from "../../model/limits.js";
+import type { Settings } from "../../model/settings.js";
+import type { ReadResult, ShardStore } from "../../model/shard-store.js";
+import { slotOf } from "../../model/slot.js";
+import type { Replica } from "../../replication/replica.js";
+import type { LoadEnds } from "./load-ends.js";
+import { changedHands, unknownNamespace } from "./refusals.js";
+import type { ShardCall } from "./shard-call.js";
+
+/**
+ * The callers on a node that wait for loads, or for something that their step can do, at most
+ * `limits.loadWaitersPerNodeMax`.
+ */
+export class LoadWaiters {
+  #count = 0;
+
+  get count(): number {
+    return this.#count;
+  }
+
+  /** Adds a caller if there is room. */
+  enter(): boolean {
+    if (this.#count >= limits.loadWaitersPerNodeMax) return false;
+    this.#count++;
+    return true;
+  }
+
+  leave(): void {
+    this.#count--;
+  }
+}
+
+export type ShardLoadsOptions = {
+  readonly shard: ShardId;
+  readonly settings: Settings;
+  /** The budgets of the namespaces' origins, shared by all shards of the process. */
+  readonly origins: Origins;
+  readonly loadEnds: Pick<LoadEnds, "report">;
+  readonly store: ShardStore;
+  readonly replica: Replica;
+  /** Shared by all shards of the process. */
+  readonly waiters: LoadWaiters;
+  /** The result of the last read, for {@link reply}. */
+  readonly read: ReadResult;
+  readonly mayServe: () => boolean;
+  readonly append: (records: readonly DataRecord[], now: Instant) => Sequence;
+  /** The reply to the last read. */
+  readonly reply: (request: LoadRequest, hit: boolean, now: Instant) => GetReply;
+  /** Answers when `need` is acknowledged. Returns false when this copy may not serve now. */
+  readonly answer: (call: ShardCall, reply: GetReply, need: number) => boolean;
+};
+
+type Waiting = {
+  readonly request: LoadRequest;
+  readonly call: ShardCall;
+  /** When to answer that the load is still running. */
+  readonly until: Instant;
+};
+
+/** A lease that was given to a caller, with a permit if the origin has a budget. */
+type Given = {
+  readonly request: LoadRequest;
+  readonly lease: Sequence;
+  readonly origin: Origin | undefined;
+};
+
+type Decision =
+  /** For another caller's load, or for the origin. */
+  | { readonly kind: "wait"; readonly origin?: Origin | undefined }
+  | { readonly kind: "refuse"; readonly error: CacheError }
+  | {
+      readonly kind: "answer";
+      readonly reply: GetReply;
+      readonly need: number;
+      readonly given?: Given | undefined;
+    };
+
+type LoadOutcome = "hit" | "stale" | "negative" | "miss";
+
+/** The time of a turn may be so many milliseconds old. */
+const tickMs = 25;
+
+/** Milliseconds of a caller's time reserved for the answer that the load is still running. */
+const answerMs = 50;
+
+/** A single lease may end without a value for many reasons. This many in a row mean trouble. */
+const vainMin = 2;
+/** As if so many had: then sixteen callers load at once. */
+const vainSurely = vainMin + 2;
+
+export class ShardLoads {
+  readonly #options: ShardLoadsOptions;
+  /** By the hash of the key, in the order of arrival. */
+  readonly #queues = new Map<number, Waiting[]>();
+  /** For hashes with a queue: the number of leases in a row that ended without a value. */
+  readonly #vain = new Map<number, number>();
+  /** Hashes whose callers must try again. */
+  readonly #woken = new Set<number>();
+  /** Leases whose callers could not be told of them. */
+  #undelivered: Given[] = [];
+  #now: Instant = longAgo;
+
+  constructor(options: ShardLoadsOptions) {
+    this.#options = options;
+  }
+
+  /** Answers a load, now or later. Returns false when this copy may not serve now. */
+  ask(request: LoadRequest, call: ShardCall): boolean {
+    const decision = this.#decide(request, call.now);
+    if (decision.kind !== "wait") return this.#finish(decision, call);
+    if (this.#wait(request, call)) decision.origin?.await(this.#addressOf(request), call.now);
+    return true;
+  }
+
+  /** The caller reports the end of its load, whether or not its value can be stored. */
+  returned(fill: FillRequest): void {
+    const { store, origins, loadEnds } = this.#options;
+    const namespace = store.resolve(fill.namespace)?.id;
+    if (namespace === undefined || origins.of(namespace) === undefined) return;
+    const ended = { namespace, load: this.#nameOf(fill, fill.lease), how: endOf(fill.loaded) };
+    // ⚑ permit-returns-with-load
+    loadEnds.report(ended, slotOf(fill.key));
+  }
+
+  /**
+   * The value that a caller loaded can never be stored, so those who wait would all load it in the
+   * end: many of them may begin as soon as the lease has ended.
+   */
+  cannotStore({ namespace, key }: FillRequest): void {
+    const id = this.#options.store.resolve(namespace)?.id;
+    const hash = id && this.#options.store.hashOf({ namespace: id, key });
+    if (hash !== undefined && this.#queues.has(hash)) this.#vain.set(hash, vainSurely);
+  }
+
+  /** It is the key's turn to be loaded. */
+  admit(hash: number): void {
+    this.#wake(hash);
+  }
+
+  /** Wakes callers whose key was written, or whose awaited lease has ended. */
+  noted(records: readonly DataRecord[], now: Instant): void {
+    if (this.#queues.size === 0) return;
+    this.#now = now;
+    for (const record of records.flatMap(recordsIn)) {
+      switch (record.kind) {
+        case "set":
+          this.#vain.delete(this.#options.store.hashOf(record));
+          this.#wake(this.#options.store.hashOf(record));
+          break;
+        case "delete":
+        case "soften-key":
+          this.#wake(this.#options.store.hashOf(record));
+          break;
+        case "lease-end":
+          this.#endedInVain(record.hash);
+          this.#wake(record.hash);
+          break;
+        case "invalidate-namespace":
+        case "soften":
+        case "distrust":
+        case "config":
+        case "drop":
+          for (const hash of this.#queues.keys()) this.#wake(hash);
+          break;
+        default:
+      }
+    }
+  }
+
+  /** Lets woken callers try again. Call it after records were logged, or the lease was renewed. */
+  settle(): void {
+    if (this.#woken.size === 0 || !this.#options.mayServe()) return;
+    const woken = [...this.#woken];
+    this.#woken.clear();
+    for (const hash of woken) this.#serve(hash, this.#now);
+  }
+
+  get isAwaited(): boolean {
+    return this.#queues.size > 0;
+  }
+
+  /** Handles deadlines and expired leases. */
+  tick(now: Instant): void {
+    this.#now = now;
+    this.#endUndelivered(now);
+    if (!this.isAwaited) return;
+    for (const [hash, queue] of this.#queues) {
+      const late = queue.filter(({ until }) => until <= now);
+      this.#remove(hash, queue, late);
+      for (const { request, call } of late) this.#stillLoading(request, { ...call, now });
+      const [first] = queue;
+      if (first === undefined) continue;
+      const isAwaited = this.#originOf(first.request)?.isAwaited(this.#addressAt(hash));
+      if (isAwaited !== true && !this.#isTaken(first.request, now)) this.#wake(hash);
+    }
+  }
+
+  /**
+   * Starts a new epoch. After a failover, lost writes may have ended some of the leases. A value
+   * loaded before such a write would be served for a long time, so all leases end ⚑.
+   */
+  beginEpoch(takeover: "clean" | "fenced", now: Instant): void {
+    // ⚑ failover-ends-loads
+    if (takeover === "clean" || !this.#options.store.hasLeases()) return;
+    this.#options.append([{ kind: "leases-end" }], now);
+  }
+
+  /** Ends all waiting calls, because the shard has moved. */
+  demote(): void {
+    const queues = [...this.#queues.values()];
+    this.#queues.clear();
+    this.#vain.clear();
+    this.#woken.clear();
+    for (const { call } of queues.flat()) {
+      this.#options.waiters.leave();
+      call.respond({ ok: false, error: changedHands() });
+    }
+  }
+
+  /**
+   * Looks the key up. Gives the caller the lease if it wants one and nobody has it.
+   * @param mayWait whether the caller may wait for the lease's holder, or else loads as well
+   */
+  #decide(request: LoadRequest, now: Instant, mayWait = true): Decision {
+    const { store, replica, append, read } = this.#options;
+    const id = store.resolve(request.namespace)?.id;
+    if (id === undefined) return { kind: "refuse", error: unknownNamespace(request.namespace) };
+    const time = replica.shardTime(now);
+    const outcome = this.#look(request, id, time);
+    // ⚑ fill-waits-for-copies
+    const need = read.reveals;
+    const { expiresAt } = read;
+    const name = { namespace: id, key: request.key };
+    const reply = this.#replyTo(request, outcome, now);
+    const wants =
+      request.lease !== "none" &&
+      (outcome === "miss" ||
+        (outcome === "stale" && request.lease === "if-miss-or-stale") ||
+        (outcome === "hit" && store.refreshDue(name, time, expiresAt)));
+    if (!wants) return { kind: "answer", reply, need };
+    const origin = this.#options.origins.of(id);
+    const leaseMs = Math.min(request.leaseMs, origin?.timeoutMs ?? request.leaseMs);
+    const right = store.loadRight(name, time, leaseMs);
+    const isPermitted = origin === undefined || origin.mayLoad(this.#addressOf(request), now);
+    if (right.kind === "free" && isPermitted) {
+      const stamp = append([right.record], now);
+      // Until the caller is told, its time has not begun.
+      const until = after(now, 2 * limits.loadLeaseMsMax);
+      origin?.begin(this.#nameOf(request, stamp), this.#addressOf(request), until, now);
+      const leading = { lease: { stamp, leaseMs }, ...reply, loadStamp: stamp };
+      return { kind: "answer", reply: leading, need, given: { request, lease: stamp, origin } };
+    }
+    const lacks = outcome === "miss" || (outcome === "stale" && !request.acceptStale);
+    if (right.kind === "taken" && lacks && mayWait) return { kind: "wait" };
+    // Nobody may load beside the budget, not even where loads keep failing.
+    if (origin !== undefined && lacks) {
+      return { kind: "wait", origin: right.kind === "taken" ? undefined : origin };
+    }
+    return { kind: "answer", reply, need };
+  }
+
+  #look({ key, lease, acceptStale }: LoadRequest, id: NamespaceId, time: ShardTime): LoadOutcome {
+    const { store, read } = this.#options;
+    if (store.read(id, key, time, read)) return "hit";
+    const revealed = read.reveals;
+    const takesStale = acceptStale || lease === "if-miss-or-stale";
+    const outcome = store.readStale(id, key, time, read, takesStale);
+    if (read.reveals < revealed) read.reveals = revealed;
+    return outcome;
+  }
+
+  #replyTo(request: LoadRequest, outcome: LoadOutcome, now: Instant): GetReply {
+    const reply = this.#options.reply(request, outcome === "hit" || outcome === "stale", now);
+    if (outcome === "stale") return { ...reply, status: "STALE", ttlMs: undefined };
+    return outcome === "negative" ? { ...reply, status: "NEGATIVE" } : reply;
+  }
+
+  #finish(decision: Exclude<Decision, { kind: "wait" }>, call: ShardCall): boolean {
+    if (decision.kind === "answer") {
+      const { reply, need, given } = decision;
+      if (given === undefined) return this.#options.answer(call, reply, need);
+      const isAnswered = this.#options.answer(this.#telling(call, given, reply), reply, need);
+      if (!isAnswered) this.#takeBack(given, call.now);
+      return isAnswered;
+    }
+    call.respond({ ok: false, error: decision.error });
+    return true;
+  }
+
+  /** The load's time begins when its caller is told, which may have to wait for copies. */
+  #telling(call: ShardCall, given: Given, { lease }: GetReply): ShardCall {
+    const { settings } = this.#options;
+    return {
+      ...call,
+      respond: (answer) => {
+        const now = later(call.now, this.#now);
+        const until = after(now, loadMsMax(lease?.leaseMs ?? 0, settings) + tickMs);
+        if (answer.ok)
+          given.origin?.announced(this.#nameOf(given.request, given.lease), until, now);
+        else this.#takeBack(given, now);
+        call.respond(answer);
+      },
+    };
+  }
+
+  /** The caller will never hear of its lease, and others would wait for a load that nobody does. */
+  #takeBack(given: Given, now: Instant): void {
+    given.origin?.end(this.#nameOf(given.request, given.lease), "unused", now);
+    this.#undelivered.push(given);
+  }
+
+  /** Ends such leases as soon as this copy serves again. */
+  #endUndelivered(now: Instant): void {
+    const { store, replica, append, mayServe } = this.#options;
+    if (this.#undelivered.length === 0) return;
+    if (!replica.isPrimary()) this.#undelivered = [];
+    if (!mayServe()) return;
+    const undelivered = this.#undelivered;
+    this.#undelivered = [];
+    for (const { request, lease } of undelivered) {
+      const context = { now: replica.shardTime(now), last: replica.last() };
+      const ended = store.evaluate(unusedLoad({ ...request, lease }), context);
+      if (ended.kind === "apply") append(ended.records, now);
+    }
+  }
+
+  /** Returns false if the caller had to be answered at once. */
+  #wait(request: LoadRequest, call: ShardCall): boolean {
+    const until = earlier(after(call.now, request.waitMs), after(call.deadline, -answerMs));
+    const hash = this.#hashOf(request);
+    const queue = this.#queues.get(hash) ?? [];
+    const hasRoom = queue.length < limits.loadWaitersPerKeyMax;
+    if (until <= call.now || !hasRoom || !this.#options.waiters.enter()) {
+      this.#stillLoading(request, call);
+      return false;
+    }
+    queue.push({ request, call, until });
+    this.#queues.set(hash, queue);
+    return true;
+  }
+
+  #endedInVain(hash: number): void {
+    if (!this.#queues.has(hash)) return;
+    this.#vain.set(hash, (this.#vain.get(hash) ?? 0) + 1);
+  }
+
+  /**
+   * How many callers may load without the lease. If loads fail, or their values cannot be kept, the
+   * number doubles each time. Otherwise the last caller would wait for ever.
+   */
+  #besides(hash: number): number {
+    const vain = this.#vain.get(hash) ?? 0;
+    return vain < vainMin
+      ? 0
+      : Math.min(2 ** (vain - vainMin + 1) - 1, limits.loadWaitersPerKeyMax);
+  }
+
+  #wake(hash: number): void {
+    if (this.#queues.has(hash)) this.#woken.add(hash);
+  }
+
+  /** Lets callers try again in order, until one has to wait on. */
+  #serve(hash: number, now: Instant): void {
+    const queue = this.#queues.get(hash);
+    if (queue !== undefined) this.#remove(hash, queue, queue.filter(isGone));
+    let besides = this.#besides(hash);
+    for (let first = queue?.[0]; queue && first !== undefined; first = queue[0]) {
+      const { request } = first;
+      const mayWait = besides === 0;
+      const decision = this.#decide(request, now, mayWait);
+      if (decision.kind === "wait") {
+        decision.origin?.await(this.#addressAt(hash), now);
+        return;
+      }
+      if (!mayWait && decision.kind === "answer" && isAlone(decision.reply)) besides--;
+      // All callers that wait for the same value share one copy of it.
+      const isForAll = decision.kind === "answer" && isFresh(decision.reply);
+      const served = isForAll ? queue.filter((one) => isSameKey(one.request, request)) : [first];
+      this.#remove(hash, queue, served);
+      this.#answerAll(decision, served, now);
+    }
+  }
+
+  #answerAll(
+    decision: Exclude<Decision, { kind: "wait" }>,
+    served: readonly Waiting[],
+    now: Instant,
+  ): void {
+    let deadline = longAgo;
+    for (const { call } of served) if (call.deadline > deadline) deadline = call.deadline;
+    const respond: ShardCall["respond"] = (answer) => {
+      for (const { call } of served) call.respond(answer);
+    };
+    const answered = this.#finish(decision, { deadline, now, respond });
+    if (!answered) respond({ ok: false, error: changedHands() });
+  }
+
+  #stillLoading(request: LoadRequest, call: ShardCall): void {
+    const { read, reply, answer } = this.#options;
+    read.reveals = 0 as Sequence;
+    const originBusy = this.#originOf(request) !== undefined && !this.#isTaken(request, call.now);
+    const answered = reply(request, false, call.now);
+    const loading: GetReply = { ...answered, status: "LOADING", originBusy };
+    if (!answer(call, loading, 0)) call.respond({ ok: false, error: changedHands() });
+  }
+
+  #remove(hash: number, queue: Waiting[], gone: readonly Waiting[]): void {
+    if (gone.length === 0) return;
+    const left = new Set(gone);
+    const rest = queue.filter((one) => !left.has(one));
+    queue.splice(0, queue.length, ...rest);
+    if (rest.length === 0) {
+      this.#queues.delete(hash);
+      this.#vain.delete(hash);
+    }
+    for (const _ of gone) this.#options.waiters.leave();
+  }
+
+  #isTaken({ namespace, key }: LoadRequest, now: Instant): boolean {
+    const { store, replica } = this.#options;
+    const id = store.resolve(namespace)?.id;
+    if (id === undefined) return false;
+    return store.loadRight({ namespace: id, key }, replica.shardTime(now), 1).kind === "taken";
+  }
+
+  #originOf({ namespace }: LoadRequest): Origin | undefined {
+    const id = this.#options.store.resolve(namespace)?.id;
+    return id && this.#options.origins.of(id);
+  }
+
+  #addressOf(request: LoadRequest): KeyAddress {
+    return this.#addressAt(this.#hashOf(request));
+  }
+
+  #addressAt(hash: number): KeyAddress {
+    return keyAddress(this.#options.shard, hash);
+  }
+
+  /** Names a load on all nodes. Its shard is no part of that: it may be split or merged. */
+  #nameOf(request: LoadRequest | FillRequest, stamp: number): string {
+    return `${this.#hashOf(request)} ${stamp}`;
+  }
+
+  #hashOf({ namespace, key }: LoadRequest | FillRequest): number {
+    const { store } = this.#options;
+    const id = store.resolve(namespace)?.id ?? (0 as NamespaceId);
+    return store.hashOf({ namespace: id, key });
+  }
+}
+
+function endOf(loaded: Loaded): LoadEnd {
+  if (loaded.kind !== "failed") return "worked";
+  return loaded.isUnused ? "unused" : "failed";
+}
+
+/** A lease would be wasted on this caller. */
+function isGone({ call }: Waiting): boolean {
+  return call.isWanted?.() === false;
+}
+
+/** Whether the caller loads without a lease. */
+function isAlone({ status, lease }: GetReply): boolean {
+  return lease === undefined && status === "MISS";
+}
+
+/** Whether the reply is valid for all callers that ask for the key. */
+function isFresh({ status, lease }: GetReply): boolean {
+  return lease === undefined && (status === "HIT" || status === "NEGATIVE");
+}
+
+function isSameKey(one: LoadRequest, other: LoadRequest): boolean {
+  return one.namespace === other.namespace && bytesEqual(one.key, other.key);
+}
+
+/** Gives back a lease with which nobody will load. */
+export function unusedLoad({
+  namespace,
+  key,
+  lease,
+}: Pick<FillRequest, "key" | "lease" | "namespace">): FillRequest {
+  return {
+    namespace,
+    key,
+    lease,
+    kind: "fill",
+    loaded: { kind: "failed", isUnused: true },
+    ttl: "default",
+    ttlJitterPct: undefined,
+    tags: [],
+    graceMs: undefined,
+    writeConcern: undefined,
+    identity: undefined,
+  };
+}

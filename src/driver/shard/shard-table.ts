@@ -1,0 +1,701 @@
+// All shard copies of one process. It opens, configures and drops them according to the control
+// state, sends their messages in one frame per peer and turn, and submits their proposals.
+
+import { assert } from "../../base/assert.js";
+import { after, type Duration, type Instant, isSameBeat, longAgo } from "../../base/time.js";
+import { WorkList } from "../../base/work-list.js";
+import type { Command, SealedCopies } from "../../control/commands/command.js";
+import type { PositionReport, PrimaryReport, ReleasedShard } from "../../control/lease/message.js";
+import { hashOfAddress, shardOfAddress } from "../../control/origin/key-address.js";
+import type { Origins } from "../../control/origin/origins.js";
+import {
+  type ControlState,
+  initialControlState,
+  type NamespaceRecord,
+} from "../../control/state/control-state.js";
+import type { Epoch, MapVersion, NodeId, ShardId } from "../../model/ids.js";
+import {
+  copiesOf,
+  hasMember,
+  holdersOf,
+  isReplaced,
+  isWithin,
+  type Member,
+  memberText,
+  type Shard,
+  type SlotRange,
+  sameMember,
+} from "../../model/shard-map.js";
+import type { CacheEngine, ShardStore } from "../../model/shard-store.js";
+import type { Clock } from "../../ports/clock.js";
+import type { Logger } from "../../ports/logger.js";
+import type { Metrics } from "../../ports/metrics.js";
+import type { PeerTransport } from "../../ports/peer-transport.js";
+import type { Timers } from "../../ports/timers.js";
+import type { RoundCounter } from "../../replication/backup.js";
+import { CatchUpPacer } from "../../replication/catch-up-pacer.js";
+import { Contacts, contactMs } from "../../replication/contacts.js";
+import { LogMemory } from "../../replication/log-memory.js";
+import type { ReplicaEvent, ReplicaReady } from "../../replication/ready.js";
+import type { RestoredCopy } from "../../replication/sealed-copy.js";
+import type { HotKeys } from "../hot-keys/hot-keys.js";
+import { Allowances } from "./allowances.js";
+import { type NamespaceNews, namespaceNews } from "./config-records.js";
+import { IncomingFrames } from "./incoming-frames.js";
+import type { LoadEnds } from "./load-ends.js";
+import { join, joiningsOf } from "./merged-copies.js";
+import { PairFrames } from "./pair-frames.js";
+import { Reclaimer } from "./reclaimer.js";
+import { RoomMaker } from "./room-maker.js";
+import { ShardDriver, type ShardDriverOptions } from "./shard-driver.js";
+import { ShardEvents } from "./shard-events.js";
+import { LoadWaiters } from "./shard-loads.js";
+import type { ShardRow } from "./shard-row.js";
+
+export type ShardTableOptions = {
+  readonly self: Member;
+  readonly engine: CacheEngine;
+  /** The node's memory for items. Its replication logs may use a part of this size in addition. */
+  readonly memoryBytes: number;
+  readonly trustsOutages: boolean;
+  readonly hotKeys: HotKeys;
+  readonly origins: Origins;
+  readonly loadEnds: LoadEnds;
+  readonly transport: PeerTransport;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly logger: Logger;
+  readonly metrics: Metrics;
+  readonly hasLease: (shard: ShardId, epoch: Epoch) => boolean;
+  /** Whether no earlier primary may still answer for the shard. */
+  readonly isAlone: (shard: ShardId, epoch: Epoch) => boolean;
+  readonly mapVersion: () => MapVersion;
+  /** Whether the leader's last confirmation of this process is recent. */
+  readonly confirmedLately: () => boolean;
+  /** Submits a command. With `retry`, repeats it until it is in the log. */
+  readonly submit: (command: Command, retry: boolean) => void;
+  /** Called with news for the leader: a release is complete, or a config is effective. */
+  readonly onNews: () => void;
+  readonly wake: () => void;
+};
+
+/** If a tick comes so many milliseconds late, the event loop counts as overloaded. */
+const lateTickMs = 25;
+
+/** Ticks between two checks of the memory in use: a quarter of a second. */
+const ticksPerAllowance = 10;
+
+/** Copies that rest get a tick in so many milliseconds: expired items and heartbeats can wait. */
+const restMs = contactMs / 2;
+
+/** A sealed copy: what the next process registers it with, and all of it, part after part. */
+export type SealedShard = {
+  readonly copy: SealedCopies["copies"][number];
+  readonly parts: Generator<Uint8Array>;
+};
+
+export class ShardTable {
+  readonly #options: ShardTableOptions;
+  readonly #drivers = new Map<ShardId, ShardDriver>();
+  /** Their rows, by shard. */
+  readonly #rows: (ShardRow | undefined)[] = [];
+  /** They outlast the copies: a shard may return to this process within one epoch. */
+  readonly #rounds = new Map<ShardId, RoundCounter>();
+  readonly #dirty = new WorkList<ShardDriver>();
+  readonly #pacer = new CatchUpPacer();
+  readonly #contacts = new Contacts();
+  readonly #loadWaiters = new LoadWaiters();
+  readonly room: RoomMaker;
+  /** When to drop copies that the map no longer assigns to this process. */
+  readonly #dropAt = new Map<ShardId, Instant>();
+  readonly #frames: PairFrames;
+  readonly #incoming: IncomingFrames;
+  readonly #allowances = new Allowances();
+  /** Whether some shards may only fill a part of their shares. */
+  #areLimited = false;
+  #ticks = 0;
+  #losses: ControlState["losses"] = [];
+  #state: ControlState = initialControlState;
+  readonly #reclaimer: Reclaimer;
+  readonly #events: ShardEvents;
+  readonly #logMemory: LogMemory;
+  /** Copies still to be read from the disk, with their shards' epochs, and the one being read. */
+  #awaited = new Map<ShardId, Epoch>();
+  #reading: ShardId | undefined;
+  /** The namespaces before changes that are still to be logged. */
+  #configsSince: ControlState["namespaces"] | undefined;
+  /** Whether nothing has happened to any copy since the last tick. */
+  isAtRest = false;
+  /** The last tick, the last one for all copies, and how many in a row have left all alone. */
+  #tickedAt: Instant = longAgo;
+  #allTickedAt: Instant = longAgo;
+  #quietTicks = 0;
+  /** Whether all copies are sealed, since the node ends. */
+  isSealed = false;
+  /** Whether its copies have been given up. */
+  isStopped = false;
+
+  constructor(options: ShardTableOptions) {
+    this.#options = options;
+    this.#frames = new PairFrames(options.self, options.transport, this.#allowances);
+    this.#incoming = new IncomingFrames({
+      self: options.self.incarnation,
+      drivers: this.#drivers,
+      frames: this.#frames,
+      allowances: this.#allowances,
+      drain: this.#drain,
+      drainSoon: (driver) => this.#dirty.add(driver),
+      onDropped: (shard, items) => this.#noteDropped(shard, items),
+    });
+    this.room = new RoomMaker(options.engine, this.#drivers);
+    this.#events = new ShardEvents(options.logger);
+    this.#logMemory = new LogMemory(options.memoryBytes);
+    this.#reclaimer = new Reclaimer({
+      shards: () => this.#drivers.keys(),
+      reclaim: (shard, max) => this.#drivers.get(shard)?.replica.sweep(max) ?? 0,
+      tidy: () => options.engine.tidy(),
+      clock: options.clock,
+      timers: options.timers,
+    });
+  }
+
+  get self(): Member {
+    return this.#options.self;
+  }
+
+  /** This process's copy of a shard, if any. */
+  get(shard: ShardId): ShardDriver | undefined {
+    return this.#drivers.get(shard);
+  }
+
+  /** The same for plain gets and sets. */
+  row(shard: number): ShardRow | undefined {
+    return this.#rows[shard];
+  }
+
+  all(): Iterable<ShardDriver> {
+    return this.#drivers.values();
+  }
+
+  /** Applies the changes of the control state. */
+  reconfigure(next: ControlState, before: ControlState, now: Instant): void {
+    // The copy on disk must stay the newest state, so nobody may count on more than it has ⚑.
+    // ⚑ sealed-changes-no-more
+    if (this.isSealed) return;
+    this.#state = next;
+    this.isAtRest = false;
+    this.#allTickedAt = longAgo;
+    this.#losses = next.losses;
+    // Before the map, since it affects what a new primary writes.
+    this.#options.engine.speak(next.clusterVersion);
+    this.#frames.speak(next.clusterVersion);
+    if (next.settings !== before.settings) {
+      for (const driver of this.#drivers.values()) driver.changeSettings(next.settings);
+    }
+    if (next.namespaces !== before.namespaces) this.#options.origins.reconfigure(next, now);
+    const follow = (): void => this.#followMap(next, before, now);
+    if (this.#changesEpochs(next)) this.room.reassign(follow, now, this.#awaited.size > 0);
+    else follow();
+    if (next.namespaces !== before.namespaces) this.#noteNamespaces(before.namespaces);
+    if (next.nodes !== before.nodes) this.#forgetRemoved(next);
+  }
+
+  #followMap(next: ControlState, before: ControlState, now: Instant): void {
+    if (next.shards !== before.shards) {
+      this.#options.loadEnds.follow(next.shards, before.shards, now);
+      this.#mergeAll(next, now);
+    }
+    // ⚑ fork-before-map
+    if (next.shards !== before.shards) this.#forkAll(next);
+    for (const shard of next.shards) {
+      if (before.shards[shard.id] !== shard || !this.#knows(shard)) {
+        this.#configure(shard, next, now);
+      }
+    }
+  }
+
+  /** Whether a copy here gets another epoch, with which it may begin or cease to lead. */
+  #changesEpochs({ shards }: ControlState): boolean {
+    for (const { shard, record } of this.#drivers.values()) {
+      if (record?.epoch !== shards[shard]?.epoch) return true;
+    }
+    return false;
+  }
+
+  #forgetRemoved({ nodes }: ControlState): void {
+    for (const { id, state } of nodes.values()) {
+      if (state !== "GONE") continue;
+      this.#frames.forget(id);
+      this.#contacts.forget(id);
+      this.#allowances.learn(id, 1);
+    }
+  }
+
+  /**
+   * Logs changed configs as primary. Where only settings changed, it does so in a later turn: until
+   * then the old ones apply, as on other nodes, and the operator's answer need not wait for it.
+   */
+  #noteNamespaces(before: ControlState["namespaces"]): void {
+    const since = this.#configsSince ?? before;
+    const news = namespaceNews(this.#state.namespaces, since);
+    const isKnown = ({ id, name }: NamespaceRecord): boolean => since.get(name)?.id === id;
+    if (news.removed.length > 0 || !news.changed.every(isKnown)) {
+      this.#logConfigs(since, news);
+      return;
+    }
+    if (this.#configsSince !== undefined) return;
+    this.#configsSince = before;
+    this.#options.timers.soon(() => {
+      const from = this.#configsSince;
+      if (from === undefined || this.isSealed) return;
+      this.#logConfigs(from, namespaceNews(this.#state.namespaces, from));
+      this.#options.wake();
+    });
+  }
+
+  #logConfigs(before: ControlState["namespaces"], news: NamespaceNews): void {
+    this.#configsSince = undefined;
+    const now = this.#options.clock.now();
+    for (const driver of this.#drivers.values()) {
+      driver.logConfigs(this.#state, now, { before, news });
+    }
+    // That a version is in effect is what the leader told, so it need not hear of it.
+    const isNews = ({ name, version }: NamespaceRecord) => before.get(name)?.version !== version;
+    if (news.removed.length > 0 || news.changed.some(isNews)) this.#options.onNews();
+  }
+
+  /** These copies are about to be read from the disk: until then they are silent. */
+  awaitCopies(shards: readonly Shard[]): void {
+    this.#awaited = new Map(shards.map(({ id, epoch }) => [id, epoch]));
+  }
+
+  /** A store for an awaited copy; undefined when it is not wanted, or not any more. */
+  openAwaited(shard: ShardId): ShardStore | undefined {
+    if (!this.#awaited.has(shard)) return undefined;
+    this.#reading = shard;
+    return this.#options.engine.open(shard);
+  }
+
+  /** Whether the store that {@link openAwaited} has given is still wanted. */
+  get isReading(): boolean {
+    return this.#reading !== undefined;
+  }
+
+  /** An awaited copy is there: it takes part from now on. */
+  restore(store: ShardStore, copy: RestoredCopy, now: Instant): void {
+    const shard = this.#state.shards[store.shard];
+    this.#awaited.delete(store.shard);
+    this.#reading = undefined;
+    if (copy.dropped > 0) this.#noteDropped(store.shard, copy.dropped);
+    this.#open(store, this.#state, { restored: { copy, now } });
+    if (shard !== undefined) this.#configure(shard, this.#state, now);
+    this.#options.wake();
+  }
+
+  /** Why awaited copies will not come any more; undefined when all have. */
+  missing(): string | undefined {
+    const { size } = this.#awaited;
+    return size === 0 ? undefined : `${size} copies are not there`;
+  }
+
+  /** Ends every change of the copies here, for good. Returns what is to be written down of them. */
+  seal(now: Instant): readonly SealedShard[] {
+    const sealed: SealedShard[] = [];
+    for (const driver of this.#drivers.values()) {
+      const { record, shard } = driver;
+      const alone = record !== undefined && this.#options.isAlone(shard, record.epoch);
+      const parts = driver.seal(now);
+      if (record === undefined || parts === undefined) continue;
+      const { lo, hi } = record.slots;
+      sealed.push({ copy: { shard, lo, hi, last: driver.replica.last(), alone }, parts });
+    }
+    this.isSealed = true;
+    return sealed;
+  }
+
+  /** Handles a "replication" message. @throws {DecodeError} when it is malformed */
+  receive(from: NodeId, payload: Uint8Array, now: Instant): void {
+    this.#incoming.receive(from, payload, now);
+    this.#options.wake();
+  }
+
+  /** @param lateMs how late this tick is */
+  tick(now: Instant, lateMs: Duration): void {
+    if (this.isSealed) return;
+    this.room.expireOverdrafts(now, this.#awaited.size > 0);
+    const areAllDue = this.#areAllDue(now);
+    if (areAllDue || !this.isAtRest) this.#tickCopies(now, lateMs, areAllDue);
+    else this.#quietTicks++;
+    this.#tickedAt = now;
+    this.#frames.answerAll();
+    this.#options.origins.tick(now);
+    if (this.#options.origins.hasNews()) this.#options.onNews();
+    if (this.#ticks++ % ticksPerAllowance === 0) this.#allow();
+    this.#options.wake();
+  }
+
+  /** Stands for two ticks of a quiet node, in which there is nothing to do. */
+  pass(now: Instant): void {
+    this.#tickedAt = now;
+    this.#quietTicks += 2;
+  }
+
+  /** Whether even copies that rest need this tick. The answer costs the same for any number. */
+  #areAllDue(now: Instant): boolean {
+    if (!isSameBeat(this.#allTickedAt, now, restMs) || this.room.isBusy) return true;
+    if (this.#dropAt.size > 0) return true;
+    return this.#contacts.isAnswerOwed(now, this.#state.settings.heartbeatMs);
+  }
+
+  /** Lets deadlines of the copies pass, and finds out whether all of them rest. */
+  #tickCopies(now: Instant, lateMs: Duration, areAllDue: boolean): void {
+    this.#pacer.refill(this.#isStrained(lateMs));
+    this.room.tick(now);
+    if (areAllDue) this.#allTickedAt = now;
+    let isAtRest = this.#awaited.size === 0;
+    for (const driver of this.#drivers.values()) {
+      if (driver.isResting && !areAllDue) continue;
+      // Otherwise a primary would take the ticks that left it alone for a pause of this process.
+      driver.replica.rest(this.#tickedAt);
+      driver.tick(now);
+      driver.isResting = driver.isAtRest;
+      isAtRest &&= driver.isResting;
+    }
+    this.#reclaimer.tick(1 + this.#quietTicks);
+    this.#quietTicks = 0;
+    this.isAtRest = isAtRest && !this.#reclaimer.isBusy && !this.room.isBusy;
+    this.#events.tick(now);
+    for (const [shard, at] of this.#dropAt) if (at <= now) this.#drop(shard);
+  }
+
+  /** Carries out the effects of all copies. */
+  settle(): void {
+    const now = this.#options.clock.now();
+    for (const address of this.#options.origins.admit(now)) {
+      this.#drivers.get(shardOfAddress(address))?.admitLoad(hashOfAddress(address));
+    }
+    this.room.settle(now);
+    // A copy that is marked again in the meantime gets another turn after the others.
+    this.#dirty.run(this.#drain);
+    this.#frames.send();
+  }
+
+  /** The lease was renewed, so held replies may leave. */
+  leaseRenewed(): void {
+    for (const driver of this.#drivers.values()) driver.settleReplies();
+  }
+
+  /** The part of a heartbeat about the shards that this process leads. */
+  reports(): { reports: PrimaryReport[]; released: ReleasedShard[] } {
+    const reports: PrimaryReport[] = [];
+    const released: ReleasedShard[] = [];
+    const now = this.#options.clock.now();
+    for (const driver of this.#drivers.values()) {
+      if (driver.replica.role() !== "primary") continue;
+      const epoch = driver.replica.epoch();
+      reports.push({ shard: driver.shard, epoch, namespacesVersion: driver.configsLoggedTo });
+      const release = driver.replica.released();
+      if (release !== undefined) released.push({ ...release, time: driver.replica.shardTime(now) });
+    }
+    return { reports, released };
+  }
+
+  /** The positions of these shards' copies, for a position query. */
+  positions(asked: readonly { shard: ShardId; epoch: Epoch }[]): PositionReport[] {
+    const answers: PositionReport[] = [];
+    for (const { shard, epoch } of asked) {
+      const position = this.#drivers.get(shard)?.replica.position();
+      if (position === undefined || !position.complete) continue;
+      const { epoch: tailEpoch, last, staged } = position;
+      answers.push({ shard, epoch, tailEpoch, position: last, staged });
+    }
+    return answers;
+  }
+
+  /** Ends everything that waits, and drops all data. */
+  stop(): void {
+    this.isStopped = true;
+    this.#configsSince = undefined;
+    this.#events.finish();
+    for (const driver of this.#drivers.values()) {
+      driver.stop();
+      this.#options.engine.drop(driver.shard);
+    }
+    this.#drivers.clear();
+    this.#rows.length = 0;
+    this.#dropRead();
+  }
+
+  /** Gives up the copy that is being read from the disk, if any. */
+  #dropRead(): void {
+    if (this.#reading !== undefined) this.#options.engine.drop(this.#reading);
+    this.#reading = undefined;
+  }
+
+  /** Limits the shards' contents to the memory available here and on the nodes of their copies. */
+  #allow(): void {
+    const { engine, logger, metrics } = this.#options;
+    const allowances = this.#allowances;
+    const before = allowances.own;
+    let isRoomAwaited = false;
+    for (const { replica } of this.#drivers.values()) if (replica.lacksRoom) isRoomAwaited = true;
+    allowances.own = engine.allowance(isRoomAwaited);
+    if (before === 1 && allowances.own < 1) {
+      logger.warn("memory is short: shards may not fill their budgets", { part: allowances.own });
+    }
+    metrics.gauge("holdfast_memory_allowance", allowances.own);
+    metrics.gauge("holdfast_replication_log_bytes", this.#logMemory.bytes);
+    if (!allowances.areShort && !this.#areLimited) return;
+    this.#areLimited = allowances.areShort;
+    for (const { record, store } of this.#drivers.values()) {
+      store.allow(record === undefined ? allowances.own : allowances.of(copiesOf(record)));
+    }
+  }
+
+  /** Whether this process is so busy that callers notice. Moves then have to wait. */
+  #isStrained(lateMs: Duration): boolean {
+    let strained = lateMs > lateTickMs;
+    // Nobody waits at a copy that rests.
+    for (const driver of this.#drivers.values()) {
+      if (!driver.isResting && driver.isSlow()) strained = true;
+    }
+    return strained;
+  }
+
+  #knows(shard: Shard): boolean {
+    const record = this.#drivers.get(shard.id)?.record;
+    return record === shard || (record === undefined && !this.#holds(shard));
+  }
+
+  #holds(shard: Shard): boolean {
+    return hasMember(holdersOf(shard), this.#options.self);
+  }
+
+  #configure(shard: Shard, state: ControlState, now: Instant): void {
+    // ⚑ awaited-copy-is-silent
+    if (this.#awaited.has(shard.id)) return;
+    const holds = this.#holds(shard);
+    let driver = this.#drivers.get(shard.id);
+    if (driver === undefined) {
+      if (!holds) return;
+      driver = this.#open(this.#options.engine.open(shard.id), state);
+    }
+    this.#noteShrink(driver.record, shard, now);
+    driver.configure(shard, state, now);
+    if (holds) this.#dropAt.delete(shard.id);
+    else if (!this.#dropAt.has(shard.id)) {
+      // ⚑ drop-after-leases
+      this.#dropAt.set(shard.id, after(now, 2 * state.settings.leaseWaitMs));
+    }
+  }
+
+  /** Logs which copies the primary here now does without. */
+  #noteShrink(before: Shard | undefined, shard: Shard, now: Instant): void {
+    const { self } = this.#options;
+    if (before?.epoch !== shard.epoch || !sameMember(shard.primary, self)) return;
+    for (const member of before.inSync) {
+      if (hasMember(shard.inSync, member)) continue;
+      const fields = { member: memberText(member) };
+      const message = "copies left the in-sync set";
+      this.#events.note(shard.id, { level: "warn", message, fields }, now);
+    }
+  }
+
+  /** Joins or drops the copies of merged shards, before any of them uses the new map (ADR 35). */
+  #mergeAll(state: ControlState, now: Instant): void {
+    for (const [shard, epoch] of this.#awaited) {
+      if (!isReplaced(epoch, state.shards[shard])) continue;
+      this.#awaited.delete(shard);
+      if (shard === this.#reading) this.#dropRead();
+    }
+    const replaced = [...this.#drivers.values()].filter(({ record, shard }) => {
+      // ⚑ replaced-copy-goes
+      return record !== undefined && isReplaced(record.epoch, state.shards[shard]);
+    });
+    if (replaced.length === 0) return;
+    const shards = state.shards.filter(({ id }) => !this.#awaited.has(id));
+    const joinings = joiningsOf(replaced, shards, this.#options.self);
+    const used = new Set(joinings.flatMap(({ parts }) => parts.map(({ copy }) => copy)));
+    for (const copy of replaced) {
+      if (used.has(copy)) this.#close(copy);
+      else this.#drop(copy.shard);
+    }
+    for (const joining of joinings) {
+      const { store, merged } = join(this.#options.engine, joining, now);
+      this.#open(store, state, { merged });
+    }
+  }
+
+  /**
+   * Splits the copies of split shards before any of them uses the new map (ADR 15). If this process
+   * has skipped some log entries, it may find several new parts at once.
+   */
+  #forkAll(state: ControlState): void {
+    for (const driver of [...this.#drivers.values()]) {
+      const before = driver.record;
+      const shard = state.shards[driver.shard];
+      if (before === undefined || shard === undefined || isWithin(before.slots, shard.slots))
+        continue;
+      const wasReleased = driver.replica.released() !== undefined;
+      const isNext = shard.ordinal === before.ordinal + 1;
+      assert(
+        wasReleased || !isNext || driver.replica.role() !== "primary",
+        () => `I13: shard ${shard.id} is split before its primary released it`,
+      );
+      this.#fork(driver, before.slots, state);
+    }
+  }
+
+  #fork(driver: ShardDriver, held: SlotRange, state: ControlState): void {
+    const parts = state.shards.filter(
+      (shard) =>
+        shard.id !== driver.shard &&
+        isWithin(shard.slots, held) &&
+        this.#holds(shard) &&
+        !this.#drivers.has(shard.id) &&
+        !this.#awaited.has(shard.id),
+    );
+    const kept = state.shards[driver.shard]?.slots ?? held;
+    const children = parts.map(({ id, slots }) => ({ shard: id, slots }));
+    const stores = this.#options.engine.fork(driver.shard, kept, children);
+    for (const store of stores) this.#open(store, state, { origin: driver });
+  }
+
+  #open(
+    store: ShardStore,
+    state: ControlState,
+    from: Pick<ShardDriverOptions, "origin" | "merged" | "restored"> = {},
+  ): ShardDriver {
+    const { self, metrics, hasLease, mapVersion, trustsOutages, origins, loadEnds } = this.#options;
+    const { shard } = store;
+    const rounds = this.#rounds.get(shard) ?? { round: 0 };
+    // ⚑ rounds-outlast-the-copy
+    this.#rounds.set(shard, rounds);
+    const driver = new ShardDriver({
+      shard,
+      self,
+      store,
+      ...from,
+      trustsOutages,
+      settings: state.settings,
+      metrics,
+      send: this.#frames.add,
+      rounds,
+      pacer: this.#pacer,
+      contacts: this.#contacts,
+      logMemory: this.#logMemory,
+      trims: this.room.trims,
+      roomWaits: this.room.waits,
+      loadWaiters: this.#loadWaiters,
+      hotKeys: this.#options.hotKeys,
+      origins,
+      loadEnds,
+      hasLease,
+      mapVersion,
+      copyOf: (other) => this.#drivers.get(other),
+      dirty: (dirty) => {
+        this.#dirty.add(dirty);
+        this.#options.wake();
+      },
+    });
+    this.#drivers.set(shard, driver);
+    while (this.#rows.length < shard) this.#rows.push(undefined);
+    this.#rows[shard] = driver.row;
+    return driver;
+  }
+
+  #drop(shard: ShardId): void {
+    const driver = this.#drivers.get(shard);
+    if (driver === undefined) return;
+    this.#close(driver);
+    this.#options.engine.drop(shard);
+  }
+
+  /** Ends a copy, except for its store. */
+  #close(driver: ShardDriver): void {
+    this.#dropAt.delete(driver.shard);
+    driver.stop();
+    driver.replica.close();
+    this.#drivers.delete(driver.shard);
+    this.#rows[driver.shard] = undefined;
+    this.#dirty.delete(driver);
+  }
+
+  readonly #drain = (driver: ShardDriver): true => {
+    const ready = driver.replica.ready();
+    if (ready !== undefined) this.#carryOut(driver, ready);
+    driver.settleReplies();
+    driver.isResting &&= driver.isAtRest;
+    this.isAtRest &&= driver.isResting;
+    return true;
+  };
+
+  #carryOut(driver: ShardDriver, ready: ReplicaReady): void {
+    const { self, submit, clock, metrics } = this.#options;
+    // ⚑ drop-after-entry
+    if (ready.released !== undefined) this.#options.onNews();
+    for (const { expect, inSync } of ready.proposals) {
+      // A primary that hears nobody is about to be replaced by the copies that it believes to be
+      // dead. The proposal is repeated later.
+      const shrinks = driver.record?.inSync.some((member) => !hasMember(inSync, member));
+      // ⚑ in-sync-kept-while-deaf
+      if (shrinks && !this.#options.confirmedLately()) continue;
+      submit({ kind: "change-in-sync", expect, by: self, inSync }, false);
+    }
+    for (const loss of ready.lossReports) {
+      if (this.#owesReport(driver.shard, loss.fromEpoch)) {
+        submit({ kind: "report-loss", shard: driver.shard, by: self, ...loss }, true);
+      }
+      if (loss.lostCount === 0) continue;
+      const { lostCount, ...fields } = loss;
+      const message = "records of a deposed primary are lost";
+      const event = { level: "warn", message, fields, counts: { lostCount } } as const;
+      this.#events.note(driver.shard, event, clock.now());
+    }
+    for (const event of ready.events) this.#note(driver.shard, event);
+    for (const dropped of ready.dropped) {
+      metrics.count("holdfast_replication_dropped_total", 1, { reason: dropped.reason });
+    }
+  }
+
+  #noteDropped(shard: ShardId, items: number): void {
+    const { clock, metrics } = this.#options;
+    metrics.count("holdfast_invalid_items_dropped_total", items);
+    const message = "dropped items with invalid tags that an older release stored";
+    this.#events.note(shard, { level: "warn", message, counts: { items } }, clock.now());
+  }
+
+  /** Whether a loss still needs this process's report. After a hand-over, none does. */
+  #owesReport(shard: ShardId, fromEpoch: Epoch): boolean {
+    return this.#losses.some(
+      (loss) =>
+        loss.shard === shard &&
+        loss.fromEpoch === fromEpoch &&
+        loss.lostCount === "unknown" &&
+        sameMember(loss.from, this.#options.self),
+    );
+  }
+
+  #note(shard: ShardId, event: ReplicaEvent): void {
+    const { clock, metrics } = this.#options;
+    const now = clock.now();
+    metrics.count("holdfast_replication_events_total", 1, { kind: event.kind });
+    switch (event.kind) {
+      case "rewound": {
+        const { keysFetched } = event;
+        metrics.count("holdfast_rewind_keys_fetched_total", keysFetched);
+        const message = "copies rewound";
+        this.#events.note(shard, { level: "info", message, counts: { keysFetched } }, now);
+        return;
+      }
+      case "needs-full": {
+        const message = "copies need a full catch-up";
+        const level = event.reason === "cannot-apply" ? "warn" : "info";
+        this.#events.note(shard, { level, message, fields: { reason: event.reason } }, now);
+        return;
+      }
+      default:
+        this.#events.note(shard, { level: "debug", message: event.kind }, now);
+    }
+  }
+}

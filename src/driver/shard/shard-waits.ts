@@ -1,0 +1,185 @@
+// Steps of one shard that found nothing to do, at its primary (PROTOCOL §16). Whoever waits holds
+// no state: when a key changes, the step runs again like a new one, and those who came first do so
+// first. The nodes of callers ask again when the shard changes hands, and say how long they have
+// waited, so that they keep their places.
+
+import { after, type Instant, longAgo } from "../../base/time.js";
+import { type DataRecord, recordsIn } from "../../model/data-record.js";
+import type { RequestIdentity, StepRequest } from "../../model/data-request.js";
+import type { ShardStore } from "../../model/shard-store.js";
+import type { StepWait } from "../../model/step.js";
+import { changedHands, overloaded } from "./refusals.js";
+import type { ShardCall } from "./shard-call.js";
+import type { LoadWaiters } from "./shard-loads.js";
+
+export type ShardWaitsOptions = {
+  readonly store: Pick<ShardStore, "hashOf" | "resolve">;
+  /** Shared by all shards of the process. */
+  readonly waiters: LoadWaiters;
+  readonly mayServe: () => boolean;
+  /** Runs a step. Returns false, without an answer, when this copy may not serve now. */
+  readonly run: (request: StepRequest, call: ShardCall) => boolean;
+};
+
+type Waiting = {
+  readonly request: StepRequest;
+  readonly call: ShardCall;
+  /** See {@link StepWait}. */
+  readonly line: string;
+  /** The hashes of its keys. */
+  readonly hashes: readonly number[];
+  /** When its caller began to wait, here or elsewhere. */
+  readonly since: Instant;
+  readonly until: Instant;
+};
+
+export class ShardWaits {
+  readonly #options: ShardWaitsOptions;
+  /** By the hash of a key, those who came first in front. */
+  readonly #queues = new Map<number, Waiting[]>();
+  readonly #all = new Set<Waiting>();
+  /** Hashes of keys that have changed. */
+  readonly #woken = new Set<number>();
+  #isServing = false;
+  /** Who runs again now. It keeps its place if it has to wait on. */
+  #returning: Waiting | undefined;
+  /** The last call that had to wait. */
+  #latest: ShardCall | undefined;
+  #now: Instant = longAgo;
+
+  constructor(options: ShardWaitsOptions) {
+    this.#options = options;
+  }
+
+  get isAwaited(): boolean {
+    return this.#all.size > 0;
+  }
+
+  /** Lets a step wait until one of the keys changes, or its time is over. */
+  add(request: StepRequest, call: ShardCall, { keys, line }: StepWait): void {
+    const { store, waiters } = this.#options;
+    const namespace = store.resolve(request.namespace)?.id;
+    if (namespace === undefined || !waiters.enter()) {
+      call.respond({ ok: false, error: overloaded() });
+      return;
+    }
+    const hashes = [...new Set(keys.map((key) => store.hashOf({ namespace, key })))];
+    const since = this.#returning?.since ?? after(call.now, -(request.waitedMs ?? 0));
+    const until = after(call.now, request.waitMs ?? 0);
+    const one = { request, call, line, hashes, since, until };
+    this.#latest = call;
+    this.#all.add(one);
+    for (const hash of hashes) {
+      const queue = this.#queues.get(hash) ?? [];
+      let at = queue.length;
+      // ⚑ first-come-first-served
+      while (at > 0 && this.#isBehind(queue[at - 1], since)) at--;
+      queue.splice(at, 0, one);
+      this.#queues.set(hash, queue);
+    }
+  }
+
+  /** Notes the keys that have changed. */
+  noted(records: readonly DataRecord[], now: Instant): void {
+    if (this.#queues.size === 0) return;
+    this.#now = now;
+    for (const record of records.flatMap(recordsIn)) {
+      if (record.kind !== "set" && record.kind !== "delete") continue;
+      const hash = this.#options.store.hashOf(record);
+      if (this.#queues.has(hash)) this.#woken.add(hash);
+    }
+  }
+
+  /** Lets those who wait for changed keys try again. Call it before anybody else gets a turn. */
+  serve(): void {
+    if (this.#isServing || this.#woken.size === 0 || !this.#options.mayServe()) return;
+    this.#isServing = true;
+    try {
+      for (const hash of this.#woken) {
+        this.#woken.delete(hash);
+        this.#serveKey(hash);
+      }
+    } finally {
+      this.#isServing = false;
+    }
+  }
+
+  /** Ends the wait of a caller that has left. */
+  end({ clientId, requestSeq }: Pick<RequestIdentity, "clientId" | "requestSeq">): void {
+    for (const one of this.#all) {
+      const { identity } = one.request;
+      if (identity?.clientId !== clientId || identity.requestSeq !== requestSeq) continue;
+      this.#remove(one);
+      one.call.respond({ ok: false, error: changedHands() });
+    }
+  }
+
+  /** Answers those whose time is over. */
+  tick(now: Instant): void {
+    this.#now = now;
+    for (const one of this.#all) {
+      const isGone = hasLeft(one);
+      if (one.until > now && !isGone) continue;
+      this.#remove(one);
+      if (isGone) one.call.respond({ ok: false, error: changedHands() });
+      else this.#again(one, 0);
+    }
+  }
+
+  /** Ends all waits, because the shard has moved. */
+  demote(): void {
+    const all = [...this.#all];
+    for (const one of all) this.#remove(one);
+    this.#woken.clear();
+    for (const { call } of all) call.respond({ ok: false, error: changedHands() });
+  }
+
+  #serveKey(hash: number): void {
+    /** Lines whose first one has found nothing. */
+    const empty = new Set<string>();
+    for (const one of [...(this.#queues.get(hash) ?? [])]) {
+      if (!this.#all.has(one) || empty.has(one.line)) continue;
+      this.#remove(one);
+      // ⚑ who-left-takes-nothing
+      if (hasLeft(one)) {
+        one.call.respond({ ok: false, error: changedHands() });
+        continue;
+      }
+      const isBack = this.#again(one, Math.max(1, one.until - this.#now));
+      if (isBack && one.line !== "") empty.add(one.line);
+    }
+  }
+
+  /** Whether somebody has his place behind one who began to wait at that time, or is back again. */
+  #isBehind(other: Waiting | undefined, since: Instant): boolean {
+    if (other === undefined) return false;
+    return this.#returning === undefined ? other.since > since : other.since >= since;
+  }
+
+  /** Runs a step again. Returns whether it waits on. */
+  #again(one: Waiting, waitMs: number): boolean {
+    const { request, call, since } = one;
+    const later = { ...call, now: this.#now };
+    const waitedMs = Math.max(1, this.#now - since);
+    this.#returning = one;
+    const isTaken = this.#options.run({ ...request, waitMs, waitedMs }, later);
+    this.#returning = undefined;
+    if (!isTaken) call.respond({ ok: false, error: changedHands() });
+    return this.#latest === later;
+  }
+
+  #remove(one: Waiting): void {
+    if (!this.#all.delete(one)) return;
+    this.#options.waiters.leave();
+    for (const hash of one.hashes) {
+      const queue = this.#queues.get(hash) ?? [];
+      const at = queue.indexOf(one);
+      if (at >= 0) queue.splice(at, 1);
+      if (queue.length === 0) this.#queues.delete(hash);
+    }
+  }
+}
+
+function hasLeft({ call }: Waiting): boolean {
+  return call.isWanted?.() === false;
+}

@@ -1,0 +1,103 @@
+// One namespace of the cluster as a Redis server, over OriginService.Import. So the same code
+// copies keys in both directions.
+
+import { Duplex } from "node:stream";
+import type { Client, ServiceError } from "@grpc/grpc-js";
+import type { cache } from "../gen/messages.js";
+import { originServiceDefinition } from "../gen/services.js";
+import type { CacheClient } from "../sdk/cache-client.js";
+import { Connection, Unreachable } from "./connection.js";
+import { RedisServer } from "./redis-server.js";
+
+/** A client of the cluster, and how to make channels of one's own to its nodes. */
+export type Cluster = {
+  readonly cache: CacheClient;
+  readonly dial: (address: string) => Client;
+};
+
+export function clusterOf(cache: CacheClient): Cluster {
+  return { cache, dial: (address) => cache.dial(address) };
+}
+
+/** See ImportChunk. */
+type Opening = {
+  readonly namespace: string;
+  readonly term: number;
+  readonly configVersion: number;
+};
+
+/** Milliseconds for a node to open a stream: it may wait five seconds itself. */
+const openMsMax = 7000;
+
+/** Connects to any node that answers, and to another one when that has gone. */
+export function clusterSide(cluster: Cluster, opening: Opening): RedisServer {
+  return new RedisServer("the cluster", async (_address, version) => {
+    const addresses = livingNodes(cluster);
+    let failure: unknown = new Unreachable("the cluster has no node that answers", false);
+    while (addresses.length > 0) {
+      const [address = ""] = addresses.splice(Math.floor(Math.random() * addresses.length), 1);
+      try {
+        const connection = await open(cluster, address, opening);
+        if (version === 3) await connection.call("HELLO", 3);
+        return connection;
+      } catch (error) {
+        failure = error;
+      }
+    }
+    throw failure;
+  });
+}
+
+/**
+ * Resolves once every node that takes part has the namespace's settings, has ended the streams of
+ * earlier importers, and runs no write from before.
+ * @throws {Unreachable} naming a node that has not said so
+ */
+export async function settleNodes(cluster: Cluster, opening: Opening): Promise<void> {
+  const settle = async (address: string) => (await open(cluster, address, opening)).close();
+  await Promise.all(livingNodes(cluster).map(settle));
+}
+
+function livingNodes({ cache }: Cluster): string[] {
+  const nodes = [...cache.map.nodes.values()];
+  return nodes.flatMap(({ state, address }) => (/^(?:GONE|FENCED)$/.test(state) ? [] : address));
+}
+
+function open({ dial }: Cluster, address: string, opening: Opening): Promise<Connection> {
+  const client = dial(address);
+  const { path, requestSerialize, responseDeserialize } = originServiceDefinition.import;
+  const call = client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
+  const stream = new Duplex({
+    read: () => undefined,
+    write: (data: Buffer, _encoding, done) => {
+      for (let at = 0; at < data.length; at += chunkBytes) {
+        call.write({ data: data.subarray(at, at + chunkBytes) });
+      }
+      done();
+    },
+    destroy: (error, done) => {
+      call.cancel();
+      client.close();
+      done(error);
+    },
+  });
+  const connection = new Connection(stream, `node ${address}`);
+  return new Promise((resolve, reject) => {
+    const late = setTimeout(() => connection.close("no answer"), openMsMax);
+    connection.onClose = (reason) => {
+      clearTimeout(late);
+      reject(new Unreachable(reason, false));
+    };
+    call.on("error", (error: ServiceError) => connection.close(error.details));
+    call.on("end", () => setImmediate(() => connection.close("the connection ended")));
+    call.on("data", ({ data }: cache.v1.ImportChunk) => {
+      clearTimeout(late);
+      resolve(connection);
+      if (data.length > 0 && !stream.destroyed) stream.push(data);
+    });
+    call.write(opening);
+  });
+}
+
+/** Far below the largest message that a node takes. */
+const chunkBytes = 1024 * 1024;

@@ -1,0 +1,152 @@
+// One connection that speaks the protocol of Redis, to an old server or to the cluster. Commands of
+// one turn leave together, and replies come back as bytes, so that they can be passed on.
+
+import type { Duplex } from "node:stream";
+import { type ParsedReply, parseReply, ReplyParser, ServerError } from "../resp/reply-parser.js";
+
+export type Word = Uint8Array | string | number;
+export type Command = readonly Word[];
+
+/** A server could not be asked, or has not answered. */
+export class Unreachable extends Error {
+  override readonly name = "Unreachable";
+  /** Whether the commands may have run. */
+  readonly wasSent: boolean;
+
+  constructor(message: string, wasSent: boolean) {
+    super(message);
+    this.wasSent = wasSent;
+  }
+}
+
+type Waiter = { resolve(reply: Uint8Array): void; reject(error: Unreachable): void };
+
+/** Milliseconds of silence after which a server that owes a reply counts as gone. */
+const silenceMsMax = 15_000;
+const pushType = 0x3e;
+const lineEnd = Buffer.from("\r\n");
+
+export class Connection {
+  /** Hears the messages that nobody asked for. */
+  onPush: (message: ParsedReply) => void = () => undefined;
+  onClose: (reason: string) => void = () => undefined;
+  readonly #stream: Duplex;
+  readonly #name: string;
+  readonly #parser = new ReplyParser();
+  readonly #watchdog: NodeJS.Timeout;
+  #waiters: Waiter[] = [];
+  #answered = 0;
+  #unsent: Uint8Array[] = [];
+  #heardAt = 0;
+  #endReason: string | undefined;
+
+  /** @param name of the server, for errors */
+  constructor(stream: Duplex, name: string) {
+    this.#stream = stream;
+    this.#name = name;
+    stream.on("data", (chunk: Buffer) => this.#receive(chunk));
+    stream.on("error", (error) => this.close(error.message));
+    for (const end of ["end", "close"]) stream.on(end, () => this.close("the connection ended"));
+    this.#watchdog = setInterval(() => {
+      const isOwed = this.#waiters.length > this.#answered;
+      if (isOwed && performance.now() - this.#heardAt > silenceMsMax) this.close("no answer");
+    }, 1000).unref();
+  }
+
+  get isClosed(): boolean {
+    return this.#endReason !== undefined;
+  }
+
+  /** The reply, which may be an error of the server. @throws {Unreachable} */
+  send(command: Command): Promise<Uint8Array> {
+    if (this.#endReason !== undefined) {
+      return Promise.reject(new Unreachable(this.#endReason, false));
+    }
+    if (this.#unsent.length === 0) setImmediate(() => this.#flush());
+    if (this.#waiters.length === this.#answered) this.#heardAt = performance.now();
+    encodeInto(this.#unsent, command);
+    return new Promise((resolve, reject) => this.#waiters.push({ resolve, reject }));
+  }
+
+  /** The reply's content. @throws {ServerError} @throws {Unreachable} */
+  async call(...command: Command): Promise<ParsedReply> {
+    return contentOf(await this.send(command));
+  }
+
+  close(reason = "it was closed"): void {
+    if (this.#endReason !== undefined) return;
+    this.#endReason = `${this.#name}: ${reason}`;
+    clearInterval(this.#watchdog);
+    this.#stream.destroy();
+    const error = new Unreachable(this.#endReason, true);
+    for (const waiter of this.#waiters.splice(0).slice(this.#answered)) waiter.reject(error);
+    this.onClose(this.#endReason);
+  }
+
+  #flush(): void {
+    const parts = this.#unsent;
+    this.#unsent = [];
+    if (!this.isClosed) this.#stream.write(Buffer.concat(parts));
+  }
+
+  #receive(chunk: Buffer): void {
+    this.#heardAt = performance.now();
+    this.#parser.push(chunk);
+    try {
+      for (let reply = this.#parser.next(); reply !== undefined; reply = this.#parser.next()) {
+        if (reply[0] === pushType) this.onPush(parseReply(reply));
+        else if (this.#answered < this.#waiters.length) {
+          this.#waiters[this.#answered++]?.resolve(reply);
+        }
+      }
+    } catch (error) {
+      this.close(messageOf(error));
+    }
+    if (2 * this.#answered < this.#waiters.length) return;
+    this.#waiters = this.#waiters.slice(this.#answered);
+    this.#answered = 0;
+  }
+}
+
+function encodeInto(parts: Uint8Array[], command: Command): void {
+  let text = `*${command.length}\r\n`;
+  for (const word of command) {
+    if (word instanceof Uint8Array) {
+      parts.push(Buffer.from(`${text}$${word.length}\r\n`), word);
+      text = "\r\n";
+    } else text += `$${Buffer.byteLength(String(word))}\r\n${word}\r\n`;
+  }
+  parts.push(text === "\r\n" ? lineEnd : Buffer.from(text));
+}
+
+/** The content of a reply. @throws {ServerError} when it is an error */
+export function contentOf(reply: Uint8Array): ParsedReply {
+  const content = parseReply(reply);
+  if (content instanceof ServerError) throw content;
+  return content;
+}
+
+export function listOf(reply: ParsedReply | undefined): readonly ParsedReply[] {
+  return Array.isArray(reply) ? reply : [];
+}
+
+export function bytesOf(reply: ParsedReply | undefined): Uint8Array {
+  if (reply instanceof Uint8Array) return reply;
+  return Buffer.from(typeof reply === "number" ? String(reply) : "");
+}
+
+/** One character for each byte, so that any key can be the key of a Map. */
+export function textOf(reply: ParsedReply | undefined): string {
+  const { buffer, byteOffset, length } = bytesOf(reply);
+  return Buffer.from(buffer, byteOffset, length).toString("latin1");
+}
+
+/** A key as people read it, on one line and without what a terminal would obey. */
+export function shownKey(key: Uint8Array): string {
+  const text = Buffer.from(key.subarray(0, 200)).toString();
+  return JSON.stringify(text).replace(/[\x7f-\x9f]/g, "?");
+}
+
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}

@@ -1,0 +1,137 @@
+// Writes the content of a key to a server, a large one in several transactions.
+
+import { randomUUID } from "node:crypto";
+import { concatBytes } from "../base/bytes.js";
+import { slotOf, tagOf } from "../model/slot.js";
+import { type ParsedReply, ServerError } from "../resp/reply-parser.js";
+import { type Command, contentOf, Unreachable } from "./connection.js";
+import {
+  type KeyContent,
+  NotCopyable,
+  type Part,
+  partBytesMax,
+  partWordsMax,
+  sizeOf,
+} from "./key-content.js";
+import type { RedisServer } from "./redis-server.js";
+
+/**
+ * `in-place` is for a server that nobody reads. The others build a collection under another name,
+ * so that readers never get a part of it; `if-absent` leaves a key that is there.
+ */
+export type WriteMode = "in-place" | "replace" | "if-absent";
+
+/** `empty` = it has expired, or has no elements. `kept` = another value was there. */
+export type WriteEnd = "written" | "empty" | "kept";
+
+/** Milliseconds after which an unfinished collection leaves, if its importer has died. */
+const draftMs = 10 * 60_000;
+
+/** Errors that say nothing about the key. */
+const passing = [
+  ...["BUSY", "CLUSTERDOWN", "INDETERMINATE", "LOADING", "MASTERDOWN", "MOVED", "ASK", "MISCONF"],
+  ...["NOREPLICAS", "READONLY", "TIMEOUT", "TRYAGAIN", "NOAUTH", "WRONGPASS", "ERR max number"],
+  ...["WRONGTYPE", "NOGROUP", "ERR no such key"],
+];
+
+/** Whether the same copy may succeed later. A key that changes while it is read has such errors. */
+export function isPassing(error: unknown): boolean {
+  if (!(error instanceof ServerError)) return error instanceof Unreachable;
+  return passing.some((beginning) => error.message.startsWith(beginning));
+}
+
+/** @throws {NotCopyable} @throws {ServerError} @throws {Unreachable} */
+export async function writeKey(
+  server: RedisServer,
+  key: Uint8Array,
+  { expiresAt, parts }: KeyContent,
+  mode: WriteMode,
+): Promise<WriteEnd> {
+  const leftMs = () => (expiresAt === undefined ? undefined : expiresAt - Date.now());
+  if ((leftMs() ?? 1) <= 0) return "empty";
+  const draft = new Draft(server, key, mode);
+  try {
+    for await (const part of parts) {
+      if (part[0] === "SET") {
+        const ms = leftMs();
+        const life = ms === undefined ? [] : ["PX", Math.max(1, ms)];
+        const condition = mode === "if-absent" ? ["NX"] : [];
+        const reply = await server.call(key, "SET", key, ...part.slice(1), ...life, ...condition);
+        return reply === null ? "kept" : "written";
+      }
+      await draft.add(part);
+    }
+    return await draft.finish(leftMs());
+  } catch (error) {
+    await draft.discard();
+    throw error;
+  }
+}
+
+/** A collection while it is written. */
+class Draft {
+  readonly #server: RedisServer;
+  readonly #key: Uint8Array;
+  readonly #mode: WriteMode;
+  #name: Uint8Array | undefined;
+  #commands: Command[] = [];
+  #words = 0;
+  #bytes = 0;
+  #isBegun = false;
+
+  constructor(server: RedisServer, key: Uint8Array, mode: WriteMode) {
+    this.#server = server;
+    this.#key = key;
+    this.#mode = mode;
+  }
+
+  async add([name, ...words]: Part): Promise<void> {
+    const bytes = sizeOf(words);
+    const isFull = this.#words >= partWordsMax || this.#bytes + bytes > partBytesMax;
+    if (isFull && this.#name !== undefined) await this.#send([["PEXPIRE", this.#name, draftMs]]);
+    this.#name ??= this.#mode === "in-place" ? this.#key : draftNameOf(this.#key);
+    this.#commands.push([...name.split(" "), this.#name, ...words]);
+    this.#words += words.length;
+    this.#bytes += bytes;
+  }
+
+  /** @param leftMs of the key's life */
+  async finish(leftMs: number | undefined): Promise<WriteEnd> {
+    const name = this.#name;
+    if (name === undefined) return "empty";
+    const ending: Command[] = [];
+    if (leftMs !== undefined) ending.push(["PEXPIRE", name, Math.max(1, leftMs)]);
+    else if (this.#isBegun) ending.push(["PERSIST", name]);
+    if (this.#mode === "replace") ending.push(["RENAME", name, this.#key]);
+    if (this.#mode === "if-absent") ending.push(["RENAMENX", name, this.#key], ["UNLINK", name]);
+    const replies = await this.#send(ending);
+    return this.#mode === "if-absent" && replies.at(-2) === 0 ? "kept" : "written";
+  }
+
+  /** Removes what was written, if the server can be reached. */
+  async discard(): Promise<void> {
+    const name = this.#name;
+    if (name === undefined || !this.#isBegun) return;
+    await this.#server.call(name, "UNLINK", name).catch(() => undefined);
+  }
+
+  async #send(ending: readonly Command[]): Promise<readonly ParsedReply[]> {
+    const name = this.#name ?? this.#key;
+    const isFirst = !this.#isBegun;
+    const commands = [[isFirst ? "UNLINK" : "EXISTS", name], ...this.#commands, ...ending];
+    this.#isBegun = true;
+    this.#commands = [];
+    this.#words = 0;
+    this.#bytes = 0;
+    const replies = (await this.#server.run(name, commands, { isAtomic: true })).map(contentOf);
+    // The rest alone would look like the whole collection.
+    if (!isFirst && replies[0] === 0) throw new NotCopyable("it was evicted while it was copied");
+    return replies;
+  }
+}
+
+/** A key in the same slot. */
+function draftNameOf(key: Uint8Array): Uint8Array {
+  const tag = Uint8Array.of(0x7b, ...tagOf(slotOf(key)), 0x7d);
+  return concatBytes([tag, Buffer.from(`import:${randomUUID()}`)]);
+}

@@ -1,0 +1,147 @@
+// Where an old Redis is, and how to sign in there. Its password appears in no message.
+
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { connect, isIP, type Socket } from "node:net";
+import { connect as connectSecurely } from "node:tls";
+import { savedText } from "../base/saved-text.js";
+import { CacheError } from "../model/cache-error.js";
+import { ServerError } from "../resp/reply-parser.js";
+import { encodingHint } from "../sdk/http-target.js";
+import { certificatesIn, keyPairIn, PemError, type PemText } from "../tls/pem.js";
+import { Connection, messageOf, Unreachable } from "./connection.js";
+import type { Dial } from "./redis-server.js";
+
+/** How to reach an old server. */
+export type OldServerOptions = {
+  /** "redis://user:password@host:6379/2", or "rediss://…" with TLS. */
+  readonly url: string;
+  /** Counts if the URL has none. */
+  readonly password?: string | undefined;
+  /** Paths of PEM files: the authority that signed the server, and the importer's own identity. */
+  readonly ca?: string | undefined;
+  readonly cert?: string | undefined;
+  readonly key?: string | undefined;
+};
+
+export type OldAddress = {
+  /** "host:port". */
+  readonly address: string;
+  /** undefined = the URL names none. */
+  readonly database: number | undefined;
+  readonly credentials: readonly string[];
+  readonly tls: Readonly<Partial<Record<"ca" | "cert" | "key", string>>> | undefined;
+};
+
+/** By which `CLIENT LIST` tells importers from applications. */
+export const clientName = "holdfast-import";
+const connectMsMax = 5000;
+
+/** @throws {CacheError} INVALID_ARGUMENT when the URL is malformed, or a file cannot be read */
+export function oldAddressOf({ url, password, ...files }: OldServerOptions): OldAddress {
+  const parsed = URL.canParse(url) ? new URL(url) : undefined;
+  const database = /^\/?(\d{1,5})?$/.exec(parsed?.pathname ?? "?");
+  const isRedis = /^(?:redis|valkey)s?:$/.test(parsed?.protocol ?? "");
+  if (!parsed?.hostname || !isRedis || database === null || parsed.search || parsed.hash) {
+    const form = "redis://user:password@host:6379/0, or rediss://… for TLS";
+    throw invalid(`the old server's URL is ${form}; ${encodingHint}`);
+  }
+  const isSecure = parsed.protocol.endsWith("ss:") || parsed.protocol === "valkeys:";
+  const named = (["ca", "cert", "key"] as const).find((name) => files[name] !== undefined);
+  if (named && !isSecure) throw invalid(`${named} is for a URL that begins with rediss://`);
+  const [user, secret] = [decoded(parsed.username), decoded(parsed.password) || password];
+  return {
+    address: `${parsed.hostname}:${parsed.port || 6379}`,
+    database: database[1] === undefined ? undefined : Number(database[1]),
+    // As for redis-cli, a name alone is the password.
+    credentials: [user, secret ?? ""].filter((word) => word !== ""),
+    tls: isSecure ? tlsOf(files) : undefined,
+  };
+}
+
+/** The files in the form that OpenSSL takes, however they were saved. */
+function tlsOf({
+  ca,
+  cert,
+  key,
+}: Pick<OldServerOptions, "ca" | "cert" | "key">): OldAddress["tls"] {
+  if ((cert === undefined) !== (key === undefined)) throw invalid("cert and key belong together");
+  try {
+    const authorities = ca === undefined ? undefined : certificatesIn(pemIn("ca", ca));
+    const pair = cert && key && keyPairIn(pemIn("cert", cert), pemIn("key", key));
+    return {
+      ...(authorities && { ca: authorities.join("") }),
+      ...(pair && { cert: pair.chain.join("") }),
+      ...(pair && { key: `${pair.key.export({ type: "pkcs8", format: "pem" })}` }),
+    };
+  } catch (error) {
+    throw error instanceof PemError ? invalid(error.message) : error;
+  }
+}
+
+function pemIn(name: string, path: string): PemText {
+  try {
+    return { text: savedText(readFileSync(path)), source: path };
+  } catch (error) {
+    throw invalid(`${name} cannot be read: ${messageOf(error)}`);
+  }
+}
+
+/** Opens connections to one database of the old server, or of another node of its cluster. */
+export function oldDial(old: OldAddress, database: number): Dial {
+  return async (address, version) => {
+    const connection = new Connection(await socketTo(address, old), address);
+    try {
+      if (old.credentials.length > 0) await connection.call("AUTH", ...old.credentials);
+      if (version === 3) await connection.call("HELLO", 3);
+      if (database > 0) await connection.call("SELECT", database);
+      // Managed servers may refuse these, and the import works without them.
+      const wishes = [
+        ["CLIENT", "SETNAME", clientName],
+        ["CLIENT", "NO-EVICT", "ON"],
+      ];
+      await Promise.all([connection.call("PING"), ...wishes.map((one) => connection.send(one))]);
+      return connection;
+    } catch (error) {
+      connection.close();
+      if (error instanceof ServerError) throw new ServerError(`${error.message} (${address})`);
+      const hint = old.tls === undefined ? "; if it speaks TLS, write rediss://" : "";
+      throw new Unreachable(`${messageOf(error)}${hint}`, false);
+    }
+  };
+}
+
+async function socketTo(address: string, { tls, address: first }: OldAddress): Promise<Socket> {
+  const hostOf = (one: string) => one.slice(0, one.lastIndexOf(":")).replace(/^\[|\]$/g, "");
+  const host = hostOf(address);
+  const endpoint = { host, port: Number(address.slice(address.lastIndexOf(":") + 1)) };
+  // The nodes of a cluster often name each other by addresses that no certificate has.
+  const servername = [host, hostOf(first)].find((name) => isIP(name) === 0);
+  const socket =
+    tls === undefined
+      ? connect(endpoint)
+      : connectSecurely({ ...endpoint, ...tls, ...(servername && { servername }) });
+  try {
+    const signal = AbortSignal.timeout(connectMsMax);
+    await once(socket, tls === undefined ? "connect" : "secureConnect", { signal });
+    return socket.setNoDelay(true).setKeepAlive(true, 10_000);
+  } catch (error) {
+    socket.on("error", () => undefined).destroy();
+    const isLate = error instanceof Error && error.name === "AbortError";
+    const reason = isLate ? `no connection within ${connectMsMax} ms` : messageOf(error);
+    throw new Unreachable(`${address}: ${reason}`, false);
+  }
+}
+
+/** A percent sign without a code behind it stands for itself. */
+function decoded(part: string): string {
+  try {
+    return decodeURIComponent(part);
+  } catch {
+    return part;
+  }
+}
+
+function invalid(message: string): CacheError {
+  return new CacheError("INVALID_ARGUMENT", message);
+}

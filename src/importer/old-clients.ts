@@ -1,0 +1,35 @@
+// Who still uses the old server by itself. Their writes would be lost after the switch.
+
+import { ServerError } from "../resp/reply-parser.js";
+import { textOf } from "./connection.js";
+import { clientName } from "./old-address.js";
+import type { RedisServer } from "./redis-server.js";
+
+/** Seconds for which a client counts after its last command. */
+const quietSeconds = 5;
+/** What monitors, replicas and idle pools send. */
+const harmless = new Set([
+  ...["NULL", "ping", "info", "client", "config", "cluster", "command", "hello", "auth", "select"],
+  ...["replconf", "psync", "slowlog", "latency", "memory", "role", "dbsize", "time"],
+]);
+
+/** Their addresses and last commands; null = the server does not tell. */
+export async function oldClientsOf(old: RedisServer): Promise<string[] | null> {
+  let lines: string[];
+  try {
+    lines = (await old.everywhere("CLIENT", "LIST")).flatMap((list) => textOf(list).split("\n"));
+  } catch (error) {
+    if (error instanceof ServerError) return null;
+    throw error;
+  }
+  return lines.flatMap((line) => {
+    const field = (name: string) => new RegExp(`(?:^| )${name}=(\\S*)`).exec(line)?.[1] ?? "";
+    const [command, flags] = [field("cmd"), field("flags")];
+    // Those that wait for a job or a message are idle, and will be waiting in vain.
+    const isActive = Number(field("idle")) < quietSeconds || /[bP]/.test(flags);
+    const isOwn = field("name") === clientName || /[MS]/.test(flags);
+    if (command === "" || isOwn || !isActive) return [];
+    const isHarmless = harmless.has(command.split("|")[0] ?? "") && !flags.includes("P");
+    return isHarmless ? [] : `${field("addr")} (${command})`;
+  });
+}

@@ -1,0 +1,89 @@
+// What operators ask of imports that run, from any terminal: their state, a turn, their end.
+
+import { randomUUID } from "node:crypto";
+import { setTimeout as delay } from "node:timers/promises";
+import { CacheError } from "../model/cache-error.js";
+import type { ImportPhase } from "../model/namespace-config.js";
+import type { CacheClient } from "../sdk/cache-client.js";
+import { Board, type ImportStatus, type Wish } from "./board.js";
+import { isUnderWay } from "./importer.js";
+
+export type ImportView = {
+  readonly namespace: string;
+  readonly phase: ImportPhase;
+  /** null = no importer runs. */
+  readonly status: ImportStatus | null;
+};
+
+const pauseMs = 100;
+/** Milliseconds without an importer after which nobody waits for one. */
+const absentMsMax = 6000;
+
+/** The imports under way, or that of one namespace. */
+export async function importsOf(cache: CacheClient, only?: string): Promise<ImportView[]> {
+  const board = new Board(cache);
+  const namespaces = (await cache.admin.namespaces()).filter(isUnderWay);
+  const views = namespaces
+    .filter(({ name }) => (only ?? name) === name)
+    .map(async ({ name, config }) => {
+      return { namespace: name, phase: config.import, status: (await board.status(name)) ?? null };
+    });
+  return Promise.all(views);
+}
+
+/**
+ * Lets the importer change which side decides. Waits for as long as it still has keys to copy.
+ * @throws {CacheError} CONFLICT when it refuses, ORIGIN_FAILED when none runs
+ */
+export async function turnImport(
+  cache: CacheClient,
+  namespace: string,
+  { onStatus, ...wanted }: Omit<Wish, "id"> & { readonly onStatus?: (now: ImportStatus) => void },
+): Promise<void> {
+  const board = new Board(cache);
+  const wish = { id: randomUUID(), ...wanted };
+  for (let seenAt = performance.now(); performance.now() - seenAt < absentMsMax; ) {
+    await board.setWish(namespace, wish);
+    await delay(pauseMs);
+    const status = await board.status(namespace);
+    if (status === undefined) continue;
+    seenAt = performance.now();
+    onStatus?.(status);
+    if (status.answer?.id !== wish.id) continue;
+    await board.setWish(namespace, undefined);
+    const { refusal } = status.answer;
+    if (refusal === null) return;
+    throw new CacheError("CONFLICT", `namespace ${namespace} stays as it was: ${refusal}`);
+  }
+  await board.setWish(namespace, undefined);
+  const cure = "start cachectl import --follow, or holdfast origin, again";
+  throw new CacheError("ORIGIN_FAILED", `no importer runs for namespace ${namespace}: ${cure}`);
+}
+
+/**
+ * Lets go of the old server. Before the switch this gives the import up, and empties the namespace.
+ * @throws {CacheError} CONFLICT before the switch, unless it is forced
+ */
+export async function finishImport(
+  { admin }: CacheClient,
+  namespace: string,
+  isForced: boolean,
+): Promise<void> {
+  const { config, configVersion: expectVersion } = await admin.namespace(namespace);
+  const isGivenUp = config.import === "following";
+  if (isGivenUp && !isForced) {
+    const cure = "run cachectl import switch first; --force gives the import up and empties it";
+    throw new CacheError(
+      "CONFLICT",
+      `namespace ${namespace} still follows the old server: ${cure}`,
+    );
+  }
+  if (!isGivenUp) {
+    await admin.setNamespace(namespace, { import: "finished" }, { expectVersion });
+    return;
+  }
+  // The first flush keeps outdated copies from being read, the second removes those made meanwhile.
+  await admin.flushNamespace(namespace);
+  await admin.setNamespace(namespace, { import: "finished" });
+  await admin.flushNamespace(namespace);
+}

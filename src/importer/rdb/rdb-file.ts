@@ -1,0 +1,137 @@
+// The keys of an RDB file, as Redis 2.6 to 8.8 and Valkey up to 9 write it.
+
+import { CacheError } from "../../model/cache-error.js";
+import { messageOf, shownKey } from "../connection.js";
+import { type KeyContent, NotCopyable, type Part } from "../key-content.js";
+import { DamagedFile, RdbInput } from "./rdb-input.js";
+import { type Maker, skipModuleData, valueReaderOf } from "./rdb-values.js";
+
+/** Its parts are read from the file: use them, or leave them, before the next key. */
+export type RdbKey = KeyContent & {
+  readonly database: number;
+  readonly key: Uint8Array;
+  readonly parts: Iterable<Part>;
+};
+
+const opcodes = { expiresMs: 252, expiresSeconds: 253, database: 254, end: 255 } as const;
+const checksumSince = 5;
+const otherWay = "load it into the server that wrote it, and import that";
+
+/** What says nothing about the keys, by its opcode. */
+const skips: Readonly<Record<number, (input: RdbInput) => unknown>> = {
+  // A slot's sizes.
+  244: (input) => [input.length(), input.length(), input.length()],
+  // A library of functions.
+  245: (input) => input.string(),
+  247: (input) => [input.length(), skipModuleData(input)],
+  // How long ago, and how often, the next key was used.
+  248: (input) => input.length(),
+  249: (input) => input.byte(),
+  // A fact about the server.
+  250: (input) => [input.string(), input.string()],
+  // A database's sizes.
+  251: (input) => [input.length(), input.length()],
+};
+
+export class RdbFile implements Disposable {
+  /** How many keys each database has. */
+  readonly counts = new Map<number, number>();
+  readonly #input: RdbInput;
+
+  /**
+   * Reads the whole file once, so that a damaged one imports nothing.
+   * @throws {CacheError} INVALID_ARGUMENT naming the file, the place and the cause
+   */
+  constructor(path: string) {
+    let input: RdbInput | undefined;
+    try {
+      input = new RdbInput(path);
+      this.#input = input;
+      const keys = keysIn(input);
+      let next = keys.next();
+      for (; next.done !== true; next = keys.next()) {
+        this.counts.set(next.value.database, 1 + (this.counts.get(next.value.database) ?? 0));
+      }
+      if (next.value >= checksumSince) demandChecksum(input);
+    } catch (error) {
+      const suffix = (input?.offset ?? 0) > headBytes ? ` at byte ${input?.offset}` : "";
+      input?.[Symbol.dispose]();
+      throw new CacheError(
+        "INVALID_ARGUMENT",
+        `${path} cannot be read${suffix}: ${messageOf(error)}`,
+      );
+    }
+  }
+
+  keys(): Iterable<RdbKey> {
+    this.#input.rewind();
+    return keysIn(this.#input);
+  }
+
+  [Symbol.dispose](): void {
+    this.#input[Symbol.dispose]();
+  }
+}
+
+const headBytes = 9;
+
+function headOf(input: RdbInput): { readonly maker: Maker; readonly version: number } {
+  const head = input.bytes(Math.min(headBytes, input.size)).toString("latin1");
+  const [, redis, valkey] = /^(?:REDIS(\d{4})|VALKEY(\d{3}))$/.exec(head) ?? [];
+  if (redis !== undefined) return { maker: "Redis", version: Number(redis) };
+  if (valkey !== undefined) return { maker: "Valkey", version: Number(valkey) };
+  if (head === "") throw new DamagedFile("it is empty");
+  if (head.startsWith("\x1f\x8b")) throw new DamagedFile("it is compressed: run gunzip first");
+  if (/^\*\d+\r\n/.test(head)) throw new DamagedFile(`it is an append-only file: ${otherWay}`);
+  throw new DamagedFile("it is no RDB file, which begins with REDIS or VALKEY");
+}
+
+/** Returns the version of the format. */
+function* keysIn(input: RdbInput): Generator<RdbKey, number> {
+  const { maker, version } = headOf(input);
+  let database = 0;
+  let expiresAt: number | undefined;
+  for (let type = input.byte(); type !== opcodes.end; type = input.byte()) {
+    if (type === opcodes.database) database = input.length();
+    else if (type === opcodes.expiresMs) expiresAt = input.time();
+    else if (type === opcodes.expiresSeconds) expiresAt = 1000 * input.bytes(4).readUInt32LE();
+    else if (skips[type] !== undefined) skips[type]?.(input);
+    else {
+      const reader = valueReaderOf(type, maker);
+      if (reader === undefined) {
+        const what = `type ${type} of ${maker}'s format ${version} is unknown`;
+        const whose = type < 0x80 ? `the key ${shownKey(input.string())} of ` : "";
+        throw new DamagedFile(`${whose}${what}. If the file is not damaged, ${otherWay}`);
+      }
+      const key = input.string();
+      const parts = reader(input)[Symbol.iterator]();
+      // Without `return`, a user that gives up leaves the reader where it is.
+      const open = { [Symbol.iterator]: () => ({ next: () => parts.next() }) };
+      yield { database, key, expiresAt, parts: open };
+      skipRest(parts);
+      expiresAt = undefined;
+    }
+  }
+  return version;
+}
+
+function skipRest(parts: Iterator<Part>): void {
+  try {
+    while (parts.next().done !== true);
+  } catch (error) {
+    if (!(error instanceof NotCopyable)) throw error;
+  }
+}
+
+function demandChecksum(input: RdbInput): void {
+  const end = input.offset;
+  const written = input.bytes(8).readBigUInt64LE();
+  // A server with `rdbchecksum no` writes none.
+  if (written !== 0n && written !== input.checksum(end)) {
+    throw new DamagedFile("its checksum does not fit its content");
+  }
+  // Its keys may have been changed or deleted by what follows.
+  if (input.offset < input.size && input.bytes(1).toString() === "*") {
+    throw new DamagedFile(`commands of an append-only file follow: ${otherWay}`);
+  }
+}

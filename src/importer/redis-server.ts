@@ -1,0 +1,190 @@
+// One database of a Redis server or of a Redis Cluster, as an importer uses it: commands go to the
+// node that has their key, and connections are opened when they are needed.
+
+import { slotCount, slotOf } from "../model/slot.js";
+import { errorIn, type ParsedReply, repliesIn, ServerError } from "../resp/reply-parser.js";
+import { bytesOf, type Command, type Connection, contentOf, listOf, textOf } from "./connection.js";
+
+export type Version = 2 | 3;
+
+/** Opens a connection that is ready for commands. @throws {Unreachable} @throws {ServerError} */
+export type Dial = (address: string, version: Version) => Promise<Connection>;
+
+export type RunOptions = {
+  /** Whether the commands are one transaction. */
+  readonly isAtomic?: boolean;
+  /** Default: 2. */
+  readonly version?: Version;
+};
+
+export type KeyPage = { readonly cursor: number; readonly keys: readonly Uint8Array[] };
+
+/** A cursor of a cluster names the node, too. */
+const nodesMax = 1024;
+const redirectionsMax = 5;
+
+export class RedisServer {
+  readonly #address: string;
+  readonly #dial: Dial;
+  readonly #connections = new Map<string, Promise<Connection>>();
+  /** The primary of each slot; undefined = it is no cluster. */
+  #owners: string[] | undefined;
+  #isClosed = false;
+  /** The commands that it has called unknown. */
+  readonly lacks = new Set<string>();
+
+  constructor(address: string, dial: Dial) {
+    this.#address = address;
+    this.#dial = dial;
+  }
+
+  /** Finds out whether it is a cluster, and which node has which slot. */
+  async discover(): Promise<void> {
+    let failure: unknown;
+    for (const address of new Set([this.#address, ...this.primaries])) {
+      try {
+        const reply = await (await this.#connection(address, 2)).send(["CLUSTER", "SLOTS"]);
+        // A single server refuses this, and a managed one may not know it.
+        if (errorIn(reply) === undefined) this.#owners = ownersIn(contentOf(reply), address);
+        return;
+      } catch (error) {
+        failure ??= error;
+      }
+    }
+    throw failure;
+  }
+
+  get isCluster(): boolean {
+    return this.#owners !== undefined;
+  }
+
+  /** The nodes that take writes, always in the same order. */
+  get primaries(): readonly string[] {
+    return this.#owners === undefined ? [this.#address] : [...new Set(this.#owners)].sort();
+  }
+
+  /**
+   * Runs commands on the keys of one slot. Returns a reply for each, as bytes. If the server
+   * refuses a transaction, each reply says why.
+   * @throws {Unreachable}
+   */
+  async run(
+    key: Uint8Array,
+    commands: readonly Command[],
+    { isAtomic = false, version = 2 }: RunOptions = {},
+  ): Promise<readonly Uint8Array[]> {
+    let address = this.ownerOf(key);
+    let isAsking = false;
+    for (let redirections = 0; ; redirections++) {
+      const connection = await this.#connection(address, version);
+      const replies: readonly Uint8Array[] =
+        (await sendAll(connection, commands, { isAtomic, isAsking })) ?? [];
+      const errors = replies.flatMap((reply) => errorIn(reply) ?? []);
+      // After a failover, the same name leads to the new primary.
+      if (errors.some((error) => error.startsWith("READONLY"))) connection.close("it is a replica");
+      const [, kind, to] =
+        errors.map((one) => /^(MOVED|ASK) \d+ (\S+)$/.exec(one)).find(Boolean) ?? [];
+      if (to === undefined || !this.isCluster || redirections === redirectionsMax) return replies;
+      address = to.startsWith(":") ? `${hostOf(address)}${to}` : to;
+      isAsking = kind === "ASK";
+      if (!isAsking && this.#owners !== undefined) this.#owners[slotOf(key)] = address;
+    }
+  }
+
+  /** The content of one command's reply. @throws {ServerError} @throws {Unreachable} */
+  async call(key: Uint8Array, ...command: Command): Promise<ParsedReply> {
+    const [reply = new Uint8Array()] = await this.run(key, [command]);
+    return contentOf(reply);
+  }
+
+  /** The replies of all primaries. @throws {ServerError} @throws {Unreachable} */
+  everywhere(...command: Command): Promise<ParsedReply[]> {
+    const ask = async (address: string) => (await this.#connection(address, 2)).call(...command);
+    return Promise.all(this.primaries.map(ask));
+  }
+
+  /** How many keys it has. Some of them may have expired. */
+  async count(): Promise<number> {
+    return (await this.everywhere("DBSIZE")).reduce<number>((sum, one) => sum + Number(one), 0);
+  }
+
+  /** Some keys from a cursor on; 0 = the beginning, and the end. */
+  async scan(cursor: number, ...options: Command): Promise<KeyPage> {
+    const { primaries } = this;
+    const nodes = this.isCluster ? nodesMax : 1;
+    const node = cursor % nodes;
+    const connection = await this.#connection(primaries[node] ?? this.#address, 2);
+    const reply = await connection.call("SCAN", Math.floor(cursor / nodes), ...options);
+    const [nodeCursor, keys] = listOf(reply);
+    const next = Number(textOf(nodeCursor)) * nodes;
+    if (!Number.isSafeInteger(next)) throw new ServerError("ERR the cursors of SCAN are too large");
+    const following = next > 0 ? next + node : (node + 1) % primaries.length;
+    return { cursor: following, keys: listOf(keys).map(bytesOf) };
+  }
+
+  ownerOf(key: Uint8Array): string {
+    return this.#owners?.[slotOf(key)] ?? this.#address;
+  }
+
+  /** A connection that nobody else uses. Its user closes it. */
+  dial(address: string, version: Version): Promise<Connection> {
+    return this.#dial(address, version);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const opening of this.#connections.values()) {
+      opening.then((connection) => connection.close()).catch(() => undefined);
+    }
+  }
+
+  #connection(address: string, version: Version): Promise<Connection> {
+    const name = `${version} ${address}`;
+    const present = this.#connections.get(name);
+    if (present !== undefined) return present;
+    const opening = this.#dial(address, version);
+    const forget = (): void => void this.#connections.delete(name);
+    this.#connections.set(name, opening);
+    opening.then((connection) => {
+      connection.onClose = forget;
+      if (connection.isClosed) forget();
+      if (this.#isClosed) connection.close();
+    }, forget);
+    return opening;
+  }
+}
+
+/** Sends commands together. undefined = a watched key has changed. @throws {Unreachable} */
+export async function sendAll(
+  connection: Connection,
+  commands: readonly Command[],
+  { isAtomic, isAsking = false }: { readonly isAtomic: boolean; readonly isAsking?: boolean },
+): Promise<readonly Uint8Array[] | undefined> {
+  const asked = (command: Command): Promise<Uint8Array> => {
+    if (isAsking) connection.send(["ASKING"]).catch(() => undefined);
+    return connection.send(command);
+  };
+  if (!isAtomic) return Promise.all(commands.map(asked));
+  const begun = asked(["MULTI"]);
+  const rest = [...commands, ["EXEC"]].map((command) => connection.send(command));
+  const replies = await Promise.all([begun, ...rest]);
+  const refusal = replies.find((reply) => errorIn(reply) !== undefined);
+  if (refusal !== undefined) return commands.map(() => refusal);
+  return repliesIn(replies.at(-1) ?? new Uint8Array());
+}
+
+function ownersIn(ranges: ParsedReply, asked: string): string[] {
+  const owners = new Array<string>(slotCount).fill(asked);
+  for (const range of listOf(ranges)) {
+    const [lo, hi, primary] = listOf(range);
+    const [host, port] = listOf(primary);
+    // A node that knows no name of its own is where it was asked.
+    const name = textOf(host).replace(/^\?$/, "") || hostOf(asked);
+    owners.fill(`${name}:${Number(port)}`, Number(lo), Number(hi) + 1);
+  }
+  return owners;
+}
+
+function hostOf(address: string): string {
+  return address.slice(0, address.lastIndexOf(":"));
+}

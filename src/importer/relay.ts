@@ -1,0 +1,194 @@
+// Lets the old server answer what clients ask of the cluster, and holds their requests back while
+// an import changes its direction.
+
+import { createHash } from "node:crypto";
+import { CacheError } from "../model/cache-error.js";
+import type { RelayAnswer, RelayQuestion } from "../model/relay.js";
+import { ServerError } from "../resp/reply-parser.js";
+import { type Command, type Connection, messageOf, textOf, Unreachable } from "./connection.js";
+import { type RedisServer, sendAll, type Version } from "./redis-server.js";
+import { RelayedItems } from "./relayed-items.js";
+
+export type RelayParts = {
+  readonly old: RedisServer;
+  /** Hears of keys that may have been changed; undefined = all. */
+  readonly onWritten: (key: Uint8Array | undefined) => void;
+  /** Resolves once all earlier changes of the old server were heard. */
+  readonly heard: () => Promise<void>;
+  /** Of the namespace: milliseconds, 0 = none. */
+  readonly lives: () => { readonly ttlDefaultMs: number; readonly ttlNegativeMs: number };
+};
+
+/** Who answers: the old server, or the cluster with that version of the namespace's settings. */
+export type Route = "old" | Extract<RelayAnswer, { kind: "switched" | "again" }>;
+
+type Commands = Extract<RelayQuestion, { kind: "commands" }>;
+
+/** Milliseconds before its deadline at which a request is no longer begun. */
+const answerMs = 200;
+/** Idle connections for transactions that watch keys. */
+const sparesMax = 16;
+const mayBlock = /^(?:B[LRZ]|XREAD)/i;
+
+export class Relay {
+  /** Requests that the old server has answered. */
+  relayed = 0;
+  readonly items: RelayedItems;
+  readonly #parts: RelayParts;
+  readonly #running = new Set<Promise<unknown>>();
+  readonly #spares: { readonly name: string; readonly connection: Connection }[] = [];
+  /** undefined = requests are held. */
+  #route: Route | undefined;
+  #held: (() => void)[] = [];
+
+  constructor(parts: RelayParts) {
+    this.#parts = parts;
+    const runIf = (question: Commands) => this.#run(question);
+    this.items = new RelayedItems({ ...parts, runIf, markOf });
+  }
+
+  /** Holds further requests back. Resolves once those that have begun are answered. */
+  async hold(): Promise<void> {
+    this.#route = undefined;
+    await Promise.all(this.#running);
+  }
+
+  /** Lets requests go on, the held ones first. */
+  open(route: Route): void {
+    this.#route = route;
+    for (const release of this.#held.splice(0)) release();
+  }
+
+  close(reason: string): void {
+    this.open({ kind: "again", reason });
+    for (const { connection } of this.#spares.splice(0)) connection.close();
+  }
+
+  /** Never rejects. @param waitMs for how long the node waits */
+  async answer(question: RelayQuestion, waitMs: number): Promise<RelayAnswer> {
+    const until = performance.now() + waitMs - answerMs;
+    while (this.#route === undefined && performance.now() < until) {
+      await new Promise<void>((release) => {
+        const late = setTimeout(release, until - performance.now());
+        this.#held.push(() => {
+          clearTimeout(late);
+          release();
+        });
+      });
+    }
+    if (this.#route === undefined) return { kind: "again", reason: "its importer is not ready" };
+    if (this.#route !== "old") return this.#route;
+    const running = this.#perform(question).catch((error: unknown) => failure(error, question));
+    this.#running.add(running);
+    this.relayed++;
+    const answer = await running;
+    this.#running.delete(running);
+    return answer;
+  }
+
+  async #perform(question: RelayQuestion): Promise<RelayAnswer> {
+    const { old } = this.#parts;
+    switch (question.kind) {
+      case "commands":
+        return this.#run(question);
+      case "item":
+        return { kind: "item", reply: await this.items.answer(question.request) };
+      case "marks": {
+        const dumps = question.keys.map((key) => old.run(key, [["DUMP", key]]));
+        const marks = (await Promise.all(dumps)).map(([dump]) => markOf(dump));
+        const replies = marks.map((mark) => Buffer.from(`$${mark.length}\r\n${mark}\r\n`));
+        return { kind: "replies", isAborted: false, replies };
+      }
+      case "scan": {
+        const { cursor, count, pattern, type } = question;
+        const options = ["MATCH", pattern, "COUNT", count, ...(type === "" ? [] : ["TYPE", type])];
+        return { kind: "keys", ...(await old.scan(cursor, ...options)) };
+      }
+      case "delete": {
+        const { keys } = question;
+        const unlink = (key: Uint8Array) => old.call(key, "UNLINK", key);
+        const work = () =>
+          keys.length > 0 ? Promise.all(keys.map(unlink)) : old.everywhere("FLUSHDB", "ASYNC");
+        await this.#writing(keys.length > 0 ? keys : [undefined], work);
+        return { kind: "replies", isAborted: false, replies: [] };
+      }
+    }
+  }
+
+  /** Notes the keys before, which ends loads, and afterwards, which copies the result. */
+  async #writing<T>(keys: readonly (Uint8Array | undefined)[], work: () => Promise<T>): Promise<T> {
+    for (const key of keys) this.items.changed(key);
+    try {
+      return await work();
+    } finally {
+      for (const key of keys) this.#parts.onWritten(key);
+    }
+  }
+
+  async #run(question: Commands): Promise<Extract<RelayAnswer, { kind: "replies" }>> {
+    const { key, commands, version, watched, written } = question;
+    const names = commands.map(([name]) => textOf(name));
+    if (names.some((name) => /^holdfast\./i.test(name))) {
+      throw new CacheError("INVALID_ARGUMENT", "values have tags after the import has switched");
+    }
+    // Nothing blocks inside a transaction.
+    const isAtomic = commands.length > 1 || mayBlock.test(names[0] ?? "");
+    const replies = await this.#writing(written, () =>
+      watched.length > 0
+        ? this.#runWatched(question)
+        : this.#parts.old.run(key, commands, { isAtomic, version }),
+    );
+    return { kind: "replies", isAborted: replies === undefined, replies: replies ?? [] };
+  }
+
+  /** A client's WATCH is a digest of each key. The server's own WATCH covers the last moment. */
+  async #runWatched({ key, commands, version, watched }: Commands) {
+    const { name, connection } = await this.#borrow(this.#parts.old.ownerOf(key), version);
+    try {
+      const keys = watched.map((one) => one.key);
+      const looks: Command[] = [["WATCH", ...keys], ...keys.map((one) => ["DUMP", one])];
+      const [, ...dumps] = await Promise.all(looks.map((one) => connection.send(one)));
+      if (watched.every(({ mark }, at) => mark === markOf(dumps[at]))) {
+        return await sendAll(connection, commands, { isAtomic: true });
+      }
+      await connection.call("UNWATCH");
+      return undefined;
+    } finally {
+      const isKept = this.#spares.length < sparesMax && this.#route === "old";
+      if (isKept) this.#spares.push({ name, connection });
+      else connection.close();
+    }
+  }
+
+  async #borrow(address: string, version: Version) {
+    const name = `${version} ${address}`;
+    for (;;) {
+      const at = this.#spares.findIndex((spare) => spare.name === name);
+      const [spare] = at < 0 ? [] : this.#spares.splice(at, 1);
+      if (spare === undefined) break;
+      if (!spare.connection.isClosed) return spare;
+    }
+    return { name, connection: await this.#parts.old.dial(address, version) };
+  }
+}
+
+/** A text that changes with the reply of DUMP. @throws {ServerError} when that is an error */
+function markOf(dump: Uint8Array = new Uint8Array()): string {
+  if (dump[0] === 0x2d) throw new ServerError(textOf(dump.subarray(1, -2)));
+  const isNull = dump[0] === 0x5f || dump[1] === 0x2d;
+  return isNull ? "" : createHash("sha1").update(dump).digest("hex");
+}
+
+function failure(error: unknown, question: RelayQuestion): RelayAnswer {
+  if (error instanceof CacheError)
+    return { kind: "failed", code: error.code, message: error.message };
+  const message = `the old server fails: ${messageOf(error)}`;
+  if (!(error instanceof Unreachable)) return { kind: "failed", code: "ORIGIN_FAILED", message };
+  const isRead =
+    question.kind === "scan" ||
+    question.kind === "marks" ||
+    (question.kind === "commands" && question.isRead) ||
+    (question.kind === "item" && /^(?:get|load)$/.test(question.request.kind));
+  if (isRead || !error.wasSent) return { kind: "again", reason: message };
+  return { kind: "failed", code: "INDETERMINATE", message };
+}

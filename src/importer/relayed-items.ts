@@ -1,0 +1,275 @@
+// The requests of the SDK as commands for the old server. The importer stands in for the shards:
+// it gives out load leases, refuses loads that a change has overtaken, and knows repetitions.
+
+import { createHash, randomInt } from "node:crypto";
+import { LRUCache } from "lru-cache";
+import { emptyBytes } from "../base/bytes.js";
+import { CacheError } from "../model/cache-error.js";
+import type * as data from "../model/data-request.js";
+import type { Epoch, MapVersion, NodeId, Sequence, ShardId } from "../model/ids.js";
+import { limits } from "../model/limits.js";
+import type { RelayAnswer, RelayQuestion } from "../model/relay.js";
+import { crc16 } from "../model/slot.js";
+import { type ParsedReply, ServerError } from "../resp/reply-parser.js";
+import { bytesOf, type Command, contentOf, textOf } from "./connection.js";
+import type { RedisServer } from "./redis-server.js";
+
+export type RelayedItemsParts = {
+  readonly old: RedisServer;
+  readonly onWritten: (key: Uint8Array) => void;
+  readonly heard: () => Promise<void>;
+  readonly lives: () => { readonly ttlDefaultMs: number; readonly ttlNegativeMs: number };
+  /** Runs commands unless a watched key has another mark than {@link markOf} gave it. */
+  readonly runIf: (
+    question: Extract<RelayQuestion, { kind: "commands" }>,
+  ) => Promise<Extract<RelayAnswer, { kind: "replies" }>>;
+  readonly markOf: (dump: Uint8Array | undefined) => string;
+};
+
+/** A load that runs, or one that has found nothing. */
+type Load = { readonly stamp: number; readonly isAbsent: boolean };
+
+/** The node fills it in. */
+const fence = { shard: 0 as ShardId, epoch: 0 as Epoch, mapVersion: 0 as MapVersion, sequence: 0 };
+const written = { fence, achieved: 1 };
+const noValue: data.GetReply = {
+  kind: "get",
+  fence,
+  status: "MISS",
+  value: emptyBytes,
+  version: 0,
+  ttlMs: undefined,
+  ageMs: 0,
+  loadStamp: 0,
+  servedBy: { node: "import" as NodeId, role: "primary", lagMs: 0 },
+};
+/** Versions and stamps stay below all sequences of shards, so that none is taken for the other. */
+const stampsMax = 2 ** 31;
+
+export class RelayedItems {
+  readonly #parts: RelayedItemsParts;
+  /** When a key last changed, by its hash. It may refuse too many loads, never too few. */
+  readonly #changedAt = new Uint32Array(2 ** 16);
+  readonly #loads = new LRUCache<string, Load>({ max: limits.loadWaitersPerNodeMax });
+  readonly #outcomes = new LRUCache<string, Promise<data.DataReply>>({ max: 100_000 });
+  /** Stamps of another importer are most likely out of range. */
+  #firstStamp = randomInt(1, stampsMax / 2);
+  #stamp = this.#firstStamp;
+
+  constructor(parts: RelayedItemsParts) {
+    this.#parts = parts;
+  }
+
+  /** Ends the loads of a key; undefined = of all. */
+  changed(key: Uint8Array | undefined): void {
+    if (key === undefined) {
+      this.#loads.clear();
+      this.#firstStamp = this.#nextStamp();
+      return;
+    }
+    this.#changedAt[crc16(key)] = this.#nextStamp();
+    if (this.#loads.size > 0) this.#loads.delete(textOf(key));
+  }
+
+  /** @throws {CacheError} @throws {ServerError} @throws {Unreachable} */
+  answer(request: data.DataRequest): Promise<data.DataReply> {
+    const identity = "identity" in request ? request.identity : undefined;
+    if (identity === undefined) return this.#perform(request);
+    const name = `${identity.clientId} ${identity.requestSeq}`;
+    const earlier = this.#outcomes.get(name);
+    if (earlier !== undefined) return earlier;
+    const outcome = this.#perform(request);
+    this.#outcomes.set(name, outcome);
+    outcome.catch((error: { readonly wasSent?: boolean }) => {
+      // An increment that may have counted must not count again.
+      if (error.wasSent !== true || request.kind !== "increment") this.#outcomes.delete(name);
+    });
+    return outcome;
+  }
+
+  async #perform(request: data.DataRequest): Promise<data.DataReply> {
+    if ("tags" in request && request.tags.length > 0) {
+      throw new CacheError("INVALID_ARGUMENT", "values have tags after the import has switched");
+    }
+    switch (request.kind) {
+      case "get":
+      case "load":
+        return this.#read(request);
+      case "fill":
+        return this.#fill(request);
+      case "set":
+        return this.#set(request);
+      case "increment":
+        return this.#increment(request);
+      case "delete": {
+        const [count] = await this.#write(request.key, [["UNLINK", request.key]]);
+        return { kind: "delete", existed: count === 1, ...written };
+      }
+      case "touch": {
+        const { key } = request;
+        const ttlMs = this.#ttlOf(request.ttl);
+        const change = ttlMs === undefined ? ["PERSIST", key] : ["PEXPIRE", key, ttlMs];
+        const [count] = await this.#write(key, [["EXISTS", key], change]);
+        return { kind: "touch", status: count === 1 ? "TOUCHED" : "MISS", ttlMs, ...written };
+      }
+      default:
+        throw new CacheError("UNIMPLEMENTED", `an old server takes no ${request.kind}`);
+    }
+  }
+
+  async #read(request: data.GetRequest | data.LoadRequest): Promise<data.GetReply> {
+    const { key } = request;
+    const name = textOf(key);
+    const before = this.#stamp;
+    const [value, left] = await this.#run(key, [
+      ["GET", key],
+      ["PTTL", key],
+    ]);
+    if (value instanceof Uint8Array) {
+      return { ...noValue, status: "HIT", value, version: versionOf(value), ttlMs: msOf(left) };
+    }
+    // What made it miss, such as its expiry, must not count as a change during the load.
+    await this.#parts.heard().catch(() => undefined);
+    const loadStamp = this.#nextStamp();
+    if (request.kind === "get") return { ...noValue, loadStamp };
+    const load = this.#loads.get(name);
+    if (load !== undefined) return { ...noValue, status: load.isAbsent ? "NEGATIVE" : "LOADING" };
+    if (request.lease === "none") return { ...noValue, loadStamp };
+    // Another caller's load may have ended since the question.
+    const isOvertaken = (this.#changedAt[crc16(key)] ?? 0) > before;
+    if (isOvertaken && (await this.#parts.old.call(key, "EXISTS", key)) === 1) {
+      return this.#read(request);
+    }
+    if (this.#loads.has(name)) return { ...noValue, status: "LOADING" };
+    const leaseMs = request.leaseMs || limits.loadLeaseMs;
+    this.#loads.set(name, { stamp: loadStamp, isAbsent: false }, { ttl: leaseMs });
+    return { ...noValue, loadStamp, lease: { stamp: loadStamp as Sequence, leaseMs } };
+  }
+
+  async #fill({ key, lease, loaded, ttl }: data.FillRequest): Promise<data.DataReply> {
+    const name = textOf(key);
+    const reply = { kind: "fill", version: 0, ...written } as const;
+    const isHeard = await this.#isHeard();
+    if (this.#loads.get(name)?.stamp !== lease) return { ...reply, status: "SUPERSEDED" };
+    if (loaded.kind === "value" && isHeard) {
+      const { value } = loaded;
+      const storing = this.#write(key, [["SET", key, value, ...this.#lifeOf(ttl), "NX"]]);
+      const [stored] = await storing;
+      if (stored === null) return { ...reply, status: "SUPERSEDED" };
+      return { ...reply, status: "STORED", version: versionOf(value) };
+    }
+    this.#loads.delete(name);
+    if (loaded.kind !== "not-found") return { ...reply, status: "ENDED" };
+    const ms = typeof ttl === "number" ? ttl : this.#parts.lives().ttlNegativeMs;
+    if (ms > 0) this.#loads.set(name, { stamp: 0, isAbsent: true }, { ttl: ms });
+    return { ...reply, status: "STORED" };
+  }
+
+  async #set(request: data.SetRequest): Promise<data.DataReply> {
+    const { key, value, condition, loadStamp } = request;
+    if (condition.kind === "source-version") {
+      const text = "values have a sourceVersion after the import has switched";
+      throw new CacheError("INVALID_ARGUMENT", text);
+    }
+    const refused = { kind: "set", status: "CONDITION_NOT_MET", version: 0, ...written } as const;
+    const stored = { ...refused, status: "STORED", version: versionOf(value) } as const;
+    const isLate = (stamp: number): boolean =>
+      stamp < this.#firstStamp || stamp > this.#stamp || (this.#changedAt[crc16(key)] ?? 0) > stamp;
+    if (loadStamp !== undefined && (!(await this.#isHeard()) || isLate(loadStamp))) return refused;
+    const set = ["SET", key, value, ...this.#lifeOf(request.ttl)];
+    if (condition.kind === "none") {
+      await this.#write(key, [set]);
+      return stored;
+    }
+    if (condition.kind !== "if-version") {
+      const conditional = [...set, condition.kind === "if-absent" ? "NX" : "XX"];
+      const [present, reply] = await this.#write(key, [["GET", key], conditional]);
+      return reply === null ? { ...refused, version: versionOf(present) } : stored;
+    }
+    const looks = [["GET", key] as const, ["DUMP", key] as const];
+    const [present = emptyBytes, dump] = await this.#parts.old.run(key, looks, { isAtomic: true });
+    const version = versionOf(contentOf(present));
+    if (version !== condition.version) return { ...refused, version };
+    const { isAborted, replies } = await this.#parts.runIf({
+      kind: "commands",
+      version: 2,
+      key,
+      commands: [set.map((word) => (word instanceof Uint8Array ? word : Buffer.from(`${word}`)))],
+      isRead: false,
+      watched: [{ key, mark: this.#parts.markOf(dump) }],
+      written: [key],
+    });
+    for (const reply of replies) contentOf(reply);
+    if (!isAborted) return stored;
+    return { ...refused, version: versionOf(await this.#parts.old.call(key, "GET", key)) };
+  }
+
+  async #increment({ key, delta, initial, ttl }: data.IncrementRequest): Promise<data.DataReply> {
+    const [, value, left] = await this.#write(key, [
+      ["SET", key, initial, ...this.#lifeOf(ttl), "NX"],
+      ["INCRBY", key, delta],
+      ["PTTL", key],
+    ]);
+    const version = versionOf(bytesOf(value));
+    return { kind: "increment", value: Number(value), version, ttlMs: msOf(left), ...written };
+  }
+
+  /** The commands leave in this turn, so no delete overtakes a load that was just allowed. */
+  async #write(key: Uint8Array, commands: readonly Command[]): Promise<readonly ParsedReply[]> {
+    this.changed(key);
+    try {
+      return await this.#run(key, commands);
+    } finally {
+      this.#parts.onWritten(key);
+    }
+  }
+
+  async #run(key: Uint8Array, commands: readonly Command[]): Promise<readonly ParsedReply[]> {
+    const replies = await this.#parts.old.run(key, commands, { isAtomic: commands.length > 1 });
+    try {
+      return replies.map(contentOf);
+    } catch (error) {
+      if (!(error instanceof ServerError)) throw error;
+      const { message } = error;
+      if (/not an integer|overflow/.test(message)) throw new CacheError("NOT_AN_INTEGER", message);
+      if (message.startsWith("OOM")) throw new CacheError("OUT_OF_MEMORY", message);
+      throw message.startsWith("WRONGTYPE") ? new CacheError("INVALID_ARGUMENT", message) : error;
+    }
+  }
+
+  #isHeard(): Promise<boolean> {
+    return this.#parts.heard().then(
+      () => true,
+      () => false,
+    );
+  }
+
+  #ttlOf(ttl: data.TtlChoice): number | undefined {
+    if (ttl === "none") return undefined;
+    return ttl === "default" ? this.#parts.lives().ttlDefaultMs || undefined : ttl;
+  }
+
+  #lifeOf(ttl: data.TtlChoice): Command {
+    const ms = this.#ttlOf(ttl);
+    return ms === undefined ? [] : ["PX", ms];
+  }
+
+  #nextStamp(): number {
+    if (this.#stamp === stampsMax) {
+      this.#changedAt.fill(0);
+      this.#firstStamp = 1;
+      this.#stamp = 0;
+    }
+    return ++this.#stamp;
+  }
+}
+
+/** Redis has no versions, so the value stands for its own; 0 = there is none. */
+function versionOf(value: ParsedReply | undefined): number {
+  if (!(value instanceof Uint8Array)) return 0;
+  return 1 + (createHash("sha1").update(value).digest().readUInt32LE() % stampsMax);
+}
+
+function msOf(left: ParsedReply | undefined): number | undefined {
+  return typeof left === "number" && left >= 0 ? left : undefined;
+}

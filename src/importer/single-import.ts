@@ -1,0 +1,232 @@
+// Copies the keys of an old server or of an RDB file once. The cluster may be in use meanwhile:
+// readers never get a part of a collection, and keys that it has stay, or are replaced whole.
+
+import { setTimeout as delay } from "node:timers/promises";
+import { CacheError } from "../model/cache-error.js";
+import { limits } from "../model/limits.js";
+import { type Cluster, clusterSide } from "./cluster-side.js";
+import { messageOf, shownKey } from "./connection.js";
+import {
+  type DatabaseChoice,
+  evictionsOf,
+  namespacesOf,
+  openOld,
+  usedDatabases,
+} from "./databases.js";
+import type { ImportOptions } from "./importer.js";
+import { type KeyContent, NotCopyable, type Part, partBytesMax, sizeOf } from "./key-content.js";
+import { readKey } from "./key-reader.js";
+import { isPassing, writeKey } from "./key-writer.js";
+import { oldAddressOf } from "./old-address.js";
+import { RdbFile } from "./rdb/rdb-file.js";
+import type { RedisServer } from "./redis-server.js";
+
+/** What has become of the keys of one database. */
+export type DatabaseReport = {
+  readonly database: number;
+  readonly namespace: string;
+  copied: number;
+  /** The namespace had these already. */
+  kept: number;
+  expired: number;
+  /** Keys that cannot be copied, and some of them with the reason. */
+  skipped: number;
+  readonly skippedKeys: string[];
+  /** Items that have left the namespace meanwhile, for want of room. */
+  evicted: number;
+};
+
+export type SingleImportParts = Cluster & {
+  readonly replaces: boolean;
+  /** Hears how many keys there are, and gets what hears how many are done. */
+  readonly onBegin: (total: number) => (done: number) => void;
+};
+
+const atOnce = 128;
+const examplesMax = 20;
+/** Milliseconds for which a failure of either side is sat out. */
+const patienceMs = 20_000;
+
+/** @throws {CacheError} when a side cannot be used, or fails for long */
+export async function importServer(
+  options: ImportOptions,
+  parts: SingleImportParts,
+): Promise<DatabaseReport[]> {
+  const old = oldAddressOf(options);
+  const named = options.databases ?? (old.database === undefined ? undefined : [old.database]);
+  const servers = new Map<number, RedisServer>();
+  try {
+    for (const database of named ?? (await usedDatabases(old))) {
+      servers.set(database, await openOld(old, database));
+    }
+    const counts = await Promise.all(
+      [...servers.values()].map((one) => one.count().catch(() => 0)),
+    );
+    using intake = await Intake.open([...servers.keys()], options, parts);
+    intake.begin(counts);
+    for (const [database, server] of servers) {
+      let cursor = 0;
+      do {
+        const page = await patiently(() => server.scan(cursor, "COUNT", atOnce));
+        const copy = (key: Uint8Array) => intake.take(database, key, () => readKey(server, key));
+        await Promise.all(page.keys.map(copy));
+        cursor = page.cursor;
+      } while (cursor !== 0);
+    }
+    return await intake.reports();
+  } finally {
+    for (const server of servers.values()) server.close();
+  }
+}
+
+/** @throws {CacheError} INVALID_ARGUMENT when the file is damaged; nothing was imported then */
+export async function importFile(
+  path: string,
+  choice: DatabaseChoice,
+  parts: SingleImportParts,
+): Promise<DatabaseReport[]> {
+  using file = new RdbFile(path);
+  const databases = choice.databases ?? [...file.counts.keys()];
+  using intake = await Intake.open(databases, choice, parts);
+  intake.begin(databases.map((database) => file.counts.get(database) ?? 0));
+  let small: (() => Promise<void>)[] = [];
+  let bytes = 0;
+  const flush = async (): Promise<void> => {
+    await Promise.all(small.map((take) => take()));
+    small = [];
+    bytes = 0;
+  };
+  for (const { database, key, expiresAt, parts: unread } of file.keys()) {
+    if (!databases.includes(database)) continue;
+    const head = headOf(unread);
+    bytes += head.bytes;
+    const take = () => intake.take(database, key, () => ({ expiresAt, parts: head.parts() }));
+    // A large key is read while it is written, so the next one has to wait.
+    if (head.isWhole) small.push(take);
+    else await take();
+    if (small.length === atOnce || bytes > 16 * partBytesMax) await flush();
+  }
+  await flush();
+  return await intake.reports();
+}
+
+/** Reads the first parts of a key. If these are all, it can be written again after a failure. */
+function headOf(unread: Iterable<Part>) {
+  const first: Part[] = [];
+  let [bytes, isWhole, isUsed] = [0, true, false];
+  let refusal: unknown;
+  try {
+    for (const part of unread) {
+      first.push(part);
+      bytes += sizeOf(part) + 16 * part.length;
+      isWhole = bytes < 8 * partBytesMax || part[0] === "SET";
+      if (!isWhole) break;
+    }
+  } catch (error) {
+    refusal = error;
+  }
+  function* parts(): Iterable<Part> {
+    if (refusal !== undefined) throw refusal;
+    if (first[0]?.[0] === "SET" && sizeOf(first[0].slice(1)) > limits.valueBytesMax) {
+      throw new NotCopyable("it has more than 8 MiB");
+    }
+    if (isUsed && !isWhole) throw new NotCopyable("the cluster failed meanwhile: import it again");
+    isUsed = true;
+    yield* first;
+    if (!isWhole) yield* unread;
+  }
+  return { parts, bytes, isWhole };
+}
+
+type Target = { readonly server: RedisServer; readonly report: DatabaseReport };
+
+/** Writes keys into the namespaces of their databases, and counts. */
+class Intake implements Disposable {
+  readonly #parts: SingleImportParts;
+  readonly #targets = new Map<number, Target>();
+  #onProgress: (done: number) => void = () => undefined;
+  #done = 0;
+
+  private constructor(parts: SingleImportParts) {
+    this.#parts = parts;
+  }
+
+  static async open(
+    databases: readonly number[],
+    choice: DatabaseChoice,
+    parts: SingleImportParts,
+  ): Promise<Intake> {
+    const intake = new Intake(parts);
+    const { cache } = parts;
+    for (const [database, namespace] of await namespacesOf(cache, databases, choice.namespace)) {
+      const { configVersion } = await cache.admin.namespace(namespace);
+      const server = clusterSide(parts, { namespace, configVersion, term: 0 });
+      const evicted = -(await evictionsOf(cache, namespace));
+      const counts = { copied: 0, kept: 0, expired: 0, skipped: 0, skippedKeys: [], evicted };
+      intake.#targets.set(database, { server, report: { database, namespace, ...counts } });
+    }
+    try {
+      // A user who may not write learns so at once.
+      for (const { server } of intake.#targets.values()) await server.everywhere("PING");
+      return intake;
+    } catch (error) {
+      intake[Symbol.dispose]();
+      throw new CacheError("NO_PRIMARY", `the cluster takes no import: ${messageOf(error)}`);
+    }
+  }
+
+  begin(counts: readonly number[]): void {
+    this.#onProgress = this.#parts.onBegin(counts.reduce((sum, count) => sum + count, 0));
+  }
+
+  async take(
+    database: number,
+    key: Uint8Array,
+    read: () => Promise<KeyContent | undefined> | KeyContent,
+  ): Promise<void> {
+    const target = this.#targets.get(database);
+    if (target === undefined) return;
+    const { server, report } = target;
+    const mode = this.#parts.replaces ? "replace" : "if-absent";
+    try {
+      const end = await patiently(async () => {
+        const content = await read();
+        return content === undefined ? "empty" : writeKey(server, key, content, mode);
+      });
+      report[({ written: "copied", kept: "kept", empty: "expired" } as const)[end]]++;
+    } catch (error) {
+      if (error instanceof CacheError) throw error;
+      const example = `${shownKey(key)}: ${messageOf(error)}`;
+      if (report.skipped++ < examplesMax) report.skippedKeys.push(example);
+    }
+    this.#onProgress(++this.#done);
+  }
+
+  reports(): Promise<DatabaseReport[]> {
+    const reports = [...this.#targets.values()].map(async ({ report }) => {
+      const evicted = report.evicted + (await evictionsOf(this.#parts.cache, report.namespace));
+      return { ...report, evicted: Math.max(0, evicted) };
+    });
+    return Promise.all(reports);
+  }
+
+  [Symbol.dispose](): void {
+    for (const { server } of this.#targets.values()) server.close();
+  }
+}
+
+/** @throws {CacheError} ORIGIN_FAILED when a failure does not pass; other errors as they are */
+async function patiently<T>(work: () => Promise<T>): Promise<T> {
+  let until: number | undefined;
+  for (;;) {
+    try {
+      return await work();
+    } catch (error) {
+      if (!isPassing(error)) throw error;
+      until ??= performance.now() + patienceMs;
+      const text = `the import has stopped, and can be run again: ${messageOf(error)}`;
+      if (performance.now() > until) throw new CacheError("ORIGIN_FAILED", text);
+      await delay(250);
+    }
+  }
+}

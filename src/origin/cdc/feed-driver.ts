@@ -1,0 +1,218 @@
+// Runs a change feed against the real world: asks the database what readers see, sends batches to
+// the cache, and confirms positions of the log.
+
+import { setMaxListeners } from "node:events";
+import { setTimeout as delay } from "node:timers/promises";
+import type { Batch, ChangeFeed } from "../../changes/change-feed.js";
+import type { LogPosition, Snapshot } from "../../changes/log-position.js";
+import type { Targets } from "../../changes/targets.js";
+
+export type FeedPorts = {
+  readonly snapshot: () => Promise<Snapshot>;
+  /** How many replicas loaders read from. */
+  readonly replicas: number;
+  /** The position that one of them has replayed; undefined = it cannot be asked. */
+  readonly replayed: (replica: number) => Promise<LogPosition | undefined>;
+  readonly invalidate: (targets: Targets, signal: AbortSignal) => Promise<void>;
+  /** How many items the cache has of a namespace. */
+  readonly countItems: (namespace: string) => Promise<number>;
+  /** Tells the database that it may forget the log up to a position. */
+  readonly confirm: (position: LogPosition) => void;
+  /** Asks the database for a sign of life, and gives one. */
+  readonly ping: () => void;
+  /** Whether the database still works for this stream. */
+  readonly isServed: () => Promise<boolean>;
+  /** Hears up to where everything is invalidated, again and again. */
+  readonly finished?: ((position: LogPosition) => void) | undefined;
+  /** Stops and continues reading the log. */
+  readonly pause: (isPaused: boolean) => void;
+};
+
+/** Targets on their way to the cache. Above that, further ones wait in the feed. */
+const sendingMax = 50_000;
+/** Milliseconds between two looks for a change that readers do not see yet. */
+const lookMsMin = 1;
+const lookMsMax = 20;
+/** Milliseconds before a replica is asked again that gave no answer. */
+const absentMs = 500;
+const confirmMs = 200;
+/** Milliseconds between two pings, and of silence after which the database is asked elsewhere. */
+const pingMs = 1000;
+const silenceMsMax = 5000;
+const answerMsMax = 5000;
+
+export class FeedDriver {
+  readonly #feed: ChangeFeed;
+  readonly #ports: FeedPorts;
+  readonly #end = new AbortController();
+  /** Targets on their way. */
+  #sending = 0;
+  #isLooking = false;
+  /** Replicas that are being asked. */
+  readonly #asked = new Set<number>();
+  #isCounting = false;
+  #isScheduled = false;
+  #isPaused = false;
+  #confirmed: LogPosition;
+  #heardAt = performance.now();
+  #pingedAt = performance.now();
+
+  constructor(feed: ChangeFeed, ports: FeedPorts) {
+    this.#feed = feed;
+    this.#ports = ports;
+    this.#confirmed = feed.forgettable;
+    setMaxListeners(0, this.#end.signal);
+  }
+
+  /** Aborted at the end. */
+  get signal(): AbortSignal {
+    return this.#end.signal;
+  }
+
+  /** Works until something fails or {@link stop} is called. @throws the failure */
+  async run(): Promise<void> {
+    const { signal } = this.#end;
+    const timer = setInterval(() => this.#tick(), confirmMs);
+    try {
+      await new Promise<void>((resolve) => {
+        signal.addEventListener("abort", () => resolve(), { once: true });
+        if (signal.aborted) resolve();
+      });
+    } finally {
+      clearInterval(timer);
+    }
+    if (signal.reason !== undefined && signal.reason !== stopped) throw signal.reason;
+    if (this.#feed.forgettable > this.#confirmed) this.#confirm();
+  }
+
+  stop(): void {
+    this.#end.abort(stopped);
+  }
+
+  fail(reason: unknown): void {
+    this.#end.abort(reason);
+  }
+
+  /** Call it after the feed has been told of something. */
+  noted(): void {
+    this.#heardAt = performance.now();
+    if (this.#feed.isFull !== this.#isPaused) this.#throttle();
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    // Everything that arrived together is handled together.
+    setImmediate(() => {
+      this.#isScheduled = false;
+      this.#work();
+    });
+  }
+
+  #work(): void {
+    if (this.#end.signal.aborted) return;
+    if (this.#feed.awaitsSnapshot) this.#begin("look");
+    if (this.#feed.awaitedItems !== undefined) this.#begin("count");
+    for (let replica = 0; replica < this.#ports.replicas; replica++) {
+      if (this.#feed.awaitedReplay(replica) === undefined || this.#asked.has(replica)) continue;
+      this.#awaitReplica(replica).catch((error: unknown) => this.fail(error));
+    }
+    while (this.#sending < sendingMax) {
+      const batch = this.#feed.take();
+      if (batch === undefined) break;
+      this.#send(batch);
+    }
+    this.#ports.finished?.(this.#feed.confirmed);
+    if (this.#feed.isFull !== this.#isPaused) this.#throttle();
+  }
+
+  #send(batch: Batch): void {
+    const { size } = batch.targets;
+    this.#sending += size;
+    this.#ports.invalidate(batch.targets, this.#end.signal).then(
+      () => {
+        this.#sending -= size;
+        this.#feed.received(batch);
+        this.#work();
+      },
+      (error: unknown) => this.fail(error),
+    );
+  }
+
+  #begin(what: "look" | "count" | "ask"): void {
+    const works = { look: this.#look, count: this.#count, ask: this.#askIfServed };
+    works[what].call(this).catch((error: unknown) => this.fail(error));
+  }
+
+  /**
+   * While the database reads a large transaction that concerns no published table, it says nothing
+   * and hears no ping. A new connection would begin with the same transaction again.
+   */
+  async #askIfServed(): Promise<void> {
+    const late = this.#pause(answerMsMax).then(() => false);
+    const isServed = await Promise.race([this.#ports.isServed(), late]);
+    if (!isServed) throw new Error("the database has dropped the stream");
+  }
+
+  async #count(): Promise<void> {
+    const namespace = this.#feed.awaitedItems;
+    if (this.#isCounting || namespace === undefined) return;
+    this.#isCounting = true;
+    // Without the number, every key is invalidated by its name: slower, and as right.
+    const items = await this.#ports.countItems(namespace).catch(() => Number.POSITIVE_INFINITY);
+    this.#isCounting = false;
+    this.#feed.counted(namespace, items);
+  }
+
+  async #look(): Promise<void> {
+    if (this.#isLooking) return;
+    this.#isLooking = true;
+    for (let pauseMs = lookMsMin; this.#feed.awaitsSnapshot; ) {
+      this.#feed.seen(await this.#ports.snapshot());
+      this.#work();
+      if (!this.#feed.awaitsSnapshot) break;
+      await this.#pause(pauseMs);
+      pauseMs = Math.min(2 * pauseMs, lookMsMax);
+    }
+    this.#isLooking = false;
+  }
+
+  async #awaitReplica(replica: number): Promise<void> {
+    this.#asked.add(replica);
+    while (this.#feed.awaitedReplay(replica) !== undefined) {
+      const position = await this.#ports.replayed(replica);
+      if (position !== undefined) this.#feed.replayed(replica, position);
+      this.#work();
+      if (this.#feed.awaitedReplay(replica) === undefined) break;
+      await this.#pause(position === undefined ? absentMs : lookMsMax);
+    }
+    this.#asked.delete(replica);
+  }
+
+  #pause(ms: number): Promise<void> {
+    return delay(ms, undefined, { signal: this.#end.signal });
+  }
+
+  #throttle(): void {
+    this.#isPaused = this.#feed.isFull;
+    this.#ports.pause(this.#isPaused);
+  }
+
+  #tick(): void {
+    const now = performance.now();
+    // While the log is not read, nothing can be heard.
+    if (this.#isPaused) this.#heardAt = now;
+    if (now - this.#heardAt > silenceMsMax) {
+      this.#heardAt = now;
+      this.#begin("ask");
+    }
+    if (this.#feed.forgettable > this.#confirmed) this.#confirm();
+    if (now - this.#pingedAt < pingMs) return;
+    this.#pingedAt = now;
+    this.#ports.ping();
+  }
+
+  #confirm(): void {
+    this.#confirmed = this.#feed.forgettable;
+    this.#ports.confirm(this.#confirmed);
+  }
+}
+
+const stopped = new Error("stopped");

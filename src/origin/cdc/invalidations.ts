@@ -1,0 +1,224 @@
+// Sends invalidations to the cache until it has confirmed them, and no faster than its nodes take
+// them: a transaction of a million rows must not cost a node its lease. The keys of a namespace
+// have a lane for each node, so that one that does not answer holds up only its own. What fails
+// waits in its lane together with what comes later, so a cache in trouble gets no more requests.
+
+import { setTimeout as delay } from "node:timers/promises";
+import type { Targets } from "../../changes/targets.js";
+import { CacheError } from "../../model/cache-error.js";
+import { slotOfText } from "../../model/slot.js";
+import type { Cache, CacheClient } from "../../sdk/cache-client.js";
+import type { InvalidateOptions } from "../../sdk/invalidator.js";
+import { queriesName } from "../../sdk/query-board.js";
+
+/** Milliseconds before a failed invalidation is repeated. */
+const pauseMsMin = 50;
+const pauseMsMax = 500;
+/**
+ * Milliseconds for one request, and for the next after a failure: its node may have to wait for a
+ * failover, or be so busy that it would only begin anew.
+ */
+const requestMs = 2000;
+const requestMsMax = 4000;
+/**
+ * Keys or tags that are sent together. A node works on them without a pause, so there are fewer
+ * while it takes long to answer, and more again when it is quick.
+ */
+const namesMin = 64;
+const namesMax = 256;
+const slowMs = 500;
+/** Requests under way in each lane. */
+const requestsAtOnce = 2;
+
+export type Terms = {
+  readonly signal: AbortSignal;
+  /** Hears why it takes longer. */
+  readonly onFailure: (error: unknown) => void;
+};
+
+/** What one call of {@link Invalidations.send} waits for. */
+type Job = {
+  readonly terms: Terms;
+  /** Parts without a receipt. */
+  open: number;
+  readonly resolve: () => void;
+  readonly reject: (reason: unknown) => void;
+};
+
+/** Names of a namespace that go the same way; with kind `whole`, there are none. */
+type Part = {
+  readonly job: Job;
+  readonly namespace: string;
+  readonly kind: "keys" | "tags" | "whole";
+  readonly names: readonly string[];
+};
+
+/** Parts that have all but their names in common. */
+type Lane = {
+  waiting: Part[];
+  running: number;
+  /** How many names go together. */
+  names: number;
+  /** Milliseconds to wait after the next failure. */
+  pauseMs: number;
+};
+
+type Request = {
+  readonly first: Part;
+  readonly parts: readonly Part[];
+  readonly names: ReadonlySet<string>;
+};
+
+/** Stands for the node of what concerns them all. */
+const everywhere = "";
+
+export type InvalidationsCache = Pick<Cache, "namespace"> & {
+  readonly map: Pick<CacheClient["map"], "shards" | "slotTable">;
+};
+
+export class Invalidations {
+  readonly #cache: InvalidationsCache;
+  /** By kind, namespace and node. */
+  readonly #lanes = new Map<string, Lane>();
+  /**
+   * Mapped namespaces that do not exist. Each is reported once, but not that of cached queries:
+   * the first worker creates it.
+   */
+  readonly #absent = new Set<string>([queriesName]);
+
+  constructor(cache: InvalidationsCache) {
+    this.#cache = cache;
+  }
+
+  /**
+   * Resolves with the receipts of all in-sync copies for all targets.
+   * @throws the signal's reason when it is aborted
+   */
+  send(targets: Targets, terms: Terms): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const job = { terms, open: 1, resolve, reject };
+      for (const [namespace, { isWhole, keys, tags }] of targets.entries()) {
+        if (isWhole) this.#add({ job, namespace, kind: "whole", names: [] });
+        if (tags.size > 0) this.#add({ job, namespace, kind: "tags", names: [...tags] });
+        if (keys.size > 0) this.#add({ job, namespace, kind: "keys", names: [...keys] });
+      }
+      finish(job);
+    });
+  }
+
+  /** Puts the names into the lanes of the nodes that serve them now. */
+  #add({ job, namespace, kind, names }: Part): void {
+    const byNode = new Map<string, string[]>(kind === "keys" ? [] : [[everywhere, [...names]]]);
+    for (const name of kind === "keys" ? names : []) {
+      const node = this.#nodeOf(name);
+      const existing = byNode.get(node);
+      if (existing === undefined) byNode.set(node, [name]);
+      else existing.push(name);
+    }
+    for (const [node, all] of byNode) {
+      const way = `${kind} ${namespace} ${node}`;
+      const lane = this.#lanes.get(way) ?? newLane();
+      this.#lanes.set(way, lane);
+      for (let at = 0; at === 0 || at < all.length; at += namesMin) {
+        job.open++;
+        lane.waiting.push({ job, namespace, kind, names: all.slice(at, at + namesMin) });
+      }
+      this.#go(lane);
+    }
+  }
+
+  #nodeOf(key: string): string {
+    const { shards, slotTable } = this.#cache.map;
+    return shards[slotTable[slotOfText(key)] ?? -1]?.primary?.node ?? everywhere;
+  }
+
+  #go(lane: Lane): void {
+    while (lane.running < requestsAtOnce) {
+      const [first] = lane.waiting;
+      if (first === undefined) return;
+      lane.running++;
+      void this.#request(lane, taken(lane, first)).then(() => {
+        lane.running--;
+        this.#go(lane);
+      });
+    }
+  }
+
+  /** Never rejects. */
+  async #request(lane: Lane, { first, parts, names }: Request): Promise<void> {
+    const { job, namespace } = first;
+    const { signal, onFailure } = job.terms;
+    const timeoutMs = lane.pauseMs === pauseMsMin ? requestMs : requestMsMax;
+    const begunAt = performance.now();
+    let isRefused = false;
+    try {
+      await this.#invalidate(first, [...names], { signal, timeoutMs });
+      const isSlow = performance.now() - begunAt > slowMs;
+      lane.names = isSlow ? Math.max(namesMin, lane.names / 2) : Math.min(namesMax, lane.names * 2);
+      lane.pauseMs = pauseMsMin;
+      for (const part of parts) finish(part.job);
+      return;
+    } catch (error) {
+      isRefused = error instanceof CacheError && !error.retryable;
+      const isAbsent = error instanceof CacheError && error.code === "UNKNOWN_NAMESPACE";
+      if (!signal.aborted && !(isAbsent && this.#absent.has(namespace))) onFailure(error);
+      if (isAbsent) {
+        this.#absent.add(namespace);
+        for (const part of parts) finish(part.job);
+        return;
+      }
+    }
+    lane.names = namesMin;
+    await delay(lane.pauseMs, undefined, { signal }).catch(() => undefined);
+    lane.pauseMs = Math.min(2 * lane.pauseMs, pauseMsMax);
+    for (const part of parts) {
+      if (signal.aborted) part.job.reject(signal.reason);
+      // Other nodes may serve the keys by now. What the cache does not take is part of the whole.
+      else this.#add(isRefused ? { ...part, kind: "whole", names: [] } : part);
+      finish(part.job);
+    }
+  }
+
+  async #invalidate(
+    { namespace: name, kind }: Part,
+    names: readonly string[],
+    options: { readonly signal: AbortSignal; readonly timeoutMs: number },
+  ): Promise<void> {
+    const namespace = this.#cache.namespace(name);
+    // Never by deletes: with write_through, they would delete the rows.
+    if (kind === "keys") await namespace.invalidateKeys(names, options);
+    else if (kind === "tags")
+      await namespace.invalidateTags(names, { ...options, ...waitFor(name) });
+    else await namespace.invalidateAll(options);
+  }
+}
+
+/** Whoever has written reads from the cache again once the position is told: near caches, too. */
+function waitFor(namespace: string): Pick<InvalidateOptions, "wait"> {
+  return namespace === queriesName ? { wait: "all" } : {};
+}
+
+function newLane(): Lane {
+  return { waiting: [], running: 0, names: namesMax, pauseMs: pauseMsMin };
+}
+
+function finish(job: Job): void {
+  job.open--;
+  if (job.open === 0) job.resolve();
+}
+
+/** The first parts of a lane, as many as fit into one request. A name counts once. */
+function taken(lane: Lane, first: Part): Request {
+  const { waiting } = lane;
+  const names = new Set(first.names);
+  let count = 1;
+  for (const part of waiting.slice(1)) {
+    const more = part.names.filter((name) => !names.has(name));
+    const isFull = names.size + more.length > lane.names;
+    if (isFull || part.job.terms.signal !== first.job.terms.signal) break;
+    for (const name of more) names.add(name);
+    count++;
+  }
+  lane.waiting = waiting.slice(count);
+  return { first, parts: waiting.slice(0, count), names };
+}

@@ -1,0 +1,47 @@
+// The place in the log that a worker leaves to the next one, where slots end with their worker. For
+// two minutes, the server goes on with a statement whose client has gone, and whose connection
+// has a temporary slot. So nothing can hold the log for longer, whatever happens.
+
+import { once } from "node:events";
+import { setTimeout as delay } from "node:timers/promises";
+import type { Client } from "pg";
+import { connectionTo } from "../database.js";
+import type { Pg } from "../packages.js";
+
+const heldS = 120;
+/** Milliseconds that this may take: somebody waits for the worker's end. */
+const leaveMsMax = 1000;
+
+/** COMMIT lets the snapshot go, on which VACUUM would wait. */
+const holding = `DO $$ BEGIN
+  RAISE NOTICE 'the slot is held';
+  FOR second IN 1..${heldS} LOOP PERFORM pg_sleep(1); COMMIT; END LOOP;
+END $$`;
+
+/** Copies a slot for the next worker. Does nothing where the database does not let it. */
+export async function leaveSlot(
+  pg: Pg,
+  url: string,
+  slot: { readonly name: string; readonly as: string },
+): Promise<void> {
+  const client = new pg.Client(connectionTo(url));
+  client.on("error", () => undefined);
+  const over = new AbortController();
+  const late = delay(leaveMsMax, undefined, { signal: over.signal });
+  await Promise.race([copy(client, slot), late]).catch(() => undefined);
+  over.abort();
+  client.connection.stream.destroy();
+}
+
+async function copy(
+  client: Client,
+  { name, as }: { readonly name: string; readonly as: string },
+): Promise<void> {
+  await client.connect();
+  await client.query("SET statement_timeout = 0; SET client_min_messages = notice");
+  await client.query("SELECT pg_copy_logical_replication_slot($1, $2, true)", [name, as]);
+  const isHeld = once(client, "notice");
+  // Nobody reads its answer.
+  client.query(holding).catch(() => undefined);
+  await isHeld;
+}

@@ -1,0 +1,161 @@
+// Translates the decoded messages of PostgreSQL's logical replication for the change feed.
+
+import type { Pgoutput } from "pg-logical-replication";
+import type { ChangeFeed } from "../../changes/change-feed.js";
+import { logPosition } from "../../changes/log-position.js";
+import type { QueriedRows } from "../../changes/queried-rows.js";
+import { addOutdated, type TableMapping } from "../../changes/table-mapping.js";
+import type { TablePicture } from "../../changes/table-picture.js";
+import type { Row } from "../../changes/template.js";
+import type { MappedTable } from "../origin-options.js";
+
+/** What a table in the log means to the cache. */
+type LoggedTable = {
+  readonly mappings: TableMapping[];
+  /** Results of queries that read the table, or one that it is a part of. */
+  readonly queried: QueriedRows[];
+  /** The columns that they need. */
+  readonly columns: Set<string>;
+  /** Those whose old values the log has for every row, be it in this partition or that. */
+  identity: ReadonlySet<string>;
+};
+
+/** By the number that the log gives to a table: names change. */
+export type LoggedTables = ReadonlyMap<number, LoggedTable>;
+
+/**
+ * @param tables that are mapped
+ * @param pictures of these, in their order, and of others
+ * @param queriedOf how cached results of queries are invalidated, if there are any of a table
+ */
+export function loggedTables(
+  tables: readonly MappedTable[],
+  pictures: readonly TablePicture[],
+  queriedOf: (picture: TablePicture) => QueriedRows | undefined = () => undefined,
+): LoggedTables {
+  const logged = new Map<number, LoggedTable>();
+  for (const [at, picture] of pictures.entries()) {
+    const mappings = tables[at]?.mappings ?? [];
+    const queried = queriedOf(picture);
+    const templates = mappings.flatMap(({ key, tags }) => (key ? [key, ...tags] : tags));
+    const needed = templates.flatMap(({ columns }) => columns);
+    if (queried !== undefined) needed.push(...queried.table.key);
+    const names = new Set<string>();
+    for (const { loggedAs, identity } of picture.parts) {
+      if (loggedAs === null || (mappings.length === 0 && queried === undefined)) continue;
+      const number = Number(loggedAs);
+      const entry = logged.get(number) ?? newTable();
+      logged.set(number, entry);
+      for (const column of needed) entry.columns.add(column);
+      if (!names.has(loggedAs)) {
+        entry.mappings.push(...mappings);
+        if (queried !== undefined) entry.queried.push(queried);
+      }
+      names.add(loggedAs);
+      if (identity === null) continue;
+      const { identity: before } = entry;
+      entry.identity = new Set(identity.filter((name) => before === all || before.has(name)));
+    }
+  }
+  return logged;
+}
+
+function newTable(): LoggedTable {
+  return { mappings: [], queried: [], columns: new Set(), identity: all };
+}
+
+/** Stands for every column. */
+const all: ReadonlySet<string> = new Set();
+
+/** The first bytes of messages that tell of one row: insert, update and delete. */
+const ofRows: ReadonlySet<number | undefined> = new Set([..."IUD"].map((c) => c.charCodeAt(0)));
+
+/**
+ * Whether a message need not be decoded: nobody maps its table, or everything in the table's
+ * namespaces is invalidated anyway. Returns the number of changed rows in mapped tables.
+ */
+export function skipped(feed: ChangeFeed, tables: LoggedTables, bytes: Buffer): number | undefined {
+  if (!ofRows.has(bytes[0])) return undefined;
+  const table = tables.get(bytes.readUInt32BE(1));
+  if (table === undefined) return 0;
+  if (!table.mappings.every(({ namespace }) => feed.isCovered(namespace))) return undefined;
+  return table.queried.every((queried) => queried.isCovered(feed)) ? 1 : undefined;
+}
+
+/** Tells the feed of a message. Returns the number of changed rows in mapped tables. */
+export function tellFeed(
+  feed: ChangeFeed,
+  tables: LoggedTables,
+  message: Pgoutput.Message,
+): number {
+  const of = ({ relationOid }: Pgoutput.MessageRelation) => tables.get(relationOid >>> 0);
+  switch (message.tag) {
+    case "begin":
+      // The decoder reads it with a sign.
+      feed.begin(message.xid >>> 0, logPosition(message.commitLsn ?? "0/0"));
+      return 0;
+    case "commit":
+      feed.commit(logPosition(message.commitEndLsn ?? "0/0"));
+      return 0;
+    case "relation":
+      // Keys are the text that the database writes, not what JavaScript makes of it.
+      for (const column of message.columns) column.parser = asText;
+      // A partition may log more of an old row than the table under whose name it is published.
+      message.keyColumns = message.columns.map(({ name }) => name);
+      return 0;
+    case "truncate": {
+      const emptied = message.relations.flatMap((relation) => of(relation)?.mappings ?? []);
+      for (const { namespace } of emptied) {
+        feed.change(namespace, (to) => to.addWhole(namespace));
+      }
+      const queried = message.relations.flatMap((relation) => of(relation)?.queried ?? []);
+      for (const one of queried) one.emptied(feed);
+      return emptied.length + queried.length;
+    }
+    case "insert":
+    case "update":
+    case "delete": {
+      const table = of(message.relation);
+      if (table === undefined) return 0;
+      const change = { before: rowBefore(message, table), after: rowAfter(message, table) };
+      for (const mapping of table.mappings) {
+        feed.change(mapping.namespace, (to) => addOutdated(to, mapping, change));
+      }
+      for (const queried of table.queried) queried.changed(feed, change);
+      return 1;
+    }
+    default:
+      return 0;
+  }
+}
+
+function asText(text: string): string {
+  return text;
+}
+
+type RowMessage = Pgoutput.MessageInsert | Pgoutput.MessageUpdate | Pgoutput.MessageDelete;
+
+function rowBefore(message: RowMessage, { columns, identity }: LoggedTable): Row | undefined {
+  if (message.tag === "insert") return undefined;
+  const old: Row | null = message.old ?? message.key;
+  // Without an old row in the log, nothing has changed in the columns of the replica identity.
+  const unchanged: Row = message.tag === "update" && old === null ? message.new : {};
+  const oldValue = (name: string): string | null | undefined => {
+    const value = old?.[name];
+    if (typeof value === "string") return value;
+    // A column that is not logged looks like NULL ⚑.
+    // ⚑ null-may-be-unknown
+    if (identity !== all && !identity.has(name)) return undefined;
+    return old !== null && name in old ? null : unchanged[name];
+  };
+  return Object.fromEntries([...columns].map((name) => [name, oldValue(name)]));
+}
+
+function rowAfter(message: RowMessage, { columns }: LoggedTable): Row | undefined {
+  if (message.tag === "delete") return undefined;
+  const row: Row = message.new;
+  const old: Row | null = message.tag === "update" ? (message.old ?? message.key) : null;
+  // Long values are logged again only when they change.
+  const newValue = (name: string) => (row[name] === undefined ? old?.[name] : row[name]);
+  return Object.fromEntries([...columns].map((name) => [name, newValue(name)]));
+}

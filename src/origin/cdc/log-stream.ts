@@ -1,0 +1,320 @@
+// One connection that follows the database's log, from finding its slot until it breaks.
+
+import type { Duplex } from "node:stream";
+import type { Client, ClientConfig } from "pg";
+import type { LogicalReplicationService, Pgoutput } from "pg-logical-replication";
+import { ChangeFeed } from "../../changes/change-feed.js";
+import { type LogPosition, logPosition } from "../../changes/log-position.js";
+import type { Catalogue } from "../../changes/table-picture.js";
+import type { Targets } from "../../changes/targets.js";
+import type { CacheClient } from "../../sdk/cache-client.js";
+import { lookAt } from "../catalogue.js";
+import { connectionTo, type Database, textSettings } from "../database.js";
+import type { OriginSettings } from "../origin-options.js";
+import { loadPg, loadReplication, type Replication } from "../packages.js";
+import { FeedDriver } from "./feed-driver.js";
+import { leaveSlot } from "./left-slot.js";
+import { type LoggedTables, loggedTables, skipped, tellFeed } from "./log-messages.js";
+import { QueryBoard } from "./query-board.js";
+import { replayedBy } from "./replicas.js";
+import { type OpenSlot, openSlot, slotError, sweepSlots } from "./slot.js";
+import { statusMessages } from "./standby-status.js";
+import { type Gap, SlotRenamed, TableWatcher } from "./table-watcher.js";
+
+export type LogStreamParts = {
+  readonly settings: OriginSettings;
+  /** Of the primary database. */
+  readonly url: string;
+  readonly database: Database;
+  readonly replicas: readonly Database[];
+  /** The cache cluster's id. */
+  readonly cacheId: string;
+  readonly client: CacheClient;
+  /** How far this worker has followed the log before. */
+  readonly followed: LogPosition;
+  readonly invalidate: (targets: Targets, signal: AbortSignal) => Promise<void>;
+  /** How many items the cache has of a namespace. */
+  readonly countItems: (namespace: string) => Promise<number>;
+  /** Invalidates what may be outdated, since nobody knows what changed there. */
+  readonly clear: (doubtful: Targets, signal: AbortSignal) => Promise<void>;
+  readonly signal: AbortSignal;
+  /**
+   * Nothing is outdated that changed before, and changes arrive. `gap` says which of them do not.
+   * Called again and again while that is so.
+   */
+  readonly onFollowing: (feed: ChangeFeed, gap: Gap | undefined) => void;
+  /** There is a slot: what is committed from now on will be invalidated, though perhaps late. */
+  readonly onSlot: () => void;
+  /** Whether the next worker shall find the position in the log. Asked at the end. */
+  readonly keepsPosition: () => boolean;
+  /** Why something waits, by what it is about; undefined = it does no longer. */
+  readonly onWaiting: (about: string, reason: string | undefined) => void;
+  /** Hears of changed rows in mapped tables. */
+  readonly onChanges: (rows: number) => void;
+};
+
+/** A method that the types of `pg` lack. */
+type CopyConnection = { readonly sendCopyFromChunk: (bytes: Buffer) => void };
+
+/** The library wants a message for everything in the log. */
+const nothing: Pgoutput.Message = { tag: "origin", originLsn: null, originName: "" };
+/**
+ * Milliseconds without a word from the worker after which the database ends the connection, so that
+ * another worker can take the slot of a machine that is gone.
+ */
+const goneMs = 6000;
+/** Milliseconds for the database to end the connection properly. */
+const closeMs = 1000;
+/** How often to look for slots that nobody uses any more. */
+const sweepMs = 10 * 60_000;
+
+/**
+ * Follows the log until the signal is aborted.
+ * @throws {SlotInUse} when another worker follows it
+ * @throws whatever breaks the connection
+ */
+export async function followLog(parts: LogStreamParts): Promise<void> {
+  const library = await loadReplication();
+  const config = connectionTo(parts.url) as ClientConfig;
+  const acknowledge = { auto: false, timeoutSeconds: 0 };
+  const onWaiting = (reason: string | undefined) => parts.onWaiting("queries", reason);
+  const board = await QueryBoard.open({ ...parts, onWaiting });
+  for (let former: LogStream | undefined; ; ) {
+    const service = new library.LogicalReplicationService(config, { acknowledge });
+    const stream: LogStream = new LogStream({ ...parts, board }, service, former);
+    try {
+      await stream.run(library);
+      return;
+    } catch (error) {
+      if (!(error instanceof SlotRenamed)) throw error;
+      former = stream;
+    }
+  }
+}
+
+class LogStream {
+  readonly #parts: LogStreamParts & { readonly board: QueryBoard | undefined };
+  readonly #service: LogicalReplicationService;
+  /** The stream before it, whose slot has another name now. */
+  readonly #former: LogStream | undefined;
+  #tables: LoggedTables = new Map();
+  #slot: OpenSlot | undefined;
+  #watcher: TableWatcher | undefined;
+  #feed: ChangeFeed | undefined;
+  #driver: FeedDriver | undefined;
+  #client: Client | undefined;
+  #socket: Duplex | undefined;
+  /** The end of the log, as the database last said. */
+  #received: LogPosition = 0n;
+  #sweeping: NodeJS.Timeout | undefined;
+  #unusedSlots: ReadonlySet<string> = new Set();
+  /** Takes the driver's work, once it has begun. */
+  #begun = (_working: Promise<void>): void => undefined;
+
+  constructor(
+    parts: LogStreamParts & { readonly board: QueryBoard | undefined },
+    service: LogicalReplicationService,
+    former: LogStream | undefined,
+  ) {
+    this.#parts = parts;
+    this.#service = service;
+    this.#former = former;
+    service.on("error", (error) => this.#driver?.fail(error));
+    service.on("heartbeat", (end, _time, wantsAnswer) => {
+      this.#received = logPosition(end);
+      this.#feed?.heard(this.#received);
+      if (wantsAnswer) this.#tell(undefined, false);
+      this.#driver?.noted();
+    });
+  }
+
+  /** How far it has heard of the log. */
+  get reached(): LogPosition | undefined {
+    return this.#feed?.reached;
+  }
+
+  get slotName(): string | undefined {
+    return this.#slot?.name;
+  }
+
+  /** The picture of the tables that it has read the log with. */
+  get catalogue(): Catalogue | undefined {
+    return this.#watcher?.catalogue;
+  }
+
+  /** The slot's new name. */
+  get nextSlot(): string | undefined {
+    return this.catalogue && this.#slot?.nameFor(this.catalogue.text);
+  }
+
+  async run({ PgoutputPlugin }: Replication): Promise<void> {
+    const { settings, signal } = this.#parts;
+    const read = (bytes: Buffer, decode: () => Pgoutput.Message) => this.#read(bytes, decode);
+    const open = (client: Client) => this.#open(client);
+    /** Handles each message at once, so that its order among positions is kept. */
+    class Follower extends PgoutputPlugin {
+      override parse(bytes: Buffer): Pgoutput.Message {
+        return read(bytes, () => super.parse(bytes));
+      }
+      override async start(client: Client): Promise<unknown> {
+        const slot = client.escapeIdentifier(await open(client));
+        // PostgreSQL 13 knows no other options.
+        const options = `proto_version '1', publication_names '${settings.publication}'`;
+        return client.query(`START_REPLICATION SLOT ${slot} LOGICAL 0/0 (${options})`);
+      }
+    }
+    const follower = new Follower({ protoVersion: 1, publicationNames: [settings.publication] });
+    const over = new AbortController();
+    try {
+      await new Promise<void>((resolve, reject) => {
+        this.#begun = (working) => void working.then(resolve, reject);
+        const stop = (): void => (this.#driver === undefined ? resolve() : this.#driver.stop());
+        signal.addEventListener("abort", stop, { signal: over.signal });
+        const ended = (): void => reject(new Error("the database ended the stream"));
+        this.#service.subscribe(follower, "").then(ended, reject);
+      });
+    } catch (error) {
+      throw slotError(error);
+    } finally {
+      over.abort();
+      await this.#close();
+    }
+  }
+
+  /** Finds the slot and makes everything ready for its stream. Returns its name. */
+  async #open(client: Client): Promise<string> {
+    const { database, settings, replicas, signal, invalidate, countItems } = this.#parts;
+    const { stream } = client.connection;
+    this.#socket = stream;
+    this.#client = client;
+    await client.query(`${textSettings}; SET wal_sender_timeout = ${goneMs}`);
+    const followed = this.#former?.reached ?? this.#parts.followed;
+    const onWaiting = (reason: string) => this.#parts.onWaiting("transactions", reason);
+    const renamed = this.#former?.nextSlot;
+    const slot = await openSlot({ ...this.#parts, client, followed, renamed, onWaiting });
+    this.#parts.onSlot();
+    const catalogue = await lookAt(database, settings);
+    this.#go(catalogue);
+    signal.throwIfAborted();
+    const hasHeirs = slot.nameFor(catalogue.text) !== undefined;
+    const feed = new ChangeFeed({ from: slot.from, replicas: replicas.length, hasHeirs });
+    this.#feed = feed;
+    this.#slot = slot;
+    const driver = new FeedDriver(feed, {
+      snapshot: () => database.snapshot(),
+      replicas: replicas.length,
+      replayed: (replica) => this.#replayedBy(replica),
+      invalidate,
+      countItems,
+      confirm: (position) => this.#confirm(position),
+      ping: () => this.#tell(undefined, true),
+      isServed: () => database.isServing(slot.name, client),
+      finished: (position) => this.#parts.board?.finished(position),
+      pause: (isPaused) => void (isPaused ? stream.pause() : stream.resume()),
+    });
+    this.#driver = driver;
+    this.#begun(driver.run());
+    this.#service.once("start", () => void this.#watch(slot, catalogue, feed, driver));
+    return slot.name;
+  }
+
+  /** Watches the tables for as long as the stream goes on. */
+  async #watch(
+    slot: OpenSlot,
+    catalogue: Catalogue,
+    feed: ChangeFeed,
+    driver: FeedDriver,
+  ): Promise<void> {
+    const { database, settings, replicas, clear, onFollowing, onWaiting } = this.#parts;
+    const { signal } = driver;
+    const former = this.#former?.slotName;
+    // Only its line goes on, so it would hold the log for nobody.
+    if (former !== undefined) await database.dropSlot(former).catch(() => undefined);
+    this.#sweeping = setInterval(() => void this.#sweep(slot.name), sweepMs).unref();
+    this.#watcher = new TableWatcher({
+      ...{ database, settings, slot, catalogue, signal },
+      before: this.#former?.catalogue,
+      read: (present) => this.#go(present),
+      isReplayed: async (position) => {
+        const positions = await Promise.all(replicas.map((_one, at) => this.#replayedBy(at)));
+        return positions.every((one) => one !== undefined && one >= position);
+      },
+      clear: (doubtful) => clear(doubtful, signal),
+      queried: (table) => this.#parts.board?.tagsOf(table) ?? [],
+      onFollowing: (gap) => onFollowing(feed, gap),
+      onSettled: (present) => void this.#parts.board?.following(present),
+      onWaiting: (reason) => onWaiting("transactions", reason),
+    });
+    await this.#watcher.run().catch((error: unknown) => driver.fail(error));
+  }
+
+  /** Reads the log by another picture of the tables from now on. */
+  #go({ tables }: Catalogue): void {
+    const { settings, board } = this.#parts;
+    this.#tables = loggedTables(settings.tables, tables, board?.queriedOf);
+  }
+
+  #replayedBy(at: number): Promise<LogPosition | undefined> {
+    const [replica] = this.#parts.replicas.slice(at, at + 1);
+    if (replica === undefined) return Promise.resolve(undefined);
+    return replayedBy(replica, (reason) => this.#parts.onWaiting(`replica ${at}`, reason));
+  }
+
+  #read(bytes: Buffer, decode: () => Pgoutput.Message): Pgoutput.Message {
+    const feed = this.#feed;
+    try {
+      const rows = feed && skipped(feed, this.#tables, bytes);
+      if (rows !== undefined) {
+        this.#parts.onChanges(rows);
+        this.#driver?.noted();
+        return nothing;
+      }
+      const message = decode();
+      if (feed !== undefined) this.#parts.onChanges(tellFeed(feed, this.#tables, message));
+      this.#driver?.noted();
+      return message;
+    } catch (error) {
+      this.#driver?.fail(error);
+      return nothing;
+    }
+  }
+
+  /** Everything up to the position is done with. */
+  #confirm(position: LogPosition): void {
+    if (position > 0n && this.#watcher?.mayForget) this.#tell(position, false);
+  }
+
+  #tell(confirmed: LogPosition | undefined, wantsAnswer: boolean): void {
+    if (this.#service.isStop()) return;
+    const connection = this.#client?.connection as unknown as CopyConnection | undefined;
+    const status = { received: this.#received, confirmed, wantsAnswer };
+    for (const message of statusMessages(status)) connection?.sendCopyFromChunk(message);
+  }
+
+  async #sweep(present: string): Promise<void> {
+    const unused = await sweepSlots(this.#parts, present, this.#unusedSlots).catch(() => undefined);
+    if (unused !== undefined) this.#unusedSlots = unused;
+  }
+
+  /** Copies a slot for the next worker that would end with this one. */
+  async #leavePosition(): Promise<void> {
+    const [slot, feed, watcher] = [this.#slot, this.#feed, this.#watcher];
+    if (slot === undefined || feed === undefined || !watcher?.mayLeave) return;
+    const { text } = watcher.catalogue;
+    const isLasting = !slot.isTemporary || slot.nameFor(text) !== undefined;
+    // This worker has forgotten the log without the replicas, and the next one could not know.
+    if (isLasting || feed.confirmed < feed.forgettable) return;
+    const renaming = { name: slot.name, as: slot.leftName(text) };
+    await leaveSlot(await loadPg(), this.#parts.url, renaming);
+  }
+
+  async #close(): Promise<void> {
+    clearInterval(this.#sweeping);
+    this.#driver?.stop();
+    if (this.#parts.signal.aborted && this.#parts.keepsPosition()) await this.#leavePosition();
+    this.#socket?.resume();
+    const late = setTimeout(() => this.#socket?.destroy(), closeMs);
+    await this.#service.stop().catch(() => undefined);
+    clearTimeout(late);
+  }
+}

@@ -1,0 +1,125 @@
+// What a database's catalogue says about all tables and views, for applications that cache queries:
+// what else a write changes, and why a result may depend on more than rows.
+
+import type { FollowedTable, ViewParts } from "../../sdk/query-board.js";
+import type { Database } from "../database.js";
+
+export type Relation = Pick<FollowedTable, "guards" | "calls" | "changes"> & {
+  readonly name: string;
+  /** undefined = it is no view. */
+  readonly view: ViewParts | undefined;
+  /** Why no results of it can be cached, whatever the log has; undefined = they can. */
+  readonly trouble: string | undefined;
+};
+
+type RelationRow = {
+  readonly name: string;
+  readonly kind: string;
+  readonly isPart: boolean;
+  readonly isSecured: boolean;
+  /** Other tables that its policies look at, and whether they call functions of one's own. */
+  readonly guards: readonly string[];
+  readonly isGuardedByCalls: boolean;
+  /** Of a view: the tables and views that it reads. */
+  readonly sources: readonly string[];
+  readonly definition: string | null;
+  /** The functions that a view or the policies call. */
+  readonly calls: readonly string[];
+  /** Whether triggers or rules do something else with a write. */
+  readonly isTriggered: boolean;
+  /** Tables whose rows a write changes by a foreign key. */
+  readonly cascades: readonly string[];
+};
+
+/** Lower numbers belong to PostgreSQL's own objects. */
+const firstOwnOid = 16_384;
+
+// Definitions are read as trees: pg_get_viewdef would wait for the locks of a migration. The first
+// nine kinds of SQLVALUEFUNCTION are CURRENT_DATE and its relatives.
+const relations = String.raw`
+  WITH policy AS (
+    SELECT polrelid, refclassid, refobjid FROM pg_policy p
+    JOIN pg_depend ON classid = 'pg_policy'::regclass AND objid = p.oid
+  ), definition AS (
+    SELECT ev_class AS owner, ev_action::text AS tree FROM pg_rewrite
+    WHERE ev_type = '1' AND ev_class >= ${firstOwnOid}
+    UNION ALL SELECT polrelid, polqual::text FROM pg_policy WHERE polcmd IN ('r', '*')
+  ), called AS (
+    SELECT owner, array_agg(DISTINCT name) AS names FROM (
+      SELECT owner, proname::text AS name
+      FROM definition, regexp_matches(tree, ':funcid (\d+)', 'g') AS id, pg_proc
+      WHERE pg_proc.oid = id[1]::oid
+      UNION ALL SELECT owner, 'now' FROM definition WHERE tree ~ 'SQLVALUEFUNCTION :op [0-8] '
+    ) AS calls GROUP BY owner
+  )
+  SELECT concat(nspname, '.', c.relname) AS name, c.relkind AS kind, c.relispartition AS "isPart",
+    c.relrowsecurity AS "isSecured",
+    ARRAY(SELECT DISTINCT concat(s.nspname, '.', t.relname) FROM policy p
+      JOIN pg_class t ON p.refclassid = 'pg_class'::regclass AND t.oid = refobjid
+      JOIN pg_namespace s ON s.oid = t.relnamespace
+      WHERE polrelid = c.oid AND t.oid <> c.oid) AS guards,
+    EXISTS (SELECT FROM policy WHERE polrelid = c.oid AND refclassid = 'pg_proc'::regclass)
+      AS "isGuardedByCalls",
+    ARRAY(SELECT DISTINCT concat(s.nspname, '.', t.relname) FROM pg_rewrite r
+      JOIN pg_depend ON classid = 'pg_rewrite'::regclass AND objid = r.oid
+      JOIN pg_class t ON refclassid = 'pg_class'::regclass AND t.oid = refobjid
+      JOIN pg_namespace s ON s.oid = t.relnamespace
+      WHERE ev_class = c.oid AND ev_type = '1' AND t.oid <> c.oid) AS sources,
+    (SELECT left(md5(ev_action::text), 8) FROM pg_rewrite WHERE ev_class = c.oid AND ev_type = '1')
+      AS definition,
+    COALESCE(called.names, '{}') AS calls,
+    EXISTS (SELECT FROM pg_trigger WHERE tgrelid = c.oid AND NOT tgisinternal AND tgenabled <> 'D')
+      OR EXISTS (SELECT FROM pg_rewrite WHERE ev_class = c.oid AND ev_type <> '1') AS "isTriggered",
+    ARRAY(SELECT concat(s.nspname, '.', t.relname) FROM pg_constraint k
+      JOIN pg_class t ON t.oid = conrelid JOIN pg_namespace s ON s.oid = t.relnamespace
+      WHERE confrelid = c.oid AND contype = 'f'
+        AND (confdeltype IN ('c', 'n', 'd') OR confupdtype IN ('c', 'n', 'd'))) AS cascades
+  FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
+  LEFT JOIN called ON owner = c.oid
+  WHERE c.relkind IN ('r', 'p', 'v', 'm', 'f') AND c.relpersistence <> 't'
+    AND nspname <> ALL (ARRAY['information_schema', 'holdfast']) AND NOT nspname ^@ 'pg_'`;
+
+const kinds: Readonly<Record<string, string>> = {
+  v: "is a view: name the tables behind it",
+  m: "is a materialized view, and no log tells of it",
+  f: "is a foreign table, and no log tells of it",
+};
+
+export async function relationsOf(database: Database): Promise<readonly Relation[]> {
+  const rows = await database.rows<RelationRow>(relations);
+  const byName = new Map(rows.map((one) => [one.name, one]));
+  return rows.map((row) => {
+    const { name, kind, isPart, isSecured, guards, isGuardedByCalls, sources, calls } = row;
+    const trouble = isPart ? "is a part of another table: query that one" : kinds[kind];
+    const secured = isSecured
+      ? { guards: isGuardedByCalls ? ("any" as const) : guards, calls }
+      : {};
+    const view =
+      kind === "v" ? { reads: sources, calls, version: row.definition ?? "" } : undefined;
+    return { name, trouble, view, changes: changesOf(name, byName), ...secured };
+  });
+}
+
+/** The names of the database's own functions that a query may call, and that may write. */
+export async function writersOf(database: Database): Promise<readonly string[]> {
+  const functions = await database.rows<{ name: string }>(
+    `SELECT DISTINCT lower(proname) AS name FROM pg_proc
+     WHERE oid >= ${firstOwnOid} AND provolatile = 'v' AND prorettype <> 'trigger'::regtype`,
+  );
+  return functions.map(({ name }) => name);
+}
+
+/** All tables that a write of this one changes, too; null = any. */
+function changesOf(
+  name: string,
+  byName: ReadonlyMap<string, RelationRow>,
+): readonly string[] | null {
+  const reached = new Set([name]);
+  for (const one of reached) {
+    const { isTriggered = true, cascades = [] } = byName.get(one) ?? {};
+    if (isTriggered) return null;
+    for (const other of cascades) reached.add(other);
+  }
+  reached.delete(name);
+  return [...reached];
+}

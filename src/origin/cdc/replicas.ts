@@ -1,0 +1,30 @@
+// The database's replicas that loaders read from, as far as the worker has to wait for them.
+
+import type { LogPosition } from "../../changes/log-position.js";
+import { CacheError } from "../../model/cache-error.js";
+import { type Database, databaseTrouble } from "../database.js";
+
+/** Why a replica gives no answer; undefined = it does. */
+export type OnAbsent = (reason: string | undefined) => void;
+
+/**
+ * The position that a replica has replayed; undefined = it cannot be asked now. A replica that is
+ * down serves no loads, so the others and the primary need not wait for it.
+ * @throws {CacheError} CONFLICT when it is no replica
+ */
+export async function replayedBy(
+  replica: Database,
+  onAbsent: OnAbsent,
+): Promise<LogPosition | undefined> {
+  let position: LogPosition | undefined;
+  try {
+    position = await replica.replayed();
+  } catch (error) {
+    onAbsent(`changes wait for a replica: ${databaseTrouble(error)}`);
+    return undefined;
+  }
+  onAbsent(undefined);
+  if (position !== undefined) return position;
+  const text = "a database named under replicas is no replica: it was promoted, or never was one";
+  throw new CacheError("CONFLICT", text);
+}

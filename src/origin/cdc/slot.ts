@@ -1,0 +1,193 @@
+// Finds or makes the replication slot of a worker, step by step as `nextSlotStep` says.
+
+import { setTimeout as delay } from "node:timers/promises";
+import type { Client } from "pg";
+import { type LogPosition, logPosition } from "../../changes/log-position.js";
+import { nextSlotStep, slotFamily, slotLine, slotName } from "../../changes/slot-start.js";
+import { type CatalogueQuestion, glanceAt } from "../catalogue.js";
+import type { Database, ListedSlot } from "../database.js";
+import type { OriginSettings } from "../origin-options.js";
+
+export type SlotParts = {
+  /** The connection that will stream. A temporary slot belongs to it. */
+  readonly client: Client;
+  readonly database: Database;
+  readonly settings: Pick<OriginSettings, "slot" | "mapping"> & CatalogueQuestion;
+  /** The cache cluster's id. */
+  readonly cacheId: string;
+  /** How far this worker has followed the log before. */
+  readonly followed: LogPosition;
+  /** The slot that it has named last, if it goes on from there. */
+  readonly renamed: string | undefined;
+  /** The server makes a slot: it will tell of whatever is committed from now on. */
+  readonly onSlot: () => void;
+  /** Hears whom the worker waits for, while it does. */
+  readonly onWaiting: (reason: string) => void;
+  readonly signal: AbortSignal;
+};
+
+export type OpenSlot = {
+  readonly name: string;
+  readonly from: LogPosition;
+  /** Whether it ends with its connection, be it after a copy was made. */
+  readonly isTemporary: boolean;
+  /** The picture of the tables for which the cache is up to date with the slot, if any. */
+  readonly tables: string | undefined;
+  /** The lasting name for a picture; undefined = the slot may not outlast its worker. */
+  readonly nameFor: (tables: string) => string | undefined;
+  /** The name under which the next worker finds a slot that was left to it. */
+  readonly leftName: (tables: string) => string;
+};
+
+/** Another worker has the slot. */
+export class SlotInUse extends Error {
+  override readonly name = "SlotInUse";
+}
+
+/** How often to tell whom a worker waits for, and to look for a new slot, in milliseconds. */
+const tellMs = 2000;
+const lookMs = 50;
+/** PostgreSQL's codes for a slot that has an owner, and for a name that is taken. */
+const inUse: ReadonlySet<unknown> = new Set(["55006", "42710"]);
+
+/** The error for a failed command on a slot. */
+export function slotError(error: unknown): unknown {
+  return inUse.has((error as { code?: unknown })?.code) ? taken(error) : error;
+}
+
+function taken(cause?: unknown): SlotInUse {
+  return new SlotInUse("another worker follows the database", { cause });
+}
+
+/**
+ * Makes sure that the stream from the slot misses nothing.
+ * @throws {Error} when there is no such publication
+ * @throws {SlotInUse} when another worker has the slot, or makes one
+ */
+export async function openSlot(parts: SlotParts): Promise<OpenSlot> {
+  const { client, database, settings, cacheId, renamed } = parts;
+  const identified = await client.query<{ systemid: string; timeline: number; xlogpos: string }>(
+    "IDENTIFY_SYSTEM",
+  );
+  const { systemid: system = "", timeline = 0, xlogpos = "0/0" } = identified.rows[0] ?? {};
+  const publication = await database.publication(settings.publication);
+  const history = { system, timeline, cache: cacheId, mapping: settings.mapping, publication };
+  const tables = await glanceAt(database, settings);
+  const name = slotName(settings.slot, history, tables);
+  const line = slotLine(settings.slot, history);
+  const names = renamed === undefined ? [name] : [name, renamed];
+  const mayBeKept = await database.limitsSlots();
+  let { followed } = parts;
+  let created: LogPosition | undefined;
+  for (;;) {
+    const own = temporaryName(line);
+    const existing = created === undefined ? await database.slot(names, line, own) : undefined;
+    if (existing?.isActive) throw taken();
+    const end = logPosition(xlogpos);
+    switch (nextSlotStep({ existing, end, followed, isCreated: created !== undefined })) {
+      case "drop":
+        if (existing?.leftWith === undefined) await database.dropSlot(existing?.name ?? name);
+        else await database.disconnect({ processID: existing.leftWith });
+        followed = 0n;
+        break;
+      case "create":
+        created = await createSlot(parts, own);
+        break;
+      case "stream": {
+        const isLasting = existing !== undefined && existing.leftWith === undefined;
+        if (existing !== undefined && !isLasting) await takeSlot(parts, existing, own);
+        const leftName = (present: string) => slotName(settings.slot, history, present);
+        return {
+          name: isLasting ? existing.name : own,
+          from: existing?.from ?? created ?? 0n,
+          isTemporary: !isLasting,
+          tables: existing?.name === name ? tables : undefined,
+          nameFor: (present) => (isLasting || mayBeKept ? leftName(present) : undefined),
+          leftName,
+        };
+      }
+    }
+  }
+}
+
+/** The same for all workers, so that one of them begins at a time. */
+function temporaryName(line: string): string {
+  return `${line}_new`;
+}
+
+/**
+ * Drops slots of the same cache that nobody uses now, nor did at the last call. They belong to
+ * earlier mappings, and would hold the database's log for nobody. Returns those that are unused.
+ */
+export async function sweepSlots(
+  { database, settings, cacheId }: Pick<SlotParts, "database" | "settings" | "cacheId">,
+  present: string,
+  unusedBefore: ReadonlySet<string>,
+): Promise<ReadonlySet<string>> {
+  const family = slotFamily(settings.slot, { cache: cacheId });
+  const unused = await database.unusedSlots(family, present);
+  for (const name of unused) {
+    // A worker may have taken it meanwhile.
+    if (unusedBefore.has(name)) await database.dropSlot(name).catch(() => undefined);
+  }
+  return new Set(unused);
+}
+
+/** Goes on from the slot that another worker has left. */
+async function takeSlot(
+  { client, database }: SlotParts,
+  { name, leftWith: processID }: ListedSlot,
+  own: string,
+): Promise<void> {
+  const both = [name, own].map((one) => client.escapeLiteral(one)).join();
+  const error = await client.query(`SELECT pg_copy_logical_replication_slot(${both}, true)`).then(
+    () => undefined,
+    (reason: unknown) => slotError(reason),
+  );
+  if (error instanceof SlotInUse) throw error;
+  await database.disconnect({ processID });
+  if (error !== undefined) throw error;
+}
+
+/**
+ * Creates a temporary slot, for which PostgreSQL waits until all transactions have ended that write
+ * now. Replication commands take no parameters; the name consists of plain letters.
+ */
+async function createSlot(parts: SlotParts, name: string): Promise<LogPosition> {
+  const { client, signal } = parts;
+  const over = new AbortController();
+  const slot = client.escapeIdentifier(name);
+  const creating = client.query<{ consistent_point: string }>(
+    `CREATE_REPLICATION_SLOT ${slot} TEMPORARY LOGICAL pgoutput NOEXPORT_SNAPSHOT`,
+  );
+  try {
+    const both = AbortSignal.any([signal, over.signal]);
+    const { rows } = await Promise.race([creating, tellOfSlot(parts, name, both)]);
+    return logPosition(rows[0]?.consistent_point ?? "0/0");
+  } catch (error) {
+    creating.catch(() => undefined);
+    // While it waits, the server does not notice that its client has gone, and holds the name.
+    if (signal.aborted) await parts.database.disconnect(client).catch(() => undefined);
+    throw slotError(error);
+  } finally {
+    over.abort();
+  }
+}
+
+/** @throws when the database cannot be asked, or the signal is aborted */
+async function tellOfSlot(parts: SlotParts, name: string, signal: AbortSignal): Promise<never> {
+  const { client, database, onSlot, onWaiting } = parts;
+  do await delay(lookMs, undefined, { signal });
+  while (!(await database.isServing(name, client)));
+  if (!signal.aborted) onSlot();
+  for (;;) {
+    await delay(tellMs, undefined, { signal });
+    const writer = await database.oldestWriter();
+    if (writer !== undefined && !signal.aborted) onWaiting(waitingFor(writer));
+  }
+}
+
+/** Says why a worker cannot begin, or go on. */
+export function waitingFor(writer: string): string {
+  return `waiting for the end of a transaction that has written: ${writer}`;
+}

@@ -1,0 +1,38 @@
+// What a client of PostgreSQL's replication tells the server about itself.
+
+import type { LogPosition } from "../../changes/log-position.js";
+
+export type StandbyStatus = {
+  /** The end of what was received. A server that stops waits until its clients have all of it. */
+  readonly received: LogPosition;
+  /** Up to here, the database may forget the log. undefined = the same as before. */
+  readonly confirmed: LogPosition | undefined;
+  /** Whether the database shall answer at once. */
+  readonly wantsAnswer: boolean;
+};
+
+/** Milliseconds from 1970 to 2000, where PostgreSQL's time begins. */
+const epochMs = 946_684_800_000;
+
+/** The messages of a status, each in the frame of one that is copied to the server. */
+export function statusMessages({ received, confirmed, wantsAnswer }: StandbyStatus): Buffer[] {
+  // PostgreSQL counts clients with a position as standbys. With synchronous_standby_names = '*',
+  // commits could wait for the worker, which waits until readers see them. So the last word is
+  // always that it has none ⚑.
+  // ⚑ no-synchronous-standby
+  const messages = [messageOf(received, 0n, wantsAnswer)];
+  if (confirmed !== undefined) messages.unshift(messageOf(received, confirmed, false));
+  return messages;
+}
+
+function messageOf(received: LogPosition, flushed: LogPosition, wantsAnswer: boolean): Buffer {
+  const bytes = Buffer.alloc(34);
+  bytes.write("r");
+  bytes.writeBigUInt64BE(received, 1);
+  // Two positions: of what is on disk, and of what readers see there. 0 = none.
+  bytes.writeBigUInt64BE(flushed, 9);
+  bytes.writeBigUInt64BE(flushed, 17);
+  bytes.writeBigInt64BE(BigInt(Date.now() - epochMs) * 1000n, 25);
+  bytes.writeUInt8(wantsAnswer ? 1 : 0, 33);
+  return bytes;
+}

@@ -1,0 +1,297 @@
+// Watches the mapped tables beside the stream of the log, and does what `nextWatchStep` says.
+
+import { setTimeout as delay } from "node:timers/promises";
+import type { LogPosition } from "../../changes/log-position.js";
+import {
+  type Catalogue,
+  gapOf,
+  hasSameRows,
+  nameOf,
+  type TablePicture,
+} from "../../changes/table-picture.js";
+import {
+  mayForget,
+  mayLeave,
+  nextWatchStep,
+  type Reach,
+  reaches,
+  type WatchFacts,
+} from "../../changes/table-watch.js";
+import { Targets } from "../../changes/targets.js";
+import { queriesName } from "../../sdk/query-board.js";
+import { glanceAt, lookAt, neverFilled } from "../catalogue.js";
+import type { Database } from "../database.js";
+import type { OriginSettings } from "../origin-options.js";
+import { serverCode } from "../server-errors.js";
+import { type OpenSlot, waitingFor } from "./slot.js";
+
+export type TableWatcherParts = {
+  readonly database: Database;
+  readonly settings: Pick<OriginSettings, "publication" | "tables" | "queries">;
+  readonly slot: OpenSlot;
+  /** The picture that the log is read with so far. */
+  readonly catalogue: Catalogue;
+  /** The last picture of the stream before, if this one goes on from there. */
+  readonly before: Catalogue | undefined;
+  /** Reads the log with another picture from now on. */
+  readonly read: (catalogue: Catalogue) => void;
+  /** Whether all replicas have the log up to a position. */
+  readonly isReplayed: (position: LogPosition) => Promise<boolean>;
+  readonly clear: (doubtful: Targets) => Promise<void>;
+  /** The tags of all cached results of queries that read a table. */
+  readonly queried: (table: TablePicture) => readonly string[];
+  /** What was committed before is invalidated. Called again and again while that is so. */
+  readonly onFollowing: (gap: Gap | undefined) => void;
+  /** Also, nothing waits to be invalidated for the present picture. */
+  readonly onSettled: (catalogue: Catalogue) => void;
+  readonly onWaiting: (reason: string | undefined) => void;
+  readonly signal: AbortSignal;
+};
+
+/** Changes that the log lacks. */
+export type Gap = { readonly reason: string; readonly namespaces: readonly string[] };
+
+/** The slot has another name now, under which a new stream has to begin. */
+export class SlotRenamed extends Error {
+  override readonly name = "SlotRenamed";
+}
+
+/**
+ * Milliseconds between two looks at the tables, and the part of the time that they take at most.
+ */
+const restMs = 1000;
+const shareMax = 0.1;
+/** Milliseconds between two looks for the end of transactions, and before they are told of. */
+const waitMsMin = 20;
+const tellMs = 2000;
+/** Usually all transactions end within so many milliseconds, and one invalidation will do. */
+const patienceMs = 100;
+
+/** PostgreSQL's code when it has no free slot, and milliseconds before it is asked again. */
+const noFreeSlot = "53400";
+const slotMs = 5000;
+const slotsLack =
+  "max_replication_slots is too small: without a second free slot, the next worker has to " +
+  "empty the namespaces";
+
+/** The moment of a picture. */
+type Moment = {
+  /** The next transaction. */
+  readonly next: bigint;
+  /** Where the log ended once all before that one had; undefined = some go on. */
+  end: LogPosition | undefined;
+};
+
+export class TableWatcher {
+  readonly #parts: TableWatcherParts;
+  #catalogue: Catalogue;
+  /** What may be outdated. */
+  #doubtful = new Targets();
+  #facts: WatchFacts;
+  #moment: Moment = { next: 0n, end: undefined };
+  #pictureAt = 0;
+  #glanceMs = 0;
+  /** When a slot may be free again. */
+  #slotAt = 0;
+
+  constructor(parts: TableWatcherParts) {
+    const { catalogue, slot } = parts;
+    this.#parts = parts;
+    this.#catalogue = catalogue;
+    const reach = reaches.everywhere;
+    const cleared = slot.tables === catalogue.text ? reach : undefined;
+    this.#facts = { isChanged: false, reach, cleared, isNamed: this.#hasName() };
+  }
+
+  /** The picture that the log is read with. */
+  get catalogue(): Catalogue {
+    return this.#catalogue;
+  }
+
+  /** Whether the database may forget the log that was read. */
+  get mayForget(): boolean {
+    // A temporary slot serves no other worker, who would go by its name.
+    return this.#parts.slot.isTemporary || mayForget(this.#facts);
+  }
+
+  /** Whether the next worker may go on from here as if it were this one. */
+  get mayLeave(): boolean {
+    return mayLeave(this.#facts);
+  }
+
+  /**
+   * Works until the signal is aborted.
+   * @throws {SlotRenamed} when the stream has to begin again
+   */
+  async run(): Promise<never> {
+    const { slot, before } = this.#parts;
+    const isKnown = before !== undefined && slot.name === slot.nameFor(before.text);
+    if (this.#facts.cleared === undefined) await this.#compare(isKnown ? before : undefined);
+    for (;;) {
+      this.#parts.signal.throwIfAborted();
+      await this.#take();
+    }
+  }
+
+  async #take(): Promise<void> {
+    const { database, settings, read, clear } = this.#parts;
+    switch (nextWatchStep(this.#facts)) {
+      case "read": {
+        const before = this.#catalogue;
+        this.#catalogue = await lookAt(database, settings);
+        read(this.#catalogue);
+        const gap = this.#gap();
+        if (gap !== undefined) this.#parts.onFollowing(gap);
+        await this.#compare(before);
+        return;
+      }
+      case "clear": {
+        const { reach } = this.#facts;
+        await clear(this.#doubtful);
+        if (reach === reaches.everywhere) this.#doubtful = new Targets();
+        this.#facts = { ...this.#facts, cleared: reach };
+        return;
+      }
+      case "wait":
+        await this.#wait();
+        return;
+      case "name":
+        if (performance.now() >= this.#slotAt) await this.#name();
+        await this.#rest();
+        return;
+      case "rest":
+        this.#tell();
+        await this.#rest();
+    }
+  }
+
+  /**
+   * Copies the slot under its new name, unless no slot is free.
+   * @throws {SlotRenamed} when that is done
+   */
+  async #name(): Promise<void> {
+    const { database, slot, onFollowing, onSettled, onWaiting } = this.#parts;
+    const name = slot.nameFor(this.#catalogue.text) ?? slot.name;
+    try {
+      await database.keepSlot(slot.name, name);
+    } catch (error) {
+      if (serverCode(error) !== noFreeSlot) throw error;
+      this.#slotAt = performance.now() + slotMs;
+      onFollowing(this.#gap());
+      onSettled(this.#catalogue);
+      onWaiting(slotsLack);
+      return;
+    }
+    throw new SlotRenamed(`the slot is ${name} now`);
+  }
+
+  async #rest(): Promise<void> {
+    await this.#pause(Math.max(restMs, this.#glanceMs / shareMax));
+    await this.#glance();
+  }
+
+  /** Finds out which items a new picture makes doubtful. */
+  async #compare(before: Catalogue | undefined): Promise<void> {
+    const { database } = this.#parts;
+    const { tables } = this.#catalogue;
+    const oids = new Set(before?.tables.flatMap(({ parts }) => parts.map(({ oid }) => oid)));
+    const parts = tables.flatMap((table) => table.parts.map(({ oid }) => oid));
+    const added = before === undefined ? [] : parts.filter((oid) => !oids.has(oid));
+    const empty = await neverFilled(database, added);
+    this.#doubt(before, empty);
+    this.#pictureAt = performance.now();
+    this.#moment = { next: (await database.snapshot()).next, end: undefined };
+    let reach: Reach = reaches.everywhere;
+    const isDoubtful = this.#doubtful.size > 0;
+    for (let isFirst = true; isDoubtful; isFirst = false) {
+      if (!isFirst) await this.#pause(waitMsMin);
+      reach = await this.#reach();
+      if (reach === reaches.everywhere || this.#ageMs() > patienceMs) break;
+    }
+    const cleared = isDoubtful ? undefined : reach;
+    this.#facts = { isChanged: false, reach, cleared, isNamed: this.#hasName() };
+  }
+
+  /** @param empty numbers of the parts that never had a row */
+  #doubt(before: Catalogue | undefined, empty: ReadonlySet<string>): void {
+    const { settings, queried } = this.#parts;
+    const present = new Map(this.#catalogue.tables.map((one) => [nameOf(one), one]));
+    const old = new Map(before?.tables.map((one) => [nameOf(one), one]));
+    const isSame = (name: string): boolean => {
+      const [one, other] = [old.get(name), present.get(name)];
+      return one !== undefined && other !== undefined && hasSameRows(one, other, empty);
+    };
+    for (const table of settings.tables) {
+      if (isSame(nameOf(table))) continue;
+      for (const { namespace } of table.mappings) this.#doubtful.addWhole(namespace);
+    }
+    // Applications hear of a new table only once it is followed, and cache nothing of it before.
+    for (const [name, table] of before === undefined ? present : old) {
+      if (isSame(name)) continue;
+      for (const tag of queried(table)) this.#doubtful.addTag(queriesName, tag);
+    }
+  }
+
+  async #reach(): Promise<Reach> {
+    const { database, isReplayed } = this.#parts;
+    const moment = this.#moment;
+    if ((await database.snapshot()).oldest < moment.next) return reaches.hidden;
+    // Only now, the log has all their commits, for which the replicas are awaited.
+    moment.end ??= await database.logEnd();
+    return (await isReplayed(moment.end)) ? reaches.everywhere : reaches.visible;
+  }
+
+  async #wait(): Promise<void> {
+    const { database, onWaiting } = this.#parts;
+    const isLong = this.#ageMs() > tellMs;
+    await this.#pause(isLong ? restMs : waitMsMin);
+    const reach = await this.#reach();
+    this.#facts = { ...this.#facts, reach };
+    if (reach !== reaches.hidden && this.#facts.cleared === reach) this.#tell();
+    if (!isLong) return;
+    const writer = reach === reaches.hidden ? await database.oldestWriter() : undefined;
+    if (writer !== undefined) onWaiting(waitingFor(writer));
+    await this.#glance();
+  }
+
+  async #glance(): Promise<void> {
+    const { database, settings } = this.#parts;
+    const begunAt = performance.now();
+    const isChanged = (await glanceAt(database, settings)) !== this.#catalogue.text;
+    this.#glanceMs = performance.now() - begunAt;
+    this.#facts = { ...this.#facts, isChanged };
+  }
+
+  #tell(): void {
+    this.#parts.onWaiting(undefined);
+    this.#parts.onFollowing(this.#gap());
+    this.#parts.onSettled(this.#catalogue);
+  }
+
+  #gap(): Gap | undefined {
+    const { tables: named } = this.#parts.settings;
+    const reasons = this.#catalogue.tables.slice(0, named.length).map(gapOf);
+    const [reason] = reasons.filter((one) => one !== undefined);
+    if (reason === undefined) return undefined;
+    const tables = named.filter((_table, at) => reasons[at] !== undefined);
+    const mappings = tables.flatMap((table) => table.mappings);
+    return { reason, namespaces: mappings.map(({ namespace }) => namespace) };
+  }
+
+  /**
+   * Whether the slot's name belongs to the picture. One that ends with its connection needs none.
+   */
+  #hasName(): boolean {
+    const { slot } = this.#parts;
+    const name = slot.nameFor(this.#catalogue.text);
+    return name === undefined || name === slot.name;
+  }
+
+  #ageMs(): number {
+    return performance.now() - this.#pictureAt;
+  }
+
+  #pause(ms: number): Promise<void> {
+    return delay(ms, undefined, { signal: this.#parts.signal });
+  }
+}

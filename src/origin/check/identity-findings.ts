@@ -1,0 +1,93 @@
+// What the log lacks of the old values of changed rows. REPLICA IDENTITY FULL gives it everything,
+// but PostgreSQL refuses updates of such a table while any publication has a part of its columns.
+
+import { nameOf } from "../../changes/table-picture.js";
+import { better, needed, type OriginFinding, quoted, tableInSql } from "./finding.js";
+import { type About, inSql, plain, wantedOf } from "./table-facts.js";
+
+export const generatedOption = "publish_generated_columns = stored";
+
+type Lacking = { readonly table: string; readonly problem: string; readonly isNeeded: boolean };
+
+/** Whether the log has all old values of the table, or of some of its parts. */
+function isFull({ picture, top }: About): boolean {
+  return top.is_full === true || picture.parts.some(({ identity }) => identity === null);
+}
+
+function lackingIn(about: About): readonly Lacking[] {
+  return [...partsLacking(about), ...topLacking(about)];
+}
+
+/** Whether the table has, or should have, REPLICA IDENTITY FULL. */
+export function wantsAll(about: About): boolean {
+  return isFull(about) || lackingIn(about).length > 0;
+}
+
+/** Their SQL can be run in this order while others write the table. */
+export function identityFindings(about: About): OriginFinding[] {
+  const { top, publication } = about;
+  const findings: OriginFinding[] = [];
+  const name = nameOf(about.table);
+  const refuses = `PostgreSQL refuses updates of ${name} with REPLICA IDENTITY FULL`;
+  if (publication?.lacks_generated && top.has_generated && wantsAll(about)) {
+    const problem = `${refuses} while ${publication.name} leaves out what the table computes`;
+    const cure = `ALTER PUBLICATION ${publication.name} SET (${generatedOption});`;
+    findings.push(needed(problem, cure));
+  }
+  const narrow = top.narrow.map(quoted).join(", ");
+  if (narrow !== "" && isFull(about)) {
+    const problem = `${refuses} while ${narrow} leaves out columns`;
+    findings.push(needed(problem, `-- let ${narrow} publish all columns of the table`));
+  }
+  const first = narrow === "" ? "" : `-- once ${narrow} publishes all columns of the table: `;
+  for (const { table, problem, isNeeded } of lackingIn(about)) {
+    const cure = `${first}ALTER TABLE ${table} REPLICA IDENTITY FULL;`;
+    findings.push({ problem, cure, isNeeded });
+  }
+  const unlogged = wantedOf(about).filter((column) => top.unlogged.includes(column));
+  if (unlogged.length > 0) {
+    const problem = `no log of this server has ${unlogged.join(", ")}, which ${name} computes`;
+    const cure = "-- name the columns from which it is computed";
+    findings.push(better(`${problem}, so each change invalidates the whole namespace`, cure));
+  }
+  return findings;
+}
+
+function partsLacking(about: About): Lacking[] {
+  const { picture } = about;
+  const published = loggableColumns(about);
+  return picture.parts.flatMap(({ name, identity }) => {
+    const missing =
+      identity === null ? [] : published.filter((column) => !identity.includes(column));
+    if (identity === null || missing.length === 0) return [];
+    const isNeeded = identity.length === 0;
+    const effect = isNeeded
+      ? "so PostgreSQL refuses its updates and deletes once it is published"
+      : "so each update or delete invalidates the whole namespace";
+    const problem = `the replica identity of ${plain(name)} lacks ${missing.join(", ")}, ${effect}`;
+    return { table: inSql(name), problem, isNeeded };
+  });
+}
+
+/** Under the table's own name, the log has as much of an old row as the table's identity says. */
+function topLacking(about: About): Lacking[] {
+  const { table, picture, top, publication } = about;
+  const isPublishedWhole = top.kind === "p" && (publication?.via_root ?? true);
+  if (!isPublishedWhole || top.is_full !== false) return [];
+  const published = loggableColumns(about);
+  const isEnough = picture.parts.every(({ identity }) => {
+    return identity !== null && published.every((column) => identity.includes(column));
+  });
+  if (isEnough && picture.parts.length > 0) return [];
+  const effect = "so updates of its partitions may invalidate the whole namespace";
+  const problem = `the replica identity of ${nameOf(table)} itself is not FULL, ${effect}`;
+  return [{ table: tableInSql(table), problem, isNeeded: false }];
+}
+
+/** The wanted columns that there are, and that a log can have. */
+function loggableColumns(about: About): readonly string[] {
+  const { picture, top } = about;
+  return wantedOf(about).filter((column) => {
+    return picture.columns.includes(column) && !top.unlogged.includes(column);
+  });
+}

@@ -1,0 +1,251 @@
+// Tries what a worker will do, since a catalogue does not say whether it works: opens the worker's
+// own connections, makes a temporary slot, reads a row of each table, and writes one and undoes it.
+// Short limits keep it from getting into anybody's way.
+
+import type { ClientConfig, PoolClient } from "pg";
+import { connectionTo, type Database, databaseTrouble } from "../database.js";
+import type { MappedTable, OriginSettings } from "../origin-options.js";
+import type { Pg } from "../packages.js";
+import { hidesRows } from "../row-security.js";
+import { serverCode } from "../server-errors.js";
+import { fenceTables } from "../sources/fence.js";
+import { TableRows } from "../sources/table-rows.js";
+import { better, needed, type OriginFinding, quoted, tableInSql } from "./finding.js";
+
+export type TrialParts = {
+  readonly pg: Pg;
+  readonly database: Database;
+  readonly url: string;
+  /** The worker's user. */
+  readonly role: string;
+};
+
+/** Milliseconds for a lock, a statement, and a slot. */
+const lockMsMax = 1000;
+const statementMsMax = 3000;
+const slotMsMax = 5000;
+const limits =
+  `SET LOCAL lock_timeout = ${lockMsMax}; ` + `SET LOCAL statement_timeout = ${statementMsMax}`;
+
+/** Tries the connection that follows the log. */
+export async function logFindings(parts: TrialParts): Promise<OriginFinding[]> {
+  const { pg, database, url } = parts;
+  const findings: OriginFinding[] = [];
+  if (await database.isPooled()) {
+    const problem = "a pooler stands between the worker and the database, and passes no log on";
+    return [needed(problem, "-- name the database server itself under postgres, not its pooler")];
+  }
+  const config = { ...connectionTo(url), replication: "database" } as ClientConfig;
+  const client = new pg.Client({ ...config, query_timeout: slotMsMax });
+  client.on("error", () => undefined);
+  try {
+    await client.connect();
+    const slot = quoted(`holdfast_check_${process.pid}`);
+    await client.query(
+      `CREATE_REPLICATION_SLOT ${slot} TEMPORARY LOGICAL pgoutput NOEXPORT_SNAPSHOT`,
+    );
+  } catch (error) {
+    const isLate = serverCode(error) === undefined && !client.connection.stream.destroyed;
+    if (isLate) {
+      await database.disconnect(client);
+      const problem = "no slot could be made in time: it waits for the transactions that run now";
+      findings.push(better(problem, "-- SELECT pid, xact_start, query FROM pg_stat_activity;"));
+    } else {
+      const reason = databaseTrouble(error);
+      const cure =
+        "-- the worker needs a connection to the server itself, with replication=database";
+      findings.push(needed(`the log cannot be followed: ${reason}`, cure));
+    }
+  }
+  // The slot ends with its connection.
+  await client.end().catch(() => undefined);
+  return findings;
+}
+
+/**
+ * Tries to read the tables, as loads and inspections do.
+ * @param written namespaces whose items are also written; undefined = nothing may be written now
+ */
+export async function rowFindings(
+  parts: TrialParts,
+  { tables }: Pick<OriginSettings, "tables">,
+  written: ReadonlySet<string> | undefined,
+): Promise<OriginFinding[]> {
+  const findings: OriginFinding[] = [];
+  for (const table of tables) {
+    const isWritten = table.mappings.some(({ namespace }) => written?.has(namespace));
+    const right = await rightsOf(parts, table);
+    // Tables that do not exist are named elsewhere.
+    if (right === undefined) continue;
+    const lacking = rightFindings(parts, table, right, isWritten);
+    findings.push(...lacking);
+    if (isWritten) findings.push(...indexFindings(table, right, written));
+    if (await hidesRows(parts.database, table)) findings.push(sightCure(parts, table, isWritten));
+    else if (lacking.length === 0) findings.push(...(await tried(parts, table, written)));
+  }
+  return findings;
+}
+
+type Rights = {
+  readonly usage: boolean;
+  readonly select: boolean;
+  readonly insert: boolean;
+  readonly update: boolean;
+  readonly delete: boolean;
+  /** The columns of each unique index that an INSERT can name. */
+  readonly unique: readonly (readonly string[])[];
+};
+
+async function rightsOf(
+  { database }: TrialParts,
+  { schema, table }: MappedTable,
+): Promise<Rights | undefined> {
+  const may = (right: string) => `has_table_privilege(c.oid, '${right}') AS ${right}`;
+  const [rights] = await database.rows<Rights>(
+    `SELECT has_schema_privilege(n.oid, 'USAGE') AS usage,
+       ${["select", "insert", "update", "delete"].map(may).join(", ")},
+       COALESCE((SELECT jsonb_agg(ARRAY(SELECT attname FROM pg_attribute
+           WHERE attrelid = c.oid AND attnum = ANY ((i.indkey::int2[])[0 : i.indnkeyatts - 1])))
+         FROM pg_index i WHERE indrelid = c.oid AND indisunique AND indimmediate AND indisvalid
+           AND indpred IS NULL AND indexprs IS NULL), '[]') AS unique
+     FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
+     WHERE n.nspname = $1 AND c.relname = $2`,
+    [schema, table],
+  );
+  return rights;
+}
+
+function rightFindings(
+  { role }: TrialParts,
+  table: MappedTable,
+  right: Rights,
+  isWritten: boolean,
+): OriginFinding[] {
+  const findings: OriginFinding[] = [];
+  const name = tableInSql(table);
+  const to = `TO ${quoted(role)}; -- as the owner`;
+  if (!right.usage) {
+    const schema = quoted(table.schema);
+    const problem = `the worker's user may not use the schema ${schema}`;
+    findings.push(needed(problem, `GRANT USAGE ON SCHEMA ${schema} ${to}`));
+  }
+  const changes = (["insert", "update", "delete"] as const).filter((one) => !right[one]);
+  if (isWritten && changes.length > 0) {
+    const all = [...(right.select ? [] : ["select"]), ...changes].join(", ");
+    const problem = `the worker's user may not ${all} in ${name}, whose rows it is to write`;
+    findings.push(needed(problem, `GRANT ${all.toUpperCase()} ON ${name} ${to}`));
+  } else if (!right.select) {
+    const problem = `the worker's user may not read ${name}; loads and inspections need that`;
+    findings.push(better(problem, `GRANT SELECT ON ${name} ${to}`));
+  }
+  return findings;
+}
+
+function indexFindings(
+  table: MappedTable,
+  { unique }: Rights,
+  written: ReadonlySet<string> | undefined,
+): OriginFinding[] {
+  const name = tableInSql(table);
+  const textOf = (columns: readonly string[]) => JSON.stringify([...new Set(columns)].sort());
+  const uniqueTexts = new Set(unique.map(textOf));
+  const cures = table.mappings.flatMap(({ namespace, key }) => {
+    if (key === undefined || written?.has(namespace) !== true) return [];
+    if (uniqueTexts.has(textOf(key.columns))) return [];
+    return `CREATE UNIQUE INDEX ON ${name} (${[...new Set(key.columns)].map(quoted).join(", ")});`;
+  });
+  const problem = `${name} has no unique index on the columns of the key, which writes need`;
+  return [...new Set(cures)].map((cure) => needed(problem, cure));
+}
+
+/** Runs `work` in a transaction that leaves nothing. Returns the server's refusal, if any. */
+async function refused(
+  database: Database,
+  work: (client: PoolClient) => Promise<unknown>,
+): Promise<unknown> {
+  const undone = new Error("undone");
+  const end = await database
+    .transaction(
+      async (client) => {
+        await client.query(limits);
+        await work(client);
+        throw undone;
+      },
+      (error) => error,
+    )
+    .catch((error: unknown) => error);
+  if (end === undone) return undefined;
+  if (serverCode(end) === undefined && !(end instanceof RangeError)) throw end;
+  return end;
+}
+
+function sightCure({ role }: TrialParts, table: MappedTable, isWritten: boolean): OriginFinding {
+  const name = tableInSql(table);
+  const problem = `row-level security may hide rows of ${name} from the worker's user`;
+  const kind = isWritten ? "" : "FOR SELECT ";
+  const checks = isWritten ? " WITH CHECK (true)" : "";
+  const policy = `CREATE POLICY ${quoted(`holdfast_${role}`)} ON ${name}`;
+  const cure = `${policy} ${kind}TO ${quoted(role)} USING (true)${checks};`;
+  return needed(`${problem}, so loads of them fail`, cure);
+}
+
+/** Reads a row as the worker does, and writes it as it is where items are written. */
+async function tried(
+  { pg, database }: TrialParts,
+  table: MappedTable,
+  written: ReadonlySet<string> | undefined,
+): Promise<OriginFinding[]> {
+  const name = tableInSql(table);
+  const reading = await refused(database, (client) => {
+    return client.query(`SELECT FROM ${name} LIMIT 1`);
+  });
+  if (reading !== undefined) return [troubleWith(`read ${name}`, reading)];
+  for (const { namespace, key, value } of table.mappings) {
+    if (key === undefined || written?.has(namespace) !== true) continue;
+    const rows = new TableRows(database, { pg, mapped: table, key, value });
+    await rows.prepare();
+    const writing = await refused(database, (client) => rows.rehearse(client));
+    // A missing index is named already.
+    if (writing === undefined || serverCode(writing) === "42P10") continue;
+    return [troubleWith(`write items of ${namespace} to ${name}`, writing)];
+  }
+  return [];
+}
+
+/** A lock or a busy server says nothing about the worker. */
+function troubleWith(what: string, refusal: unknown): OriginFinding {
+  const reason = refusal instanceof Error ? refusal.message : String(refusal);
+  const isPassing = /^(?:40|53|55|57)/.test(serverCode(refusal) ?? "");
+  const problem = `the worker's user cannot ${what}: ${reason}`;
+  return isPassing
+    ? better(problem, "-- this may pass: check again later")
+    : needed(problem, "-- change the table or the mapping");
+}
+
+/** Whether the worker can have its own tables, which `write_behind` needs. */
+export async function fenceFindings({ database, role }: TrialParts): Promise<OriginFinding[]> {
+  const [row] = await database.rows<{ exist: boolean; usable: boolean }>(
+    `WITH its AS (
+       SELECT relname AS name, has_schema_privilege(relnamespace, 'USAGE')
+         AND has_table_privilege(oid, 'SELECT') AND has_table_privilege(oid, 'INSERT')
+         AND (relname = 'caches' OR has_table_privilege(oid, 'UPDATE')) AS usable
+       FROM pg_class WHERE relnamespace = to_regnamespace('holdfast')
+         AND relname IN ('caches', 'fence'))
+     SELECT count(*) = 2 AS exist, COALESCE(bool_and(usable), true) AND (count(*) = 2
+       -- The worker makes what is missing if it finds no fence.
+       OR NOT COALESCE(bool_or(name = 'fence'), false)
+         AND has_database_privilege(current_database(), 'CREATE')
+         AND COALESCE(has_schema_privilege(to_regnamespace('holdfast'), 'CREATE')
+           AND has_schema_privilege(to_regnamespace('holdfast'), 'USAGE'), true)
+       ) AS usable FROM its`,
+  );
+  if (row === undefined || row.usable) return [];
+  const to = `TO ${quoted(role)};`;
+  const grants = [
+    `GRANT USAGE ON SCHEMA holdfast ${to}`,
+    `GRANT SELECT, INSERT, UPDATE ON ALL TABLES IN SCHEMA holdfast ${to}`,
+  ];
+  const verb = row.exist ? "use" : "make";
+  const problem = `the worker may not ${verb} the tables that write_behind needs`;
+  return [needed(problem, [fenceTables, ...grants].join("\n"))];
+}

@@ -1,0 +1,102 @@
+// What a worker needs of the server itself: its settings, and the rights of the worker's user.
+
+import type { Database } from "../database.js";
+import { type OriginFinding, quoted } from "./finding.js";
+
+export type Server = {
+  readonly version: number;
+  readonly role: string;
+  readonly is_replica: boolean;
+  readonly wal_level: string;
+  readonly may_replicate: boolean;
+  readonly slots_max: number;
+  readonly slots_left: number;
+  readonly slot_limit: number;
+  /** Whether any client of replication may be a standby for which commits wait. */
+  readonly has_any_standby: boolean;
+  /** Which provider manages the database, if any. */
+  readonly managed: "rds" | "cloudsql" | "azure" | null;
+};
+
+export const versionMin = 130_000;
+
+/** Parameters that switch logical decoding on where SQL may not. */
+const managedSettings = {
+  rds: "set rds.logical_replication = 1 in the parameter group, then reboot",
+  cloudsql: "set the flag cloudsql.logical_decoding = on, which restarts the instance",
+  azure: "set the server parameter wal_level = logical, then restart",
+} as const;
+
+const restart = "-- then restart the server";
+
+/** Both the check and the worker say it. */
+export const anyStandby = {
+  problem:
+    "synchronous_standby_names has *, so a commit may take a worker for a standby for a moment",
+  cure: "-- name the standbys there: SELECT application_name FROM pg_stat_replication",
+} as const;
+
+/** What the server lacks, and which SQL or setting of its provider mends it. */
+export function serverFindings(server: Server): OriginFinding[] {
+  const findings: OriginFinding[] = [];
+  const need = (problem: string, cure: string, isNeeded = true): void => {
+    findings.push({ problem, cure, isNeeded });
+  };
+  const { managed } = server;
+  if (server.version < versionMin) need("PostgreSQL is older than 13", "-- upgrade the server");
+  if (server.is_replica) need("this is a replica", "-- name the primary database instead");
+  if (server.wal_level !== "logical") {
+    const cure =
+      managed === null
+        ? `ALTER SYSTEM SET wal_level = 'logical'; ${restart}`
+        : `-- ${managedSettings[managed]}`;
+    need(`wal_level is ${server.wal_level}, not logical`, cure);
+  }
+  if (!server.may_replicate) {
+    const role = quoted(server.role);
+    const grant = managed === "rds" ? `GRANT rds_replication TO ${role};` : undefined;
+    need(`${server.role} may not replicate`, grant ?? `ALTER ROLE ${role} REPLICATION;`);
+  }
+  if (server.slots_left < 2) {
+    const cure =
+      managed === null
+        ? `ALTER SYSTEM SET max_replication_slots = ${server.slots_max + 10}; ${restart}`
+        : "-- raise max_replication_slots in the instance's parameters";
+    need(`only ${server.slots_left} replication slots are free; a worker needs 2 to begin`, cure);
+  }
+  if (server.slot_limit < 0) {
+    const cure =
+      managed === null
+        ? "ALTER SYSTEM SET max_slot_wal_keep_size = '10GB'; SELECT pg_reload_conf();"
+        : "-- set max_slot_wal_keep_size in the instance's parameters, for example to 10 GB";
+    const problem = "max_slot_wal_keep_size has no limit, so a slot could fill the disk; workers";
+    need(`${problem} use temporary slots, and each start empties the namespaces`, cure, false);
+  }
+  if (server.has_any_standby) {
+    need(anyStandby.problem, anyStandby.cure, false);
+  }
+  return findings;
+}
+
+export async function serverOf(database: Database): Promise<Server> {
+  const [server] = await database.rows<Server>(`
+    SELECT current_setting('server_version_num')::int AS version,
+      current_user AS role,
+      pg_is_in_recovery() AS is_replica,
+      current_setting('wal_level') AS wal_level,
+      EXISTS (SELECT FROM pg_roles WHERE (rolname = current_user AND (rolsuper OR rolreplication))
+        OR (rolname = 'rds_replication' AND pg_has_role(oid, 'MEMBER'))) AS may_replicate,
+      current_setting('max_replication_slots')::int AS slots_max,
+      current_setting('max_replication_slots')::int
+        - (SELECT count(*) FROM pg_replication_slots)::int AS slots_left,
+      COALESCE((SELECT setting::int FROM pg_settings WHERE name = 'max_slot_wal_keep_size'), -1)
+        AS slot_limit,
+      current_setting('synchronous_standby_names') ~ '(^|[\\s,("])\\*($|[\\s,)"])'
+        AS has_any_standby,
+      (SELECT CASE rolname WHEN 'rds_superuser' THEN 'rds'
+          WHEN 'cloudsqlsuperuser' THEN 'cloudsql' ELSE 'azure' END
+        FROM pg_roles WHERE rolname IN ('rds_superuser', 'cloudsqlsuperuser', 'azure_pg_admin')
+        LIMIT 1) AS managed`);
+  if (server === undefined) throw new Error("the database gave no answer");
+  return server;
+}

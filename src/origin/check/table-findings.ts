@@ -1,0 +1,124 @@
+// What the log lacks of the mapped tables: the publication, and the old values of changed rows. The
+// findings stand in an order in which their SQL never makes PostgreSQL refuse a write of others.
+
+import { nameOf } from "../../changes/table-picture.js";
+import { pictureOf } from "../catalogue.js";
+import type { Database } from "../database.js";
+import type { OriginSettings } from "../origin-options.js";
+import { needed, type OriginFinding, quoted, tableInSql } from "./finding.js";
+import { generatedOption, identityFindings, wantsAll } from "./identity-findings.js";
+import { type About, inSql, publicationOf, topOf, wantedOf } from "./table-facts.js";
+
+type Followed = Pick<OriginSettings, "publication" | "tables">;
+
+const rootOption = "publish_via_partition_root = true";
+
+export async function tableFindings(
+  database: Database,
+  { publication, tables }: Followed,
+): Promise<readonly OriginFinding[]> {
+  const its = quoted(publication);
+  const facts = await publicationOf(database, publication);
+  const pictures = (await pictureOf(database, { publication, tables })).tables;
+  const first: OriginFinding[] = [];
+  const last: OriginFinding[] = [];
+  const present: string[] = [];
+  let hasGenerated = false;
+  for (const [at, table] of tables.entries()) {
+    const picture = pictures[at];
+    if (picture === undefined) continue;
+    const top = await topOf(database, table, { publication, picture });
+    const about = { table, picture, top, publication: facts && { name: its, ...facts } };
+    hasGenerated ||= top.has_generated;
+    const problem = absence(about);
+    if (problem !== undefined) {
+      last.push(problem);
+      continue;
+    }
+    present.push(tableInSql(table));
+    first.push(...partlyPublished(about), ...identityFindings(about));
+    // A table that is not logged cannot be in a publication.
+    (facts === undefined ? first : last).push(...unlogged(about));
+    last.push(...publishedFindings(about));
+  }
+  if (facts === undefined) {
+    const options = hasGenerated ? `${rootOption}, ${generatedOption}` : rootOption;
+    const all = present.length === 0 ? "" : `FOR TABLE ${present.join(", ")} `;
+    const cure = `CREATE PUBLICATION ${its} ${all}WITH (${options});`;
+    first.push(needed(`there is no publication ${publication}`, cure));
+  } else if (!facts.complete) {
+    const cure = `ALTER PUBLICATION ${its} SET (publish = 'insert, update, delete, truncate');`;
+    first.push(needed(`the publication ${publication} leaves out some kinds of changes`, cure));
+  }
+  // Several tables may need the same setting of the publication.
+  const cures = new Set<string>();
+  return [...first, ...last].filter(({ cure }) => {
+    const isNew = cure.startsWith("--") || !cures.has(cure);
+    cures.add(cure);
+    return isNew;
+  });
+}
+
+function absence({ table, picture, top }: About): OriginFinding | undefined {
+  const name = nameOf(table);
+  if (picture.oid === null) {
+    return needed(`there is no table ${name}`, `-- create ${name}, or correct the mapping`);
+  }
+  if (top.kind === "r" || top.kind === "p") return undefined;
+  const kind = { v: "a view", m: "a materialized view", f: "a foreign table" }[top.kind ?? ""];
+  const cure = "-- map the tables behind it, with the namespace and tags of what is read from it";
+  return needed(`${name} is ${kind ?? "no table"}, and no log tells of its changes`, cure);
+}
+
+function unlogged({ picture }: About): OriginFinding[] {
+  return picture.parts
+    .filter(({ kind, isLogged }) => kind === "r" && !isLogged)
+    .map(({ name }) => needed(`${name} is not logged`, `ALTER TABLE ${inSql(name)} SET LOGGED;`));
+}
+
+function missing(what: string): string {
+  return `${what} is not in the publication, or only with some of its rows or columns`;
+}
+
+/** The publication has the table, but not all of it, or too little for REPLICA IDENTITY FULL. */
+function partlyPublished(about: About): OriginFinding[] {
+  const { table, picture, top, publication } = about;
+  if (publication === undefined) return [];
+  const { listed } = top;
+  const isShort = wantedOf(about).some((column) => listed?.includes(column) === false);
+  const isPart = isShort || (listed !== null && wantsAll(about));
+  if (!isPart && !picture.parts.some(({ isFiltered }) => isFiltered)) return [];
+  const one = tableInSql(table);
+  // In one transaction, so that no change is left out meanwhile.
+  const steps = [`DROP TABLE ${one}`, `ADD TABLE ${one}`].map(
+    (step) => `ALTER PUBLICATION ${publication.name} ${step};`,
+  );
+  return [needed(missing(nameOf(table)), `BEGIN; ${steps.join(" ")} COMMIT;`)];
+}
+
+function publishedFindings(about: About): OriginFinding[] {
+  const { table, picture, top, publication } = about;
+  const name = nameOf(table);
+  const wanted = wantedOf(about);
+  const unknown = wanted.filter((column) => !picture.columns.includes(column));
+  const findings =
+    unknown.length === 0
+      ? []
+      : [needed(`${name} has no column ${unknown.join(", ")}`, "-- correct the mapping")];
+  if (publication === undefined) return findings;
+  const { name: its } = publication;
+  if (partlyPublished(about).length === 0) {
+    const left = picture.parts.filter(({ loggedAs }) => loggedAs === null);
+    const isWhole = top.published !== true && left.length === picture.parts.length;
+    const own = [{ said: name, one: tableInSql(table) }];
+    const parts = left.map((part) => ({ said: part.name, one: inSql(part.name) }));
+    for (const { said, one } of isWhole ? own : parts) {
+      findings.push(needed(missing(said), `ALTER PUBLICATION ${its} ADD TABLE ${one};`));
+    }
+  }
+  if (top.kind === "p" && !publication.via_root) {
+    const problem = `changes of ${name} are published under the names of its partitions`;
+    findings.push(needed(problem, `ALTER PUBLICATION ${its} SET (${rootOption});`));
+  }
+  return findings;
+}

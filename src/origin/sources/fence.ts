@@ -1,0 +1,106 @@
+// The fence in a database (PROTOCOL §14). For each slot of a namespace it has the last batch that
+// was written, so that one which was delayed anywhere can never overwrite a newer one.
+
+import type { PoolClient } from "pg";
+import type { FlushPart } from "../../model/flush.js";
+import { slotOf } from "../../model/slot.js";
+import type { Database } from "../database.js";
+
+/** The tables of the fence. A cache that was set up later has a higher generation. */
+export const fenceTables = `CREATE SCHEMA IF NOT EXISTS holdfast;
+CREATE TABLE IF NOT EXISTS holdfast.caches (
+  id text PRIMARY KEY, generation bigint GENERATED ALWAYS AS IDENTITY);
+CREATE TABLE IF NOT EXISTS holdfast.fence (
+  namespace text, slot int, generation bigint NOT NULL, batch bigint NOT NULL,
+  PRIMARY KEY (namespace, slot));`;
+
+/** PostgreSQL's code for what a user may not do. */
+const noPrivilege = "42501";
+
+/** Says what an operator can do if the worker may not make its tables. */
+function explained(error: unknown): never {
+  const { code } = (error ?? {}) as { readonly code?: unknown };
+  if (code !== noPrivilege) throw error;
+  const grants = "grant USAGE on the schema, and SELECT, INSERT and UPDATE on its tables";
+  const advice = `Run this as their owner, and ${grants}: ${fenceTables}`;
+  const text = `the worker may not make its tables. ${advice}`;
+  throw new Error(text.replaceAll(/\s+/g, " "), { cause: error });
+}
+
+/** Any number that nobody else locks. */
+const lockOfTables = 7401_0014;
+
+/** Some parts of a transaction are not the newest for their slots. */
+export class OutdatedParts extends Error {
+  override readonly name = "OutdatedParts";
+  readonly parts: readonly number[];
+
+  constructor(parts: readonly number[]) {
+    super("a newer batch was written");
+    this.parts = parts;
+  }
+}
+
+export class Fence {
+  readonly #database: Database;
+  readonly #cacheId: () => string;
+  #checkedId: string | undefined;
+
+  /** @param cacheId the identity of the cluster */
+  constructor(database: Database, cacheId: () => string) {
+    this.#database = database;
+    this.#cacheId = cacheId;
+  }
+
+  /** Makes the tables if they are missing, and adds the cache to them. */
+  async prepare(): Promise<void> {
+    const id = this.#cacheId();
+    if (this.#checkedId === id) return;
+    await this.#database.transaction(
+      async (client) => {
+        await client.query("SELECT pg_advisory_xact_lock($1)", [lockOfTables]);
+        const { rows } = await client.query<{ exists: boolean }>(
+          "SELECT to_regclass('holdfast.fence') IS NOT NULL AS exists",
+        );
+        if (rows[0]?.exists !== true) await client.query(fenceTables).catch(explained);
+        const add = "INSERT INTO holdfast.caches (id) VALUES ($1) ON CONFLICT DO NOTHING";
+        await client.query(add, [id]);
+      },
+      (error) => error,
+    );
+    this.#checkedId = id;
+  }
+
+  /**
+   * Raises the slots of all parts to their batches, in the transaction that writes their rows.
+   * @throws {OutdatedParts} when a slot has the same batch or a higher one; then roll back
+   */
+  async raise(client: PoolClient, namespace: string, parts: readonly FlushPart[]): Promise<void> {
+    const slots = new Map<number, { readonly batch: number; readonly part: number }>();
+    for (const [part, { batch, rows, fence }] of parts.entries()) {
+      const mark = { batch, part };
+      if (fence) for (let slot = fence.lo; slot <= fence.hi; slot++) slots.set(slot, mark);
+      for (const { key } of rows) slots.set(slotOf(key), mark);
+    }
+    const { rows } = await client.query<{ slot: number }>(
+      `INSERT INTO holdfast.fence AS f (namespace, slot, generation, batch)
+       SELECT $1, s.slot, c.generation, s.batch
+       FROM unnest($2::int[], $3::bigint[]) AS s (slot, batch), holdfast.caches c
+       WHERE c.id = $4 ORDER BY s.slot
+       ON CONFLICT (namespace, slot) DO UPDATE
+       SET generation = EXCLUDED.generation, batch = EXCLUDED.batch
+       WHERE (f.generation, f.batch) < (EXCLUDED.generation, EXCLUDED.batch)
+       RETURNING slot`,
+      [
+        namespace,
+        [...slots.keys()],
+        Array.from(slots.values(), ({ batch }) => `${batch}`),
+        this.#cacheId(),
+      ],
+    );
+    for (const { slot } of rows) slots.delete(slot);
+    const outdated = new Set(Array.from(slots.values(), ({ part }) => part));
+    // ⚑ newest-batch-only
+    if (outdated.size > 0) throw new OutdatedParts([...outdated].sort((a, b) => a - b));
+  }
+}

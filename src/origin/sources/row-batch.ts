@@ -1,0 +1,246 @@
+// Writes many rows of a table in one transaction. What the table will never take is left out, and
+// named.
+
+import type { PoolClient } from "pg";
+import type { Template } from "../../changes/template.js";
+import type { Flushed, FlushPart, FlushRow, RefusedRow } from "../../model/flush.js";
+import { isOfLock, isOfRow, isOfValue, serverCode } from "../server-errors.js";
+import { exchange, type IndexName, indexIn } from "./row-swaps.js";
+import {
+  KeptRowError,
+  type LoadedRow,
+  type RowFields,
+  type TableRows,
+  textIn,
+} from "./table-rows.js";
+
+/** A row that is to be written; without fields, it is to be deleted. */
+type Wanted = {
+  readonly part: number;
+  readonly row: number;
+  readonly key: string;
+  readonly values: readonly string[];
+  readonly fields: RowFields | undefined;
+};
+
+/** A row that the table has refused so far. */
+type Blamed = {
+  readonly wanted: Wanted;
+  readonly message: string;
+  /** The unique index that has its value already. */
+  readonly index: IndexName | undefined;
+};
+
+type BatchOptions = {
+  readonly signal: AbortSignal;
+  /** Whether rows that other transactions hold may be left for later. */
+  readonly mayDelay: boolean;
+};
+
+/** How often rows are tried again that may have failed for want of others. */
+const againMax = 3;
+/** Milliseconds to wait for somebody's lock, and after so many waits. */
+const lockMs = { first: 200, last: 1 };
+const lockWaitsMax = 10;
+
+const misnamed = "the key is not written as the table's mapping writes it";
+export const untaken =
+  "the table did not take the row, and gave no reason: a trigger may keep it out";
+
+const heldRow = "another transaction holds the row";
+
+/**
+ * The values of a key's columns.
+ * @throws {RangeError} when they are not certain
+ */
+export function keyValuesIn(text: string, key: Template): readonly string[] {
+  const [values, other] = key.readings(text);
+  if (values === undefined) throw new RangeError("the key does not fit the table's mapping");
+  if (other !== undefined) throw new RangeError("the key could mean several rows");
+  return values;
+}
+
+export class RowBatch {
+  readonly #rows: TableRows;
+  readonly #refused: RefusedRow[] = [];
+  readonly #delayed: RefusedRow[] = [];
+  #blamed: Blamed[] = [];
+  #mayDelay = false;
+  #lockWaits = 0;
+  /** Columns of rows that the table does take; undefined = it lets rows go. */
+  readonly #taken = new Set<string | undefined>();
+  /** By their columns: a statement writes rows that have the same ones. */
+  readonly #groups = new Map<string, Wanted[]>();
+
+  private constructor(rows: TableRows) {
+    this.#rows = rows;
+  }
+
+  /** Reads all rows first, so that a transaction never waits for another connection. */
+  static async of(rows: TableRows, parts: readonly FlushPart[], key: Template): Promise<RowBatch> {
+    const batch = new RowBatch(rows);
+    for (const [part, one] of parts.entries()) {
+      for (const [row, wanted] of one.rows.entries()) await batch.#add({ part, row }, wanted, key);
+    }
+    return batch;
+  }
+
+  async #add(
+    item: Pick<Wanted, "part" | "row">,
+    { key: name, value }: FlushRow,
+    key: Template,
+  ): Promise<void> {
+    try {
+      const text = textIn(name);
+      const values = keyValuesIn(text, key);
+      const fields = value && (await this.#rows.fieldsOf(value, values));
+      const columns = JSON.stringify(fields && [...fields.keys()]);
+      const group = this.#groups.get(columns) ?? [];
+      group.push({ ...item, key: text, values, fields });
+      this.#groups.set(columns, group);
+    } catch (error) {
+      if (!(error instanceof RangeError)) throw error;
+      this.#refused.push({ ...item, message: error.message });
+    }
+  }
+
+  /**
+   * Returns the rows that the table refused, and those that it could not take now.
+   * @throws when it refuses all rows, whatever they are
+   */
+  async write(
+    client: PoolClient,
+    { signal, mayDelay }: BatchOptions,
+  ): Promise<Pick<Flushed, "refused" | "delayed">> {
+    this.#mayDelay = mayDelay;
+    const limit = mayDelay ? `; SET LOCAL lock_timeout = ${lockMs.first}` : "";
+    // What the commit would refuse is refused with its row.
+    await client.query(`SET CONSTRAINTS ALL IMMEDIATE${limit}`);
+    for (const group of this.#groups.values()) await this.#put(client, group, signal);
+    await this.#putAgain(client, signal);
+    if (await this.#exchange(client)) await this.#putAgain(client, signal);
+    const refused = this.#blamed.map(({ wanted: { part, row }, message }) => {
+      return { part, row, message };
+    });
+    return { refused: [...this.#refused, ...refused], delayed: this.#delayed };
+  }
+
+  /** A row may refer to one that came later, or have a unique value of one that is gone by now. */
+  async #putAgain(client: PoolClient, signal: AbortSignal): Promise<void> {
+    for (let time = 0; time < againMax; time++) {
+      const before = this.#blamed;
+      this.#blamed = [];
+      for (const { wanted } of before) await this.#put(client, [wanted], signal);
+      if (this.#blamed.length === before.length) break;
+    }
+  }
+
+  /** Writes rows that want each other's unique values. Returns whether there were any. */
+  async #exchange(client: PoolClient): Promise<boolean> {
+    const clashes = this.#blamed.flatMap(({ wanted: { key, fields }, index }) => {
+      return fields === undefined || index === undefined ? [] : { row: { key, fields }, index };
+    });
+    if (clashes.length < 2) return false;
+    const ends = await exchange(client, this.#rows, clashes);
+    const before = this.#blamed;
+    this.#blamed = before.flatMap((blamed) => {
+      const { key } = blamed.wanted;
+      if (!ends.has(key)) return blamed;
+      const reason = ends.get(key);
+      return reason === undefined ? [] : { ...blamed, message: `${blamed.message}; ${reason}` };
+    });
+    return this.#blamed.length < before.length;
+  }
+
+  /** Writes rows together; if one is refused, each half by itself. */
+  async #put(client: PoolClient, wanted: readonly Wanted[], signal: AbortSignal): Promise<void> {
+    signal.throwIfAborted();
+    await client.query("SAVEPOINT piece");
+    let refusal: unknown = new Error(misnamed);
+    try {
+      const results = await this.#together(client, wanted);
+      const keys = new Set(wanted.map(({ key }) => key));
+      // A key such as 007 would write the row of key 7.
+      const isRight = results.every((row) => keys.has(this.#rows.keyOf(row) ?? ""));
+      if (isRight && (results.length === wanted.length || wanted[0]?.fields === undefined)) {
+        await client.query("RELEASE SAVEPOINT piece");
+        return;
+      }
+      if (results.length === 0) refusal = new Error(untaken);
+    } catch (error) {
+      const isOwn = error instanceof KeptRowError || isOfRow(error);
+      if (!isOwn && !(this.#mayDelay && isOfLock(error))) throw error;
+      refusal = error;
+    }
+    await client.query("ROLLBACK TO SAVEPOINT piece");
+    const rest = isOfLock(refusal) ? await this.#unlocked(client, wanted) : wanted;
+    const [first] = rest;
+    if (rest.length < wanted.length) {
+      if (first !== undefined) await this.#put(client, rest, signal);
+    } else if (wanted.length > 1) {
+      const half = Math.ceil(wanted.length / 2);
+      await this.#put(client, wanted.slice(0, half), signal);
+      await this.#put(client, wanted.slice(half), signal);
+    } else if (first !== undefined) await this.#blame(client, first, refusal);
+  }
+
+  async #blame(client: PoolClient, wanted: Wanted, refusal: unknown): Promise<void> {
+    const message = refusal instanceof Error ? refusal.message : String(refusal);
+    if (isOfLock(refusal)) {
+      this.#delay(wanted, message);
+      return;
+    }
+    const isFromServer = serverCode(refusal) !== undefined;
+    if (isFromServer && !isOfValue(refusal)) await this.#demandTable(client, wanted);
+    this.#blamed.push({ wanted, message, index: indexIn(refusal) });
+  }
+
+  /**
+   * Leaves rows for later that others hold. Returns the rest.
+   * @throws when the table itself is locked
+   */
+  async #unlocked(client: PoolClient, wanted: readonly Wanted[]): Promise<readonly Wanted[]> {
+    this.#lockWaits++;
+    // Everything that was written before waits, too, and so do those who want it.
+    if (this.#lockWaits === lockWaitsMax) {
+      await client.query(`SET LOCAL lock_timeout = ${lockMs.last}`);
+    }
+    const isDelete = wanted[0]?.fields === undefined;
+    const keys = wanted.map(({ values }) => values);
+    const held = await this.#rows.held(client, keys, isDelete).catch(async (error: unknown) => {
+      if (isOfLock(error)) throw new Error("another transaction locks the table");
+      if (!isOfRow(error)) throw error;
+      await client.query("ROLLBACK TO SAVEPOINT piece");
+      return new Set<string>();
+    });
+    for (const one of wanted) if (held.has(one.key)) this.#delay(one, heldRow);
+    return wanted.filter(({ key }) => !held.has(key));
+  }
+
+  #delay({ part, row }: Wanted, message: string): void {
+    this.#delayed.push({ part, row, message });
+  }
+
+  /**
+   * Does the same without any row, and undoes it.
+   * @throws when the table itself is at fault, such as for want of a right or an index
+   */
+  async #demandTable(client: PoolClient, { fields }: Wanted): Promise<void> {
+    const columns = fields && [...fields.keys()];
+    const kind = columns && JSON.stringify(columns);
+    if (this.#taken.has(kind)) return;
+    if (columns === undefined) await this.#rows.deleteNone(client);
+    else await this.#rows.upsertNone(client, columns);
+    await client.query("ROLLBACK TO SAVEPOINT piece");
+    this.#taken.add(kind);
+  }
+
+  #together(client: PoolClient, wanted: readonly Wanted[]): Promise<readonly LoadedRow[]> {
+    const rows = wanted.flatMap(({ key, fields }) => (fields === undefined ? [] : { key, fields }));
+    if (rows.length > 0) return this.#rows.upsert(client, rows);
+    return this.#rows.delete(
+      client,
+      wanted.map(({ values }) => values),
+    );
+  }
+}

@@ -1,0 +1,124 @@
+// Rows of one transaction that exchange unique values: each wants one that another of them has. One
+// after the other, all would be refused.
+
+import type { PoolClient } from "pg";
+import { isOfRow, serverCode } from "../server-errors.js";
+import type { NewRow, TableRows } from "./table-rows.js";
+
+/** PostgreSQL's code for a value that a unique index has already. */
+const notUnique = "23505";
+
+export type IndexName = { readonly schema: string; readonly name: string };
+
+/** A row that a unique index refuses. */
+export type Clash = { readonly row: NewRow; readonly index: IndexName };
+
+type Index = {
+  readonly columns: readonly string[];
+  /** Those that may be NULL. */
+  readonly loose: readonly string[];
+  /** Whether it can wait for the end of the transaction. */
+  readonly isPatient: boolean;
+};
+
+/** A clash whose value another row has that is to be written, too. */
+type Wish = Clash & { readonly its: Index; readonly holder: string };
+
+/** The unique index that has refused a row; undefined = the error is about something else. */
+export function indexIn(error: unknown): IndexName | undefined {
+  if (serverCode(error) !== notUnique) return undefined;
+  const { schema, constraint: name } = error as Readonly<Record<string, string | undefined>>;
+  return schema === undefined || name === undefined ? undefined : { schema, name };
+}
+
+/**
+ * Writes the rows that exchange their values. Returns them by key, with the reason if the table
+ * does not let them.
+ */
+export async function exchange(
+  client: PoolClient,
+  rows: TableRows,
+  clashes: readonly Clash[],
+): Promise<ReadonlyMap<string, string | undefined>> {
+  const wishes = new Map<string, Wish>();
+  for (const clash of clashes) {
+    const its = await indexOf(client, clash.index);
+    const holder = its && (await rows.holderOf(client, clash.row, its.columns));
+    if (its && holder) wishes.set(clash.row.key, { ...clash, its, holder });
+  }
+  const ends = new Map<string, string | undefined>();
+  for (const circle of circlesIn(wishes)) {
+    const isWritten = await writeCircle(client, rows, circle);
+    for (const wish of circle) ends.set(wish.row.key, isWritten ? undefined : refusalOf(wish));
+  }
+  return ends;
+}
+
+/** Circles of wishes, each for what the next one has. */
+function circlesIn(wishes: ReadonlyMap<string, Wish>): readonly (readonly Wish[])[] {
+  const seen = new Set<Wish>();
+  const circles: (readonly Wish[])[] = [];
+  for (const first of wishes.values()) {
+    const way: Wish[] = [];
+    let next: Wish | undefined = first;
+    while (next !== undefined && !seen.has(next)) {
+      seen.add(next);
+      way.push(next);
+      next = wishes.get(next.holder);
+    }
+    const begin = next === undefined ? -1 : way.indexOf(next);
+    if (begin >= 0) circles.push(way.slice(begin));
+  }
+  return circles;
+}
+
+/** Returns whether the table has taken them. */
+async function writeCircle(
+  client: PoolClient,
+  rows: TableRows,
+  circle: readonly Wish[],
+): Promise<boolean> {
+  const [first, last] = [circle[0], circle.at(-1)];
+  if (first === undefined || last === undefined) return false;
+  await client.query("SAVEPOINT circle; SET CONSTRAINTS ALL DEFERRED");
+  try {
+    // Without this, the last one would find its value taken. An index that can wait does not mind.
+    const spare = last.its.loose.find((column) => first.row.fields.has(column));
+    if (!last.its.isPatient && spare !== undefined) await rows.blank(client, first.row, spare);
+    // From the last to the first, each lets go what the next one wants.
+    for (const { row } of circle.toReversed()) {
+      const [written] = await rows.upsert(client, [row]);
+      if (written === undefined || rows.keyOf(written) !== row.key) throw new RangeError("untaken");
+    }
+    await client.query("SET CONSTRAINTS ALL IMMEDIATE; RELEASE SAVEPOINT circle");
+    return true;
+  } catch (error) {
+    if (!isOfRow(error) && !(error instanceof RangeError)) throw error;
+    await client.query("ROLLBACK TO SAVEPOINT circle; SET CONSTRAINTS ALL IMMEDIATE");
+    return false;
+  }
+}
+
+function refusalOf({ its, index, holder }: Wish): string {
+  const value = its.columns.join(", ");
+  const cure = `the table lets them change together if ${index.name} is a DEFERRABLE constraint`;
+  return `it wants the ${value} of ${holder}, which wants that of another row: ${cure}`;
+}
+
+/** undefined = it has no plain columns. */
+async function indexOf(
+  client: PoolClient,
+  { schema, name }: IndexName,
+): Promise<Index | undefined> {
+  const { rows } = await client.query<Index>(
+    `SELECT array_agg(attname::text) AS columns, NOT bool_and(indimmediate) AS "isPatient",
+       COALESCE(array_agg(attname::text) FILTER (WHERE NOT attnotnull), '{}') AS loose
+     FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
+       JOIN pg_index i ON indexrelid = c.oid AND indexprs IS NULL
+       JOIN pg_attribute a ON attrelid = indrelid
+         AND attnum = ANY ((i.indkey::int2[])[0 : i.indnkeyatts - 1])
+     WHERE nspname = $1 AND c.relname = $2 GROUP BY c.oid`,
+    [schema, name],
+  );
+  return rows[0];
+}

@@ -1,0 +1,161 @@
+// Loads items from an HTTP service. It keeps the last responses in order to ask for changes only
+// (ETag, Last-Modified), and follows Cache-Control.
+
+import CachePolicy from "http-cache-semantics";
+import { LRUCache } from "lru-cache";
+import { limits } from "../../model/limits.js";
+import type { Source, SourceItem } from "./source.js";
+
+export type ServiceSettings = {
+  /** The item's URL, with `{key}` in its path or query. */
+  readonly url: string;
+  readonly headers: Readonly<Record<string, string>>;
+};
+
+/** Header fields by their names in lower case. */
+type Fields = Readonly<Record<string, string>>;
+type Kept = { readonly headers: Fields; readonly value: Uint8Array };
+
+/** Memory for responses, all services of a worker together being few. */
+const keptBytesMax = 32 * 1024 * 1024;
+/** The headers that say how long a response may be kept. Without them the namespace decides. */
+const lifetime = /\b(?:s-maxage|max-age|no-cache|no-store|private)\b/;
+/** Directives about single fields of a response, and one that asks for what is done anyway. */
+const besides = /\b(?:(?:no-cache|private)\s*=\s*"[^"]*"|proxy-revalidate)/g;
+/** The longest pause that a service gets at once, in milliseconds. */
+const restMsMax = 60_000;
+
+export class ServiceSource implements Source {
+  readonly #settings: ServiceSettings;
+  readonly #kept = new LRUCache<string, Kept>({
+    maxSize: keptBytesMax,
+    sizeCalculation: ({ value }, key) => value.length + key.length + 1024,
+  });
+  /** The service has asked for no requests until then. */
+  #restsUntil = 0;
+
+  constructor(settings: ServiceSettings) {
+    this.#settings = settings;
+  }
+
+  async load(key: string, signal: AbortSignal): Promise<SourceItem | undefined> {
+    const restMs = this.#restsUntil - performance.now();
+    if (restMs > 0) {
+      throw new Error(`the service asked for a pause; ${Math.ceil(restMs / 1000)} s are left`);
+    }
+    const url = urlOf(this.#settings.url, key);
+    const kept = this.#kept.get(key);
+    const asked = { ...this.#settings.headers, ...(kept && conditionsOf(kept.headers)) };
+    const response = await answerTo(url, asked, signal);
+    const { status } = response;
+    const headers = Object.fromEntries(response.headers);
+    if (status === 200 || status === 203)
+      return this.#itemOf(key, headers, await bodyOf(response, signal));
+    await response.body?.cancel();
+    if (status === 304 && kept !== undefined) {
+      // It names only what has changed, and is itself as new as can be.
+      const { age: _age, date: _date, ...before } = kept.headers;
+      return this.#itemOf(key, { ...before, ...headers }, kept.value);
+    }
+    if (status === 404 || status === 410) {
+      this.#kept.delete(key);
+      return undefined;
+    }
+    // An older request may be answered last.
+    const until = performance.now() + restMsOf(response.headers.get("retry-after"));
+    this.#restsUntil = Math.max(this.#restsUntil, until);
+    const isRedirect = status >= 300 && status < 400 && status !== 304;
+    throw new Error(`the service answered ${status}${isRedirect ? ": redirects are refused" : ""}`);
+  }
+
+  /** The item, after noting what the next request can ask with. */
+  #itemOf(key: string, headers: Fields, value: Uint8Array): SourceItem {
+    const { isStorable, ttlMs } = lifetimeOf(headers);
+    const canAsk = headers["etag"] !== undefined || headers["last-modified"] !== undefined;
+    if (canAsk && isStorable) this.#kept.set(key, { headers, value });
+    else this.#kept.delete(key);
+    return { value, tags: [], ttlMs };
+  }
+}
+
+/** @throws {Error} when the URL would name another resource than the key's */
+function urlOf(template: string, key: string): string {
+  const isInPath = !/[?#].*\{key\}/.test(template);
+  // Servers and proxies resolve such parts, even where they are encoded.
+  if (isInPath && key.split(/[/\\]/).some((part) => part === "." || part === "..")) {
+    throw new Error(`the key ${JSON.stringify(key)} cannot stand in a URL's path`);
+  }
+  return template.replace("{key}", encodeURIComponent(key));
+}
+
+/** Asks for the response only if it has changed. */
+function conditionsOf(headers: Fields): Fields {
+  const { etag, "last-modified": modified } = headers;
+  if (etag !== undefined) return { "if-none-match": etag };
+  return modified === undefined ? {} : { "if-modified-since": modified };
+}
+
+async function answerTo(
+  url: string,
+  headers: Readonly<Record<string, string>>,
+  signal: AbortSignal,
+): Promise<Response> {
+  try {
+    // Another host must not get the headers, so redirects are not followed.
+    return await fetch(url, { headers, redirect: "manual", signal });
+  } catch (error) {
+    throw troubleOf(error, "the service cannot be reached", signal);
+  }
+}
+
+function troubleOf(error: unknown, what: string, signal: AbortSignal): Error {
+  if (signal.aborted) return new Error("the service did not answer in time", { cause: error });
+  const { cause } = error as { readonly cause?: unknown };
+  const reason = cause instanceof Error ? cause.message : String(error);
+  return new Error(`${what}: ${reason}`, { cause: error });
+}
+
+/** Reads no further than an item may be long. */
+async function bodyOf({ body }: Response, signal: AbortSignal): Promise<Uint8Array> {
+  const chunks: Uint8Array[] = [];
+  let size = 0;
+  try {
+    for await (const chunk of body ?? []) {
+      size += chunk.length;
+      if (size > limits.valueBytesMax) break;
+      chunks.push(chunk);
+    }
+  } catch (error) {
+    throw troubleOf(error, "the service's answer ended early", signal);
+  }
+  if (size > limits.valueBytesMax) throw new Error("the service's answer is larger than 8 MiB");
+  return Buffer.concat(chunks);
+}
+
+/** The pause that a header Retry-After asks for: seconds, or a date. */
+function restMsOf(header: string | null): number {
+  if (header === null) return 0;
+  const ms = /^\d+(?:\.\d+)?$/.test(header)
+    ? Number(header) * 1000
+    : Date.parse(header) - Date.now();
+  return Math.min(Math.max(0, ms || 0), restMsMax);
+}
+
+/**
+ * How long a response may be kept; undefined = it does not say. All requests are the worker's own,
+ * so neither its credentials nor a cookie that it gets, say from a load balancer, make an answer
+ * personal.
+ */
+function lifetimeOf(headers: Fields): { readonly isStorable: boolean; ttlMs: number | undefined } {
+  const { "set-cookie": _cookie, "cache-control": given, ...rest } = headers;
+  const control = given?.toLowerCase().replaceAll(besides, "");
+  const said = control === undefined ? rest : { ...rest, "cache-control": control };
+  const request = { method: "GET", headers: {} };
+  const policy = new CachePolicy(request, { status: 200, headers: said }, { shared: true });
+  const isStorable = policy.storable();
+  const isSilent = !lifetime.test(control ?? "") && !(rest["expires"] ?? rest["pragma"]);
+  if (isSilent) return { isStorable, ttlMs: undefined };
+  // The policy's own time to live contains times in which the response is stale.
+  const ms = Math.floor((policy.maxAge() - policy.age()) * 1000);
+  return { isStorable, ttlMs: Math.min(Math.max(0, ms), limits.ttlMsMax) };
+}

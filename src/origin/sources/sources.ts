@@ -1,0 +1,25 @@
+// The sources of all namespaces that a worker knows: tables with keys, and services.
+
+import type { Database } from "../database.js";
+import type { OriginSettings } from "../origin-options.js";
+import type { Pg } from "../packages.js";
+import type { Fence } from "./fence.js";
+import { ServiceSource } from "./service-source.js";
+import type { Source } from "./source.js";
+import { TableSource } from "./table-source.js";
+
+/** By namespace. If several tables are mapped to one, the first with a key counts. */
+export function sourcesOf(
+  { tables, services }: OriginSettings,
+  parts: { readonly database: Database; readonly fence: Fence; readonly pg: Pg } | undefined,
+): ReadonlyMap<string, Source> {
+  const sources = new Map<string, Source>();
+  for (const [namespace, service] of services) sources.set(namespace, new ServiceSource(service));
+  for (const table of parts === undefined ? [] : tables) {
+    for (const { namespace, key, value } of table.mappings) {
+      if (parts === undefined || key === undefined || sources.has(namespace)) continue;
+      sources.set(namespace, new TableSource({ ...parts, mapped: table, key, value }));
+    }
+  }
+  return sources;
+}

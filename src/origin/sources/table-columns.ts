@@ -1,0 +1,36 @@
+// The columns of a table, as far as writes need to know them.
+
+import type { Database } from "../database.js";
+
+export type Column = {
+  readonly name: string;
+  readonly isJson: boolean;
+  /** Whether the table itself gives the value, always: a generated column, or a number. */
+  readonly isComputed: boolean;
+  /** Such a number, which an INSERT can give all the same. */
+  readonly isNumbered: boolean;
+  /** Its type in SQL, without a length or scale. */
+  readonly type: string;
+  /** Whether the type has checks of its own. */
+  readonly isDomain: boolean;
+  /** Whether its rows say which transaction wrote them: those of a view do not. */
+  readonly isStored: boolean;
+};
+
+export async function columnsOf(
+  database: Database,
+  { schema, table }: { readonly schema: string; readonly table: string },
+): Promise<ReadonlyMap<string, Column>> {
+  const rows = await database.rows<Column>(
+    `SELECT attname AS name,
+       COALESCE(NULLIF(t.typbasetype, 0), t.oid) IN ('json'::regtype, 'jsonb'::regtype) AS "isJson",
+       attgenerated <> '' OR attidentity = 'a' AS "isComputed", attidentity = 'a' AS "isNumbered",
+       format_type(atttypid, -1) AS type, t.typtype = 'd' AS "isDomain",
+       c.relkind IN ('r', 'p') AS "isStored"
+     FROM pg_attribute a JOIN pg_class c ON c.oid = attrelid
+       JOIN pg_namespace n ON n.oid = relnamespace JOIN pg_type t ON t.oid = atttypid
+     WHERE nspname = $1 AND relname = $2 AND attnum > 0 AND NOT attisdropped`,
+    [schema, table],
+  );
+  return new Map(rows.map((column) => [column.name, column]));
+}

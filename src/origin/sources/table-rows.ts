@@ -1,0 +1,351 @@
+// The SQL that reads and writes the rows of a table as items. Names of tables and columns come from
+// the configuration and the catalogue, and are quoted; all data travels as parameters, and as the
+// text that the client or the database wrote: JavaScript's numbers have fewer digits.
+
+import { isUtf8 } from "node:buffer";
+import type { PoolClient } from "pg";
+import { fromUtf8, utf8 } from "../../base/bytes.js";
+import { jsonParts } from "../../base/json-parts.js";
+import type { Template } from "../../changes/template.js";
+import type { Database } from "../database.js";
+import type { MappedTable } from "../origin-options.js";
+import type { Pg } from "../packages.js";
+import { type Column, columnsOf } from "./table-columns.js";
+
+/** An item's value, and the columns of its key as text. */
+export type LoadedRow = {
+  readonly value: string | null;
+  readonly texts: readonly (string | null)[];
+};
+
+/** Those of a key's columns. */
+type Values = readonly string[];
+
+/** Columns with their new values as JSON, those of the key included. */
+export type RowFields = ReadonlyMap<string, string>;
+
+/** A row that is to be written under its item's key. */
+export type NewRow = { readonly key: string; readonly fields: RowFields };
+
+export type RowsOptions = {
+  readonly pg: Pg;
+  readonly mapped: MappedTable;
+  readonly key: Template;
+  /** The column that is the item; undefined = the whole row as JSON. */
+  readonly value: string | undefined;
+};
+
+/** Milliseconds after which writes ask again what the columns are. */
+const columnsValidMs = 1000;
+
+/** A row is as it was after its DELETE. */
+export class KeptRowError extends RangeError {
+  constructor() {
+    super("the table kept the row, and gave no reason: a trigger or policy may protect it");
+  }
+}
+
+export class TableRows {
+  readonly #database: Database;
+  readonly #options: RowsOptions;
+  readonly #table: string;
+  #columns: ReadonlyMap<string, Column> = new Map();
+  #askedAt = Number.NEGATIVE_INFINITY;
+
+  constructor(database: Database, options: RowsOptions) {
+    this.#database = database;
+    this.#options = options;
+    const { schema, table } = options.mapped;
+    this.#table = `${this.#quoted(schema)}.${this.#quoted(table)}`;
+  }
+
+  /** The statement for the row with a key's values. */
+  get select(): string {
+    const { columns } = this.#options.key;
+    const where = columns.map((name, at) => `t.${this.#quoted(name)} = $${at + 1}`).join(" AND ");
+    return `SELECT ${this.#result()} FROM ${this.#table} AS t WHERE ${where}`;
+  }
+
+  /**
+   * The columns that a value stands for.
+   * @throws {RangeError} when the table cannot have it
+   */
+  async fieldsOf(value: Uint8Array, keyValues: readonly string[]): Promise<RowFields> {
+    const { key, value: column } = this.#options;
+    const keys = key.columns.map((name, at) => [name, JSON.stringify(keyValues[at])] as const);
+    const text = textIn(value);
+    if (column === undefined) {
+      const fields = text.trimStart().startsWith("{") ? jsonParts(text) : undefined;
+      if (fields === undefined) throw new RangeError("a row is written as a JSON object");
+      const columns = await this.#columnsWith([...fields.keys()]);
+      const unknown = [...fields.keys()].find((field) => !columns.has(field));
+      if (unknown === undefined) return new Map([...fields, ...keys]);
+      throw new RangeError(`the table has no column ${unknown}`);
+    }
+    const facts = (await this.#columnsWith([column])).get(column);
+    if (facts === undefined) throw new RangeError(`the table has no column ${column}`);
+    if (facts.isComputed) throw new RangeError(`the table itself gives the column ${column}`);
+    return new Map([[column, facts.isJson ? jsonIn(text) : JSON.stringify(text)], ...keys]);
+  }
+
+  /**
+   * Changes rows with the same columns, and inserts those that do not exist. Returns what they are
+   * then. An INSERT alone would refuse a row that exists for want of the columns that stay.
+   */
+  async upsert(client: PoolClient, rows: readonly NewRow[]): Promise<readonly LoadedRow[]> {
+    const columns = this.#columns;
+    const isGiven = (name: string) => columns.get(name)?.isComputed !== true;
+    const { key } = this.#options;
+    const given = [...(rows[0]?.fields.keys() ?? [])];
+    const sets = given.filter((name) => isGiven(name) && !key.columns.includes(name));
+    const changed = await this.#update(client, rows, sets);
+    const done = new Set(changed.map((row) => this.keyOf(row)));
+    const rest = rows.filter((row) => !done.has(row.key));
+    if (rest.length === 0) return changed;
+    // The caller names the key, also where the table would otherwise number its rows by itself.
+    const numbered = key.columns.filter((name) => columns.get(name)?.isNumbered === true);
+    const names = given.filter((name) => isGiven(name) || numbered.includes(name));
+    const added = await this.#insert(client, rest, {
+      names,
+      sets,
+      isNumbered: numbered.length > 0,
+    });
+    return [...changed, ...added];
+  }
+
+  async #update(
+    client: PoolClient,
+    rows: readonly NewRow[],
+    sets: readonly string[],
+  ): Promise<readonly LoadedRow[]> {
+    const changes = sets.map((name) => `${this.#quoted(name)} = given.${this.#quoted(name)}`);
+    const isIt = this.#isSame("given");
+    const given = this.#given(rows[0]);
+    const text =
+      changes.length === 0
+        ? `SELECT ${this.#result()} FROM ${this.#table} AS t, ${given} WHERE ${isIt}`
+        : `UPDATE ${this.#table} AS t SET ${changes.join(", ")}
+           FROM ${given} WHERE ${isIt} RETURNING ${this.#result()}`;
+    return (await client.query<LoadedRow>(text, [jsonOf(rows)])).rows;
+  }
+
+  async #insert(
+    client: PoolClient,
+    rows: readonly NewRow[],
+    how: {
+      readonly names: readonly string[];
+      readonly sets: readonly string[];
+      readonly isNumbered: boolean;
+    },
+  ): Promise<readonly LoadedRow[]> {
+    const names = how.names.map((name) => this.#quoted(name)).join(", ");
+    const keys = this.#options.key.columns.map((name) => this.#quoted(name)).join(", ");
+    const sets = how.sets.map((name) => `${this.#quoted(name)} = EXCLUDED.${this.#quoted(name)}`);
+    const text = `
+      INSERT INTO ${this.#table} AS t (${names}) ${how.isNumbered ? "OVERRIDING SYSTEM VALUE" : ""}
+      SELECT ${names} FROM ${this.#given(rows[0])} ON CONFLICT (${keys})
+      DO ${sets.length === 0 ? "NOTHING" : `UPDATE SET ${sets.join(", ")}`}
+      RETURNING ${this.#result()}`;
+    return (await client.query<LoadedRow>(text, [jsonOf(rows)])).rows;
+  }
+
+  /** Asks for the columns, so that a transaction need not; again if they may have changed. */
+  async prepare(): Promise<void> {
+    if (performance.now() - this.#askedAt > columnsValidMs) await this.#askColumns();
+  }
+
+  /**
+   * Writes a row as it is, and plans to insert and to delete none: so rights, triggers and indexes
+   * are tried. For a transaction that is undone.
+   */
+  async rehearse(client: PoolClient): Promise<void> {
+    const sample = `SELECT ${this.#result()} FROM ${this.#table} AS t LIMIT 1`;
+    const [row] = (await client.query<LoadedRow>(sample)).rows;
+    const name = row && this.keyOf(row);
+    const values = row?.texts.flatMap((text) => text ?? []) ?? [];
+    if (row?.value != null && name != null) {
+      await this.upsert(client, [
+        { key: name, fields: await this.fieldsOf(utf8(row.value), values) },
+      ]);
+    }
+    await this.upsertNone(client, []);
+    await this.deleteNone(client);
+  }
+
+  /**
+   * Changes and inserts no row: fails if the table takes none, whatever its values.
+   * @param given the columns that rows would have
+   */
+  async upsertNone(client: PoolClient, given: readonly string[]): Promise<void> {
+    const { key } = this.#options;
+    if (given.some((column) => !key.columns.includes(column))) {
+      await client.query(`SELECT FROM ${this.#table} WHERE false FOR UPDATE`);
+    }
+    const names = key.columns.filter((column) => {
+      const { isComputed = false, isNumbered = false } = this.#columns.get(column) ?? {};
+      return !isComputed || isNumbered;
+    });
+    if (names.length !== key.columns.length) return;
+    const columns = names.map((column) => this.#quoted(column)).join(", ");
+    await client.query(`
+      INSERT INTO ${this.#table} (${columns}) OVERRIDING SYSTEM VALUE
+      SELECT ${columns} FROM ${this.#table} WHERE false ON CONFLICT (${columns}) DO NOTHING`);
+  }
+
+  /** Deletes no row: fails if the table lets none go. */
+  async deleteNone(client: PoolClient): Promise<void> {
+    await client.query(`DELETE FROM ${this.#table} WHERE false`);
+  }
+
+  /**
+   * Deletes the rows with these keys. Returns what they were.
+   * @throws {KeptRowError} when nothing has happened to one of them
+   */
+  async delete(client: PoolClient, keys: readonly Values[]): Promise<readonly LoadedRow[]> {
+    const text = `
+      DELETE FROM ${this.#table} AS t USING ${this.#given()}
+      WHERE ${this.#isSame("given")} RETURNING ${this.#result()}`;
+    const { rows } = await client.query<LoadedRow>(text, [this.#named(keys)]);
+    const [column] = this.#columns.values();
+    if (rows.length >= keys.length || column?.isStored !== true) return rows;
+    // A trigger may mark a row as deleted instead: then this transaction has written it.
+    const kept = `
+      SELECT FROM ${this.#table} AS t, ${this.#given()}
+      WHERE ${this.#isSame("given")} AND age(t.xmin) > 0`;
+    const left = await client.query(kept, [this.#named(keys)]);
+    if (left.rows.length > 0) throw new KeptRowError();
+    return rows;
+  }
+
+  /**
+   * Which of these rows other transactions hold. All others belong to this one from now on.
+   * @param isAll whether the rows are to be deleted, for which nobody may even refer to them
+   */
+  async held(
+    client: PoolClient,
+    keys: readonly Values[],
+    isAll: boolean,
+  ): Promise<ReadonlySet<string | null | undefined>> {
+    const select = `
+      SELECT ${this.#result()} FROM ${this.#table} AS t, ${this.#given()}
+      WHERE ${this.#isSame("given")}`;
+    const free = `${select} FOR ${isAll ? "UPDATE" : "NO KEY UPDATE"} OF t SKIP LOCKED`;
+    const own = (await client.query<LoadedRow>(free, [this.#named(keys)])).rows;
+    const all = (await client.query<LoadedRow>(select, [this.#named(keys)])).rows;
+    const held = new Set(all.map((row) => this.keyOf(row)));
+    for (const row of own) held.delete(this.keyOf(row));
+    return held;
+  }
+
+  /** The key of the row that has the values which a row is to have in these columns. */
+  async holderOf(
+    client: PoolClient,
+    row: NewRow,
+    columns: readonly string[],
+  ): Promise<string | null | undefined> {
+    const same = columns.map((column) => {
+      const name = this.#quoted(column);
+      const own = `SELECT o.${name} FROM ${this.#table} AS o WHERE ${this.#isSame("given", "o")}`;
+      return `t.${name} = ${row.fields.has(column) ? `given.${name}` : `(${own})`}`;
+    });
+    const text = `
+      SELECT ${this.#result()} FROM ${this.#table} AS t, ${this.#given(row)}
+      WHERE ${same.join(" AND ")} LIMIT 1`;
+    const [holder] = (await client.query<LoadedRow>(text, [jsonOf([row])])).rows;
+    return holder && this.keyOf(holder);
+  }
+
+  /** Lets a row have no value in a column. */
+  async blank(client: PoolClient, row: NewRow, column: string): Promise<void> {
+    const text = `
+      UPDATE ${this.#table} AS t SET ${this.#quoted(column)} = NULL
+      FROM ${this.#given(row)} WHERE ${this.#isSame("given")}`;
+    await client.query(text, [jsonOf([row])]);
+  }
+
+  /** The key under which the mapping has a row. */
+  keyOf({ texts }: LoadedRow): string | null | undefined {
+    const { key } = this.#options;
+    return key.of(Object.fromEntries(key.columns.map((name, at) => [name, texts[at] ?? null])));
+  }
+
+  /** What a found row consists of. As text, columns are written as in the log. */
+  #result(): string {
+    const { key, value } = this.#options;
+    const texts = key.columns.map((name) => this.#textOf(name));
+    // Without the star, a column of that name would be meant.
+    const item = value === undefined ? "row_to_json(t.*)::text" : this.#textOf(value);
+    return `${item} AS value, ARRAY[${texts.join(", ")}]::text[] AS texts`;
+  }
+
+  #textOf(name: string): string {
+    const column = `t.${this.#quoted(name)}`;
+    return `CASE WHEN ${column} IS NULL THEN NULL ELSE concat(${column}) END`;
+  }
+
+  #quoted(name: string): string {
+    return this.#options.pg.escapeIdentifier(name);
+  }
+
+  /** The rows of the first parameter. Columns of type json keep even the order of their fields. */
+  #given(row?: NewRow): string {
+    const names = [...(row?.fields.keys() ?? this.#options.key.columns)];
+    const columns = [...this.#columns.values()];
+    if (!columns.some(({ name, isDomain }) => isDomain && !names.includes(name))) {
+      return `json_populate_recordset(NULL::${this.#table}, $1::json) AS given`;
+    }
+    // A domain may refuse the NULL that would stand for a column which is not given.
+    const typed = names.map((name) => `${this.#quoted(name)} ${this.#columns.get(name)?.type}`);
+    return `json_to_recordset($1::json) AS given (${typed.join(", ")})`;
+  }
+
+  #isSame(other: string, one = "t"): string {
+    const names = this.#options.key.columns.map((name) => this.#quoted(name));
+    return names.map((name) => `${one}.${name} = ${other}.${name}`).join(" AND ");
+  }
+
+  /** Rows of which only the keys are given. */
+  #named(keys: readonly Values[]): string {
+    const { columns } = this.#options.key;
+    return JSON.stringify(
+      keys.map((values) => Object.fromEntries(columns.map((name, at) => [name, values[at]]))),
+    );
+  }
+
+  /** Asked again when a wanted column is not there: it may have been added since. */
+  async #columnsWith(wanted: readonly string[]): Promise<ReadonlyMap<string, Column>> {
+    const isKnown = this.#columns.size > 0 && wanted.every((name) => this.#columns.has(name));
+    if (!isKnown) await this.#askColumns();
+    return this.#columns;
+  }
+
+  async #askColumns(): Promise<void> {
+    const askedAt = performance.now();
+    this.#columns = await columnsOf(this.#database, this.#options.mapped);
+    this.#askedAt = askedAt;
+  }
+}
+
+function jsonOf(rows: readonly NewRow[]): string {
+  const texts = rows.map(({ fields }) => {
+    const members = Array.from(fields, ([name, value]) => `${JSON.stringify(name)}:${value}`);
+    return `{${members.join()}}`;
+  });
+  return `[${texts.join()}]`;
+}
+
+/** @throws {RangeError} when PostgreSQL has no such text, and would refuse everything beside it */
+export function textIn(value: Uint8Array): string {
+  const text = fromUtf8(value);
+  if (isUtf8(value) && !text.includes("\0")) return text;
+  throw new RangeError("the value is no text that the column can have");
+}
+
+function jsonIn(text: string): string {
+  try {
+    JSON.parse(text);
+    return text;
+  } catch {
+    throw new RangeError("the column takes JSON");
+  }
+}

@@ -1,0 +1,144 @@
+// Loads and writes rows of a table as items: one at a time, or many in one transaction.
+
+import { utf8 } from "../../base/bytes.js";
+import type { Template } from "../../changes/template.js";
+import type { Flushed, FlushPart } from "../../model/flush.js";
+import type { Database } from "../database.js";
+import type { MappedTable } from "../origin-options.js";
+import { hiddenRows, hidesRows } from "../row-security.js";
+import { isRefusedCommit, serverCode } from "../server-errors.js";
+import { type Fence, OutdatedParts } from "./fence.js";
+import { keyValuesIn, RowBatch, untaken } from "./row-batch.js";
+import { type Source, type SourceItem, UnknownOutcome } from "./source.js";
+import { type LoadedRow, type RowsOptions, TableRows } from "./table-rows.js";
+
+/** PostgreSQL's codes for text that is no value of the column: there is no such row. */
+const noValue = /^22/;
+/** Milliseconds for which it is known whether the user sees all rows. */
+const seenMs = 10_000;
+
+export type TableSourceParts = RowsOptions & {
+  readonly database: Database;
+  readonly fence: Fence;
+};
+
+export class TableSource implements Source {
+  readonly #database: Database;
+  readonly #fence: Fence;
+  readonly #rows: TableRows;
+  readonly #key: Template;
+  readonly #table: MappedTable;
+  /** Whether rows may exist that the worker's user does not see. */
+  #hides: { readonly answer: Promise<boolean>; readonly until: number } | undefined;
+
+  constructor({ database, fence, ...options }: TableSourceParts) {
+    this.#database = database;
+    this.#fence = fence;
+    this.#rows = new TableRows(database, options);
+    this.#key = options.key;
+    this.#table = options.mapped;
+  }
+
+  async load(key: string, signal: AbortSignal): Promise<SourceItem | undefined> {
+    let isCertain = true;
+    for (const values of this.#key.readings(key)) {
+      try {
+        const [row] = await this.#database.rows<LoadedRow>(this.#rows.select, values, signal);
+        const item = this.#itemOf(row, key);
+        if (item !== undefined) return item;
+        if (row === undefined) isCertain = false;
+      } catch (error) {
+        if (!noValue.test(serverCode(error) ?? "")) throw error;
+      }
+    }
+    if (!isCertain) await this.#demandSight();
+    return undefined;
+  }
+
+  /** @throws {Error} when a row that was not found may exist all the same */
+  async #demandSight(): Promise<void> {
+    const now = performance.now();
+    if (this.#hides === undefined || this.#hides.until < now) {
+      const answer = hidesRows(this.#database, this.#table);
+      this.#hides = { answer, until: now + seenMs };
+    }
+    const { answer } = this.#hides;
+    const hides = await answer.catch((error: unknown) => {
+      this.#hides = undefined;
+      throw error;
+    });
+    if (hides) throw new Error(hiddenRows);
+  }
+
+  async write(
+    key: string,
+    value: Uint8Array | undefined,
+    signal: AbortSignal,
+  ): Promise<SourceItem | undefined> {
+    const values = keyValuesIn(key, this.#key);
+    await this.#rows.prepare();
+    const fields = value && (await this.#rows.fieldsOf(value, values));
+    const written = await this.#database.transaction(
+      async (client) => {
+        signal.throwIfAborted();
+        const [row] = fields
+          ? await this.#rows.upsert(client, [{ key, fields }])
+          : await this.#rows.delete(client, [values]);
+        signal.throwIfAborted();
+        if (row === undefined && fields) throw new RangeError(untaken);
+        // A key such as 007 would write the row of key 7.
+        const loaded = this.#itemOf(row, key);
+        if (row !== undefined && loaded === undefined) {
+          throw new RangeError(`the row's key is ${JSON.stringify(this.#rows.keyOf(row))}`);
+        }
+        return { row, loaded };
+      },
+      commitError,
+      signal,
+    );
+    if (fields !== undefined) return written.loaded;
+    // A row that the user does not see is still there.
+    if (written.row === undefined) await this.#demandSight();
+    return undefined;
+  }
+
+  async flush(
+    namespace: string,
+    parts: readonly FlushPart[],
+    signal: AbortSignal,
+    mayDelay = false,
+  ): Promise<Flushed> {
+    await this.#fence.prepare();
+    await this.#rows.prepare();
+    const batch = await RowBatch.of(this.#rows, parts, this.#key);
+    try {
+      return await this.#database.transaction(
+        async (client) => {
+          await this.#fence.raise(client, namespace, parts);
+          return { outdated: [], ...(await batch.write(client, { signal, mayDelay })) };
+        },
+        commitError,
+        signal,
+      );
+    } catch (error) {
+      if (error instanceof OutdatedParts)
+        return { outdated: error.parts, refused: [], delayed: [] };
+      throw error;
+    }
+  }
+
+  #itemOf(row: LoadedRow | undefined, key: string): SourceItem | undefined {
+    if (row === undefined || row.value === null) return undefined;
+    // Its changes will be invalidated under the key that the mapping gives, and under no other ⚑.
+    // ⚑ row-has-one-key
+    if (this.#rows.keyOf(row) !== key) return undefined;
+    // With the mapping's tags, a change of one row would kill the items of all that share them.
+    return { value: utf8(row.value), tags: [], ttlMs: undefined };
+  }
+}
+
+/** The error for a COMMIT that failed: unless PostgreSQL says so, it may have happened. */
+function commitError(error: unknown): unknown {
+  if (isRefusedCommit(error)) return error;
+  return new UnknownOutcome("the connection broke at the commit", { cause: error });
+}

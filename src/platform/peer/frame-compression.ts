@@ -1,0 +1,49 @@
+// Compresses frames for peers in other regions, where it pays: off the main thread, and with a rest
+// after frames that hardly shrank.
+
+import { deflateRaw, inflateRawSync } from "node:zlib";
+import { cache } from "../../gen/messages.js";
+import { limits } from "../../model/limits.js";
+import { encodePeerFrame } from "./peer-frames.js";
+
+/** Smaller frames are not worth the work. */
+const bytesMin = 1024;
+/** A compressed frame must save this share. */
+const savedMin = 0.1;
+/** Frames that pass as they are after one that did not. */
+const restFrames = 32;
+/** Fast compression: a link across an ocean is slow, but the sender has other work. */
+const level = 1;
+
+export class FrameCompression {
+  #rest = 0;
+
+  /** Whether a frame of this size should be tried. */
+  isWorth(bytes: number): boolean {
+    if (bytes < bytesMin) return false;
+    if (this.#rest === 0) return true;
+    this.#rest--;
+    return false;
+  }
+
+  /** Calls back with the compressed frame, or with the same one if that saves too little. */
+  compress(plain: Buffer, done: (frame: Buffer) => void): void {
+    deflateRaw(plain, { level }, (error, compressed) => {
+      const isSmaller = error === null && compressed.length < plain.length * (1 - savedMin);
+      if (isSmaller) done(encodePeerFrame({ compressed }));
+      else {
+        this.#rest = restFrames;
+        done(plain);
+      }
+    });
+  }
+}
+
+/** The messages of a frame. @throws {Error} when it does not decompress or decode */
+export function messagesOf(frame: cache.v1.PeerFrame): readonly cache.v1.PeerMessage[] {
+  if (frame.compressed.length === 0) return frame.messages;
+  // One frame holds one message at least, however large, and little more than that.
+  const maxOutputLength = 2 * limits.messageBytesMax;
+  const plain = inflateRawSync(frame.compressed, { maxOutputLength });
+  return cache.v1.PeerFrame.decode(plain).messages;
+}

@@ -1,0 +1,169 @@
+// The messages of one lane that wait for a peer, in frames. The queue is bounded. Hot path:
+// bench:sdk.
+
+import { RingBuffer } from "../../base/ring-buffer.js";
+import type { PeerLane, PeerMessage } from "../../ports/peer-transport.js";
+import { FrameWriter } from "../../wire/frame-writer.js";
+import { FrameCompression } from "./frame-compression.js";
+import type { PeerConnection } from "./peer-connection.js";
+import { writePart, writePeerMessage } from "./peer-frames.js";
+
+/** The most bytes of messages in one frame. A larger message gets its own frame. */
+const frameBytesMax = 256 * 1024;
+/** Frames of both lanes leave as one if that is shorter than this, and so is never compressed. */
+const joinedBytesMax = 1024;
+/** Frames that the connection has accepted but not written yet. */
+const framesInFlightMax = 2;
+const spareWritersMax = 2 * framesInFlightMax;
+/** The approximate bytes of a message besides its payload. */
+export const messageOverheadBytes = 16;
+
+type Frame = {
+  readonly writer: FrameWriter;
+  /** What its messages count for in the queue. */
+  messages: number;
+  bytes: number;
+  /** What is to leave; undefined = messages may still be added. */
+  sealed: Buffer | "compressing" | undefined;
+};
+
+export class LaneQueue {
+  readonly lane: PeerLane;
+  readonly #bytesMax: number;
+  readonly #goOn: () => void;
+  readonly #frames = new RingBuffer<Frame>();
+  #queuedBytes = 0;
+  /** The connection that was written to last, and how much of the first frame it has got. */
+  #connection: PeerConnection | undefined;
+  #partsBytes = 0;
+  #framesInFlight = 0;
+  /** Those of earlier frames. New memory for each would cause collections of the whole heap. */
+  readonly #writers: FrameWriter[] = [];
+  readonly #compression = new FrameCompression();
+  /** What was sent so far, compressed as it was. */
+  sentBytes = 0;
+  sentFrames = 0;
+
+  /** @param goOn called when frames that had to wait may leave */
+  constructor(lane: PeerLane, bytesMax: number, goOn: () => void) {
+    this.lane = lane;
+    this.#bytesMax = bytesMax;
+    this.#goOn = goOn;
+  }
+
+  get isEmpty(): boolean {
+    return this.#frames.length === 0;
+  }
+
+  /** False = the queue is full. */
+  add(message: PeerMessage): boolean {
+    const bytes = message.payload.length + messageOverheadBytes;
+    if (this.#queuedBytes + bytes > this.#bytesMax) return false;
+    const frame = this.#frameFor(bytes);
+    writePeerMessage(frame.writer, message);
+    frame.messages++;
+    frame.bytes += bytes;
+    this.#queuedBytes += bytes;
+    return true;
+  }
+
+  /** Drops everything. Returns how many messages that were. */
+  clear(): number {
+    let dropped = 0;
+    for (const { messages } of this.#frames) dropped += messages;
+    this.#frames.clear();
+    this.#queuedBytes = 0;
+    this.#partsBytes = 0;
+    return dropped;
+  }
+
+  /** Takes the other lane's few messages along, if the next `flush` surely sends them. */
+  join(other: LaneQueue): void {
+    if (this.#frames.length !== 1 || other.#frames.length !== 1) return;
+    const [own, theirs] = [this.#frames.at(0), other.#frames.at(0)];
+    if (own === undefined || theirs === undefined || own.sealed || theirs.sealed) return;
+    if (this.#framesInFlight > 0 || own.bytes + theirs.bytes >= joinedBytesMax) return;
+    own.writer.raw(theirs.writer.written);
+    other.#shift(theirs);
+    other.#spare(theirs.writer);
+  }
+
+  /** Writes as much as the connection takes now. */
+  flush(connection: PeerConnection, isFar: boolean): void {
+    if (connection !== this.#connection) {
+      this.#connection = connection;
+      this.#partsBytes = 0;
+      this.#framesInFlight = 0;
+    }
+    const isBulk = this.lane === "bulk";
+    while (this.#frames.length > 0 && this.#framesInFlight < framesInFlightMax) {
+      const frame = this.#frames.at(0);
+      // A frame that has to wait stays open for more messages.
+      if (frame === undefined || (isBulk && connection.roomFor(1) === 0)) return;
+      const bytes = frame.sealed ?? this.#seal(frame, isFar);
+      if (bytes === "compressing") return;
+      const room = isBulk ? connection.roomFor(bytes.length - this.#partsBytes) : bytes.length;
+      // In parts, control frames can pass in between.
+      if (room < bytes.length) {
+        this.#writePart(connection, frame, bytes, room);
+      } else {
+        this.#shift(frame);
+        this.#write(connection, bytes, frame.writer);
+      }
+    }
+  }
+
+  #seal(frame: Frame, isFar: boolean): Buffer | "compressing" {
+    const { written } = frame.writer;
+    frame.sealed = written;
+    if (!isFar || !this.#compression.isWorth(written.length)) return written;
+    frame.sealed = "compressing";
+    this.#compression.compress(written, (smaller) => {
+      frame.sealed = smaller;
+      this.#goOn();
+    });
+    return frame.sealed;
+  }
+
+  #writePart(connection: PeerConnection, frame: Frame, whole: Buffer, partBytes: number): void {
+    const writer = this.#writers.pop() ?? new FrameWriter();
+    writePart(writer, whole.subarray(this.#partsBytes, this.#partsBytes + partBytes), whole.length);
+    this.#partsBytes += partBytes;
+    if (this.#partsBytes >= whole.length) this.#shift(frame);
+    this.#write(connection, writer.written, writer);
+  }
+
+  /** @param writer is used again once the connection has taken the bytes */
+  #write(connection: PeerConnection, bytes: Buffer, writer: FrameWriter): void {
+    this.sentBytes += bytes.length;
+    this.sentFrames++;
+    this.#framesInFlight++;
+    connection.write(bytes, () => {
+      if (this.#connection !== connection) return;
+      this.#spare(writer);
+      this.#framesInFlight--;
+      if (this.#frames.length > 0) this.#goOn();
+    });
+  }
+
+  #shift(first: Frame): void {
+    this.#frames.shift();
+    this.#queuedBytes -= first.bytes;
+    this.#partsBytes = 0;
+  }
+
+  #spare(writer: FrameWriter): void {
+    writer.reset();
+    if (this.#writers.length < spareWritersMax) this.#writers.push(writer);
+  }
+
+  /** The last frame in the queue, or a new one if so many more bytes do not fit into that. */
+  #frameFor(bytes: number): Frame {
+    const last = this.#frames.at(this.#frames.length - 1);
+    if (last !== undefined && !last.sealed && last.bytes + bytes <= frameBytesMax) return last;
+    const writer = this.#writers.pop() ?? new FrameWriter();
+    const frame: Frame = { writer, messages: 0, bytes: 0, sealed: undefined };
+    this.#frames.push(frame);
+    return frame;
+  }
+}

@@ -1,0 +1,205 @@
+// One connection to a peer's process, from the hellos on, whichever side opened it. It hands on the
+// frames with messages, and deals with all others itself: receipts, parts, and who listens here.
+
+import { status } from "@grpc/grpc-js";
+import type { cache } from "../../gen/messages.js";
+import type { NodeId } from "../../model/ids.js";
+import { limits } from "../../model/limits.js";
+import type { Guest } from "../../ports/peer-transport.js";
+import type { Ending, FrameListener, FrameStream } from "../../stream/frame-stream.js";
+import { BulkWindow, receiptBytes } from "./bulk-window.js";
+import { decodePeerFrame, encodePeerFrame } from "./peer-frames.js";
+import { factsOf, type HelloFacts } from "./peer-hello.js";
+
+/** A frame holds one message at least, however large, and little more than that. */
+export const peerFrameBytesMax = 2 * limits.messageBytesMax;
+
+export type ConnectionEvents = {
+  /** A frame with messages. Its bytes are valid only during the call. */
+  readonly received: (connection: PeerConnection, frame: cache.v1.PeerFrame) => void;
+  /** It may take frames that it did not take before. */
+  readonly opened: (connection: PeerConnection) => void;
+  /** The peer gives it up, and goes on with the one that this node has opened. */
+  readonly retired: (connection: PeerConnection) => void;
+  /** Called once, also from within `end`. */
+  readonly ended: (connection: PeerConnection, ending: Ending) => void;
+};
+
+export type ConnectionOptions = {
+  readonly stream: FrameStream;
+  readonly peer: NodeId;
+  readonly hello: cache.v1.PeerHello;
+  /** Whether this node opened it. */
+  readonly isDialed: boolean;
+  /** Whether it is fit for both directions: a socket, with TLS if this node has any. */
+  readonly isFit: boolean;
+  readonly events: ConnectionEvents;
+};
+
+const plainEnding: Ending = { code: status.OK, details: "" };
+const ignore = (): void => undefined;
+const now = (): number => performance.now();
+
+/**
+ * Listens to a stream whose first frame must be a hello.
+ * @param greeted gets the hello, or undefined if the frame is none; returns undefined to refuse
+ * @param refused called when the stream ends without having become a connection
+ */
+export function awaitHello(
+  stream: FrameStream,
+  greeted: (hello: cache.v1.PeerHello | undefined) => PeerConnection | undefined,
+  refused: (ending: Ending) => void = ignore,
+): void {
+  let connection: PeerConnection | undefined;
+  let isFirst = true;
+  stream.listen({
+    frame: (bytes) => {
+      if (!isFirst) return connection?.frame(bytes);
+      isFirst = false;
+      connection = greeted(decodePeerFrame(bytes)?.hello ?? undefined);
+    },
+    finished: () => (connection ?? stream).end(),
+    closed: (ending) => (connection ? connection.closed(ending) : refused(ending)),
+  });
+}
+
+export class PeerConnection implements FrameListener {
+  readonly guest: Guest;
+  readonly facts: HelloFacts;
+  /** Tells apart the two connections that an earlier release opens. */
+  readonly lane: number;
+  readonly isDialed: boolean;
+  /** Whether the peer knows receipts and parts. Earlier releases do not. */
+  readonly takesParts: boolean;
+  /** Whether messages could go both ways. */
+  readonly isFit: boolean;
+  /** How this node received the process; undefined = its messages here are not taken. */
+  reception: "welcome" | "beside" | undefined;
+  /** Whether the peer takes messages here. */
+  isListenedTo: boolean;
+  /** Whether both sides go on with another connection as soon as this one has ended. */
+  isRetiring = false;
+  /** Whether the peer has given up its own connection for this one. */
+  isHeir = false;
+  readonly #stream: FrameStream;
+  readonly #events: ConnectionEvents;
+  readonly #window = new BulkWindow();
+  /** Bytes that have arrived since the last receipt, and when the peer wants the next. */
+  #unconfirmedBytes = 0;
+  #receiptBytes = receiptBytes.min;
+  /** The frame that arrives in parts, and how much of it is there. */
+  #whole: Buffer | undefined;
+  #wholeBytes = 0;
+  #isEnded = false;
+
+  constructor({ stream, peer, hello, isDialed, isFit, events }: ConnectionOptions) {
+    this.guest = { node: peer, process: hello.process, address: hello.address };
+    this.facts = factsOf(hello);
+    this.lane = hello.lane;
+    this.isDialed = isDialed;
+    this.isListenedTo = isDialed;
+    this.takesParts = hello.twoWay;
+    // Only their names show that two connections lead to the same process.
+    this.isFit = isFit && hello.twoWay && hello.process !== "";
+    this.#stream = stream;
+    this.#events = events;
+  }
+
+  /** How much of a frame of bulk with so many bytes may leave now; 0 = nothing. */
+  roomFor(bytes: number): number {
+    if (!this.takesParts) return bytes;
+    return this.#window.admits(bytes) ? Math.min(bytes, this.#window.stepBytes) : 0;
+  }
+
+  write(frame: Buffer, taken: () => void = ignore): void {
+    if (this.takesParts) this.#window.sent(frame.length, now);
+    this.#stream.write(frame, taken);
+  }
+
+  /** Tells the peer that it may send its messages here, too. */
+  listen(): void {
+    this.write(encodePeerFrame({ listens: true }));
+  }
+
+  /** Asks the peer to end this connection, which it does behind everything that it has sent. */
+  retire(): void {
+    this.isRetiring = true;
+    this.write(encodePeerFrame({ retires: true }));
+  }
+
+  end(ending?: Ending): void {
+    if (this.#isEnded) return;
+    this.#stream.end(ending);
+    this.closed(ending ?? plainEnding);
+  }
+
+  closed(ending: Ending): void {
+    if (this.#isEnded) return;
+    this.#isEnded = true;
+    this.#whole = undefined;
+    this.#events.ended(this, ending);
+  }
+
+  frame(bytes: Buffer): void {
+    if (this.#isEnded) return;
+    const frame = this.#decode(bytes);
+    if (frame === undefined) return;
+    if (frame.messages.length > 0 || frame.compressed.length > 0) this.#handOn(frame);
+    else this.#obey(frame);
+    if (!this.takesParts) return;
+    this.#unconfirmedBytes += bytes.length;
+    if (this.#unconfirmedBytes < this.#receiptBytes || this.#isEnded || this.isRetiring) return;
+    this.write(encodePeerFrame({ receipt: this.#unconfirmedBytes }));
+    this.#unconfirmedBytes = 0;
+  }
+
+  #decode(bytes: Buffer): cache.v1.PeerFrame | undefined {
+    const frame = decodePeerFrame(bytes);
+    if (frame === undefined) this.#refuse("a frame does not decode");
+    return frame;
+  }
+
+  #handOn(frame: cache.v1.PeerFrame): void {
+    if (this.reception !== undefined) this.#events.received(this, frame);
+  }
+
+  #obey(frame: cache.v1.PeerFrame): void {
+    const { part, wholeBytes, receipt, listens, retires } = frame;
+    if (part.length > 0) this.#takePart(part, wholeBytes);
+    else if (frame.receiptBytes > 0) this.#receiptBytes = frame.receiptBytes;
+    else if (receipt > 0) {
+      if (this.#window.confirmed(receipt, now()) && !this.isRetiring) {
+        this.write(encodePeerFrame({ receiptBytes: this.#window.stepBytes }));
+      }
+      this.#events.opened(this);
+    } else if (listens && this.isFit) {
+      this.isListenedTo = true;
+      this.#events.opened(this);
+    } else if (retires && !this.isDialed) {
+      // The stream closes once the peer has read its ending. Until then nothing may overtake.
+      this.isRetiring = true;
+      this.#events.retired(this);
+      this.#stream.end();
+    }
+  }
+
+  #takePart(part: Uint8Array, wholeBytes: number): void {
+    const filled = this.#wholeBytes + part.length;
+    const isSound = wholeBytes === (this.#whole?.length ?? wholeBytes) && filled <= wholeBytes;
+    if (!isSound || wholeBytes > peerFrameBytesMax) {
+      this.#refuse("the parts of a frame do not fit together");
+      return;
+    }
+    const whole = this.#whole ?? Buffer.allocUnsafeSlow(wholeBytes);
+    whole.set(part, this.#wholeBytes);
+    const isComplete = filled === wholeBytes;
+    this.#whole = isComplete ? undefined : whole;
+    this.#wholeBytes = isComplete ? 0 : filled;
+    const frame = isComplete ? this.#decode(whole) : undefined;
+    if (frame !== undefined) this.#handOn(frame);
+  }
+
+  #refuse(details: string): void {
+    this.end({ code: status.INVALID_ARGUMENT, details });
+  }
+}

@@ -1,0 +1,34 @@
+// How a node connects to others with TLS. It shows its own certificate, and accepts only the
+// certificate of the very node that it wants.
+
+import type { ChannelCredentials } from "@grpc/grpc-js";
+import { certifiedNameOf } from "../../model/certified-name.js";
+import type { NodeId } from "../../model/ids.js";
+import type { DialSecurity } from "../../stream/dialed-stream.js";
+import { channelCredentials } from "../../stream/grpc-stream.js";
+import type { TlsMaterial } from "../tls-material.js";
+
+/**
+ * What one connection shows and accepts, from the present certificates.
+ * @param peer the node; undefined = any node of the cluster
+ */
+export function securityFor(material: TlsMaterial, peer?: NodeId): DialSecurity {
+  return {
+    secureContext: material.context,
+    // Names in certificates of nodes are the cluster's own, so addresses may change.
+    checkServerIdentity: (_host, { subjectaltname }) => {
+      const named = certifiedNameOf(subjectaltname ?? "", 0);
+      if (named?.kind === "node" && (peer === undefined || named.name === peer)) return undefined;
+      const subject = named === undefined ? "no node" : `${named.kind} ${named.name}`;
+      return new Error(`its certificate names ${subject}, not ${peer ?? "a node"}`);
+    },
+  };
+}
+
+/** The same for a gRPC channel. */
+export function credentialsFor(material: TlsMaterial, peer?: NodeId): ChannelCredentials {
+  return channelCredentials(securityFor(material, peer));
+}
+
+/** Channel options for TLS. Without them, TLS would be told an IP address as a host's name. */
+export const tlsChannelOptions = { "grpc.ssl_target_name_override": "holdfast" } as const;

@@ -1,0 +1,241 @@
+// Reaches one peer at the addresses that this node knows, for ever, with jittered backoff. Every
+// node dials every other: only so does it learn who stands at an address (PROTOCOL R10).
+
+import { status } from "@grpc/grpc-js";
+import type { cache } from "../../gen/messages.js";
+import type { NodeId } from "../../model/ids.js";
+import type { Logger } from "../../ports/logger.js";
+import type { Reception } from "../../ports/peer-transport.js";
+import type { DialSecurity } from "../../stream/dialed-stream.js";
+import type { Ending, FrameStream } from "../../stream/frame-stream.js";
+import { awaitHello, type ConnectionOptions, type PeerConnection } from "./peer-connection.js";
+import { dialPeer } from "./peer-dialing.js";
+import { encodePeerFrame } from "./peer-frames.js";
+import { factsOf, type Greeter } from "./peer-hello.js";
+
+/** Milliseconds in which the peer must answer the hello, and end a connection that retires. */
+const helloMsMax = 1000;
+const retireMsMax = 3000;
+/** Milliseconds of the first and of the longest pause between attempts. */
+const backoffMs = { first: 50, max: 1000 };
+/** After so many milliseconds a peer that is heard, but not reached, is worth a warning. */
+const oneWayMs = 3000;
+/** Milliseconds until a node that finds out about a process is asked again. */
+const askAgainMs = 100;
+
+export type PeerDialerOptions = {
+  readonly hello: Greeter;
+  readonly peer: NodeId;
+  /** Possible addresses of the peer, the likeliest first. */
+  readonly addresses: readonly string[];
+  readonly hasTls: boolean;
+  /** The TLS of a connection after so many failures in a row; undefined = none. */
+  readonly security: (failures: number) => DialSecurity | undefined;
+  /** Makes a connection of a stream whose hellos are through. */
+  readonly open: (options: Omit<ConnectionOptions, "events">) => PeerConnection;
+  /** Asks how this node receives the process that it has reached. */
+  readonly receive: (connection: PeerConnection) => Reception;
+  /** Whether the peer is connected to this node. */
+  readonly isHeard: () => boolean;
+  /** Called with the peer's answer to the hello. */
+  readonly onReception: (reception: Reception) => void;
+  readonly logger: Logger;
+};
+
+export class PeerDialer {
+  readonly #options: PeerDialerOptions;
+  readonly #onChange: () => void;
+  /** The stream that waits for its hello, or else the connection; neither during a pause. */
+  #stream: FrameStream | undefined;
+  #connection: PeerConnection | undefined;
+  #timer: NodeJS.Timeout | undefined;
+  #failures = 0;
+  /** Since when the peer cannot be reached. */
+  #lostAt = 0;
+  #isOneWayReported = false;
+  /** The last reported reason why this node and the peer must not talk. */
+  #obstacle: string | undefined;
+  /** Tried in turn until one leads to the peer. */
+  #addresses: readonly string[];
+  #turn = 0;
+
+  /** @param onChange called when the peer was reached, or an attempt has failed */
+  constructor(options: PeerDialerOptions, onChange: () => void) {
+    this.#options = options;
+    this.#onChange = onChange;
+    this.#addresses = options.addresses;
+    this.#connect();
+  }
+
+  /** The connection to the process that answered at `address`. */
+  get connection(): PeerConnection | undefined {
+    return this.#connection;
+  }
+
+  get address(): string {
+    return this.#addresses[this.#turn % this.#addresses.length] ?? "";
+  }
+
+  /** Whether an attempt is under way, and none has failed before. */
+  get isHopeful(): boolean {
+    return this.#stream !== undefined && this.#failures === 0;
+  }
+
+  /**
+   * Sets the peer's possible addresses. New ones are tried at once, but an open connection is
+   * replaced only for a new likeliest address.
+   */
+  look(addresses: readonly string[]): void {
+    const [present, before] = [this.address, this.#addresses];
+    this.#addresses = addresses;
+    const isMoved = addresses[0] !== before[0];
+    const fresh = addresses.findIndex((address) => !before.includes(address));
+    const isOpen = this.#connection !== undefined;
+    const stays = !isMoved && (fresh < 0 || isOpen) && addresses.includes(present);
+    this.#turn = stays ? addresses.indexOf(present) : isMoved ? 0 : Math.max(0, fresh);
+    if (present === this.address) return;
+    this.disconnect();
+    this.#failures = 0;
+    this.#connect();
+  }
+
+  /** The peer is alive, so reconnect without waiting. */
+  hurry(): void {
+    if (this.#stream !== undefined || this.#connection !== undefined) return;
+    clearTimeout(this.#timer);
+    this.#connect();
+  }
+
+  /** Begins to give up the connection for one that the same process has opened. */
+  retire(): void {
+    clearTimeout(this.#timer);
+    this.#connection?.retire();
+    const giveUp = (): void => this.#reconnectLater("the peer does not end a connection");
+    this.#timer = setTimeout(giveUp, retireMsMax);
+  }
+
+  /**
+   * A connection to the peer has ended.
+   * @param heir one that the same process has opened, and that takes the place of a retired one
+   */
+  ended(connection: PeerConnection, ending: Ending, heir: PeerConnection | undefined): void {
+    if (connection !== this.#connection) return;
+    clearTimeout(this.#timer);
+    this.#connection = heir;
+    if (heir === undefined) this.#failed(ending);
+  }
+
+  /** Ends the attempt, the connection or the pause. */
+  disconnect(): void {
+    clearTimeout(this.#timer);
+    const open = this.#stream ?? this.#connection;
+    this.#stream = undefined;
+    this.#connection = undefined;
+    open?.end();
+  }
+
+  #connect(): void {
+    const { hello, peer, security, hasTls } = this.#options;
+    const tls = security(this.#failures);
+    let carrier: "socket" | "grpc" = "socket";
+    const stream = dialPeer(this.address, tls, () => {
+      carrier = "grpc";
+      this.#timer?.refresh();
+    });
+    this.#stream = stream;
+    awaitHello(
+      stream,
+      (answer) => {
+        if (this.#stream !== stream || !this.#isSound(answer)) return undefined;
+        this.#options.logger.debug("peer connected", { peer, carrier });
+        const isFit = carrier === "socket" && (tls !== undefined || !hasTls);
+        const parts = { stream, peer, hello: answer, isDialed: true, isFit };
+        return this.#reached(this.#options.open(parts));
+      },
+      (ending) => {
+        if (this.#stream === stream) this.#failed(ending);
+      },
+    );
+    this.#timer = setTimeout(() => this.#reconnectLater("no answer"), helloMsMax);
+    stream.write(encodePeerFrame({ hello: hello.to(peer) }), () => undefined);
+  }
+
+  /** Ends the attempt if the answer is not that of a peer to work with. */
+  #isSound(answer: cache.v1.PeerHello | undefined): answer is cache.v1.PeerHello {
+    const { hello, peer } = this.#options;
+    const obstacle =
+      answer?.from === peer
+        ? hello.obstacle(peer, factsOf(answer))
+        : `the answer is no hello of ${peer}`;
+    if (obstacle !== undefined) this.#refuse(obstacle);
+    return obstacle === undefined;
+  }
+
+  #reached(connection: PeerConnection): PeerConnection {
+    clearTimeout(this.#timer);
+    this.#stream = undefined;
+    this.#connection = connection;
+    this.#obstacle = undefined;
+    this.#failures = 0;
+    this.#isOneWayReported = false;
+    if (connection.isFit) this.#listen(connection);
+    this.#onChange();
+    this.#options.onReception("welcome");
+    return connection;
+  }
+
+  /** The process is heard here on the same terms as if it had dialed. */
+  #listen(connection: PeerConnection): void {
+    const reception = this.#options.receive(connection);
+    if (this.#connection !== connection || typeof reception === "object") return;
+    if (reception !== "later") connection.listen();
+    else this.#timer = setTimeout(() => this.#listen(connection), askAgainMs);
+  }
+
+  #failed({ code, details }: Ending): void {
+    const why = code === status.OK ? "the peer ended the stream" : details;
+    if (code === status.FAILED_PRECONDITION) {
+      this.#refuse(why);
+      return;
+    }
+    this.#reconnectLater(why, code === status.ABORTED ? askAgainMs : undefined);
+    if (code === status.ABORTED) this.#options.onReception("later");
+    if (code === status.ALREADY_EXISTS) this.#options.onReception({ refusal: why });
+  }
+
+  /** Disconnects, and logs the reason once: only an operator can fix it. */
+  #refuse(obstacle: string): void {
+    const { logger, peer } = this.#options;
+    const isNews = obstacle !== this.#obstacle;
+    if (isNews) logger.warn("cannot work with a peer", { peer, why: obstacle });
+    this.#obstacle = obstacle;
+    this.#reconnectLater(obstacle);
+  }
+
+  #reconnectLater(why: string, pauseMs?: number): void {
+    if (this.#failures === 0) {
+      this.#lostAt = performance.now();
+      this.#options.logger.info("peer connection lost", { peer: this.#options.peer, why });
+    }
+    this.#tellOneWay(why);
+    this.disconnect();
+    // A peer that is to be asked again stands at this address.
+    if (pauseMs === undefined) this.#turn++;
+    const longest = Math.min(backoffMs.max, backoffMs.first * 2 ** Math.min(this.#failures, 10));
+    this.#failures++;
+    const pause = pauseMs ?? longest * (0.5 + Math.random() / 2);
+    this.#timer = setTimeout(() => this.#connect(), pause);
+    this.#onChange();
+  }
+
+  /** The network lets the peer come here, but not the other way: only an operator can fix it. */
+  #tellOneWay(why: string): void {
+    const { isHeard, logger, peer } = this.#options;
+    const isShort = performance.now() - this.#lostAt < oneWayMs;
+    if (isShort || this.#isOneWayReported || !isHeard()) return;
+    this.#isOneWayReported = true;
+    const hint = "a firewall may be open in one direction only, or the peer's address is wrong";
+    const fields = { peer, address: this.address, why, hint };
+    logger.warn("a peer reaches this node, which cannot reach it", fields);
+  }
+}

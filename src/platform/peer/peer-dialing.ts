@@ -1,0 +1,61 @@
+// Opens the stream to a peer: on a socket, or by gRPC to a node of an earlier release.
+
+import { Client } from "@grpc/grpc-js";
+import { peerServiceDefinition } from "../../gen/services.js";
+import { writeAllAtOnce } from "../../stream/descriptor.js";
+import { DialedStream, type DialSecurity } from "../../stream/dialed-stream.js";
+import type { FrameStream } from "../../stream/frame-stream.js";
+import { channelCredentials, openCall } from "../../stream/grpc-stream.js";
+import { connectLending } from "../../stream/lent-bytes.js";
+import { directly, targetOf } from "../../wire/dialing.js";
+import { peerFrameBytesMax } from "./peer-connection.js";
+import { tlsChannelOptions } from "./peer-credentials.js";
+
+const channelOptions = {
+  ...directly,
+  ...tlsChannelOptions,
+  // After a failure, grpc-js connects once more although its channel is closed. If the peer is
+  // there by then, that connection stays for ever. At once, it fails like the first.
+  "grpc.initial_reconnect_backoff_ms": 1,
+  // Pings find a connection that only one side has lost, or on which nothing is said. After a
+  // one-way cut, the system's own repetitions could take as long as the cut.
+  "grpc.keepalive_time_ms": 3000,
+  "grpc.keepalive_timeout_ms": 1000,
+  "grpc.keepalive_permit_without_calls": 1,
+  "grpc.max_send_message_length": -1,
+  "grpc.use_local_subchannel_pool": 1,
+  "grpc.enable_retries": 0,
+} as const;
+
+const { path } = peerServiceDefinition.exchange;
+
+/**
+ * @param tls undefined = without TLS
+ * @param onFallback called when the stream begins anew as a gRPC call
+ */
+export function dialPeer(
+  address: string,
+  tls: DialSecurity | undefined,
+  onFallback: () => void,
+): FrameStream {
+  const fallBack = (wasConnected: boolean): FrameStream | undefined => {
+    if (!wasConnected) return undefined;
+    onFallback();
+    const client = new Client(targetOf(address), channelCredentials(tls), channelOptions);
+    const call = openCall(client, path);
+    const end = (): void => {
+      call.end();
+      client.close();
+    };
+    return { ...call, end };
+  };
+  return new DialedStream({
+    address,
+    tls,
+    path,
+    frameBytesMax: peerFrameBytesMax,
+    fallBack,
+    direct: writeAllAtOnce,
+    connect: connectLending,
+  });
+}

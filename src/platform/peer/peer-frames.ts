@@ -1,0 +1,52 @@
+// The bytes of PeerService's frames, and their kinds in the words of the port.
+
+import { cache } from "../../gen/messages.js";
+import type { PeerMessage, PeerMessageKind } from "../../ports/peer-transport.js";
+import type { FrameWriter } from "../../wire/frame-writer.js";
+
+const { Kind } = cache.v1.PeerMessage;
+
+export function encodePeerFrame(frame: cache.v1.PeerFrame.$Properties): Buffer {
+  const { buffer, byteOffset, length } = cache.v1.PeerFrame.encode(frame).finish();
+  return Buffer.from(buffer, byteOffset, length);
+}
+
+/** Adds a message to a PeerFrame, as the generated code would. */
+export function writePeerMessage(to: FrameWriter, { kind, payload }: PeerMessage): void {
+  const start = to.begin(0x12, payload.length + 4);
+  to.uint(0x08, kindNumbers[kind]);
+  if (payload.length > 0) to.bytes(0x12, payload);
+  to.end(start, payload.length + 4);
+}
+
+/** Makes a PeerFrame of one part of a larger one, as the generated code would. */
+export function writePart(to: FrameWriter, part: Uint8Array, wholeBytes: number): void {
+  to.bytes(0x3a, part);
+  to.uint(0x40, wholeBytes);
+}
+
+/** undefined = the bytes are malformed. */
+export function decodePeerFrame(bytes: Uint8Array): cache.v1.PeerFrame | undefined {
+  try {
+    return cache.v1.PeerFrame.decode(bytes);
+  } catch {
+    return undefined;
+  }
+}
+
+const kindNumbers: Readonly<Record<PeerMessageKind, cache.v1.PeerMessage.Kind>> = {
+  raft: Kind.RAFT,
+  lease: Kind.LEASE,
+  replication: Kind.REPLICATION,
+  call: Kind.CALL,
+  answer: Kind.ANSWER,
+};
+
+const kinds = new Map<number, PeerMessageKind>(
+  Object.entries(kindNumbers).map(([kind, number]) => [number, kind as PeerMessageKind]),
+);
+
+/** The kind of a number, or undefined for one that only newer nodes know. */
+export function kindOf(number: number): PeerMessageKind | undefined {
+  return kinds.get(number);
+}

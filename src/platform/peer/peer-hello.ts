@@ -1,0 +1,92 @@
+// The start of a connection between two nodes. Each tells which cluster versions it supports and
+// which one its cluster has. Neither talks to a node that would misread it.
+
+import { firstReleaseVersions } from "../../compat/first-release.js";
+import { cache } from "../../gen/messages.js";
+import { type ClusterVersion, type SpokenVersions, speaks } from "../../model/cluster-version.js";
+import { type ClusterId, clusterId, isSuccessor, type NodeId } from "../../model/ids.js";
+import type { PeerFacts } from "../../ports/peer-transport.js";
+
+/** A node's facts about itself and its cluster. */
+export type HelloFacts = PeerFacts & {
+  readonly version: ClusterVersion;
+  /** Empty while the node belongs to none. */
+  readonly cluster: string;
+};
+
+/** Creates this node's hellos and judges those of others. */
+export class Greeter {
+  readonly #self: NodeId;
+  readonly #address: string;
+  readonly #facts: PeerFacts;
+  #version: ClusterVersion;
+  /** This node's cluster; empty while it belongs to none. */
+  cluster = "";
+  /** The cluster that replaced this node's own, according to one of its nodes. */
+  successor: ClusterId | undefined;
+
+  constructor(self: NodeId, facts: PeerFacts, address = "") {
+    this.#self = self;
+    this.#address = address;
+    this.#facts = facts;
+    this.#version = facts.versions.oldest;
+  }
+
+  /** The cluster version as this node knows it, but at least the oldest that it supports. */
+  set version(version: ClusterVersion) {
+    this.#version = Math.max(version, this.#facts.versions.oldest);
+  }
+
+  /** The first message to a peer. */
+  to(peer: NodeId): cache.v1.PeerHello.$Properties {
+    const { versions, holdsVersion } = this.#facts;
+    return {
+      protocol: this.#version,
+      from: this.#self,
+      to: peer,
+      lane: cache.v1.PeerHello.Lane.CONTROL,
+      oldestVersion: versions.oldest,
+      newestVersion: versions.newest,
+      holdsVersion,
+      clusterId: this.cluster,
+      address: this.#address,
+      process: this.#facts.process ?? "",
+      twoWay: true,
+    };
+  }
+
+  /**
+   * Why this node and a peer must not talk: they belong to different clusters ⚑, or one does not
+   * support the other's cluster version. A new node has no cluster version yet, so the greater one
+   * counts.
+   */
+  obstacle(peer: NodeId, theirs: HelloFacts): string | undefined {
+    const { cluster } = theirs;
+    if (cluster !== "" && this.cluster !== "" && cluster !== this.cluster) {
+      if (isSuccessor(cluster, this.cluster)) this.successor = clusterId(cluster);
+      return `${peer} there belongs to cluster ${cluster}, ${this.#self} to ${this.cluster}`;
+    }
+    const version = Math.max(this.#version, theirs.version);
+    const tooOld = [
+      { node: this.#self, versions: this.#facts.versions },
+      { node: peer, versions: theirs.versions },
+    ].find(({ versions }) => !speaks(versions, version));
+    if (tooOld === undefined) return undefined;
+    const { node, versions } = tooOld;
+    return (
+      `the cluster has version ${version}, but the release on ${node} ` +
+      `speaks ${rangeText(versions)}: start another release on it`
+    );
+  }
+}
+
+export function factsOf(hello: cache.v1.PeerHello): HelloFacts {
+  const { protocol, oldestVersion, newestVersion, holdsVersion, process } = hello;
+  const versions =
+    newestVersion === 0 ? firstReleaseVersions : { oldest: oldestVersion, newest: newestVersion };
+  return { version: protocol, versions, holdsVersion, cluster: hello.clusterId, process };
+}
+
+function rangeText({ oldest, newest }: SpokenVersions): string {
+  return oldest === newest ? `only ${newest}` : `${oldest} to ${newest}`;
+}

@@ -1,0 +1,248 @@
+// Everything that this node sends to one peer. Both lanes share one connection, control first.
+// When both nodes have dialed, they keep the connection of the one whose name sorts first (ADR 39).
+
+import { status } from "@grpc/grpc-js";
+import { limits } from "../../model/limits.js";
+import type { Metrics } from "../../ports/metrics.js";
+import type { PeerFacts, PeerLane, PeerMessage } from "../../ports/peer-transport.js";
+import type { Ending } from "../../stream/frame-stream.js";
+import { LaneQueue, messageOverheadBytes } from "./lane-queue.js";
+import type { PeerConnection } from "./peer-connection.js";
+import { PeerDialer, type PeerDialerOptions } from "./peer-dialer.js";
+
+/** The control lane's share of the queue. Bulk gets the rest. */
+const controlShare = 1 / 8;
+/**
+ * Milliseconds for which calls to another region wait for more: little beside the way there.
+ * Meanwhile the copies near by answer, for which callers wait.
+ */
+const farPauseMs = 2;
+/**
+ * Milliseconds without any message from a peer that is sent some all the time, after which the
+ * connection counts as lost. That is sooner than its pings would tell.
+ */
+const silentMsMax = 1500;
+/** A longer pause between two frames is not "all the time". */
+const sendingGapMsMax = 1000;
+/** Milliseconds after which a link looks whether its peer still takes what waits. */
+const stuckMs = 500;
+
+export type PeerLinkOptions = PeerDialerOptions & {
+  /** Whether the connection that the peer opened is the one to keep. */
+  readonly yields: boolean;
+  /** The connections that processes of the peer's name have opened, and on which they listen. */
+  readonly offers: () => readonly PeerConnection[];
+  /** The most bytes that may wait on both lanes. */
+  readonly queueBytesMax: number;
+  readonly metrics: Metrics;
+};
+
+export class PeerLink {
+  readonly #options: PeerLinkOptions;
+  readonly #dialer: PeerDialer;
+  readonly #control: LaneQueue;
+  readonly #bulk: LaneQueue;
+  /** The connection that messages leave on. To keep their order, it stays while it lasts. */
+  #carrier: PeerConnection | undefined;
+  #isFlushScheduled = false;
+  #isFlushNext = false;
+  /** Since when frames have left without a pause while the peer was silent. */
+  #unheardSince: number | undefined;
+  #sentAt = 0;
+  /** The timer of the next look at what waits. */
+  #again: NodeJS.Timeout | undefined;
+  /** What the metrics show already: counting each frame there is slow. */
+  readonly #counted = { control: { bytes: 0, frames: 0 }, bulk: { bytes: 0, frames: 0 } };
+
+  /** Whether the peer is in another region. */
+  isFar = false;
+
+  constructor(options: PeerLinkOptions) {
+    this.#options = options;
+    const controlBytes = Math.floor(options.queueBytesMax * controlShare);
+    this.#control = new LaneQueue("control", controlBytes, this.#flush);
+    this.#bulk = new LaneQueue("bulk", options.queueBytesMax - controlBytes, this.#flush);
+    this.#dialer = new PeerDialer(options, () => this.arrange());
+    this.arrange();
+  }
+
+  /** What the process that is sent to has said of itself; undefined without a connection. */
+  get facts(): PeerFacts | undefined {
+    const facts = this.#carrier?.facts;
+    const { connection, address } = this.#dialer;
+    return facts && connection ? { ...facts, address } : facts;
+  }
+
+  /** Bytes sent to the peer so far, compressed as they were. */
+  get sentBytes(): number {
+    return this.#control.sentBytes + this.#bulk.sentBytes;
+  }
+
+  /** Sets the peer's possible addresses, the likeliest first. */
+  look(addresses: readonly string[]): void {
+    this.#dialer.look(addresses);
+  }
+
+  /** The peer is alive, so dial without waiting. */
+  hurry(): void {
+    this.#dialer.hurry();
+  }
+
+  /** Queues a message. False = it is dropped, because the peer is unreachable or too slow. */
+  send(lane: PeerLane, message: PeerMessage): boolean {
+    const trouble = this.#add(lane === "control" ? this.#control : this.#bulk, message);
+    if (trouble !== undefined) {
+      this.#drop(lane, trouble, 1);
+      return false;
+    }
+    // Calls gather for a turn. The others are sent at the end of one, all at once.
+    if (message.kind === "call" || message.kind === "answer") this.#scheduleFlush();
+    else this.#flushSoon();
+    return true;
+  }
+
+  /** A message has come from the peer, on whatever connection. */
+  heard(): void {
+    this.#unheardSince = undefined;
+  }
+
+  /** A connection to the peer takes frames that it did not take before. */
+  opened(connection: PeerConnection): void {
+    if (connection !== this.#carrier) {
+      this.arrange();
+      return;
+    }
+    // A receipt shows life, too: on a slow line a large message takes long.
+    this.heard();
+    this.#flush();
+  }
+
+  /** Chooses the carrier, and retires a second connection to the same process. */
+  arrange(): void {
+    const { offers, yields } = this.#options;
+    const reached = this.#dialer.connection;
+    const carrier = this.#carrier;
+    if (reached === undefined) {
+      // A process that is only heard beside others may be a stranger with the peer's name.
+      this.#use(carrier ?? offers().find(({ reception }) => reception === "welcome"));
+      return;
+    }
+    this.#use(carrier?.guest.process === reached.guest.process ? carrier : reached);
+    const isSpare = yields && reached.isDialed && !reached.isRetiring;
+    if (isSpare && this.#heirOf(reached) !== undefined) this.#dialer.retire();
+  }
+
+  /** A connection to the peer has ended. */
+  ended(connection: PeerConnection, ending: Ending): void {
+    if (connection === this.#carrier) {
+      this.#carrier = undefined;
+      // Behind lost messages, those that wait would arrive out of their context, and late.
+      if (!connection.isRetiring) this.#clear();
+    }
+    const heir = connection.isRetiring ? this.#heirOf(connection) : undefined;
+    this.#dialer.ended(connection, ending, heir);
+    this.arrange();
+  }
+
+  /** Adds what was sent since the last call to the metrics. */
+  measure(): void {
+    const { metrics, peer } = this.#options;
+    for (const { lane, sentBytes, sentFrames } of [this.#control, this.#bulk]) {
+      const { bytes, frames } = this.#counted[lane];
+      if (sentFrames === frames) continue;
+      metrics.count("holdfast_peer_sent_bytes_total", sentBytes - bytes, { peer, lane });
+      metrics.count("holdfast_peer_sent_frames_total", sentFrames - frames, { peer, lane });
+      this.#counted[lane] = { bytes: sentBytes, frames: sentFrames };
+    }
+  }
+
+  /** Ends the link for good. Nothing may be called afterwards. */
+  close(): void {
+    this.#dialer.disconnect();
+    this.#carrier = undefined;
+    this.#clear();
+  }
+
+  #heirOf({ guest }: PeerConnection): PeerConnection | undefined {
+    return this.#options.offers().find((offer) => offer.guest.process === guest.process);
+  }
+
+  #use(carrier: PeerConnection | undefined): void {
+    if (carrier !== this.#carrier) this.#unheardSince = undefined;
+    this.#carrier = carrier;
+    if (carrier !== undefined) this.#scheduleFlush();
+    else if (!this.#dialer.isHopeful) this.#clear();
+  }
+
+  /** Returns why the message cannot be sent, if it cannot. */
+  #add(queue: LaneQueue, message: PeerMessage): string | undefined {
+    if (message.payload.length + messageOverheadBytes > limits.messageBytesMax) return "too-large";
+    // While reconnecting, treat the peer as gone, so that callers do not wait for it.
+    if (this.#carrier === undefined && !this.#dialer.isHopeful) return "disconnected";
+    return queue.add(message) ? undefined : "full";
+  }
+
+  #clear(): void {
+    clearTimeout(this.#again);
+    this.#again = undefined;
+    for (const queue of [this.#control, this.#bulk]) {
+      if (!queue.isEmpty) this.#drop(queue.lane, "disconnected", queue.clear());
+    }
+  }
+
+  #scheduleFlush(): void {
+    if (this.#isFlushScheduled || this.#isFlushNext) return;
+    this.#isFlushScheduled = true;
+    const flush = (): void => {
+      this.#isFlushScheduled = false;
+      this.#flush();
+    };
+    if (this.isFar) setTimeout(flush, farPauseMs);
+    else setImmediate(flush);
+  }
+
+  /** Sends as soon as the present callback has ended, not in the next turn. */
+  #flushSoon(): void {
+    if (this.#isFlushNext) return;
+    this.#isFlushNext = true;
+    process.nextTick(this.#flushNext);
+  }
+
+  readonly #flushNext = (): void => {
+    this.#isFlushNext = false;
+    this.#flush();
+  };
+
+  readonly #flush = (): void => {
+    const carrier = this.#carrier;
+    const control = this.#control;
+    const bulk = this.#bulk;
+    if (carrier === undefined || carrier.isRetiring || (control.isEmpty && bulk.isEmpty)) return;
+    if (this.#isPeerSilent(performance.now())) {
+      carrier.end({ code: status.UNAVAILABLE, details: "the peer is silent" });
+      return;
+    }
+    control.join(bulk);
+    control.flush(carrier, this.isFar);
+    bulk.flush(carrier, this.isFar);
+    if (control.isEmpty && bulk.isEmpty) return;
+    // Looks again, in case that nothing else is to be sent and the peer takes nothing any more.
+    this.#again ??= setTimeout(() => {
+      this.#again = undefined;
+      this.#flush();
+    }, stuckMs);
+  };
+
+  /** Whether the peer has been sent frames for long without saying anything. Call it for each. */
+  #isPeerSilent(now: number): boolean {
+    if (now - this.#sentAt > sendingGapMsMax) this.#unheardSince = undefined;
+    this.#sentAt = now;
+    this.#unheardSince ??= now;
+    return now - this.#unheardSince > silentMsMax;
+  }
+
+  #drop(lane: PeerLane, reason: string, count: number): void {
+    const { metrics, peer } = this.#options;
+    metrics.count("holdfast_peer_dropped_messages_total", count, { peer, lane, reason });
+  }
+}

@@ -1,0 +1,318 @@
+// Implements the port `PeerTransport` with streams of PeerFrames: one connection for each pair of
+// nodes, used in both directions (ADR 39). Here processes are received; a link sends to each peer.
+
+import { status } from "@grpc/grpc-js";
+import type { cache } from "../../gen/messages.js";
+import { type ClusterVersion, spokenVersions } from "../../model/cluster-version.js";
+import { type ClusterId, isNodeId, type NodeId } from "../../model/ids.js";
+import { limits } from "../../model/limits.js";
+import type { Logger } from "../../ports/logger.js";
+import type { Metrics } from "../../ports/metrics.js";
+import type {
+  Guest,
+  PeerFacts,
+  PeerLane,
+  PeerMessage,
+  PeerTransport,
+  Reception,
+} from "../../ports/peer-transport.js";
+import type { DialSecurity } from "../../stream/dialed-stream.js";
+import type { FrameStream } from "../../stream/frame-stream.js";
+import type { TlsMaterial } from "../tls-material.js";
+import { messagesOf } from "./frame-compression.js";
+import {
+  awaitHello,
+  type ConnectionEvents,
+  type ConnectionOptions,
+  PeerConnection,
+} from "./peer-connection.js";
+import { securityFor } from "./peer-credentials.js";
+import { encodePeerFrame, kindOf } from "./peer-frames.js";
+import { factsOf, Greeter } from "./peer-hello.js";
+import { PeerLink } from "./peer-link.js";
+
+export type TcpPeerTransportOptions = {
+  readonly self: NodeId;
+  readonly logger: Logger;
+  readonly metrics: Metrics;
+  /** Default: without TLS. */
+  readonly tls?: PeerTls | undefined;
+  /** The most bytes that may wait for one peer on both lanes. Default: limits.peerQueueBytesMax. */
+  readonly queueBytesMax?: number;
+  /** The address of this node that peers are told; empty = they know it. */
+  readonly address?: string;
+  /**
+   * The facts that peers are told. Default: the versions of this release, and no wish to hold the
+   * version.
+   */
+  readonly facts?: PeerFacts;
+};
+
+export type PeerTls = {
+  readonly material: TlsMaterial;
+  /** Whether to try nodes without TLS, too: they may not have been changed over yet. */
+  readonly plainToo: boolean;
+};
+
+type Handler = (from: NodeId, message: PeerMessage, process: string) => void;
+
+/** The network of one node. It connects to a peer once the peer's address is set. */
+export class TcpPeerTransport implements PeerTransport {
+  readonly #options: TcpPeerTransportOptions;
+  readonly #links = new Map<NodeId, PeerLink>();
+  /** All connections whose hellos are through, whichever side opened them. */
+  readonly #connections = new Set<PeerConnection>();
+  /** Nodes in other regions. */
+  readonly #far = new Set<NodeId>();
+  readonly #facts: PeerFacts;
+  readonly #hello: Greeter;
+  #handler: Handler | undefined;
+  #receiveGuest: Parameters<PeerTransport["onMeeting"]>[0] = () => "welcome";
+  #hearReception: ((by: NodeId, reception: Reception) => void) | undefined;
+  #closed = false;
+
+  constructor(options: TcpPeerTransportOptions) {
+    this.#options = options;
+    const { self, address = "" } = options;
+    this.#facts = options.facts ?? { versions: spokenVersions, holdsVersion: false };
+    this.#hello = new Greeter(self, this.#facts, address);
+  }
+
+  send(to: NodeId, lane: PeerLane, message: PeerMessage): boolean {
+    return this.#links.get(to)?.send(lane, message) ?? false;
+  }
+
+  onMessage(handler: Handler): void {
+    this.#handler = handler;
+  }
+
+  onMeeting(receive: (guest: Guest, others: readonly Guest[]) => Reception): void {
+    this.#receiveGuest = receive;
+  }
+
+  onReception(hear: (by: NodeId, reception: Reception) => void): void {
+    this.#hearReception = hear;
+  }
+
+  setAddress(node: NodeId, ...addresses: readonly string[]): void {
+    if (this.#closed || node === this.#options.self) return;
+    const link = this.#links.get(node);
+    if (link === undefined) this.#links.set(node, this.#link(node, addresses));
+    else link.look(addresses);
+  }
+
+  setFar(node: NodeId, isFar: boolean): void {
+    if (isFar) this.#far.add(node);
+    else this.#far.delete(node);
+    const link = this.#links.get(node);
+    if (link !== undefined) link.isFar = isFar;
+  }
+
+  sentBytesTo(node: NodeId): number {
+    return this.#links.get(node)?.sentBytes ?? 0;
+  }
+
+  factsOf(node: NodeId): PeerFacts | undefined {
+    return node === this.#options.self ? this.#facts : this.#links.get(node)?.facts;
+  }
+
+  setVersion(version: ClusterVersion): void {
+    this.#hello.version = version;
+    this.#judge();
+  }
+
+  setCluster(id: ClusterId): void {
+    this.#hello.cluster = id;
+    this.#judge();
+  }
+
+  successor(): ClusterId | undefined {
+    return this.#hello.successor;
+  }
+
+  /** Disconnects peers that this node must no longer talk to. */
+  #judge(): void {
+    for (const connection of [...this.#connections]) {
+      const details = this.#hello.obstacle(connection.guest.node, connection.facts);
+      if (details !== undefined) connection.end({ code: status.FAILED_PRECONDITION, details });
+    }
+  }
+
+  /** Brings the metrics of sent frames up to date. Call it before they are read. */
+  measure(): void {
+    for (const link of this.#links.values()) link.measure();
+  }
+
+  /** Whether messages to the peer can leave. For tests and status. */
+  isConnected(node: NodeId): boolean {
+    return this.#links.get(node)?.facts !== undefined;
+  }
+
+  /** @param proven the node that the caller's certificate names; undefined = none was asked for */
+  accept(stream: FrameStream, proven?: NodeId): void {
+    awaitHello(stream, (hello) => this.#greet(stream, hello, proven));
+  }
+
+  /** Ends all connections. Nothing is sent or received afterwards. */
+  close(): void {
+    this.#closed = true;
+    const links = [...this.#links.values()];
+    this.#links.clear();
+    for (const link of links) link.close();
+    for (const connection of [...this.#connections]) connection.end();
+  }
+
+  #link(peer: NodeId, addresses: readonly string[]): PeerLink {
+    const { self, tls, logger, metrics, queueBytesMax = limits.peerQueueBytesMax } = this.#options;
+    const link = new PeerLink({
+      hello: this.#hello,
+      peer,
+      addresses,
+      hasTls: tls !== undefined,
+      security: (failures) => this.#securityFor(peer, failures / addresses.length),
+      open: (options) => this.#open(options),
+      receive: (connection) => this.#receiveDialed(connection),
+      yields: peer < self,
+      offers: () => {
+        return this.#heardOn(peer).filter((one) => {
+          return !one.isDialed && one.isListenedTo && !one.isRetiring;
+        });
+      },
+      queueBytesMax,
+      isHeard: () => this.#heardOn(peer).length > 0,
+      onReception: (reception) => this.#hearReception?.(peer, reception),
+      logger,
+      metrics,
+    });
+    link.isFar = this.#far.has(peer);
+    return link;
+  }
+
+  readonly #events: ConnectionEvents = {
+    received: ({ guest }, frame) => this.#receive(guest, frame),
+    opened: (connection) => this.#links.get(connection.guest.node)?.opened(connection),
+    retired: ({ guest }) => {
+      for (const one of this.#heardOn(guest.node)) {
+        if (one.isDialed && one.guest.process === guest.process) one.isHeir = true;
+      }
+    },
+    ended: (connection, ending) => {
+      this.#connections.delete(connection);
+      this.#links.get(connection.guest.node)?.ended(connection, ending);
+    },
+  };
+
+  #open(options: Omit<ConnectionOptions, "events">): PeerConnection {
+    const connection = new PeerConnection({ ...options, events: this.#events });
+    this.#connections.add(connection);
+    return connection;
+  }
+
+  /** The connections on which messages of processes with this name are taken. */
+  #heardOn(node: NodeId): readonly PeerConnection[] {
+    return [...this.#connections].filter(({ guest, reception }) => {
+      return guest.node === node && reception !== undefined;
+    });
+  }
+
+  /** With TLS; without it in every second round if the peer may not have it yet. */
+  #securityFor(peer: NodeId, rounds: number): DialSecurity | undefined {
+    const { tls } = this.#options;
+    const isPlain = tls === undefined || (tls.plainToo && Math.floor(rounds) % 2 === 1);
+    return isPlain ? undefined : securityFor(tls.material, peer);
+  }
+
+  /** Answers a peer's hello, or refuses the stream. */
+  #greet(
+    stream: FrameStream,
+    hello: cache.v1.PeerHello | undefined,
+    proven: NodeId | undefined,
+  ): PeerConnection | undefined {
+    const trouble = this.#troubleOf(hello, proven);
+    if (trouble !== undefined || !hello || !isNodeId(hello.from)) {
+      // A closing node will return. Any other problem stays until somebody fixes it.
+      const code = this.#closed ? status.UNAVAILABLE : status.FAILED_PRECONDITION;
+      stream.end({ code, details: trouble ?? "no valid hello" });
+      return undefined;
+    }
+    const { from: peer, process, address, lane } = hello;
+    const reception = this.#meet({ node: peer, process, address });
+    if (typeof reception === "object") {
+      stream.end({ code: status.ALREADY_EXISTS, details: reception.refusal });
+      return undefined;
+    }
+    if (reception === "later") {
+      stream.end({ code: status.ABORTED, details: `another process may be ${peer}` });
+      return undefined;
+    }
+    stream.write(encodePeerFrame({ hello: this.#hello.to(peer) }), () => undefined);
+    // A process dials again only when it has lost its connection, or the one it took instead.
+    for (const older of this.#heardOn(peer)) {
+      const isIts = older.isHeir || (!older.isDialed && older.lane === lane);
+      if (isIts && older.guest.process === process) older.end();
+    }
+    // A node with TLS sends nothing to a caller that has not proved who it is.
+    const isFit = this.#options.tls === undefined || proven !== undefined;
+    const connection = this.#open({ stream, peer, hello, isDialed: false, isFit });
+    connection.reception = reception;
+    // A returning peer asks questions at once, and the answers must not wait for a backoff.
+    this.#links.get(peer)?.hurry();
+    return connection;
+  }
+
+  #receiveDialed(connection: PeerConnection): Reception {
+    const reception = this.#meet(connection.guest);
+    if (reception === "welcome" || reception === "beside") connection.reception = reception;
+    return reception;
+  }
+
+  /** Asks the host how a process is received. One that is welcome displaces its namesakes. */
+  #meet(guest: Guest): Reception {
+    const others = this.#heardOn(guest.node).filter((one) => one.guest.process !== guest.process);
+    const processes = new Map(others.map((one) => [one.guest.process, one.guest]));
+    const reception = this.#receiveGuest(guest, [...processes.values()]);
+    if (reception === "welcome") for (const other of others) other.end();
+    return reception;
+  }
+
+  #troubleOf(
+    hello: cache.v1.PeerHello | undefined,
+    proven: NodeId | undefined,
+  ): string | undefined {
+    const { self } = this.#options;
+    if (this.#closed) return `${self} is closing`;
+    if (!hello) return "the first frame must be a hello";
+    if (hello.to !== self) return `this is ${self}, not ${hello.to}`;
+    if (!isNodeId(hello.from)) return "the sender has no valid node id";
+    if (proven !== undefined && hello.from !== proven) {
+      return `the sender calls itself ${hello.from}, but its certificate names ${proven}`;
+    }
+    return this.#hello.obstacle(hello.from, factsOf(hello));
+  }
+
+  #messagesOf(from: NodeId, frame: cache.v1.PeerFrame): readonly cache.v1.PeerMessage[] {
+    try {
+      return messagesOf(frame);
+    } catch (error) {
+      this.#options.metrics.count("holdfast_malformed_messages_total", 1, { from });
+      this.#options.logger.warn("dropped a frame that does not decompress", {
+        from,
+        reason: String(error),
+      });
+      return [];
+    }
+  }
+
+  #receive({ node: from, process }: Guest, frame: cache.v1.PeerFrame): void {
+    if (this.#closed) return;
+    this.#links.get(from)?.heard();
+    for (const { kind, payload } of this.#messagesOf(from, frame)) {
+      const peerKind = kindOf(kind);
+      if (peerKind === undefined) {
+        this.#options.logger.warn("message of unknown kind dropped", { from, kind });
+        continue;
+      }
+      this.#handler?.(from, { kind: peerKind, payload }, process);
+    }
+  }
+}

@@ -1,0 +1,57 @@
+// Lets a running node read its configuration again. SIGHUP cannot ask for it, since it ends a node.
+
+import { CacheError } from "../model/cache-error.js";
+import { logLevels } from "./log-level.js";
+import type { PinoLogger } from "./pino-logger.js";
+
+/** The text of each field that is given. */
+type Fields = ReadonlyMap<string, string>;
+
+/** Names of fields that differ from what the node runs with. */
+export type ReloadReport = {
+  readonly inEffect: readonly string[];
+  /** These take effect at the next start. */
+  readonly needRestart: readonly string[];
+};
+
+export class Reload {
+  /** The configuration that the node runs with. */
+  #present: Fields;
+  readonly #read: () => Fields;
+  readonly #logger: PinoLogger;
+
+  /** @param read returns the fields as flags and file have them now */
+  constructor(read: () => Fields, logger: PinoLogger) {
+    this.#read = read;
+    this.#present = read();
+    this.#logger = logger;
+  }
+
+  /** @throws {CacheError} INVALID_ARGUMENT when the configuration has a mistake; nothing changes */
+  run(): ReloadReport {
+    const next = this.#readAgain();
+    const names = [...new Set([...this.#present.keys(), ...next.keys()])].sort();
+    const changed = names.filter((name) => this.#present.get(name) !== next.get(name));
+    const inEffect = changed.filter((name) => name === "logLevel");
+    const needRestart = changed.filter((name) => name !== "logLevel");
+    if (inEffect.length > 0) {
+      const wanted = next.get("logLevel") ?? "info";
+      const level = logLevels.find((one) => one === wanted) ?? "info";
+      this.#logger.setLevel(level);
+      this.#present = new Map(this.#present).set("logLevel", level);
+    }
+    // Whoever rotates logs asks for this. The next line goes to the new file.
+    this.#logger.reopen();
+    const lists = { inEffect: inEffect.join(), needRestart: needRestart.join() };
+    this.#logger.info("configuration read again", lists);
+    return { inEffect, needRestart };
+  }
+
+  #readAgain(): Fields {
+    try {
+      return this.#read();
+    } catch (error) {
+      throw new CacheError("INVALID_ARGUMENT", (error as Error).message);
+    }
+  }
+}

@@ -1,0 +1,274 @@
+// Commands on the bits of a string. The first bit is the highest of the first byte.
+
+import { emptyBytes } from "../../base/bytes.js";
+import type { Reply } from "../../resp/reply.js";
+import type { Items } from "../types/items.js";
+import {
+  bigintOf,
+  CommandError,
+  demandLength,
+  integerOf,
+  syntaxError,
+  upper,
+  type Words,
+} from "../types/words.js";
+import { everyKey, itemCommands } from "./command.js";
+
+const none = emptyBytes;
+const noOffset = "ERR bit offset is not an integer or out of range";
+
+function bitAt(value: Uint8Array, at: number): 0 | 1 {
+  return ((value[at >>> 3] ?? 0) >> (7 - (at & 7))) & 1 ? 1 : 0;
+}
+
+function putBit(value: Uint8Array, at: number, bit: number): void {
+  const mask = 1 << (7 - (at & 7));
+  const byte = value[at >>> 3] ?? 0;
+  value[at >>> 3] = bit === 1 ? byte | mask : byte & ~mask;
+}
+
+/** @throws {CommandError} when no string can have it */
+function offsetOf(word: Uint8Array | undefined): number {
+  const offset = Number(bigintOf(word, noOffset));
+  if (offset < 0) throw new CommandError(noOffset);
+  demandLength((offset + 1) / 8, noOffset);
+  return offset;
+}
+
+/** A copy that has at least this many bits. */
+function withRoom(value: Uint8Array, bits: number): Uint8Array {
+  const copy = new Uint8Array(Math.max(value.length, Math.ceil(bits / 8)));
+  copy.set(value);
+  return copy;
+}
+
+function setbit(items: Items, [, key = none, offsetWord, given]: Words): Reply {
+  const offset = offsetOf(offsetWord);
+  const noBit = "ERR bit is not an integer or out of range";
+  const bit = Number(bigintOf(given, noBit));
+  if (bit !== 0 && bit !== 1) throw new CommandError(noBit);
+  const value = withRoom(items.text(key) ?? none, offset + 1);
+  const old = bitAt(value, offset);
+  putBit(value, offset, bit);
+  items.put(key, value, "keep");
+  return old;
+}
+
+/** The bits between two offsets, which may count bytes, and from the end. */
+function bitsBetween(
+  value: Uint8Array,
+  { from, to, unit }: { readonly from: number; readonly to: number; readonly unit: string },
+): readonly [from: number, end: number] {
+  if (from < 0 && to < 0 && from > to) return [0, 0];
+  if (!["", "BYTE", "BIT"].includes(unit)) throw new CommandError(syntaxError);
+  const width = unit === "BIT" ? 1 : 8;
+  const length = (value.length * 8) / width;
+  const fromStart = (at: number) => Math.max(0, at < 0 ? length + at : at);
+  const end = Math.min(fromStart(to), length - 1) + 1;
+  return [Math.min(fromStart(from), end) * width, end * width];
+}
+
+/** The number of bits that are set in each byte. */
+const bitsOf = Uint8Array.from(
+  { length: 256 },
+  (_, byte) => byte.toString(2).replace(/0/g, "").length,
+);
+
+function bitcount(items: Items, words: Words): Reply {
+  const [, key = none, start, stop, unit] = words;
+  if (words.length === 3 || words.length > 5) throw new CommandError(syntaxError);
+  const [from, to] = start === undefined ? [0, -1] : [integerOf(start), integerOf(stop)];
+  const value = items.text(key) ?? none;
+  let count = 0;
+  let [at, end] = bitsBetween(value, { from, to, unit: upper(unit) });
+  for (; at < end && (at & 7) !== 0; at++) count += bitAt(value, at);
+  for (; at + 8 <= end; at += 8) count += bitsOf[value[at >>> 3] ?? 0] ?? 0;
+  for (; at < end; at++) count += bitAt(value, at);
+  return count;
+}
+
+function bitpos(items: Items, words: Words): Reply {
+  const [, key = none, wanted, start, stop, unit] = words;
+  const bit = integerOf(wanted);
+  if (bit !== 0 && bit !== 1) throw new CommandError("ERR The bit argument must be 1 or 0.");
+  if (words.length > 6) throw new CommandError(syntaxError);
+  const from = start === undefined ? 0 : integerOf(start);
+  const to = stop === undefined ? -1 : integerOf(stop);
+  const value = items.text(key);
+  const [first, end] = bitsBetween(value ?? none, { from, to, unit: upper(unit) });
+  if (value === undefined) return bit === 1 ? -1 : 0;
+  const without = bit === 1 ? 0x00 : 0xff;
+  for (let at = first; at < end; at++) {
+    while ((at & 7) === 0 && at + 8 < end && value[at >>> 3] === without) at += 8;
+    if (bitAt(value, at) === bit) return at;
+  }
+  // Without an end, zeros are thought to follow the string.
+  return bit === 0 && stop === undefined && first < end ? end : -1;
+}
+
+/** Bytes that BITOP joins in about the time of reading one element of a collection. */
+const bytesPerElement = 2048;
+
+/** Changes the words of a result by as many others. */
+const operations = new Map<string, (result: Int32Array, other: Int32Array) => void>([
+  [
+    "AND",
+    (result, other) => {
+      for (let at = 0; at < result.length; at++) result[at] = (result[at] ?? 0) & (other[at] ?? 0);
+    },
+  ],
+  [
+    "OR",
+    (result, other) => {
+      for (let at = 0; at < result.length; at++) result[at] = (result[at] ?? 0) | (other[at] ?? 0);
+    },
+  ],
+  [
+    "XOR",
+    (result, other) => {
+      for (let at = 0; at < result.length; at++) result[at] = (result[at] ?? 0) ^ (other[at] ?? 0);
+    },
+  ],
+]);
+
+function bitop(items: Items, [, name, to = none, ...keys]: Words): Reply {
+  const isNot = upper(name) === "NOT";
+  const operation = operations.get(isNot ? "XOR" : upper(name));
+  if (operation === undefined) throw new CommandError(syntaxError);
+  if (isNot && keys.length > 1) {
+    throw new CommandError("ERR BITOP NOT must be called with a single source key.");
+  }
+  const values = keys.map((key) => items.text(key) ?? none);
+  const length = values.reduce((most, value) => Math.max(most, value.length), 0);
+  items.work.spend((length * values.length) / bytesPerElement, "join fewer keys at once");
+  const words = new Int32Array(Math.ceil(length / 4)).fill(isNot || upper(name) === "AND" ? -1 : 0);
+  const other = new Int32Array(words.length);
+  for (const value of values) {
+    new Uint8Array(other.fill(0, value.length >> 2).buffer).set(value);
+    operation(words, other);
+  }
+  const result = new Uint8Array(words.buffer, 0, length);
+  if (result.length === 0) items.remove(to);
+  else items.put(to, result, "none");
+  return result.length;
+}
+
+type Field = { readonly isSigned: boolean; readonly width: number; readonly at: number };
+
+function fieldOf(type: Uint8Array | undefined, offsetWord: Uint8Array | undefined): Field {
+  const [, sign, digits = "0"] = /^([IU])([1-9]\d?)$/.exec(upper(type)) ?? [];
+  const width = Number(digits);
+  if (width < 1 || width > (sign === "I" ? 64 : 63)) {
+    const hint = "Use something like i16 u8. Note that u64 is not supported but i64 is.";
+    throw new CommandError(`ERR Invalid bitfield type. ${hint}`);
+  }
+  const isCounted = offsetWord?.[0] === "#".charCodeAt(0);
+  const given = Number(bigintOf(isCounted ? offsetWord?.subarray(1) : offsetWord, noOffset));
+  const at = isCounted ? given * width : given;
+  if (at < 0) throw new CommandError(noOffset);
+  demandLength((at + width) / 8, noOffset);
+  return { isSigned: sign === "I", width, at };
+}
+
+function readField(value: Uint8Array, { isSigned, width, at }: Field): bigint {
+  let number = 0n;
+  for (let i = at; i < at + width; i++) number = (number << 1n) | BigInt(bitAt(value, i));
+  return isSigned ? BigInt.asIntN(width, number) : number;
+}
+
+function writeField(value: Uint8Array, { width, at }: Field, number: bigint): void {
+  let rest = BigInt.asUintN(width, number);
+  for (let i = at + width - 1; i >= at; i--) {
+    putBit(value, i, Number(rest & 1n));
+    rest >>= 1n;
+  }
+}
+
+/** The number as the field can hold it; undefined = it cannot, and must not be changed. */
+function fitted(number: bigint, { isSigned, width }: Field, overflow: string): bigint | undefined {
+  const wrapped = isSigned ? BigInt.asIntN(width, number) : BigInt.asUintN(width, number);
+  if (wrapped === number || overflow === "WRAP") return wrapped;
+  if (overflow === "FAIL") return undefined;
+  const most = (1n << BigInt(isSigned ? width - 1 : width)) - 1n;
+  if (number > most) return most;
+  return isSigned ? -most - 1n : 0n;
+}
+
+type FieldTask = {
+  readonly kind: string;
+  readonly field: Field;
+  readonly by: bigint;
+  readonly overflow: string;
+};
+
+/** @throws {CommandError} before anything is changed */
+function fieldTasks(words: Words, mayWrite: boolean): FieldTask[] {
+  const tasks: FieldTask[] = [];
+  let overflow = "WRAP";
+  for (let at = 2; at < words.length; ) {
+    const kind = upper(words[at]);
+    if (kind === "OVERFLOW" && at + 1 < words.length) {
+      overflow = upper(words[at + 1]);
+      if (!["WRAP", "SAT", "FAIL"].includes(overflow)) {
+        throw new CommandError("ERR Invalid OVERFLOW type specified");
+      }
+      at += 2;
+      continue;
+    }
+    const length = kind === "GET" ? 3 : 4;
+    if (!["GET", "SET", "INCRBY"].includes(kind) || at + length > words.length) {
+      throw new CommandError(syntaxError);
+    }
+    const field = fieldOf(words[at + 1], words[at + 2]);
+    const by = kind === "GET" ? 0n : bigintOf(words[at + 3]);
+    tasks.push({ kind, field, by, overflow });
+    at += length;
+  }
+  if (!mayWrite && tasks.some(({ kind }) => kind !== "GET")) {
+    throw new CommandError("ERR BITFIELD_RO only supports the GET subcommand");
+  }
+  return tasks;
+}
+
+const bitfield =
+  (mayWrite: boolean) =>
+  (items: Items, words: Words): Reply => {
+    const [, key = none] = words;
+    const tasks = fieldTasks(words, mayWrite);
+    const present = items.text(key) ?? none;
+    const ends = tasks.map(({ kind, field }) => (kind === "GET" ? 0 : field.at + field.width));
+    const value = withRoom(present, Math.max(0, ...ends));
+    const replies = tasks.map(({ kind, field, by, overflow }): Reply => {
+      const old = readField(value, field);
+      if (kind === "GET") return old;
+      const next = fitted(kind === "SET" ? by : old + by, field, overflow);
+      if (next === undefined) return null;
+      writeField(value, field, next);
+      return kind === "SET" ? old : next;
+    });
+    if (ends.some((end) => end > 0)) items.put(key, value, "keep");
+    return replies;
+  };
+
+export const bitCommands = itemCommands("bitmap", {
+  setbit: [4, "Changes one bit of a string.", { writes: true, run: setbit }],
+  getbit: [
+    3,
+    "Returns one bit of a string.",
+    {
+      run: (items, [, key = none, at]) => {
+        const offset = offsetOf(at);
+        return bitAt(items.text(key) ?? none, offset);
+      },
+    },
+  ],
+  bitcount: [-2, "Counts the bits that are set.", { run: bitcount }],
+  bitpos: [-3, "Finds the first bit that is set, or not.", { run: bitpos }],
+  bitop: [
+    -4,
+    "Combines the bits of strings into another one.",
+    { writes: true, keys: { ...everyKey, first: 2 }, run: bitop },
+  ],
+  bitfield: [-2, "Reads and changes numbers of any width.", { writes: true, run: bitfield(true) }],
+  bitfield_ro: [-2, "Reads numbers of any width.", { run: bitfield(false) }],
+});

@@ -1,0 +1,108 @@
+// Commands that wait until they find something to take. Each first tries what its relative does
+// that does not wait, and says what it would wait for. In transactions and scripts nobody waits.
+
+import { emptyBytes } from "../../base/bytes.js";
+import type { Reply } from "../../resp/reply.js";
+import type { Items } from "../types/items.js";
+import { bytesOf, CommandError, textOf, type Words, wrongType } from "../types/words.js";
+import { type ItemCommand, itemCommands } from "./command.js";
+import { listCommands } from "./lists.js";
+import { keysBehind } from "./several-keys.js";
+import { sortedSetCommands } from "./sorted-sets.js";
+
+const none = emptyBytes;
+/** The types of values that callers wait for. Those of one type and key take from each other. */
+type Kind = "list" | "zset";
+
+const relatives = new Map([...listCommands, ...sortedSetCommands].map((one) => [one.name, one]));
+
+function run(items: Items, name: string, words: Words): Reply {
+  return relatives.get(name)?.run(items, [bytesOf(name), ...words]) ?? null;
+}
+
+/**
+ * Milliseconds to wait, from a word with seconds; 0 = without end.
+ * @throws {CommandError} when it is no time
+ */
+function secondsOf(word: Uint8Array = none): number {
+  const text = textOf(word);
+  const isNumber = /^(?:[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?|0x[\da-f]+)$/i.test(text);
+  const ms = Math.ceil(Number(text) * 1000);
+  if (!isNumber) throw new CommandError("ERR timeout is not a float or out of range");
+  if (ms < 0) throw new CommandError("ERR timeout is negative");
+  if (ms >= 2 ** 63) throw new CommandError("ERR timeout is out of range");
+  return ms;
+}
+
+function nothingIn(items: Items, keys: Words, kind: Kind): Reply {
+  items.wait(keys, kind);
+  return { kind: "no-list" };
+}
+
+/** The keys that may have something. After a wait, a value of another type is no reason to end. */
+function usable(items: Items, keys: Words, kind: Kind): Words {
+  return keys.filter((key) => {
+    const present = items.kind(key);
+    if (present === kind) return true;
+    if (present !== "none" && !items.hasWaited) throw new CommandError(wrongType);
+    return false;
+  });
+}
+
+/** Takes one element of the first key that has any. */
+function take(name: string, kind: Kind): ItemCommand["run"] {
+  return (items, words) => {
+    secondsOf(words.at(-1));
+    const keys = words.slice(1, -1);
+    for (const key of keys) {
+      if (usable(items, [key], kind).length === 0) continue;
+      const reply = run(items, name, [key]);
+      return Array.isArray(reply) ? [key, ...reply] : [key, reply];
+    }
+    return nothingIn(items, keys, kind);
+  };
+}
+
+/** Takes some elements of the first key that has any. */
+function takeSome(name: string, kind: Kind): ItemCommand["run"] {
+  return (items, words) => {
+    secondsOf(words[1]);
+    const { keys, rest } = keysBehind(words, 2);
+    const asked = items.hasWaited ? usable(items, keys, kind) : keys;
+    const count = bytesOf(String(asked.length));
+    const reply = asked.length === 0 ? null : run(items, name, [count, ...asked, ...rest]);
+    return Array.isArray(reply) ? reply : nothingIn(items, keys, kind);
+  };
+}
+
+/** Moves an element, and returns it. */
+function move(name: string): ItemCommand["run"] {
+  return (items, words) => {
+    const [, from = none, ...rest] = words.slice(0, -1);
+    secondsOf(words.at(-1));
+    const isUsable = usable(items, [from], "list").length > 0;
+    const moved = isUsable ? run(items, name, [from, ...rest]) : null;
+    if (moved === null) nothingIn(items, [from], "list");
+    return moved;
+  };
+}
+
+const last = { writes: true, waitMs: (words: Words) => secondsOf(words.at(-1)) } as const;
+const first = { writes: true, waitMs: (words: Words) => secondsOf(words[1]) } as const;
+const each = { ...last, keys: { first: 1, last: -2, step: 1 } } as const;
+const two = { ...last, keys: { first: 1, last: 2, step: 1 } } as const;
+const counted = { ...first, keys: { count: 2 } } as const;
+
+export const blockingListCommands = itemCommands("list", {
+  blpop: [-3, "LPOP that waits for a value.", { ...each, run: take("lpop", "list") }],
+  brpop: [-3, "RPOP that waits for a value.", { ...each, run: take("rpop", "list") }],
+  blmove: [6, "LMOVE that waits for a value.", { ...two, run: move("lmove") }],
+  brpoplpush: [4, "RPOPLPUSH that waits for a value.", { ...two, run: move("rpoplpush") }],
+  blmpop: [-5, "LMPOP that waits for a value.", { ...counted, run: takeSome("lmpop", "list") }],
+});
+
+export const blockingSetCommands = itemCommands("sorted-set", {
+  bzpopmin: [-3, "ZPOPMIN that waits for a member.", { ...each, run: take("zpopmin", "zset") }],
+  bzpopmax: [-3, "ZPOPMAX that waits for a member.", { ...each, run: take("zpopmax", "zset") }],
+  bzmpop: [-5, "ZMPOP that waits for a member.", { ...counted, run: takeSome("zmpop", "zset") }],
+});

@@ -1,0 +1,163 @@
+// Commands of the Redis protocol are data with one function each. The tables of commands, their
+// help and docs/redis.md follow from it. Commands on items run in a step at the shard's primary.
+
+import type { Problem } from "../../model/argument-check.js";
+import { CacheError } from "../../model/cache-error.js";
+import type { Slot } from "../../model/ids.js";
+import type { Reply } from "../../resp/reply.js";
+import type { Items } from "../types/items.js";
+import { crossSlot, textOf, unsupported, upper, type Words, wrongArity } from "../types/words.js";
+
+/** Where the keys are among the words. `last` counts from the end if it is negative. */
+export type KeyIndexes =
+  | { readonly first: number; readonly last: number; readonly step: number }
+  /**
+   * The word at `count` says how many keys follow it. The result may go to one more, at `store`.
+   */
+  | { readonly count: number; readonly store?: number }
+  /** The first half of what stands behind the word STREAMS. */
+  | { readonly half: "STREAMS" };
+
+export type CommandGroup =
+  | "string"
+  | "generic"
+  | "hash"
+  | "set"
+  | "list"
+  | "sorted-set"
+  | "stream"
+  | "bitmap"
+  | "hyperloglog"
+  | "geo"
+  | "connection"
+  | "server"
+  | "cluster"
+  | "transactions"
+  | "scripting"
+  | "pubsub"
+  | "tags"
+  | "coordination";
+
+/** How a database finds the slot of a key. */
+export type SlotOf = (key: Uint8Array) => Slot;
+
+export type Described = {
+  /** In lower case. */
+  readonly name: string;
+  /** The number of words; a negative one is the least. */
+  readonly arity: number;
+  readonly group: CommandGroup;
+  readonly summary: string;
+  /** Absent = it names no keys. */
+  readonly keys?: KeyIndexes;
+  /** Whether it may change items. */
+  readonly writes?: boolean;
+  /** For commands whose second word chooses what to do: those words in lower case, with arity. */
+  readonly parts?: Readonly<Record<string, number>>;
+  /**
+   * Lets a transaction fail before its first effect.
+   * @throws {CacheError} when the command would be rejected for its arguments alone
+   */
+  readonly precheck?: (words: Words, slotOf: SlotOf) => void;
+};
+
+/** A command on items of one slot. It runs alone or as a part of a step. */
+export type ItemCommand = Described & {
+  /** @throws {CommandError} before it has changed anything */
+  readonly run: (items: Items, words: Words) => Reply;
+  /** Whether it returns the elements of one collection, which may be many; see long-reads.ts. */
+  readonly isLong?: boolean;
+  /**
+   * Milliseconds for which it waits if it finds nothing; 0 = without end, undefined = not at all.
+   * @throws {CommandError} when the words name no time
+   */
+  readonly waitMs?: (words: Words) => number | undefined;
+  /** How to join the replies when the keys are in several slots; absent = that is refused. */
+  readonly spread?: "list" | "sum" | "ok";
+};
+
+const oneKey: KeyIndexes = { first: 1, last: 1, step: 1 };
+export const everyKey: KeyIndexes = { first: 1, last: -1, step: 1 };
+
+type Row = Pick<ItemCommand, "run"> & Partial<ItemCommand>;
+
+/** The commands of one family, by name. Each has one key unless it says otherwise. */
+export function itemCommands(
+  group: CommandGroup,
+  rows: Readonly<Record<string, readonly [arity: number, summary: string, row: Row]>>,
+): ItemCommand[] {
+  return Object.entries(rows).map(([name, [arity, summary, row]]) => {
+    const described = { name, arity, group, summary, keys: oneKey, ...row };
+    const { parts, run } = row;
+    if (parts === undefined) return described;
+    const help = helpOf(name, parts);
+    return { ...described, run: (items, words) => (isHelp(words) ? help : run(items, words)) };
+  });
+}
+
+/** Whether the second word asks what the command can do. */
+export function isHelp([, second]: Words): boolean {
+  return second?.length === 4 && textOf(second).toLowerCase() === "help";
+}
+
+/** The answer to that. */
+export function helpOf(name: string, parts: NonNullable<Described["parts"]>): Reply {
+  const head = `${name.toUpperCase()} <subcommand> [<arg> [value] [opt] ...]. Subcommands are:`;
+  const lines = [head, ...Object.keys(parts).map((part) => part.toUpperCase()), "HELP"];
+  return lines.map((text) => ({ kind: "status", text }));
+}
+
+/** The indexes of the keys that a request names. */
+export function keyIndexesOf({ keys }: Described, words: Words): number[] {
+  if (keys === undefined) return [];
+  const indexes: number[] = [];
+  if ("half" in keys) {
+    const head = words.findIndex((word) => upper(word) === keys.half);
+    const count = head < 0 ? 0 : Math.floor((words.length - head - 1) / 2);
+    return Array.from({ length: count }, (_, at) => head + 1 + at);
+  }
+  if ("count" in keys) {
+    if (keys.store !== undefined) indexes.push(keys.store);
+    const count = Number(textOf(words[keys.count] ?? new Uint8Array(0)));
+    const end = keys.count + 1 + (Number.isInteger(count) ? count : 0);
+    // The command itself refuses a wrong number.
+    if (end > words.length) return indexes;
+    for (let at = keys.count + 1; at < end; at++) indexes.push(at);
+    return indexes;
+  }
+  const last = keys.last < 0 ? words.length + keys.last : Math.min(keys.last, words.length - 1);
+  for (let at = keys.first; at <= last; at += keys.step) indexes.push(at);
+  return indexes;
+}
+
+export function keysOf(command: Described, words: Words): Uint8Array[] {
+  return keyIndexesOf(command, words).flatMap((at) => words[at] ?? []);
+}
+
+/** @throws {CacheError} when a check has found a problem */
+export function demand(problem: Problem | undefined): void {
+  if (problem !== undefined) throw new CacheError(problem.code, problem.message);
+}
+
+/** @throws {CacheError} when the keys are in several slots */
+export function demandOneSlot(keys: readonly Uint8Array[], slotOf: SlotOf): void {
+  if (keys.length > 1 && new Set(keys.map(slotOf)).size > 1) throw unsupported(crossSlot);
+}
+
+function fits(arity: number, words: number): boolean {
+  return arity < 0 ? words >= -arity : words === arity;
+}
+
+/** Why a request is malformed, in Redis' words; undefined = it is not. */
+export function malformed({ name, arity, parts }: Described, words: Words): string | undefined {
+  if (!fits(arity, words.length)) return wrongArity(name);
+  const [, second] = words;
+  if (parts === undefined || second === undefined) return undefined;
+  if (isHelp(words)) return words.length === 2 ? undefined : wrongArity(`${name}|help`);
+  const part = textOf(second).toLowerCase();
+  const needed = Object.hasOwn(parts, part) ? parts[part] : undefined;
+  if (needed === undefined) {
+    return `ERR unknown subcommand '${textOf(second)}'. Try ${name.toUpperCase()} HELP.`;
+  }
+  return fits(needed, words.length) ? undefined : wrongArity(`${name}|${part}`);
+}

@@ -1,0 +1,252 @@
+// GEOSEARCH and the older GEORADIUS: the members of a sorted set that lie in a circle or a box.
+
+import { emptyBytes } from "../../base/bytes.js";
+import type { Reply } from "../../resp/reply.js";
+import type { Scores } from "../types/collection-access.js";
+import { distanceWithin, type Point, pointOf, rangesAround, type Shape } from "../types/geohash.js";
+import type { Items } from "../types/items.js";
+import { scoreOf } from "../types/score-range.js";
+import { SmallScores } from "../types/small-collections.js";
+import {
+  bytesOf,
+  CommandError,
+  integerOf,
+  syntaxError,
+  textOf,
+  upper,
+  type Words,
+} from "../types/words.js";
+import { demandOneSlot, type ItemCommand, itemCommands } from "./command.js";
+import { distanceReply, pointAt, pointOfMember, pointReply, unitOf } from "./geo.js";
+
+const none = emptyBytes;
+
+/** A shape, and the meters of the unit in which the client wants distances. */
+type Area = { readonly shape: Shape; readonly unit: number };
+
+type Search = {
+  /** Which word named the centre, and the area; undefined = none yet. */
+  from?: "FROMMEMBER" | "FROMLONLAT";
+  by?: "BYRADIUS" | "BYBOX";
+  centre?: Point;
+  area?: Area;
+  order?: "ASC" | "DESC";
+  count?: number;
+  /** Options that are one word. */
+  readonly flags: Set<string>;
+  target?: Uint8Array;
+};
+
+type Hit = { readonly member: string; readonly score: number; readonly distance: number };
+
+const details = ["WITHDIST", "WITHHASH", "WITHCOORD"];
+
+function circleAt(words: Words, at: number): Area {
+  const radius = scoreOf(words[at], "ERR need numeric radius");
+  if (radius < 0) throw new CommandError("ERR radius cannot be negative");
+  const unit = unitOf(words[at + 1]);
+  return { shape: { radius: radius * unit }, unit };
+}
+
+function boxAt(words: Words, at: number): Area {
+  const width = scoreOf(words[at], "ERR need numeric width");
+  const height = scoreOf(words[at + 1], "ERR need numeric height");
+  if (width < 0 || height < 0) throw new CommandError("ERR height or width cannot be negative");
+  const unit = unitOf(words[at + 2]);
+  return { shape: { width: width * unit, height: height * unit }, unit };
+}
+
+/** Where there are no members, the centre does not matter. */
+function centreAt(scores: Scores, member: Uint8Array | undefined): Point {
+  const centre = scores.size === 0 ? pointOf(0) : pointOfMember(scores, member);
+  if (centre === undefined) throw new CommandError("ERR could not decode requested zset member");
+  return centre;
+}
+
+/**
+ * Reads the option at an index into the search. Returns how many words it has; 0 = it is unknown.
+ */
+type OptionReader = (search: Search, words: Words, at: number, scores: Scores) => number;
+
+const commonOption: OptionReader = (search, words, at) => {
+  const option = upper(words[at]);
+  if (option === "COUNT" && at + 1 < words.length) {
+    search.count = integerOf(words[at + 1]);
+    if (search.count <= 0) throw new CommandError("ERR COUNT must be > 0");
+    return 2;
+  }
+  if (option === "ASC" || option === "DESC") search.order = option;
+  else if (option === "ANY" || details.includes(option)) search.flags.add(option);
+  else return 0;
+  return 1;
+};
+
+const storeOption: OptionReader = (search, words, at) => {
+  const [option, target] = [upper(words[at]), words[at + 1]];
+  if (target === undefined || (option !== "STORE" && option !== "STOREDIST")) return 0;
+  search.target = target;
+  search.flags.delete("STOREDIST");
+  search.flags.add(option);
+  return 2;
+};
+
+const areaOption: OptionReader = (search, words, at, scores) => {
+  const option = upper(words[at]);
+  if (option === "STOREDIST" && search.target !== undefined) {
+    search.flags.add(option);
+    return 1;
+  }
+  if (option === "FROMMEMBER" || option === "FROMLONLAT") {
+    const length = option === "FROMMEMBER" ? 2 : 3;
+    if (at + length > words.length || (search.from ?? option) !== option) return 0;
+    search.from = option;
+    search.centre = length === 2 ? centreAt(scores, words[at + 1]) : pointAt(words, at + 1);
+    return length;
+  }
+  if (option !== "BYRADIUS" && option !== "BYBOX") return 0;
+  const length = option === "BYRADIUS" ? 3 : 4;
+  if (at + length > words.length || (search.by ?? option) !== option) return 0;
+  search.by = option;
+  search.area = length === 3 ? circleAt(words, at + 1) : boxAt(words, at + 1);
+  return length;
+};
+
+/** How one of the commands names its search. */
+type Syntax = {
+  readonly keyAt: number;
+  readonly optionsAt: number;
+  /** What stands before the options. */
+  readonly head: (words: Words, scores: Scores) => Omit<Search, "flags">;
+  readonly ownOption?: OptionReader;
+};
+
+/** @throws {CommandError} when the words are malformed */
+function searchOf(words: Words, scores: Scores, syntax: Syntax): Search & Area & { centre: Point } {
+  const search: Search = { flags: new Set(), ...syntax.head(words, scores) };
+  for (let at = syntax.optionsAt; at < words.length; ) {
+    const length =
+      commonOption(search, words, at, scores) || syntax.ownOption?.(search, words, at, scores);
+    if (!length) throw new CommandError(syntaxError);
+    at += length;
+  }
+  const { centre, area, flags, target, count } = search;
+  const name = textOf(words[0] ?? none);
+  if (target !== undefined && details.some((detail) => flags.has(detail))) {
+    const what = syntax.keyAt === 2 ? "GEOSEARCHSTORE" : "STORE option in GEORADIUS";
+    const others = "WITHDIST, WITHHASH and WITHCOORD options";
+    throw new CommandError(`ERR ${what} is not compatible with ${others}`);
+  }
+  if (centre === undefined || area === undefined) {
+    const choice = centre === undefined ? "FROMMEMBER or FROMLONLAT" : "BYRADIUS and BYBOX";
+    throw new CommandError(`ERR exactly one of ${choice} can be specified for ${name}`);
+  }
+  if (flags.has("ANY") && count === undefined) {
+    throw new CommandError("ERR the ANY argument requires COUNT argument");
+  }
+  return { ...search, ...area, centre };
+}
+
+function hitsOf(items: Items, scores: Scores, search: ReturnType<typeof searchOf>): Hit[] {
+  const { centre, shape, unit, count, flags } = search;
+  const enough = flags.has("ANY") ? count : undefined;
+  const hits: Hit[] = [];
+  const ranges = rangesAround(centre, shape).map(({ min, max }) => {
+    const index = scores.below(min, false);
+    return { index, length: scores.below(max, false) - index };
+  });
+  const instead = "search a smaller area, or with COUNT … ANY";
+  const candidates = ranges.reduce((sum, { length }) => sum + length, 0);
+  if (enough === undefined) items.work.spend(candidates, instead);
+  for (const { index, length } of ranges) {
+    for (const [member, score] of scores.from(index, length)) {
+      if (enough !== undefined) items.work.spend(1, instead);
+      const meters = distanceWithin(centre, shape, pointOf(score));
+      if (meters === undefined) continue;
+      if (hits.push({ member, score, distance: meters / unit }) === enough) return hits;
+    }
+  }
+  return hits;
+}
+
+function hitReply({ member, score, distance }: Hit, flags: ReadonlySet<string>): Reply {
+  const reply: Reply[] = [bytesOf(member)];
+  if (flags.has("WITHDIST")) reply.push(distanceReply(distance));
+  if (flags.has("WITHHASH")) reply.push(Math.trunc(score));
+  if (flags.has("WITHCOORD")) reply.push(pointReply(pointOf(score)));
+  return reply.length === 1 ? bytesOf(member) : reply;
+}
+
+function searching(syntax: Syntax): ItemCommand["run"] {
+  return (items, words) => {
+    const key = words[syntax.keyAt] ?? none;
+    const scores = items.scores(key);
+    const search = searchOf(words, scores, syntax);
+    const { count, flags, target } = search;
+    if (target !== undefined) items.demandSameSlot(key, target);
+    const all = hitsOf(items, scores, search);
+    // A count asks for the nearest ones, unless any will do.
+    const order = search.order ?? (count === undefined || flags.has("ANY") ? undefined : "ASC");
+    if (order !== undefined)
+      all.sort((a, b) => (a.distance - b.distance) * (order === "ASC" ? 1 : -1));
+    const hits = all.slice(0, count);
+    if (target === undefined) return hits.map((hit) => hitReply(hit, flags));
+    const value = flags.has("STOREDIST") ? "distance" : "score";
+    items.remove(target);
+    items.putScores(target, new SmallScores(hits.map((hit) => [hit.member, hit[value]])));
+    return hits.length;
+  };
+}
+
+const aroundPoint: Syntax = {
+  keyAt: 1,
+  optionsAt: 6,
+  head: (words) => ({ centre: pointAt(words, 2), area: circleAt(words, 4) }),
+};
+const aroundMember: Syntax = {
+  keyAt: 1,
+  optionsAt: 5,
+  head: (words, scores) => ({ centre: centreAt(scores, words[2]), area: circleAt(words, 3) }),
+};
+
+/** A search whose options may name a key for its result. */
+function storing(syntax: Syntax): Pick<ItemCommand, "writes" | "run" | "precheck"> {
+  return {
+    writes: true,
+    run: searching({ ...syntax, ownOption: storeOption }),
+    precheck: (words, slotOf) => {
+      const options = words.slice(syntax.optionsAt);
+      const target = options.findLast((_, at) => /^STORE(?:DIST)?$/.test(upper(options[at - 1])));
+      if (target !== undefined) demandOneSlot([words[syntax.keyAt] ?? none, target], slotOf);
+    },
+  };
+}
+
+export const geoSearchCommands = itemCommands("geo", {
+  geosearch: [
+    -7,
+    "Returns the members in a circle or a box.",
+    { run: searching({ keyAt: 1, optionsAt: 2, head: () => ({}), ownOption: areaOption }) },
+  ],
+  geosearchstore: [
+    -8,
+    "Writes the members in a circle or a box to another key.",
+    {
+      writes: true,
+      keys: { first: 1, last: 2, step: 1 },
+      run: searching({
+        keyAt: 2,
+        optionsAt: 3,
+        head: ([, target = none]) => ({ target }),
+        ownOption: areaOption,
+      }),
+    },
+  ],
+  georadius: [-6, "Returns or writes the members around a point.", storing(aroundPoint)],
+  georadius_ro: [-6, "Returns the members around a point.", { run: searching(aroundPoint) }],
+  georadiusbymember: [-5, "Returns or writes the members around a member.", storing(aroundMember)],
+  georadiusbymember_ro: [
+    -5,
+    "Returns the members around a member.",
+    { run: searching(aroundMember) },
+  ],
+});

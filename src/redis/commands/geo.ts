@@ -1,0 +1,98 @@
+// Commands on points on the earth, which are members of sorted sets (../types/geohash.ts).
+
+import { emptyBytes } from "../../base/bytes.js";
+import type { Reply } from "../../resp/reply.js";
+import type { Scores } from "../types/collection-access.js";
+import {
+  distanceOf,
+  geohashOf,
+  latitudeMax,
+  longitudeMax,
+  type Point,
+  pointOf,
+  scoreOfPoint,
+} from "../types/geohash.js";
+import type { Items } from "../types/items.js";
+import { scoreOf } from "../types/score-range.js";
+import { bytesOf, CommandError, syntaxError, textOf, upper, type Words } from "../types/words.js";
+import { itemCommands } from "./command.js";
+import { addScores } from "./sorted-sets.js";
+
+const none = emptyBytes;
+const metersByUnit = new Map(Object.entries({ M: 1, KM: 1000, FT: 0.3048, MI: 1609.34 }));
+
+/** The meters of a unit. @throws {CommandError} when it is unknown */
+export function unitOf(word: Uint8Array | undefined): number {
+  const meters = metersByUnit.get(upper(word));
+  if (meters !== undefined) return meters;
+  throw new CommandError("ERR unsupported unit provided. please use M, KM, FT, MI");
+}
+
+/** The point that two words name. @throws {CommandError} when it is not on the map */
+export function pointAt(words: Words, at: number): Point {
+  const [longitude, latitude] = [scoreOf(words[at]), scoreOf(words[at + 1])];
+  if (Math.abs(longitude) <= longitudeMax && Math.abs(latitude) <= latitudeMax) {
+    return { longitude, latitude };
+  }
+  const pair = `${longitude.toFixed(6)},${latitude.toFixed(6)}`;
+  throw new CommandError(`ERR invalid longitude,latitude pair ${pair}`);
+}
+
+export function pointOfMember(scores: Scores, member: Uint8Array = none): Point | undefined {
+  const score = scores.get(textOf(member));
+  return score === undefined ? undefined : pointOf(score);
+}
+
+export function pointReply({ longitude, latitude }: Point): Reply {
+  return [longitude, latitude].map((value) => ({ kind: "double", value }));
+}
+
+export function distanceReply(distance: number): Reply {
+  return distance.toFixed(4);
+}
+
+function add(items: Items, words: Words): Reply {
+  let first = 2;
+  while (["NX", "XX", "CH"].includes(upper(words[first]))) first++;
+  const options = words.slice(2, first).map(upper);
+  const isContrary = options.includes("NX") && options.includes("XX");
+  if ((words.length - first) % 3 !== 0 || isContrary) throw new CommandError(syntaxError);
+  const scored = words.slice(0, first);
+  for (let at = first; at < words.length; at += 3) {
+    scored.push(bytesOf(String(scoreOfPoint(pointAt(words, at)))), words[at + 2] ?? none);
+  }
+  return addScores(items, scored);
+}
+
+function distance(items: Items, words: Words): Reply {
+  if (words.length > 5) throw new CommandError(syntaxError);
+  const unit = words.length === 5 ? unitOf(words[4]) : 1;
+  const scores = items.scores(words[1] ?? none);
+  const [from, to] = [pointOfMember(scores, words[2]), pointOfMember(scores, words[3])];
+  return from && to ? distanceReply(distanceOf(from, to) / unit) : null;
+}
+
+function forMembers(show: (point: Point) => Reply, absent: Reply) {
+  return (items: Items, [, key = none, ...members]: Words): Reply => {
+    const scores = items.scores(key);
+    return members.map((member) => {
+      const point = pointOfMember(scores, member);
+      return point === undefined ? absent : show(point);
+    });
+  };
+}
+
+export const geoCommands = itemCommands("geo", {
+  geoadd: [-5, "Adds members with their positions.", { writes: true, run: add }],
+  geodist: [-4, "Tells the distance between two members.", { run: distance }],
+  geohash: [
+    -2,
+    "Returns the positions of members as geohashes.",
+    { run: forMembers(geohashOf, null) },
+  ],
+  geopos: [
+    -2,
+    "Returns the positions of members.",
+    { run: forMembers(pointReply, { kind: "no-list" }) },
+  ],
+});

@@ -1,0 +1,205 @@
+// Commands on hashes: fields with their values.
+
+import { emptyBytes, utf8 } from "../../base/bytes.js";
+import { ok, type Reply } from "../../resp/reply.js";
+import { decimalOf, sumText } from "../types/decimals.js";
+import type { Items } from "../types/items.js";
+import { someOf } from "../types/random-elements.js";
+import {
+  bigintOf,
+  bytesOf,
+  CommandError,
+  integerOf,
+  syntaxError,
+  textOf,
+  upper,
+  type Words,
+  wrongArity,
+} from "../types/words.js";
+import { itemCommands } from "./command.js";
+import { scanItem } from "./item-scan.js";
+
+const none = emptyBytes;
+
+/** Returns how many fields are new. */
+function setFields(items: Items, words: Words): number {
+  const [name = none, key = none] = words;
+  if (words.length % 2 === 1) throw new CommandError(wrongArity(textOf(name).toLowerCase()));
+  const hash = items.hash(key);
+  const before = hash.size;
+  for (let at = 2; at < words.length; at += 2) {
+    hash.set(textOf(words[at] ?? none), words[at + 1] ?? none);
+  }
+  items.putHash(key, hash);
+  return hash.size - before;
+}
+
+/** Writes what becomes of a field, and returns it. */
+function change(
+  items: Items,
+  [, key = none, field = none]: Words,
+  next: (present: Uint8Array | undefined) => string,
+): Uint8Array {
+  const hash = items.hash(key);
+  const value = utf8(next(hash.get(textOf(field))));
+  hash.update(textOf(field), value);
+  items.putHash(key, hash);
+  return value;
+}
+
+function incrby(items: Items, words: Words): Reply {
+  const delta = bigintOf(words[3]);
+  const value = change(items, words, (present) => {
+    const old = present === undefined ? 0n : bigintOf(present, "ERR hash value is not an integer");
+    const sum = old + delta;
+    if (BigInt.asIntN(64, sum) === sum) return String(sum);
+    throw new CommandError("ERR increment or decrement would overflow");
+  });
+  return BigInt(textOf(value));
+}
+
+function randomFields(items: Items, words: Words): Reply {
+  const [, key = none, count, option] = words;
+  const hash = items.hash(key);
+  if (count === undefined)
+    return someOf(hash, 1, items.work).map(([name]) => bytesOf(name))[0] ?? null;
+  if (words.length > 4 || (option !== undefined && upper(option) !== "WITHVALUES")) {
+    throw new CommandError(syntaxError);
+  }
+  const chosen = someOf(hash, integerOf(count), items.work);
+  if (option === undefined) return chosen.map(([name]) => bytesOf(name));
+  const entries = chosen.map(([name, value]) => [bytesOf(name), value] as const);
+  return { kind: "pairs", entries };
+}
+
+export const hashCommands = itemCommands("hash", {
+  hset: [-4, "Writes fields of a hash.", { writes: true, run: setFields }],
+  hmset: [
+    -4,
+    "Writes fields of a hash.",
+    {
+      writes: true,
+      run: (items, words) => {
+        setFields(items, words);
+        return ok;
+      },
+    },
+  ],
+  hsetnx: [
+    4,
+    "Writes a field of a hash if it is free.",
+    {
+      writes: true,
+      run: (items, words) => {
+        const [, key = none, field = none] = words;
+        return items.hash(key).has(textOf(field)) ? 0 : setFields(items, words);
+      },
+    },
+  ],
+  hget: [
+    3,
+    "Returns a field of a hash.",
+    { run: (items, [, key = none, field = none]) => items.hash(key).get(textOf(field)) ?? null },
+  ],
+  hmget: [
+    -3,
+    "Returns several fields of a hash.",
+    {
+      run: (items, [, key = none, ...fields]) => {
+        const hash = items.hash(key);
+        return fields.map((field) => hash.get(textOf(field)) ?? null);
+      },
+    },
+  ],
+  hgetall: [
+    2,
+    "Returns a whole hash.",
+    {
+      isLong: true,
+      run: (items, [, key = none]) => {
+        const fields = items.all(items.hash(key));
+        const entries = Array.from(fields, ([name, value]) => [bytesOf(name), value] as const);
+        return { kind: "map", entries };
+      },
+    },
+  ],
+  hdel: [
+    -3,
+    "Deletes fields of a hash.",
+    {
+      writes: true,
+      run: (items, [, key = none, ...fields]) => {
+        const hash = items.hash(key);
+        const gone = fields.filter((field) => hash.delete(textOf(field))).length;
+        if (gone > 0) items.putHash(key, hash);
+        return gone;
+      },
+    },
+  ],
+  hlen: [
+    2,
+    "Counts the fields of a hash.",
+    { run: (items, [, key = none]) => items.hash(key).size },
+  ],
+  hexists: [
+    3,
+    "Tells whether a hash has a field.",
+    { run: (items, [, key = none, field = none]) => (items.hash(key).has(textOf(field)) ? 1 : 0) },
+  ],
+  hkeys: [
+    2,
+    "Returns the names of a hash's fields.",
+    {
+      isLong: true,
+      run: (items, [, key = none]) =>
+        Array.from(items.all(items.hash(key)), ([name]) => bytesOf(name)),
+    },
+  ],
+  hvals: [
+    2,
+    "Returns the values of a hash's fields.",
+    {
+      isLong: true,
+      run: (items, [, key = none]) => Array.from(items.all(items.hash(key)), ([, value]) => value),
+    },
+  ],
+  hstrlen: [
+    3,
+    "Returns the length of a hash's field.",
+    {
+      run: (items, [, key = none, field = none]) => items.hash(key).get(textOf(field))?.length ?? 0,
+    },
+  ],
+  hincrby: [4, "Adds to a number in a hash.", { writes: true, run: incrby }],
+  hincrbyfloat: [
+    4,
+    "Adds to a number with a fraction in a hash.",
+    {
+      writes: true,
+      run: (items, words) => {
+        const infinite = "ERR value is NaN or Infinity";
+        const delta = decimalOf(words[3], "ERR value is not a valid float");
+        if (delta === "infinite") throw new CommandError(infinite);
+        return change(items, words, (present) => {
+          const old =
+            present === undefined ? 0n : decimalOf(present, "ERR hash value is not a float");
+          return sumText(old, delta, infinite);
+        });
+      },
+    },
+  ],
+  hrandfield: [-2, "Returns fields of a hash, chosen at random.", { run: randomFields }],
+  hscan: [
+    -3,
+    "Returns the fields of a hash that match a pattern.",
+    {
+      run: (items, words) =>
+        scanItem(
+          { words, work: items.work },
+          () => items.hash(words[1] ?? none),
+          ([name, value]) => [bytesOf(name), value],
+          "NOVALUES",
+        ),
+    },
+  ],
+});

@@ -1,0 +1,58 @@
+// Commands that estimate how many different elements there were.
+
+import { emptyBytes } from "../../base/bytes.js";
+import { ok, type Reply } from "../../resp/reply.js";
+import { hasSeen, Sketch, storedCount } from "../types/hyperloglog.js";
+import type { Items } from "../types/items.js";
+import type { Words } from "../types/words.js";
+import { everyKey, itemCommands } from "./command.js";
+
+/** Reading a sketch takes about as long as reading so many elements of a collection. */
+const elementsPerSketch = 200;
+
+function unionOf(items: Items, keys: Words): Sketch {
+  const sketch = new Sketch();
+  for (const key of keys) {
+    const value = items.text(key);
+    if (value === undefined) continue;
+    items.work.spend(elementsPerSketch, "merge fewer keys at once");
+    sketch.merge(value);
+  }
+  return sketch;
+}
+
+function add(items: Items, [, key = emptyBytes, ...elements]: Words): Reply {
+  const present = items.text(key);
+  if (present !== undefined && hasSeen(present, elements)) return 0;
+  const sketch = new Sketch();
+  if (present !== undefined) sketch.merge(present);
+  const changes = elements.filter((element) => sketch.add(element)).length;
+  if (present !== undefined && changes === 0) return 0;
+  items.put(key, sketch.encode(), "keep");
+  return 1;
+}
+
+/** Unlike Redis it does not store the count, so that copies and readers may ask for it. */
+function count(items: Items, [, ...keys]: Words): Reply {
+  const only = keys.length === 1 ? items.text(keys[0] ?? emptyBytes) : undefined;
+  return (only && storedCount(only)) ?? unionOf(items, keys).count();
+}
+
+function merge(items: Items, [, ...keys]: Words): Reply {
+  items.put(keys[0] ?? emptyBytes, unionOf(items, keys).encode(), "keep");
+  return ok;
+}
+
+export const hyperLogLogCommands = itemCommands("hyperloglog", {
+  pfadd: [-2, "Adds elements to a HyperLogLog.", { writes: true, run: add }],
+  pfcount: [
+    -2,
+    "Estimates how many different elements were added.",
+    { keys: everyKey, run: count },
+  ],
+  pfmerge: [
+    -2,
+    "Adds HyperLogLogs to the first one.",
+    { writes: true, keys: everyKey, run: merge },
+  ],
+});

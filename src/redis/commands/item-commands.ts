@@ -1,0 +1,64 @@
+// All commands on items, by name.
+
+import { tagsProblem } from "../../model/argument-check.js";
+import { bitCommands } from "./bits.js";
+import { blockingListCommands, blockingSetCommands } from "./blocking.js";
+import { demand, type ItemCommand, itemCommands } from "./command.js";
+import { fieldExpiryCommands } from "./field-expiry.js";
+import { geoCommands } from "./geo.js";
+import { geoSearchCommands } from "./geo-search.js";
+import { hashCommands } from "./hashes.js";
+import { hyperLogLogCommands } from "./hyperloglogs.js";
+import { keyCommands } from "./keys.js";
+import { listCommands } from "./lists.js";
+import { setAlgebraCommands } from "./set-algebra.js";
+import { setCommands } from "./sets.js";
+import { sortedSetAlgebraCommands } from "./sorted-set-algebra.js";
+import { sortedSetCommands } from "./sorted-sets.js";
+import { sortCommands } from "./sorting.js";
+import { streamGroupCommands } from "./stream-groups.js";
+import { streamInfoCommands } from "./stream-info.js";
+import { streamReadCommands } from "./stream-reads.js";
+import { streamCommands } from "./streams.js";
+import { set, setOptions, stringCommands } from "./strings.js";
+import { subsequenceCommands } from "./subsequence.js";
+
+const taggedCommands = itemCommands("tags", {
+  "holdfast.set": [
+    -3,
+    "Writes a string like SET; tags may follow at the end: TAGS a b.",
+    { writes: true, run: set, precheck: (words) => demand(tagsProblem(setOptions(words, 0).tags)) },
+  ],
+});
+
+export const allItemCommands: readonly ItemCommand[] = [
+  ...stringCommands,
+  ...subsequenceCommands,
+  ...bitCommands,
+  ...hyperLogLogCommands,
+  ...keyCommands,
+  ...sortCommands,
+  ...hashCommands,
+  ...fieldExpiryCommands,
+  ...setCommands,
+  ...setAlgebraCommands,
+  ...listCommands,
+  ...blockingListCommands,
+  ...sortedSetCommands,
+  ...blockingSetCommands,
+  ...sortedSetAlgebraCommands,
+  ...geoCommands,
+  ...geoSearchCommands,
+  ...streamCommands,
+  ...streamReadCommands,
+  ...streamGroupCommands,
+  ...streamInfoCommands,
+  ...taggedCommands,
+];
+
+const byName = new Map(allItemCommands.map((command) => [command.name, command]));
+
+/** @param name in lower case */
+export function itemCommand(name: string): ItemCommand | undefined {
+  return byName.get(name);
+}

@@ -1,0 +1,55 @@
+// HSCAN, SSCAN and ZSCAN. They return a small collection at once, and large ones page by page.
+
+import { emptyBytes } from "../../base/bytes.js";
+import { matchesGlob } from "../../model/glob.js";
+import type { Reply } from "../../resp/reply.js";
+import type { Named } from "../types/collection-access.js";
+import { CommandError, integerOf, syntaxError, textOf, upper, type Words } from "../types/words.js";
+import type { Work } from "../types/work.js";
+
+/** A name, and what belongs to it. */
+type Shown = readonly [name: Uint8Array, ...rest: Reply[]];
+
+/** Elements that one call returns if the client does not say how many. */
+const usualCount = 10;
+/** A count is only a wish, so a larger one is no error. */
+const countMax = 2000;
+
+/**
+ * @param show an element as the client gets it
+ * @param bare the option for names without what belongs to them, if there is one
+ * @throws {CommandError} when the options are malformed
+ */
+export function scanItem<E>(
+  { words, work }: { readonly words: Words; readonly work: Work },
+  open: () => Named<E>,
+  show: (element: E) => Shown,
+  bare?: string,
+): Reply {
+  const cursor = textOf(words[2] ?? emptyBytes);
+  if (!/^\d{1,20}$/.test(cursor)) throw new CommandError("ERR invalid cursor");
+  const all = open();
+  // As in Redis, the options are not looked at when there is nothing to scan.
+  if (all.size === 0) return ["0", []];
+  let count = usualCount;
+  let pattern: Uint8Array | undefined;
+  let isBare = false;
+  for (let at = 3; at < words.length; at++) {
+    const option = upper(words[at]);
+    if (option === bare) {
+      isBare = true;
+      continue;
+    }
+    const value = words[++at];
+    if (value === undefined) throw new CommandError(syntaxError);
+    if (option === "MATCH") pattern = value;
+    else if (option !== "COUNT" || integerOf(value) < 1) throw new CommandError(syntaxError);
+    else count = Math.min(integerOf(value), countMax);
+  }
+  const part = all.part(Number(cursor), count);
+  // One call alone is never too much, but a transaction may have thousands.
+  work.spend(Math.min(part.count, countMax, work.max), "scan outside of the transaction");
+  const page = Array.from(all.from(part.index, part.count), show);
+  const chosen = page.filter(([name]) => pattern === undefined || matchesGlob(pattern, name));
+  return [String(part.next), isBare ? chosen.map(([name]) => name) : chosen.flat()];
+}

@@ -1,0 +1,278 @@
+// Commands on keys of any kind: deleting, expiry, and what is known of an item.
+
+import { bytesEqual, emptyBytes } from "../../base/bytes.js";
+import { ok, type Reply } from "../../resp/reply.js";
+import type { List } from "../types/collection-access.js";
+import { isPaged } from "../types/collections.js";
+import type { Items } from "../types/items.js";
+import {
+  CommandError,
+  integerOf,
+  lifetimeOf,
+  syntaxError,
+  textOf,
+  unsupported,
+  upper,
+  type Words,
+} from "../types/words.js";
+import { everyKey, itemCommands } from "./command.js";
+
+const none = emptyBytes;
+
+function count(holds: (items: Items, key: Uint8Array) => boolean) {
+  return (items: Items, [, ...keys]: Words): Reply =>
+    keys.reduce((sum, key) => sum + (holds(items, key) ? 1 : 0), 0);
+}
+
+const exists = count((items, key) => items.item(key) !== undefined);
+const remove = count((items, key) => items.invalidate(key));
+
+/** Whether the options let the new expiry replace the old one. */
+function mayExpire(options: ReadonlySet<string>, ms: number, present: number): boolean {
+  const isEndless = present === Number.POSITIVE_INFINITY;
+  if (options.has("NX")) return isEndless;
+  if (options.has("XX") && isEndless) return false;
+  if (options.has("GT")) return ms > present;
+  return !options.has("LT") || ms < present;
+}
+
+/** @throws {CommandError} when they are unknown or exclude each other */
+function expireOptions(words: Words): ReadonlySet<string> {
+  const options = new Set(words.slice(3).map(upper));
+  const wrong = words.slice(3).find((one) => !["NX", "XX", "GT", "LT"].includes(upper(one)));
+  if (wrong !== undefined) throw new CommandError(`ERR Unsupported option ${textOf(wrong)}`);
+  if (options.has("NX") && options.size > 1) {
+    throw new CommandError("ERR NX and XX, GT or LT options at the same time are not compatible");
+  }
+  if (options.has("GT") && options.has("LT")) {
+    throw new CommandError("ERR GT and LT options at the same time are not compatible");
+  }
+  return options;
+}
+
+function expire(unitMs: 1 | 1000, isDate: boolean) {
+  return (items: Items, words: Words): Reply => {
+    const [name = none, key = none, time] = words;
+    const options = expireOptions(words);
+    const command = textOf(name).toLowerCase();
+    const ms = lifetimeOf(time, { unitMs, isDate, command, wall: items.wall });
+    const present = items.ttlOf(key);
+    if (present === undefined || !mayExpire(options, ms, present)) return 0;
+    items.expireIn(key, ms);
+    return 1;
+  };
+}
+
+/** @param read what to make of the milliseconds that are left */
+function timeLeft(read: (ms: number, wall: number) => number) {
+  return (items: Items, [, key = none]: Words): Reply => {
+    const ms = items.ttlOf(key);
+    if (ms === undefined) return -2;
+    return ms === Number.POSITIVE_INFINITY ? -1 : read(ms, items.wall);
+  };
+}
+
+function rename(items: Items, from: Uint8Array, to: Uint8Array): boolean {
+  if (items.item(from) === undefined) return false;
+  items.rename(from, to);
+  return true;
+}
+
+/** Whether COPY may replace its target. @throws {CacheError} when it names another database */
+function copyReplaces(words: Words): boolean {
+  let replaces = false;
+  for (let at = 3; at < words.length; at++) {
+    const option = upper(words[at]);
+    if (option === "REPLACE") replaces = true;
+    else if (option === "DB" && at + 1 < words.length) {
+      integerOf(words[++at]);
+      throw unsupported("ERR COPY to another database is not served by Holdfast");
+    } else throw new CommandError(syntaxError);
+  }
+  return replaces;
+}
+
+function copy(items: Items, words: Words): Reply {
+  const [, from = none, to = none] = words;
+  const replaces = copyReplaces(words);
+  if (bytesEqual(from, to)) {
+    throw new CommandError("ERR source and destination objects are the same");
+  }
+  const item = items.item(from);
+  if (item === undefined || (items.item(to) !== undefined && !replaces)) return 0;
+  items.copy(from, to);
+  return 1;
+}
+
+/** Up to so many elements, each of at most so many bytes, Redis keeps a collection in one piece. */
+const smallBytes = 64;
+const smallSizes = { hash: 512, set: 128, zset: 128 } as const;
+const smallListBytes = 8192;
+const largeNames = { hash: "hashtable", set: "hashtable", zset: "skiplist" } as const;
+
+/** The way in which Redis would store a value. Tools read it. */
+function encodingOf(items: Items, key: Uint8Array, value: Uint8Array): string {
+  const kind = items.kind(key);
+  if (kind === "string" || kind === "none") {
+    if (isInteger(textOf(value.subarray(0, 21)))) return "int";
+    return value.length <= 44 ? "embstr" : "raw";
+  }
+  if (kind === "stream") return "stream";
+  if (kind === "list") {
+    const isSmall = isPaged(value) ? isShort(items.list(key)) : value.length <= smallListBytes;
+    return isSmall ? "listpack" : "quicklist";
+  }
+  if (sizeOf(items, key, kind) > smallSizes.hash) return largeNames[kind];
+  const names = namesIn(items, key, kind);
+  const isSmall = names.every((name) => name.length <= smallBytes);
+  if (kind === "set" && names.length <= 512 && names.every(isInteger)) return "intset";
+  const limit = smallSizes[kind] * (kind === "hash" ? 2 : 1);
+  return isSmall && names.length <= limit ? "listpack" : largeNames[kind];
+}
+
+function isShort(list: List): boolean {
+  let bytes = 0;
+  for (const { length } of list.from(0, smallListBytes)) {
+    bytes += length + 1;
+    if (bytes > smallListBytes) return false;
+  }
+  return true;
+}
+
+function sizeOf(items: Items, key: Uint8Array, kind: "hash" | "set" | "zset"): number {
+  if (kind === "hash") return items.hash(key).size;
+  return kind === "set" ? items.members(key).size : items.scores(key).size;
+}
+
+function namesIn(items: Items, key: Uint8Array, kind: "hash" | "set" | "zset"): string[] {
+  if (kind === "set") return [...items.work.all(items.members(key))];
+  if (kind === "zset") return Array.from(items.work.all(items.scores(key)), ([member]) => member);
+  return [...items.work.all(items.hash(key))].flatMap(([field, value]) => [field, textOf(value)]);
+}
+
+function isInteger(text: string): boolean {
+  return /^(?:0|-?[1-9]\d{0,18})$/.test(text) && BigInt.asIntN(64, BigInt(text)) === BigInt(text);
+}
+
+function object(items: Items, [, what = none, key = none]: Words): Reply {
+  const name = upper(what);
+  const item = items.item(key);
+  if (item === undefined) return null;
+  if (name === "ENCODING") return encodingOf(items, key, item.value);
+  if (name === "FREQ") return item.frequency;
+  if (name === "REFCOUNT") return 1;
+  throw new CommandError(
+    "ERR An LFU maxmemory policy is selected, idle time not tracked; OBJECT FREQ tells the use",
+  );
+}
+
+const two = { first: 1, last: 2, step: 1 } as const;
+const behindWord = { first: 2, last: 2, step: 1 } as const;
+const noSuchKey = "ERR no such key";
+
+export const keyCommands = itemCommands("generic", {
+  del: [-2, "Deletes keys.", { writes: true, keys: everyKey, spread: "sum", run: remove }],
+  unlink: [-2, "Deletes keys.", { writes: true, keys: everyKey, spread: "sum", run: remove }],
+  exists: [-2, "Counts the keys that exist.", { keys: everyKey, spread: "sum", run: exists }],
+  touch: [
+    -2,
+    "Marks keys as used, and counts those that exist.",
+    { keys: everyKey, spread: "sum", run: exists },
+  ],
+  type: [
+    2,
+    "Tells the kind of a value.",
+    { run: (items, [, key = none]) => ({ kind: "status", text: items.kind(key) }) },
+  ],
+  expire: [-3, "Lets a key expire in some seconds.", { writes: true, run: expire(1000, false) }],
+  pexpire: [-3, "Lets a key expire in some milliseconds.", { writes: true, run: expire(1, false) }],
+  expireat: [
+    -3,
+    "Lets a key expire at a time in seconds.",
+    { writes: true, run: expire(1000, true) },
+  ],
+  pexpireat: [
+    -3,
+    "Lets a key expire at a time in milliseconds.",
+    { writes: true, run: expire(1, true) },
+  ],
+  persist: [
+    2,
+    "Lets a key live without end.",
+    {
+      writes: true,
+      run: (items, [, key = none]) => {
+        const isTimed = Number.isFinite(items.ttlOf(key) ?? Number.NaN);
+        return isTimed && items.expireIn(key, "none") ? 1 : 0;
+      },
+    },
+  ],
+  ttl: [
+    2,
+    "Tells in how many seconds a key expires.",
+    { run: timeLeft((ms) => Math.round(ms / 1000)) },
+  ],
+  pttl: [
+    2,
+    "Tells in how many milliseconds a key expires.",
+    { run: timeLeft((ms) => Math.ceil(ms)) },
+  ],
+  expiretime: [
+    2,
+    "Tells when a key expires, in seconds.",
+    { run: timeLeft((ms, wall) => Math.round((wall + ms) / 1000)) },
+  ],
+  pexpiretime: [
+    2,
+    "Tells when a key expires, in milliseconds.",
+    { run: timeLeft((ms, wall) => Math.round(wall + ms)) },
+  ],
+  rename: [
+    3,
+    "Renames a key within its slot.",
+    {
+      writes: true,
+      keys: two,
+      run: (items, [, from = none, to = none]) => {
+        if (!rename(items, from, to)) throw new CommandError(noSuchKey);
+        return ok;
+      },
+    },
+  ],
+  renamenx: [
+    3,
+    "Renames a key within its slot if the new name is free.",
+    {
+      writes: true,
+      keys: two,
+      run: (items, [, from = none, to = none]) => {
+        if (items.item(from) === undefined) throw new CommandError(noSuchKey);
+        if (items.item(to) !== undefined) return 0;
+        return rename(items, from, to) ? 1 : 0;
+      },
+    },
+  ],
+  copy: [
+    -3,
+    "Copies a value within its slot.",
+    { writes: true, keys: two, run: copy, precheck: copyReplaces },
+  ],
+  object: [
+    -2,
+    "Tells how a value is stored (ENCODING), and how often it is used (FREQ).",
+    {
+      keys: behindWord,
+      parts: { encoding: 3, freq: 3, idletime: 3, refcount: 3 },
+      run: object,
+    },
+  ],
+  memory: [
+    -2,
+    "Tells the bytes that a key is charged for (MEMORY USAGE).",
+    {
+      keys: behindWord,
+      parts: { usage: -3 },
+      run: (items, [, , key = none]) => items.item(key)?.bytes ?? null,
+    },
+  ],
+});

@@ -1,0 +1,303 @@
+// Commands on lists. Those that wait for a value are in blocking.ts.
+
+import { bytesEqual, emptyBytes } from "../../base/bytes.js";
+import { ok, type Reply } from "../../resp/reply.js";
+import type { End, List } from "../types/collection-access.js";
+import { indexRange } from "../types/collections.js";
+import type { Items } from "../types/items.js";
+import { SmallList } from "../types/small-collections.js";
+import {
+  bigintOf,
+  CommandError,
+  integerOf,
+  syntaxError,
+  upper,
+  type Words,
+  wrongArity,
+} from "../types/words.js";
+import { type ItemCommand, itemCommands } from "./command.js";
+import { keysBehind } from "./several-keys.js";
+
+const none = emptyBytes;
+const notPositive = "ERR value is out of range, must be positive";
+/** How to do with a large list what one command may not. */
+const parts = "read it in parts with LRANGE";
+
+function push(end: End, needsList: boolean): ItemCommand["run"] {
+  return (items, [, key = none, ...added]) => {
+    const list = items.list(key);
+    if (needsList && list.size === 0) return 0;
+    list.push(end, added);
+    items.putList(key, list);
+    return list.size;
+  };
+}
+
+function pop(end: End): ItemCommand["run"] {
+  return (items, words) => {
+    const [, key = none, wanted] = words;
+    if (words.length > 3) throw new CommandError(wrongArity(end === "LEFT" ? "lpop" : "rpop"));
+    const count = wanted === undefined ? 1 : Number(bigintOf(wanted, notPositive));
+    if (count < 0) throw new CommandError(notPositive);
+    const list = items.list(key);
+    if (list.size === 0) return wanted === undefined ? null : { kind: "no-list" };
+    items.work.spend(Math.min(count, list.size), parts);
+    const elements = list.take(end, count);
+    if (elements.length > 0) items.putList(key, list);
+    return wanted === undefined ? (elements[0] ?? null) : elements;
+  };
+}
+
+function endOf(word: Uint8Array | undefined): End {
+  const end = upper(word);
+  if (end === "LEFT" || end === "RIGHT") return end;
+  throw new CommandError(syntaxError);
+}
+
+function popFirst(items: Items, words: Words): Reply {
+  const { keys, rest } = keysBehind(words, 1);
+  const [end, option, given] = rest;
+  const from = endOf(end);
+  if (rest.length !== 1 && (rest.length !== 3 || upper(option) !== "COUNT")) {
+    throw new CommandError(syntaxError);
+  }
+  const few = "ERR count should be greater than 0";
+  const count = given === undefined ? 1 : Number(bigintOf(given, few));
+  if (count < 1) throw new CommandError(few);
+  for (const key of keys) {
+    const list = items.list(key);
+    if (list.size === 0) continue;
+    items.work.spend(Math.min(count, list.size), parts);
+    const elements = list.take(from, count);
+    items.putList(key, list);
+    return [key, elements];
+  }
+  return { kind: "no-list" };
+}
+
+type Move = { readonly from: Uint8Array; readonly to: Uint8Array; readonly ends: [End, End] };
+
+function move(items: Items, { from, to, ends: [leaves, enters] }: Move): Reply {
+  const source = items.list(from);
+  if (source.size === 0) return null;
+  // The other list must be one, too, before anything is changed.
+  const isSame = bytesEqual(from, to);
+  const target = isSame ? source : items.list(to);
+  const [moved = none] = source.take(leaves, 1);
+  target.push(enters, [moved]);
+  if (!isSame) items.putList(from, source);
+  items.putList(to, target);
+  return moved;
+}
+
+/** Elements that a search reads at once: most searches end near the end where they begin. */
+const searchedAtOnce = 32;
+
+type Search = {
+  readonly value: Uint8Array;
+  readonly from: End;
+  /** It ends after so many matches, and after so many elements. */
+  readonly matchesMax: number;
+  readonly lookedMax?: number;
+};
+
+/** The indexes of a value, in the order in which they are found. */
+function search(items: Items, list: List, wanted: Search): number[] {
+  const { value, from, matchesMax, lookedMax = list.size } = wanted;
+  const end = Math.min(list.size, lookedMax);
+  const indexes: number[] = [];
+  for (let looked = 0; looked < end && indexes.length < matchesMax; looked += searchedAtOnce) {
+    const count = Math.min(searchedAtOnce, end - looked);
+    items.work.spend(count, parts);
+    const first = from === "LEFT" ? looked : list.size - looked - count;
+    const matches = [...list.from(first, count)].flatMap((one, at) => {
+      return bytesEqual(one, value) ? [first + at] : [];
+    });
+    indexes.push(...(from === "LEFT" ? matches : matches.reverse()));
+  }
+  return indexes.slice(0, matchesMax);
+}
+
+function insert(items: Items, [, key = none, where, pivot = none, value = none]: Words): Reply {
+  const side = upper(where);
+  if (side !== "BEFORE" && side !== "AFTER") throw new CommandError(syntaxError);
+  const list = items.list(key);
+  if (list.size === 0) return 0;
+  const [at] = search(items, list, { value: pivot, from: "LEFT", matchesMax: 1 });
+  if (at === undefined) return -1;
+  list.insert(side === "BEFORE" ? at : at + 1, value);
+  items.putList(key, list);
+  return list.size;
+}
+
+function remove(items: Items, [, key = none, wanted, value = none]: Words): Reply {
+  const count = integerOf(wanted);
+  const list = items.list(key);
+  const matchesMax = count === 0 ? list.size : Math.abs(count);
+  const gone = search(items, list, { value, from: count < 0 ? "RIGHT" : "LEFT", matchesMax });
+  // From the end, so that the indexes before stay as they are.
+  for (const at of gone.sort((a, b) => b - a)) list.remove(at, 1);
+  if (gone.length > 0) items.putList(key, list);
+  return gone.length;
+}
+
+/** An index from 0 on; negative ones count from the end. */
+function indexIn({ size }: List, index: number): number {
+  return index < 0 ? size + index : index;
+}
+
+const noRank =
+  "ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... " +
+  "or use negative to start from the end of the list";
+
+function lpos(items: Items, words: Words): Reply {
+  const [, key = none, value = none] = words;
+  let [rank, length] = [1, 0];
+  let count: number | undefined;
+  const notNegative = (word: Uint8Array | undefined, name: string): number => {
+    const given = integerOf(word);
+    if (given < 0) throw new CommandError(`ERR ${name} can't be negative`);
+    return given;
+  };
+  for (let at = 3; at < words.length; at += 2) {
+    const option = upper(words[at]);
+    const word = words[at + 1];
+    if (word === undefined) throw new CommandError(syntaxError);
+    if (option === "RANK") rank = integerOf(word);
+    else if (option === "COUNT") count = notNegative(word, "COUNT");
+    else if (option === "MAXLEN") length = notNegative(word, "MAXLEN");
+    else throw new CommandError(syntaxError);
+    if (rank === 0) throw new CommandError(noRank);
+    if (rank <= -(2 ** 63)) throw new CommandError("ERR value is out of range");
+  }
+  const list = items.list(key);
+  const skipped = Math.abs(rank) - 1;
+  const matches = search(items, list, {
+    value,
+    from: rank < 0 ? "RIGHT" : "LEFT",
+    matchesMax: skipped + ((count ?? 1) || list.size),
+    lookedMax: length || list.size,
+  }).slice(skipped);
+  return count === undefined ? (matches[0] ?? null) : matches;
+}
+
+/** A trim that leaves so small a part, and so few elements, writes the list anew. */
+const [rewrittenPart, rewrittenMax] = [32, 5000];
+
+const writes = { writes: true } as const;
+const two = { writes: true, keys: { first: 1, last: 2, step: 1 } } as const;
+
+export const listCommands = itemCommands("list", {
+  lpush: [-3, "Adds values in front of a list.", { ...writes, run: push("LEFT", false) }],
+  rpush: [-3, "Adds values at the end of a list.", { ...writes, run: push("RIGHT", false) }],
+  lpushx: [
+    -3,
+    "Adds values in front of a list that exists.",
+    { ...writes, run: push("LEFT", true) },
+  ],
+  rpushx: [
+    -3,
+    "Adds values at the end of a list that exists.",
+    { ...writes, run: push("RIGHT", true) },
+  ],
+  lpop: [-2, "Removes and returns values from the front.", { ...writes, run: pop("LEFT") }],
+  rpop: [-2, "Removes and returns values from the end.", { ...writes, run: pop("RIGHT") }],
+  lmpop: [
+    -4,
+    "Removes and returns values of the first list that has any.",
+    { ...writes, keys: { count: 1 }, run: popFirst },
+  ],
+  lmove: [
+    5,
+    "Moves a value from one list to another.",
+    {
+      ...two,
+      run: (items, [, from = none, to = none, leaves, enters]) =>
+        move(items, { from, to, ends: [endOf(leaves), endOf(enters)] }),
+    },
+  ],
+  rpoplpush: [
+    3,
+    "Moves the last value of a list to the front of another.",
+    {
+      ...two,
+      run: (items, [, from = none, to = none]) =>
+        move(items, { from, to, ends: ["RIGHT", "LEFT"] }),
+    },
+  ],
+  llen: [
+    2,
+    "Returns the length of a list.",
+    { run: (items, [, key = none]) => items.list(key).size },
+  ],
+  lrange: [
+    4,
+    "Returns a part of a list.",
+    {
+      isLong: true,
+      run: (items, [, key = none, from, to]) => {
+        const [start, end] = [integerOf(from), integerOf(to)];
+        const list = items.list(key);
+        const wanted = indexRange(list.size, start, end);
+        const { index, count } = items.returned(wanted.index, wanted.count);
+        return [...list.from(index, count)];
+      },
+    },
+  ],
+  lindex: [
+    3,
+    "Returns a value by its place.",
+    {
+      run: (items, [, key = none, at]) => {
+        const list = items.list(key);
+        return list.size === 0 ? null : (list.at(indexIn(list, integerOf(at))) ?? null);
+      },
+    },
+  ],
+  lset: [
+    4,
+    "Replaces a value by its place.",
+    {
+      ...writes,
+      run: (items, [, key = none, at, value = none]) => {
+        const list = items.list(key);
+        if (list.size === 0) throw new CommandError("ERR no such key");
+        const index = indexIn(list, integerOf(at));
+        if (list.at(index) === undefined) throw new CommandError("ERR index out of range");
+        list.set(index, value);
+        items.putList(key, list);
+        return ok;
+      },
+    },
+  ],
+  linsert: [5, "Adds a value beside another one.", { ...writes, run: insert }],
+  lrem: [4, "Removes values that are equal to one.", { ...writes, run: remove }],
+  ltrim: [
+    4,
+    "Keeps only a part of a list.",
+    {
+      ...writes,
+      run: (items, [, key = none, from, to]) => {
+        const [start, end] = [integerOf(from), integerOf(to)];
+        const list = items.list(key);
+        const { size } = list;
+        const { index, count } = indexRange(size, start, end);
+        if (count === size) return ok;
+        if (count === 0) {
+          items.remove(key);
+          return ok;
+        }
+        // The pages of a list that is replaced are freed little by little.
+        if (count < size / rewrittenPart && count <= rewrittenMax) {
+          items.putList(key, new SmallList([...list.from(index, count)]));
+          return ok;
+        }
+        list.remove(index + count, size - index - count);
+        list.remove(0, index);
+        items.putList(key, list);
+        return ok;
+      },
+    },
+  ],
+  lpos: [-3, "Finds a value in a list.", { run: lpos }],
+});

@@ -1,0 +1,88 @@
+// Commands that compare sets, or move members between them. All keys are in one slot.
+
+import { bytesEqual, emptyBytes } from "../../base/bytes.js";
+import type { Reply } from "../../resp/reply.js";
+import type { Members } from "../types/collection-access.js";
+import type { Items } from "../types/items.js";
+import { SmallMembers } from "../types/small-collections.js";
+import { bytesOf, textOf, upper, type Words } from "../types/words.js";
+import type { Work } from "../types/work.js";
+import { everyKey, type ItemCommand, itemCommands } from "./command.js";
+import { countLimit, keysBehind } from "./several-keys.js";
+
+const none = emptyBytes;
+type Compare = (first: Members, others: readonly Members[], work: Work) => SmallMembers;
+
+/** Looks at the members of the smallest set, and for them in the others. */
+const inter: Compare = (first, others, work) => {
+  const [least = first, ...rest] = [first, ...others].sort((a, b) => a.size - b.size);
+  const common = [...work.all(least)].filter((one) => rest.every((other) => other.has(one)));
+  return new SmallMembers(common);
+};
+const union: Compare = (first, others, work) =>
+  new SmallMembers([first, ...others].flatMap((one) => [...work.all(one)]));
+const diff: Compare = (first, others, work) =>
+  new SmallMembers([...work.all(first)].filter((one) => !others.some((other) => other.has(one))));
+
+function compared(items: Items, keys: Words, compare: Compare): SmallMembers {
+  const [first = new SmallMembers(), ...others] = keys.map((key) => items.members(key));
+  return compare(first, others, items.work);
+}
+
+function shown(compare: Compare): ItemCommand["run"] {
+  return (items, [, ...keys]) => {
+    return { kind: "set", items: [...compared(items, keys, compare)].map(bytesOf) };
+  };
+}
+
+function stored(compare: Compare): ItemCommand["run"] {
+  return (items, [, to = none, ...keys]) => {
+    const members = compared(items, keys, compare);
+    items.remove(to);
+    items.putMembers(to, members);
+    return members.size;
+  };
+}
+
+function move(items: Items, [, from = none, to = none, member = none]: Words): Reply {
+  if (items.item(from) === undefined) return 0;
+  const [source, target] = [items.members(from), items.members(to)];
+  const name = textOf(member);
+  if (bytesEqual(from, to)) return source.has(name) ? 1 : 0;
+  if (!source.delete(name)) return 0;
+  items.putMembers(from, source);
+  target.add(name);
+  items.putMembers(to, target);
+  return 1;
+}
+
+function count(items: Items, words: Words): Reply {
+  const few = "ERR numkeys should be greater than 0";
+  const many = "ERR Number of keys can't be greater than number of args";
+  const { keys, rest } = keysBehind(words, 1, { few, many, noNumber: few });
+  const limit = countLimit(rest, upper(rest[0]));
+  const { size } = compared(items, keys, inter);
+  return limit === 0 ? size : Math.min(size, limit);
+}
+
+const read = { keys: everyKey } as const;
+const written = { writes: true, keys: everyKey } as const;
+
+export const setAlgebraCommands = itemCommands("set", {
+  sinter: [-2, "Returns the members that all sets have.", { ...read, run: shown(inter) }],
+  sinterstore: [-3, "Writes the members that all sets have.", { ...written, run: stored(inter) }],
+  sintercard: [-3, "Counts the members that all sets have.", { keys: { count: 1 }, run: count }],
+  sunion: [-2, "Returns the members of any of the sets.", { ...read, run: shown(union) }],
+  sunionstore: [-3, "Writes the members of any of the sets.", { ...written, run: stored(union) }],
+  sdiff: [-2, "Returns the members that only the first set has.", { ...read, run: shown(diff) }],
+  sdiffstore: [
+    -3,
+    "Writes the members that only the first set has.",
+    { ...written, run: stored(diff) },
+  ],
+  smove: [
+    4,
+    "Moves a member from one set to another.",
+    { writes: true, keys: { first: 1, last: 2, step: 1 }, run: move },
+  ],
+});

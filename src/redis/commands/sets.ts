@@ -1,0 +1,118 @@
+// Commands on sets: members without an order.
+
+import { emptyBytes } from "../../base/bytes.js";
+import type { Reply } from "../../resp/reply.js";
+import type { Items } from "../types/items.js";
+import { someOf } from "../types/random-elements.js";
+import {
+  bigintOf,
+  bytesOf,
+  CommandError,
+  syntaxError,
+  textOf,
+  type Words,
+} from "../types/words.js";
+import { itemCommands } from "./command.js";
+import { scanItem } from "./item-scan.js";
+
+const none = emptyBytes;
+
+function pick(items: Items, words: Words, removes: boolean): Reply {
+  const [, key = none, count] = words;
+  if (words.length > 3) throw new CommandError(syntaxError);
+  const notPositive = "ERR value is out of range, must be positive";
+  const wanted =
+    count === undefined ? 1 : Number(bigintOf(count, removes ? notPositive : undefined));
+  if (removes && wanted < 0) throw new CommandError(notPositive);
+  const members = items.members(key);
+  const chosen = someOf(members, wanted, items.work);
+  if (removes && chosen.length > 0) {
+    for (const one of chosen) members.delete(one);
+    items.putMembers(key, members);
+  }
+  if (count !== undefined) return chosen.map(bytesOf);
+  return chosen[0] === undefined ? null : bytesOf(chosen[0]);
+}
+
+export const setCommands = itemCommands("set", {
+  sadd: [
+    -3,
+    "Adds members to a set.",
+    {
+      writes: true,
+      run: (items, [, key = none, ...added]) => {
+        const members = items.members(key);
+        const before = members.size;
+        for (const one of added) members.add(textOf(one));
+        if (members.size > before) items.putMembers(key, members);
+        return members.size - before;
+      },
+    },
+  ],
+  srem: [
+    -3,
+    "Removes members of a set.",
+    {
+      writes: true,
+      run: (items, [, key = none, ...removed]) => {
+        const members = items.members(key);
+        const gone = removed.filter((one) => members.delete(textOf(one))).length;
+        if (gone > 0) items.putMembers(key, members);
+        return gone;
+      },
+    },
+  ],
+  smembers: [
+    2,
+    "Returns all members of a set.",
+    {
+      isLong: true,
+      run: (items, [, key = none]) => {
+        const members = items.all(items.members(key));
+        return { kind: "set", items: Array.from(members, bytesOf) };
+      },
+    },
+  ],
+  scard: [
+    2,
+    "Counts the members of a set.",
+    { run: (items, [, key = none]) => items.members(key).size },
+  ],
+  sismember: [
+    3,
+    "Tells whether a set has a member.",
+    { run: (items, [, key = none, one = none]) => (items.members(key).has(textOf(one)) ? 1 : 0) },
+  ],
+  smismember: [
+    -3,
+    "Tells which members a set has.",
+    {
+      run: (items, [, key = none, ...asked]) => {
+        const members = items.members(key);
+        return asked.map((one) => (members.has(textOf(one)) ? 1 : 0));
+      },
+    },
+  ],
+  spop: [
+    -2,
+    "Removes and returns members chosen at random.",
+    { writes: true, run: (items, words) => pick(items, words, true) },
+  ],
+  srandmember: [
+    -2,
+    "Returns members chosen at random.",
+    { run: (items, words) => pick(items, words, false) },
+  ],
+  sscan: [
+    -3,
+    "Returns the members of a set that match a pattern.",
+    {
+      run: (items, words) =>
+        scanItem(
+          { words, work: items.work },
+          () => items.members(words[1] ?? none),
+          (one) => [bytesOf(one)],
+        ),
+    },
+  ],
+});

@@ -1,0 +1,33 @@
+// Words of commands that say how many keys follow.
+
+import { bigintOf, CommandError, syntaxError, type Words } from "../types/words.js";
+
+export type KeysBehind = { readonly keys: Words; readonly rest: Words };
+
+/** The errors for too few keys, for more than there are words, and for what is no number. */
+type Failures = { readonly few: string; readonly many: string; readonly noNumber?: string };
+
+const few = "ERR numkeys should be greater than 0";
+const usual: Failures = { few, many: syntaxError, noNumber: few };
+
+/**
+ * The keys behind the word that counts them, and what follows them.
+ * @throws {CommandError} when the number is wrong
+ */
+export function keysBehind(words: Words, at: number, failures: Failures = usual): KeysBehind {
+  const count = Number(bigintOf(words[at], failures.noNumber));
+  if (count < 1) throw new CommandError(failures.few);
+  if (count > words.length - at - 1) throw new CommandError(failures.many);
+  return { keys: words.slice(at + 1, at + 1 + count), rest: words.slice(at + 1 + count) };
+}
+
+/** The limit of a count, at the end of a command; 0 = none. */
+export function countLimit(rest: Words, option: string): number {
+  const [, given] = rest;
+  if (rest.length === 0) return 0;
+  if (rest.length !== 2 || option !== "LIMIT") throw new CommandError(syntaxError);
+  const negative = "ERR LIMIT can't be negative";
+  const limit = Number(bigintOf(given, negative));
+  if (limit < 0) throw new CommandError(negative);
+  return limit;
+}

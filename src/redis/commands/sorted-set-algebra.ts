@@ -1,0 +1,164 @@
+// Commands that compare sorted sets. Plain sets count as sorted ones with the score 1.
+
+import { emptyBytes } from "../../base/bytes.js";
+import type { Reply } from "../../resp/reply.js";
+import type { Scored, Scores } from "../types/collection-access.js";
+import type { Items } from "../types/items.js";
+import { scoreOf } from "../types/score-range.js";
+import { SmallScores } from "../types/small-collections.js";
+import { CommandError, syntaxError, textOf, upper, type Words } from "../types/words.js";
+import { type ItemCommand, itemCommands } from "./command.js";
+import { countLimit, keysBehind } from "./several-keys.js";
+import { entriesReply } from "./sorted-sets.js";
+
+const none = emptyBytes;
+type Kind = "inter" | "union" | "diff";
+type Join = (a: number, b: number) => number;
+
+/** A sum of opposite infinities counts as 0, as in Redis. */
+const joins: Readonly<Record<string, Join>> = {
+  SUM: (a, b) => a + b || 0,
+  MIN: Math.min,
+  MAX: Math.max,
+};
+
+/** A set or a sorted set, as far as comparisons read it. */
+type Input = Pick<Scores, "size" | "get"> & { readonly all: () => Iterable<Scored> };
+
+function inputOf(items: Items, key: Uint8Array): Input {
+  if (items.kind(key) !== "set") {
+    const scores = items.scores(key);
+    return { size: scores.size, get: (one) => scores.get(one), all: () => items.work.all(scores) };
+  }
+  const members = items.members(key);
+  return {
+    size: members.size,
+    get: (one) => (members.has(one) ? 1 : undefined),
+    all: () => Array.from(items.work.all(members), (one) => [one, 1] as const),
+  };
+}
+
+type Wish = {
+  readonly weights: readonly number[];
+  readonly join: Join;
+  readonly isScored: boolean;
+};
+
+/** @throws {CommandError} when they are malformed */
+function wishOf(
+  rest: Words,
+  kind: Kind,
+  { count, isStored }: { count: number; isStored: boolean },
+): Wish {
+  let weights: readonly number[] = [];
+  let join: Join = (a, b) => a + b || 0;
+  let isScored = false;
+  for (let at = 0; at < rest.length; at++) {
+    const option = upper(rest[at]);
+    const chosen = joins[upper(rest[at + 1])];
+    if (option === "WEIGHTS" && kind !== "diff" && at + count < rest.length) {
+      const given = rest.slice(at + 1, at + 1 + count);
+      weights = given.map((one) => scoreOf(one, "ERR weight value is not a float"));
+      at += count;
+    } else if (option === "AGGREGATE" && kind !== "diff" && chosen !== undefined) {
+      join = chosen;
+      at++;
+    } else if (option === "WITHSCORES" && !isStored) isScored = true;
+    else throw new CommandError(syntaxError);
+  }
+  return { weights, join, isScored };
+}
+
+/** Only a union reads all inputs: the others look their members up in the large ones. */
+function compared(inputs: readonly Input[], kind: Kind, { weights, join }: Wish): SmallScores {
+  const result = new SmallScores();
+  const add = (member: string, score: number, at: number): void => {
+    const weighted = score * (weights[at] ?? 1) || 0;
+    const present = result.get(member);
+    result.set(member, present === undefined ? weighted : join(present, weighted));
+  };
+  if (kind === "union") {
+    for (const [at, input] of inputs.entries()) {
+      for (const [member, score] of input.all()) add(member, score, at);
+    }
+  } else if (kind === "diff") {
+    const [first, ...others] = inputs;
+    for (const [member, score] of first?.all() ?? []) {
+      if (others.every((other) => other.get(member) === undefined)) add(member, score, 0);
+    }
+  } else {
+    const least = inputs.reduce((a, b) => (b.size < a.size ? b : a));
+    for (const [member, own] of least.all()) {
+      const scores = inputs.map((input) => (input === least ? own : input.get(member)));
+      if (scores.includes(undefined)) continue;
+      for (const [at, score = 0] of scores.entries()) add(member, score, at);
+    }
+  }
+  return result;
+}
+
+/** @param at the index of the number of keys */
+function inputsOf(items: Items, words: Words, at: number) {
+  const name = textOf(words[0] ?? none).toLowerCase();
+  const few = `ERR at least 1 input key is needed for '${name}' command`;
+  const { keys, rest } = keysBehind(words, at, { few, many: syntaxError });
+  return { inputs: keys.map((key) => inputOf(items, key)), rest };
+}
+
+function shown(kind: Kind): ItemCommand["run"] {
+  return (items, words) => {
+    const { inputs, rest } = inputsOf(items, words, 1);
+    const wish = wishOf(rest, kind, { count: inputs.length, isStored: false });
+    const result = compared(inputs, kind, wish);
+    return entriesReply([...result.from(0, result.size)], wish.isScored);
+  };
+}
+
+function stored(kind: Kind): ItemCommand["run"] {
+  return (items, words) => {
+    const [, to = none] = words;
+    const { inputs, rest } = inputsOf(items, words, 2);
+    const wish = wishOf(rest, kind, { count: inputs.length, isStored: true });
+    const result = compared(inputs, kind, wish);
+    items.remove(to);
+    items.putScores(to, result);
+    return result.size;
+  };
+}
+
+function count(items: Items, words: Words): Reply {
+  const { inputs, rest } = inputsOf(items, words, 1);
+  const limit = countLimit(rest, upper(rest[0]));
+  const wish = wishOf([], "inter", { count: 0, isStored: false });
+  const { size } = compared(inputs, "inter", wish);
+  return limit === 0 ? size : Math.min(size, limit);
+}
+
+const read = { keys: { count: 1 } } as const;
+const written = { writes: true, keys: { count: 2, store: 1 } } as const;
+
+export const sortedSetAlgebraCommands = itemCommands("sorted-set", {
+  zinter: [-3, "Returns the members that all sorted sets have.", { ...read, run: shown("inter") }],
+  zinterstore: [
+    -4,
+    "Writes the members that all sorted sets have.",
+    { ...written, run: stored("inter") },
+  ],
+  zintercard: [-3, "Counts the members that all sorted sets have.", { ...read, run: count }],
+  zunion: [-3, "Returns the members of any of the sorted sets.", { ...read, run: shown("union") }],
+  zunionstore: [
+    -4,
+    "Writes the members of any of the sorted sets.",
+    { ...written, run: stored("union") },
+  ],
+  zdiff: [
+    -3,
+    "Returns the members that only the first sorted set has.",
+    { ...read, run: shown("diff") },
+  ],
+  zdiffstore: [
+    -4,
+    "Writes the members that only the first sorted set has.",
+    { ...written, run: stored("diff") },
+  ],
+});

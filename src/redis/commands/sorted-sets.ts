@@ -1,0 +1,384 @@
+// Commands on sorted sets.
+
+import { emptyBytes } from "../../base/bytes.js";
+import type { Reply } from "../../resp/reply.js";
+import { doubleText } from "../../resp/reply-writer.js";
+import type { Range, Scored, Scores } from "../types/collection-access.js";
+import type { Items } from "../types/items.js";
+import { someOf } from "../types/random-elements.js";
+import { membersOf, partOf, type RangeWish, scoreOf } from "../types/score-range.js";
+import { SmallScores } from "../types/small-collections.js";
+import type { Words } from "../types/words.js";
+import {
+  bigintOf,
+  bytesOf,
+  CommandError,
+  integerOf,
+  syntaxError,
+  textOf,
+  upper,
+} from "../types/words.js";
+import { type ItemCommand, itemCommands } from "./command.js";
+import { scanItem } from "./item-scan.js";
+import { keysBehind } from "./several-keys.js";
+
+const none = emptyBytes;
+const notPositive = "ERR value is out of range, must be positive";
+
+function double(value: number): Reply {
+  return { kind: "double", value };
+}
+
+/** Members, with their scores if the client wants them. */
+export function entriesReply(members: readonly Scored[], withScores: boolean): Reply {
+  if (!withScores) return members.map(([member]) => bytesOf(member));
+  const entries = members.map(([member, score]) => [bytesOf(member), double(score)] as const);
+  return { kind: "pairs", entries };
+}
+
+type AddOptions = ReadonlySet<string>;
+const addOptions = ["NX", "XX", "GT", "LT", "CH", "INCR"];
+
+/** @throws {CommandError} when they exclude each other */
+function checkAddOptions(options: AddOptions, pairs: number): void {
+  const [isNew, isBetter] = [options.has("NX"), options.has("GT") || options.has("LT")];
+  if (isNew && options.has("XX")) {
+    throw new CommandError("ERR XX and NX options at the same time are not compatible");
+  }
+  if ((isNew && isBetter) || (options.has("GT") && options.has("LT"))) {
+    throw new CommandError("ERR GT, LT, and/or NX options at the same time are not compatible");
+  }
+  if (options.has("INCR") && pairs > 1) {
+    throw new CommandError("ERR INCR option supports a single increment-element pair");
+  }
+}
+
+/** The new score; undefined = the options forbid it. */
+function nextScore(
+  present: number | undefined,
+  given: number,
+  options: AddOptions,
+): number | undefined {
+  if (present === undefined) return options.has("XX") ? undefined : given;
+  if (options.has("NX")) return undefined;
+  const score = options.has("INCR") ? present + given : given;
+  if (Number.isNaN(score)) throw new CommandError("ERR resulting score is not a number (NaN)");
+  if (options.has("GT") && score <= present) return undefined;
+  return options.has("LT") && score >= present ? undefined : score;
+}
+
+/** ZADD. */
+export function addScores(items: Items, words: Words): Reply {
+  const [, key = none] = words;
+  const options = new Set<string>();
+  let at = 2;
+  while (addOptions.includes(upper(words[at]))) options.add(upper(words[at++]));
+  const pairs = (words.length - at) / 2;
+  if (pairs === 0 || !Number.isInteger(pairs)) throw new CommandError(syntaxError);
+  checkAddOptions(options, pairs);
+  const given: Scored[] = [];
+  for (; at < words.length; at += 2)
+    given.push([textOf(words[at + 1] ?? none), scoreOf(words[at])]);
+  const scores = items.scores(key);
+  const before = scores.size;
+  let updated = 0;
+  let last: number | undefined;
+  for (const [member, score] of given) {
+    const present = scores.get(member);
+    last = nextScore(present, score, options);
+    if (last === undefined || last === present) continue;
+    scores.set(member, last);
+    if (present !== undefined) updated++;
+  }
+  const added = scores.size - before;
+  if (added + updated > 0) items.putScores(key, scores);
+  if (options.has("INCR")) return last === undefined ? null : double(last);
+  return options.has("CH") ? added + updated : added;
+}
+
+const kinds = { BYSCORE: "score", BYLEX: "name" } as const;
+
+/** ZRANGE and ZRANGESTORE. @param at the index of the first bound */
+function rangeWish(words: Words, at: number): RangeWish & { readonly withScores: boolean } {
+  let by: RangeWish["by"] = "rank";
+  let limit: RangeWish["limit"];
+  let [isReverse, withScores] = [false, false];
+  for (let next = at + 2; next < words.length; next++) {
+    const option = upper(words[next]);
+    if (option === "BYSCORE" || option === "BYLEX") by = kinds[option];
+    else if (option === "REV") isReverse = true;
+    else if (option === "WITHSCORES" && at === 2) withScores = true;
+    else if (option === "LIMIT" && next + 2 < words.length) {
+      limit = { offset: integerOf(words[++next]), count: integerOf(words[++next]) };
+    } else throw new CommandError(syntaxError);
+  }
+  if (limit !== undefined && by === "rank") {
+    const rule = "LIMIT is only supported in combination with either BYSCORE or BYLEX";
+    throw new CommandError(`${syntaxError}, ${rule}`);
+  }
+  if (withScores && by === "name") {
+    const rule = "WITHSCORES not supported in combination with BYLEX";
+    throw new CommandError(`${syntaxError}, ${rule}`);
+  }
+  return { by, isReverse, from: words[at], to: words[at + 1], limit, withScores };
+}
+
+/** The members that a client asks for. */
+function returned(
+  items: Items,
+  key: Uint8Array,
+  find: ReturnType<typeof partOf>,
+  isReverse: boolean,
+): Scored[] {
+  const scores = items.scores(key);
+  const { index, count } = find(scores);
+  return membersOf(scores, items.returned(index, count, isReverse), isReverse);
+}
+
+/** One of the older commands, each for one kind of range in one direction. */
+function range(by: RangeWish["by"], isReverse: boolean): ItemCommand["run"] {
+  return (items, words) => {
+    const [, key = none, from, to] = words;
+    let limit: RangeWish["limit"];
+    let withScores = false;
+    for (let at = 4; at < words.length; at++) {
+      const option = upper(words[at]);
+      if (option === "WITHSCORES" && by !== "name") withScores = true;
+      else if (option === "LIMIT" && by !== "rank" && at + 2 < words.length) {
+        limit = { offset: integerOf(words[++at]), count: integerOf(words[++at]) };
+      } else throw new CommandError(syntaxError);
+    }
+    const find = partOf({ by, isReverse, from, to, limit });
+    return entriesReply(returned(items, key, find, isReverse), withScores);
+  };
+}
+
+function count(by: "score" | "name"): ItemCommand["run"] {
+  return (items, [, key = none, from, to]) =>
+    partOf({ by, isReverse: false, from, to })(items.scores(key)).count;
+}
+
+function removeRange(by: RangeWish["by"]): ItemCommand["run"] {
+  return (items, [, key = none, from, to]) => {
+    const find = partOf({ by, isReverse: false, from, to });
+    const scores = items.scores(key);
+    const part = find(scores);
+    const { index, count: gone } = part;
+    const left = scores.size - gone;
+    items.work.spend(Math.min(gone, left), "remove a part of them");
+    if (gone <= left) take(items, key, scores, part);
+    else if (gone > 0) {
+      // Writing the rest anew costs less, and the old pages are freed little by little.
+      const rest = [...scores.from(0, index), ...scores.from(index + gone, left)];
+      items.putScores(key, new SmallScores(rest));
+    }
+    return part.count;
+  };
+}
+
+function take(items: Items, key: Uint8Array, scores: Scores, { index, count: gone }: Range): void {
+  if (gone === 0) return;
+  if (gone === scores.size) {
+    items.remove(key);
+    return;
+  }
+  scores.remove(index, gone);
+  items.putScores(key, scores);
+}
+
+/** Removes and returns members from one end. */
+function taken(items: Items, key: Uint8Array, wish: { isMost: boolean; most: number }): Scored[] {
+  const scores = items.scores(key);
+  const taking = Math.min(wish.most, scores.size);
+  items.work.spend(taking, "ask for fewer at a time");
+  const part = { index: wish.isMost ? scores.size - taking : 0, count: taking };
+  const entries = membersOf(scores, part, wish.isMost);
+  take(items, key, scores, part);
+  return entries;
+}
+
+function rank(isReverse: boolean): ItemCommand["run"] {
+  return (items, words) => {
+    const [, key = none, member = none, option] = words;
+    if (words.length > 4 || (option !== undefined && upper(option) !== "WITHSCORE")) {
+      throw new CommandError(syntaxError);
+    }
+    const scores = items.scores(key);
+    const score = scores.get(textOf(member));
+    if (score === undefined) return option === undefined ? null : { kind: "no-list" };
+    const index = scores.rankOf(textOf(member));
+    const at = isReverse ? scores.size - 1 - index : index;
+    return option === undefined ? at : [at, double(score)];
+  };
+}
+
+function pop(isMost: boolean): ItemCommand["run"] {
+  return (items, words) => {
+    const [, key = none, wanted] = words;
+    if (words.length > 3) throw new CommandError(syntaxError);
+    const most = wanted === undefined ? 1 : Number(bigintOf(wanted, notPositive));
+    if (most < 0) throw new CommandError(notPositive);
+    const entries = taken(items, key, { isMost, most });
+    if (wanted !== undefined) return entriesReply(entries, true);
+    return entries.flatMap(([member, score]) => [bytesOf(member), double(score)]);
+  };
+}
+
+function popFirst(items: Items, words: Words): Reply {
+  const { keys, rest } = keysBehind(words, 1);
+  const [end, option, given] = rest;
+  const isMost = upper(end) === "MAX";
+  if (!isMost && upper(end) !== "MIN") throw new CommandError(syntaxError);
+  if (rest.length !== 1 && (rest.length !== 3 || upper(option) !== "COUNT")) {
+    throw new CommandError(syntaxError);
+  }
+  const none = "ERR count should be greater than 0";
+  const most = given === undefined ? 1 : Number(bigintOf(given, none));
+  if (most < 1) throw new CommandError(none);
+  for (const key of keys) {
+    const entries = taken(items, key, { isMost, most });
+    if (entries.length === 0) continue;
+    return [key, entries.map(([member, score]) => [bytesOf(member), double(score)])];
+  }
+  return { kind: "no-list" };
+}
+
+function random(items: Items, words: Words): Reply {
+  const [, key = none, wanted, option] = words;
+  if (words.length > 4 || (option !== undefined && upper(option) !== "WITHSCORES")) {
+    throw new CommandError(syntaxError);
+  }
+  const most = wanted === undefined ? 1 : integerOf(wanted);
+  const scores = items.scores(key);
+  const chosen = someOf(scores, most, items.work);
+  if (wanted !== undefined) return entriesReply(chosen, option !== undefined);
+  return chosen[0] === undefined ? null : bytesOf(chosen[0][0]);
+}
+
+function scan(items: Items, words: Words): Reply {
+  return scanItem(
+    { words, work: items.work },
+    () => items.scores(words[1] ?? none),
+    ([name, score]) => [bytesOf(name), doubleText(score)],
+    "NOSCORES",
+  );
+}
+
+export const sortedSetCommands = itemCommands("sorted-set", {
+  zadd: [
+    -4,
+    "Adds members with scores, or changes their scores.",
+    { writes: true, run: addScores },
+  ],
+  zincrby: [
+    4,
+    "Adds to the score of a member.",
+    {
+      writes: true,
+      run: (items, [name = none, key = none, by = none, member = none]) =>
+        addScores(items, [name, key, bytesOf("INCR"), by, member]),
+    },
+  ],
+  zrem: [
+    -3,
+    "Removes members.",
+    {
+      writes: true,
+      run: (items, [, key = none, ...members]) => {
+        const scores = items.scores(key);
+        const gone = members.filter((one) => scores.delete(textOf(one))).length;
+        if (gone > 0) items.putScores(key, scores);
+        return gone;
+      },
+    },
+  ],
+  zcard: [2, "Counts the members.", { run: (items, [, key = none]) => items.scores(key).size }],
+  zscore: [
+    3,
+    "Returns the score of a member.",
+    {
+      run: (items, [, key = none, member = none]) => {
+        const score = items.scores(key).get(textOf(member));
+        return score === undefined ? null : double(score);
+      },
+    },
+  ],
+  zmscore: [
+    -3,
+    "Returns the scores of several members.",
+    {
+      run: (items, [, key = none, ...members]) => {
+        const scores = items.scores(key);
+        return members.map((one) => {
+          const score = scores.get(textOf(one));
+          return score === undefined ? null : double(score);
+        });
+      },
+    },
+  ],
+  zrank: [-3, "Tells the place of a member, from the least score.", { run: rank(false) }],
+  zrevrank: [-3, "Tells the place of a member, from the greatest score.", { run: rank(true) }],
+  zcount: [4, "Counts the members with scores in a range.", { run: count("score") }],
+  zlexcount: [4, "Counts the members with names in a range.", { run: count("name") }],
+  zrange: [
+    -4,
+    "Returns members by rank, score or name.",
+    {
+      isLong: true,
+      run: (items, words) => {
+        const wish = rangeWish(words, 2);
+        const find = partOf(wish);
+        const entries = returned(items, words[1] ?? none, find, wish.isReverse);
+        return entriesReply(entries, wish.withScores);
+      },
+    },
+  ],
+  zrangestore: [
+    -5,
+    "Writes a part of a sorted set to another key.",
+    {
+      writes: true,
+      keys: { first: 1, last: 2, step: 1 },
+      run: (items, words) => {
+        const [, to = none, from = none] = words;
+        const find = partOf(rangeWish(words, 3));
+        const scores = items.scores(from);
+        const part = find(scores);
+        items.work.spend(part.count, "store a part of them");
+        const entries = membersOf(scores, part, false);
+        items.remove(to);
+        items.putScores(to, new SmallScores(entries));
+        return entries.length;
+      },
+    },
+  ],
+  zrevrange: [
+    -4,
+    "Returns members by rank, greatest first.",
+    { isLong: true, run: range("rank", true) },
+  ],
+  zrangebyscore: [-4, "Returns members by score.", { isLong: true, run: range("score", false) }],
+  zrevrangebyscore: [
+    -4,
+    "Returns members by score, greatest first.",
+    { isLong: true, run: range("score", true) },
+  ],
+  zrangebylex: [-4, "Returns members by name.", { isLong: true, run: range("name", false) }],
+  zrevrangebylex: [
+    -4,
+    "Returns members by name, greatest first.",
+    { isLong: true, run: range("name", true) },
+  ],
+  zremrangebyrank: [4, "Removes members by rank.", { writes: true, run: removeRange("rank") }],
+  zremrangebyscore: [4, "Removes members by score.", { writes: true, run: removeRange("score") }],
+  zremrangebylex: [4, "Removes members by name.", { writes: true, run: removeRange("name") }],
+  zpopmin: [-2, "Removes and returns the least members.", { writes: true, run: pop(false) }],
+  zpopmax: [-2, "Removes and returns the greatest members.", { writes: true, run: pop(true) }],
+  zmpop: [
+    -4,
+    "Removes and returns members of the first sorted set that has any.",
+    { writes: true, keys: { count: 1 }, run: popFirst },
+  ],
+  zrandmember: [-2, "Returns members chosen at random.", { run: random }],
+  zscan: [-3, "Returns the members that match a pattern.", { run: scan }],
+});

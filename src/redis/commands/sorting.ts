@@ -1,0 +1,144 @@
+// SORT: the elements of a collection in order, by themselves or by other keys of its slot.
+
+import { emptyBytes } from "../../base/bytes.js";
+import type { Reply } from "../../resp/reply.js";
+import type { Items } from "../types/items.js";
+import { scoreOf } from "../types/score-range.js";
+import { SmallList } from "../types/small-collections.js";
+import {
+  bytesOf,
+  CommandError,
+  integerOf,
+  syntaxError,
+  textOf,
+  upper,
+  type Words,
+  wrongType,
+} from "../types/words.js";
+import { demandOneSlot, itemCommands, type SlotOf } from "./command.js";
+
+const none = emptyBytes;
+
+type Wish = {
+  isReverse: boolean;
+  isText: boolean;
+  limit: readonly [offset: number, count: number] | undefined;
+  by: string | undefined;
+  readonly get: string[];
+  store: Uint8Array | undefined;
+};
+
+/** @throws {CommandError} when the options are malformed */
+function wishOf(words: Words, mayStore: boolean): Wish {
+  const wish: Wish = {
+    isReverse: false,
+    isText: false,
+    limit: undefined,
+    by: undefined,
+    get: [],
+    store: undefined,
+  };
+  for (let at = 2; at < words.length; at++) {
+    const option = upper(words[at]);
+    const next = words[at + 1];
+    if (option === "ASC" || option === "DESC") wish.isReverse = option === "DESC";
+    else if (option === "ALPHA") wish.isText = true;
+    else if (option === "LIMIT" && at + 2 < words.length) {
+      wish.limit = [integerOf(words[++at]), integerOf(words[++at])];
+    } else if (next === undefined) throw new CommandError(syntaxError);
+    else if (option === "BY") wish.by = textOf(next);
+    else if (option === "GET") wish.get.push(textOf(next));
+    else if (option === "STORE" && mayStore) wish.store = next;
+    else throw new CommandError(syntaxError);
+    if (["BY", "GET", "STORE"].includes(option)) at++;
+  }
+  return wish;
+}
+
+/** The value that a pattern names for an element: of a key, or of a field behind "->". */
+function lookUp(items: Items, pattern: string, element: string): Uint8Array | undefined {
+  if (pattern === "#") return bytesOf(element);
+  const star = pattern.indexOf("*");
+  if (star < 0) return undefined;
+  const arrow = pattern.indexOf("->", star);
+  const hasField = arrow > 0 && arrow + 2 < pattern.length;
+  const end = hasField ? arrow : undefined;
+  const key = bytesOf(pattern.slice(0, star) + element + pattern.slice(star + 1, end));
+  if (hasField) {
+    if (items.kind(key) !== "hash") return undefined;
+    return items.hash(key).get(pattern.slice(arrow + 2));
+  }
+  return items.kind(key) === "string" ? items.text(key) : undefined;
+}
+
+function elementsOf(items: Items, key: Uint8Array): string[] {
+  switch (items.kind(key)) {
+    case "none":
+      return [];
+    case "list":
+      return Array.from(items.work.all(items.list(key)), textOf);
+    case "set":
+      return [...items.work.all(items.members(key))];
+    case "zset":
+      return Array.from(items.work.all(items.scores(key)), ([member]) => member);
+    default:
+      throw new CommandError(wrongType);
+  }
+}
+
+function compare<T>(a: T, b: T): number {
+  if (a === b) return 0;
+  return a < b ? -1 : 1;
+}
+
+function sorted(items: Items, elements: readonly string[], { by, isText }: Wish): string[] {
+  const weights = elements.map((one) => {
+    const weight = by === undefined ? bytesOf(one) : lookUp(items, by, one);
+    if (isText) return weight === undefined ? "" : textOf(weight);
+    const failure = "ERR One or more scores can't be converted into double";
+    return weight === undefined || weight.length === 0 ? 0 : scoreOf(weight, failure);
+  });
+  const indexes = [...elements.keys()].sort((a, b) => {
+    return compare(weights[a], weights[b]) || compare(elements[a], elements[b]);
+  });
+  return indexes.map((at) => elements[at] ?? "");
+}
+
+const sort =
+  (mayStore: boolean) =>
+  (items: Items, words: Words): Reply => {
+    const [, key = none] = words;
+    const wish = wishOf(words, mayStore);
+    const { by, isReverse, limit, get, store } = wish;
+    let elements = elementsOf(items, key);
+    const isOrdered = by !== undefined && !by.includes("*");
+    if (!isOrdered) elements = sorted(items, elements, wish);
+    if (isReverse && (!isOrdered || items.kind(key) === "zset")) elements.reverse();
+    if (limit !== undefined) {
+      const from = Math.max(0, limit[0]);
+      elements = elements.slice(from, limit[1] < 0 ? undefined : from + limit[1]);
+    }
+    const values = elements.flatMap((one) =>
+      get.length === 0 ? [bytesOf(one)] : get.map((pattern) => lookUp(items, pattern, one) ?? null),
+    );
+    if (store === undefined) return values;
+    items.demandSameSlot(key, store);
+    items.remove(store);
+    const list = values.map((one) => one ?? none);
+    items.putList(store, new SmallList(list));
+    return list.length;
+  };
+
+function precheck(words: Words, slotOf: SlotOf): void {
+  const { store } = wishOf(words, true);
+  if (store !== undefined) demandOneSlot([words[1] ?? none, store], slotOf);
+}
+
+export const sortCommands = itemCommands("generic", {
+  sort: [
+    -2,
+    "Returns or writes the elements of a collection in order.",
+    { writes: true, run: sort(true), precheck },
+  ],
+  sort_ro: [-2, "Returns the elements of a collection in order.", { run: sort(false) }],
+});

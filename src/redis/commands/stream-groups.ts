@@ -1,0 +1,327 @@
+// Commands on the groups of streams: who reads for them, and what is not acknowledged.
+
+import { emptyBytes } from "../../base/bytes.js";
+import { ok, type Reply } from "../../resp/reply.js";
+import type { Items } from "../types/items.js";
+import { type Consumer, type Group, Groups, type Pending } from "../types/streams/groups.js";
+import { entryReply, newStream, openStream, storeStream } from "../types/streams/replies.js";
+import { type Stream, treeOf } from "../types/streams/stream.js";
+import {
+  boundOf,
+  highestId,
+  idText,
+  lowestId,
+  parsedId,
+  type StreamId,
+} from "../types/streams/stream-id.js";
+import {
+  bigintOf,
+  CommandError,
+  integerOf,
+  syntaxError,
+  textOf,
+  upper,
+  type Words,
+} from "../types/words.js";
+import { itemCommands } from "./command.js";
+
+const none = emptyBytes;
+
+type Opened = { readonly stream: Stream; readonly groups: Groups; readonly group: Group };
+
+/** @throws {CommandError} when the stream has no such group */
+function opened(items: Items, key: Uint8Array, name: string): Opened {
+  const stream = openStream(items, key);
+  const groups = stream && new Groups(stream);
+  const group = groups?.get(name);
+  if (stream !== undefined && groups !== undefined && group !== undefined) {
+    return { stream, groups, group };
+  }
+  throw new CommandError(`NOGROUP No such key '${textOf(key)}' or consumer group '${name}'`);
+}
+
+function acknowledge(items: Items, [, key = none, group = none, ...words]: Words): Reply {
+  const ids = words.map((word) => parsedId(word));
+  const stream = openStream(items, key);
+  if (stream === undefined) return 0;
+  const groups = new Groups(stream);
+  const settled = ids.filter((id) => groups.settle(textOf(group), id)).length;
+  if (settled > 0) storeStream(items, key, stream);
+  return settled;
+}
+
+function idleOf({ givenAt }: Pending, { wall }: Items): number {
+  return Math.max(0, wall - givenAt);
+}
+
+function pending(items: Items, words: Words): Reply {
+  const [, key = none, name = none, ...rest] = words;
+  const hasIdle = upper(rest[0]) === "IDLE";
+  const minIdle = hasIdle ? integerOf(rest[1]) : 0;
+  const [first, last, given, consumer] = hasIdle ? rest.slice(2) : rest;
+  if (rest.length > 0 && given === undefined) throw new CommandError(syntaxError);
+  if (rest.length > (hasIdle ? 6 : 4)) throw new CommandError(syntaxError);
+  const isSummary = rest.length === 0;
+  const count = isSummary ? 0 : Math.max(0, integerOf(given));
+  const [from, to] = isSummary
+    ? [lowestId, highestId]
+    : [boundOf(first, true), boundOf(last, false)];
+  const { groups, group } = opened(items, key, textOf(name));
+  if (isSummary) return summary(groups, group);
+  const replies: Reply[] = [];
+  for (const one of groups.pendingFrom(group.name, from)) {
+    if (one.id > to || replies.length >= count) break;
+    if (consumer !== undefined && one.consumer !== textOf(consumer)) continue;
+    const idle = idleOf(one, items);
+    if (idle >= minIdle) replies.push([idText(one.id), latin(one.consumer), idle, one.times]);
+  }
+  return replies;
+}
+
+function latin(name: string): Uint8Array {
+  return Buffer.from(name, "latin1");
+}
+
+function summary(groups: Groups, { name }: Group): Reply {
+  const [count, last] = [groups.pendingCount(name), groups.lastPending(name)];
+  let first: StreamId | undefined;
+  for (const { id } of groups.pendingFrom(name, lowestId)) {
+    first = id;
+    break;
+  }
+  if (first === undefined || last === undefined) return [0, null, null, { kind: "no-list" }];
+  const consumers = groups
+    .consumers(name)
+    .filter(({ pending: own }) => own > 0)
+    .map((one): Reply => [latin(one.name), String(one.pending)]);
+  return [count, idText(first), idText(last), consumers];
+}
+
+type Claim = {
+  readonly consumer: string;
+  readonly minIdle: number;
+  readonly givenAt: number;
+  /** undefined = one more than before, unless only ids are wanted. */
+  readonly times: number | undefined;
+  readonly isForced: boolean;
+  readonly isIdOnly: boolean;
+};
+
+/** Gives a pending entry to another consumer. Returns its reply; undefined = it stays. */
+function claimOne(
+  items: Items,
+  { stream, groups, group }: Opened,
+  id: StreamId,
+  claim: Claim,
+): Reply | undefined {
+  const present = groups.pending(group.name, id);
+  const entry = stream.entry(id);
+  if (entry === undefined) {
+    if (present !== undefined) groups.settle(group.name, id);
+    return undefined;
+  }
+  if (present === undefined && !claim.isForced) return undefined;
+  if (present !== undefined && idleOf(present, items) < claim.minIdle) return undefined;
+  const { consumer: name, givenAt, isIdOnly } = claim;
+  groups.settle(group.name, id);
+  const times = claim.times ?? (present?.times ?? 0) + (isIdOnly ? 0 : 1);
+  groups.putPending(group.name, { id, consumer: name, givenAt, times });
+  const existing = groups.consumer(group.name, name);
+  const own: Consumer = { name, seenAt: items.wall, activeAt: items.wall, pending: 1 };
+  groups.putConsumer(group.name, { ...own, pending: (existing?.pending ?? 0) + 1 });
+  return isIdOnly ? idText(id) : entryReply(entry);
+}
+
+function minIdleOf(word: Uint8Array | undefined, command: string): number {
+  const failure = `ERR Invalid min-idle-time argument for ${command}`;
+  return Math.max(0, Number(bigintOf(word, failure)));
+}
+
+function claim(items: Items, words: Words): Reply {
+  const [, key = none, name = none, consumer = none, idle] = words;
+  const minIdle = minIdleOf(idle, "XCLAIM");
+  const opening = opened(items, key, textOf(name));
+  let at = 5;
+  const ids: StreamId[] = [];
+  for (; at < words.length && /^\d/.test(textOf(words[at] ?? none)); at++)
+    ids.push(parsedId(words[at]));
+  let [givenAt, times] = [items.wall, undefined as number | undefined];
+  let [isForced, isIdOnly, lastId] = [false, false, lowestId];
+  for (; at < words.length; at++) {
+    const option = upper(words[at]);
+    const given = words[at + 1];
+    if (option === "FORCE") isForced = true;
+    else if (option === "JUSTID") isIdOnly = true;
+    else if (given === undefined) throw unknownOption(words[at]);
+    else {
+      if (option === "IDLE") givenAt = items.wall - integerOf(given);
+      else if (option === "TIME") givenAt = integerOf(given);
+      else if (option === "RETRYCOUNT") times = integerOf(given);
+      else if (option === "LASTID") lastId = parsedId(given);
+      else throw unknownOption(words[at]);
+      at++;
+    }
+  }
+  if (givenAt < 0 || givenAt > items.wall) givenAt = items.wall;
+  const { group, groups } = opening;
+  if (lastId > group.lastId) groups.put({ ...group, lastId });
+  const how = { consumer: textOf(consumer), minIdle, givenAt, times, isForced, isIdOnly };
+  const claimed = ids.map((id) => claimOne(items, opening, id, how));
+  storeStream(items, key, opening.stream);
+  return claimed.filter((reply) => reply !== undefined);
+}
+
+function unknownOption(word: Uint8Array | undefined): CommandError {
+  return new CommandError(`ERR Unrecognized XCLAIM option '${textOf(word ?? none)}'`);
+}
+
+/** Pending entries that one call looks at, for each that it may claim. */
+const looksPerClaim = 10;
+/** The most of them: the reply says where to go on. */
+const looksMax = 1000;
+
+function claimOld(items: Items, words: Words): Reply {
+  const [, key = none, name = none, consumer = none, idle, first] = words;
+  const minIdle = minIdleOf(idle, "XAUTOCLAIM");
+  const from = boundOf(first, true);
+  let [count, isIdOnly] = [100, false];
+  for (let at = 6; at < words.length; at++) {
+    const option = upper(words[at]);
+    if (option === "JUSTID") isIdOnly = true;
+    else if (option === "COUNT" && words[at + 1] !== undefined) {
+      count = Number(bigintOf(words[++at], "ERR COUNT must be > 0"));
+      if (count < 1 || count >= 2 ** 59) throw new CommandError("ERR COUNT must be > 0");
+    } else throw new CommandError(syntaxError);
+  }
+  const opening = opened(items, key, textOf(name));
+  const { groups, group, stream } = opening;
+  const options = { times: undefined, isForced: false, isIdOnly };
+  const how = { consumer: textOf(consumer), minIdle, givenAt: items.wall, ...options };
+  const [claimed, gone]: [Reply[], Reply[]] = [[], []];
+  let [looks, next] = [Math.min(count * looksPerClaim, looksMax), lowestId];
+  const ids: StreamId[] = [];
+  for (const { id } of groups.pendingFrom(group.name, from)) if (ids.push(id) > looks) break;
+  for (const id of ids) {
+    if (claimed.length + gone.length >= count || looks-- === 0) {
+      next = id;
+      break;
+    }
+    if (stream.has(id)) {
+      const reply = claimOne(items, opening, id, how);
+      if (reply !== undefined) claimed.push(reply);
+    } else {
+      groups.settle(group.name, id);
+      gone.push(idText(id));
+    }
+  }
+  if (claimed.length + gone.length > 0) storeStream(items, key, stream);
+  return [idText(next), claimed, gone];
+}
+
+const noKey =
+  "ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to use " +
+  "the MKSTREAM option to create an empty stream automatically.";
+
+function readOption(words: Words, at: number): number | undefined {
+  const count = Number(bigintOf(words[at]));
+  if (count < -1) throw new CommandError("ERR value for ENTRIESREAD must be positive or -1");
+  return count < 0 ? undefined : count;
+}
+
+function changeGroup(items: Items, words: Words): Reply {
+  const [, action, key = none, groupName = none, given = none] = words;
+  const [what, name] = [upper(action), textOf(groupName)];
+  let [isMade, entriesRead] = [false, undefined as number | undefined];
+  for (let at = 5; at < words.length && (what === "CREATE" || what === "SETID"); at++) {
+    const option = upper(words[at]);
+    if (option === "MKSTREAM" && what === "CREATE") isMade = true;
+    else if (option === "ENTRIESREAD" && at + 1 < words.length)
+      entriesRead = readOption(words, ++at);
+    else throw new CommandError(syntaxError);
+  }
+  const present = openStream(items, key);
+  if (present === undefined && !isMade) throw new CommandError(noKey);
+  const stream = present ?? newStream(items);
+  const groups = new Groups(stream);
+  const group = groups.get(name);
+  if (group === undefined && what !== "CREATE" && what !== "DESTROY") {
+    throw new CommandError(
+      `NOGROUP No such consumer group '${name}' for key name '${textOf(key)}'`,
+    );
+  }
+  const facts = stream.trees.at(treeOf.facts);
+  const rows = facts.size;
+  const reply = changed(
+    { stream, groups, name, group },
+    { what, given, entriesRead, wall: items.wall },
+  );
+  // All but SETID add or remove a row, if they do anything.
+  if (what === "SETID" || facts.size !== rows) storeStream(items, key, stream);
+  return reply;
+}
+
+function changed(
+  {
+    stream,
+    groups,
+    name,
+    group,
+  }: Pick<Opened, "stream" | "groups"> & {
+    readonly name: string;
+    readonly group: Group | undefined;
+  },
+  {
+    what,
+    given,
+    entriesRead,
+    wall,
+  }: {
+    readonly what: string;
+    readonly given: Uint8Array;
+    readonly entriesRead: number | undefined;
+    readonly wall: number;
+  },
+): Reply {
+  const consumer = textOf(given);
+  switch (what) {
+    case "CREATE":
+    case "SETID": {
+      const lastId =
+        consumer === "$" ? stream.lastId : consumer === "-" ? lowestId : parsedId(given);
+      if (what === "CREATE" && group !== undefined) {
+        throw new CommandError("BUSYGROUP Consumer Group name already exists");
+      }
+      groups.put({ name, lastId, entriesRead });
+      return ok;
+    }
+    case "DESTROY":
+      return groups.remove(name) ? 1 : 0;
+    case "CREATECONSUMER": {
+      if (groups.consumer(name, consumer) !== undefined) return 0;
+      groups.putConsumer(name, { name: consumer, seenAt: wall, activeAt: -1, pending: 0 });
+      return 1;
+    }
+    // DELCONSUMER
+    default:
+      return groups.removeConsumer(name, consumer);
+  }
+}
+
+const groupParts = { create: -5, setid: -5, destroy: 4, createconsumer: 5, delconsumer: 5 };
+const second = { keys: { first: 2, last: 2, step: 1 } } as const;
+
+export const streamGroupCommands = itemCommands("stream", {
+  xgroup: [
+    -2,
+    "Makes, changes and removes groups and their consumers.",
+    { ...second, writes: true, parts: groupParts, run: changeGroup },
+  ],
+  xack: [-4, "Says that a group is done with entries.", { writes: true, run: acknowledge }],
+  xpending: [-3, "Returns what a group was given and has not acknowledged.", { run: pending }],
+  xclaim: [-6, "Gives pending entries to another consumer.", { writes: true, run: claim }],
+  xautoclaim: [
+    -6,
+    "Gives entries to another consumer that have been pending for long.",
+    { writes: true, run: claimOld },
+  ],
+});

@@ -1,0 +1,135 @@
+// XINFO: what a stream has, and how far its groups are.
+
+import { emptyBytes } from "../../base/bytes.js";
+import type { Reply } from "../../resp/reply.js";
+import type { Items } from "../types/items.js";
+import { type Group, Groups } from "../types/streams/groups.js";
+import { entryReplies, entryReply, openStream } from "../types/streams/replies.js";
+import type { Stream } from "../types/streams/stream.js";
+import { highestId, idText, lowestId } from "../types/streams/stream-id.js";
+import { CommandError, integerOf, syntaxError, textOf, upper, type Words } from "../types/words.js";
+import { itemCommands } from "./command.js";
+
+const none = emptyBytes;
+/** Entries in a node of Redis' tree, whose size tools show. */
+const nodeEntries = 100;
+/** What the full form returns without a count. */
+const fullCount = 10;
+
+function latin(name: string): Uint8Array {
+  return Buffer.from(name, "latin1");
+}
+
+function mapOf(fields: Readonly<Record<string, Reply>>): Reply {
+  return { kind: "map", entries: Object.entries(fields) };
+}
+
+/** How many entries a group has not read; null = unknown. */
+function lagOf(stream: Stream, { lastId, entriesRead }: Group): number | null {
+  if (stream.entriesAdded === 0) return 0;
+  // Whatever has left before the first entry, all that are there are unread.
+  if (lastId < stream.firstId && stream.maxDeletedId < stream.firstId) return stream.length;
+  if (stream.length === 0) return 0;
+  const isKnown = entriesRead !== undefined && !stream.hasGapFrom(lastId);
+  const read = isKnown ? entriesRead : stream.countTo(lastId);
+  return read === undefined ? null : stream.entriesAdded - read;
+}
+
+function endsOf(stream: Stream): { first: Reply; last: Reply } {
+  const [first] = [...stream.range(lowestId, highestId, 1)];
+  const [last] = [...stream.range(lowestId, highestId, 1, true)];
+  return { first: first ? entryReply(first) : null, last: last ? entryReply(last) : null };
+}
+
+function heads(stream: Stream): Record<string, Reply> {
+  const keys = Math.ceil(stream.length / nodeEntries);
+  return {
+    length: stream.length,
+    "radix-tree-keys": keys,
+    "radix-tree-nodes": keys + 1,
+    "last-generated-id": idText(stream.lastId),
+    "max-deleted-entry-id": idText(stream.maxDeletedId),
+    "entries-added": stream.entriesAdded,
+    "recorded-first-entry-id": idText(stream.firstId),
+  };
+}
+
+function groupFields(stream: Stream, groups: Groups, group: Group): Record<string, Reply> {
+  return {
+    name: latin(group.name),
+    consumers: groups.consumers(group.name).length,
+    pending: groups.pendingCount(group.name),
+    "last-delivered-id": idText(group.lastId),
+    "entries-read": group.entriesRead ?? null,
+    lag: lagOf(stream, group),
+  };
+}
+
+function full(stream: Stream, count: number): Reply {
+  const most = count || Number.POSITIVE_INFINITY;
+  const groups = new Groups(stream);
+  const shown = groups.all().map((group) => {
+    const pending = [...groups.pendingFrom(group.name, lowestId)];
+    const consumers = groups.consumers(group.name).map((one) => {
+      const own = pending.filter(({ consumer }) => consumer === one.name);
+      const times = { "seen-time": one.seenAt, "active-time": one.activeAt };
+      const rows = own.slice(0, most).map((row) => [idText(row.id), row.givenAt, row.times]);
+      return mapOf({ name: latin(one.name), ...times, "pel-count": own.length, pending: rows });
+    });
+    const rows = pending
+      .slice(0, most)
+      .map(({ id, consumer, givenAt, times }) => [idText(id), latin(consumer), givenAt, times]);
+    const { pending: pelCount, consumers: _count, ...fields } = groupFields(stream, groups, group);
+    return mapOf({ ...fields, "pel-count": pelCount ?? 0, pending: rows, consumers });
+  });
+  const entries = entryReplies(stream.range(lowestId, highestId, most));
+  return mapOf({ ...heads(stream), entries, groups: shown });
+}
+
+function info(items: Items, words: Words): Reply {
+  const [, action, key = none, given = none] = words;
+  const stream = openStream(items, key);
+  if (stream === undefined) throw new CommandError("ERR no such key");
+  const groups = new Groups(stream);
+  switch (upper(action)) {
+    case "STREAM": {
+      if (words.length === 3) {
+        const { first, last } = endsOf(stream);
+        const counts = { ...heads(stream), groups: groups.all().length };
+        return mapOf({ ...counts, "first-entry": first, "last-entry": last });
+      }
+      const isCounted = words.length === 6 && upper(words[4]) === "COUNT";
+      if (upper(given) !== "FULL" || (words.length !== 4 && !isCounted)) {
+        throw new CommandError(syntaxError);
+      }
+      return full(stream, isCounted ? Math.max(0, integerOf(words[5])) : fullCount);
+    }
+    case "GROUPS":
+      return groups.all().map((group) => mapOf(groupFields(stream, groups, group)));
+    // CONSUMERS
+    default: {
+      const name = textOf(given);
+      if (groups.get(name) === undefined) {
+        const text = `No such consumer group '${name}' for key name '${textOf(key)}'`;
+        throw new CommandError(`NOGROUP ${text}`);
+      }
+      return groups.consumers(name).map(({ name: own, pending, seenAt, activeAt }) => {
+        const idle = Math.max(0, items.wall - seenAt);
+        const inactive = activeAt < 0 ? -1 : Math.max(0, items.wall - activeAt);
+        return mapOf({ name: latin(own), pending, idle, inactive });
+      });
+    }
+  }
+}
+
+export const streamInfoCommands = itemCommands("stream", {
+  xinfo: [
+    -2,
+    "Tells what a stream and its groups have.",
+    {
+      keys: { first: 2, last: 2, step: 1 },
+      parts: { stream: -3, groups: 3, consumers: 4 },
+      run: info,
+    },
+  ],
+});

@@ -1,0 +1,254 @@
+// XREAD and XREADGROUP: entries of several streams behind an id, or those that nobody of a group
+// has read. With BLOCK they wait until there is one.
+
+import { emptyBytes } from "../../base/bytes.js";
+import type { Reply } from "../../resp/reply.js";
+import type { Items } from "../types/items.js";
+import { type Group, Groups, type Pending } from "../types/streams/groups.js";
+import { entryReplies, entryReply, openStream, storeStream } from "../types/streams/replies.js";
+import type { Stream, StreamEntry } from "../types/streams/stream.js";
+import {
+  highestId,
+  idText,
+  lowestId,
+  parsedId,
+  type StreamId,
+} from "../types/streams/stream-id.js";
+import {
+  bigintOf,
+  CommandError,
+  integerOf,
+  syntaxError,
+  textOf,
+  upper,
+  type Words,
+} from "../types/words.js";
+import { itemCommands } from "./command.js";
+
+const none = emptyBytes;
+/** The most entries for a reader that names no count, and about their most bytes for any. */
+const unnamedCount = 20_000;
+const replyBytes = 8 * 1024 * 1024;
+
+type Wanted = {
+  readonly keys: Words;
+  /** Where to begin in each stream: an id, `$` or `>`. */
+  readonly from: Words;
+  readonly count: number;
+  /** Milliseconds to wait; undefined = not at all. */
+  readonly blockMs: number | undefined;
+  readonly group: string | undefined;
+  readonly consumer: string;
+  readonly isAcknowledged: boolean;
+};
+
+function millisecondsOf(word: Uint8Array): number {
+  const ms = Number(bigintOf(word, "ERR timeout is not an integer or out of range"));
+  if (ms < 0) throw new CommandError("ERR timeout is negative");
+  return ms;
+}
+
+/** @throws {CommandError} when the words are malformed */
+function wantedBy(words: Words): Wanted {
+  const name = textOf(words[0] ?? none).toLowerCase();
+  const isGroups = name === "xreadgroup";
+  let [count, blockMs, isAcknowledged] = [0, undefined as number | undefined, false];
+  let [group, consumer] = [undefined as string | undefined, ""];
+  for (let at = 1; at < words.length; at++) {
+    const option = upper(words[at]);
+    const [given = none, next = none] = words.slice(at + 1);
+    const left = words.length - at - 1;
+    if (option === "BLOCK" && left > 0) blockMs = millisecondsOf(given);
+    else if (option === "COUNT" && left > 0) count = Math.max(0, integerOf(given));
+    else if ((option === "GROUP" || option === "NOACK") && !isGroups) {
+      const text = `The ${option} option is only supported by XREADGROUP.`;
+      throw new CommandError(`ERR ${text} You called XREAD instead.`);
+    } else if (option === "GROUP" && left > 1) {
+      [group, consumer] = [textOf(given), textOf(next)];
+      at++;
+    } else if (option === "NOACK") {
+      isAcknowledged = true;
+      continue;
+    } else if (option === "STREAMS" && left > 0) {
+      if (left % 2 === 1) throw unbalanced(name, isGroups);
+      if (isGroups && group === undefined) {
+        throw new CommandError("ERR Missing GROUP option for XREADGROUP");
+      }
+      const keys = words.slice(at + 1, at + 1 + left / 2);
+      const from = words.slice(at + 1 + left / 2);
+      return { keys, from, count, blockMs, group, consumer, isAcknowledged };
+    } else throw new CommandError(syntaxError);
+    at++;
+  }
+  throw new CommandError(syntaxError);
+}
+
+function unbalanced(name: string, isGroups: boolean): CommandError {
+  const choices = isGroups ? "an ID or '>'" : "an ID, '+', or '$'";
+  const each = `for each stream key ${choices} must be specified.`;
+  return new CommandError(`ERR Unbalanced '${name}' list of streams: ${each}`);
+}
+
+/** A reader that is far behind gets what one step may return, and the rest when it asks again. */
+function countFor({ work }: Stream, { count, keys }: Pick<Wanted, "count" | "keys">): number {
+  return Math.min(count || unnamedCount, Math.max(1, Math.floor(work.max / keys.length)));
+}
+
+/** The first of these entries that fit into one reply, and at least one. */
+function fitting(entries: Iterable<StreamEntry>, { keys }: Pick<Wanted, "keys">): StreamEntry[] {
+  const chosen: StreamEntry[] = [];
+  let room = replyBytes / keys.length;
+  for (const entry of entries) {
+    for (const { length } of entry.fields) room -= length;
+    if (room < 0 && chosen.length > 0) break;
+    chosen.push(entry);
+  }
+  return chosen;
+}
+
+function read(items: Items, words: Words): Reply {
+  const { keys, from, count } = wantedBy(words);
+  const replies: [Reply, Reply][] = [];
+  const starts = from.map((word) => {
+    const given = textOf(word);
+    if (given === ">") {
+      const text = "The > ID can be specified only when calling XREADGROUP";
+      throw new CommandError(`ERR ${text} using the GROUP <group> <consumer> option.`);
+    }
+    return given === "$" ? highestId : given === "+" ? "last" : parsedId(word);
+  });
+  for (const [at, key] of keys.entries()) {
+    // After a wait, a value of another type is no reason to end.
+    const isOther = items.hasWaited && items.kind(key) !== "stream";
+    const stream = isOther ? undefined : openStream(items, key);
+    const start = starts[at] ?? highestId;
+    if (stream === undefined || (start !== "last" && start >= stream.lastId)) continue;
+    const entries = entryReplies(
+      start === "last"
+        ? stream.range(lowestId, highestId, 1, true)
+        : fitting(stream.range(start + 1n, highestId, countFor(stream, { count, keys })), { keys }),
+    );
+    if (entries.length > 0) replies.push([key, entries]);
+  }
+  if (replies.length > 0) return { kind: "rows", entries: replies };
+  // Readers take nothing from each other.
+  items.wait(keys, "");
+  return { kind: "no-list" };
+}
+
+/** A group's reader of one stream. */
+type Reader = {
+  readonly stream: Stream;
+  readonly groups: Groups;
+  readonly group: Group;
+  readonly wanted: Wanted;
+  readonly wall: number;
+};
+
+/** The entries that nobody of the group has read. */
+function readNew({ stream, groups, group, wanted, wall }: Reader): Reply[] {
+  const { consumer: name, isAcknowledged } = wanted;
+  const unread = stream.range(group.lastId + 1n, highestId, countFor(stream, wanted));
+  const entries = fitting(unread, wanted);
+  if (entries.length === 0) return [];
+  for (const { id } of entries) {
+    const isCounted = group.entriesRead !== undefined && !stream.hasGapFrom(id);
+    group.entriesRead = isCounted ? (group.entriesRead ?? 0) + 1 : stream.countTo(id);
+    group.lastId = id;
+    if (isAcknowledged) continue;
+    groups.settle(group.name, id);
+    groups.putPending(group.name, { id, consumer: name, givenAt: wall, times: 1 });
+  }
+  groups.put(group);
+  const added = isAcknowledged ? 0 : entries.length;
+  const consumer = groups.consumer(group.name, name);
+  const pending = (consumer?.pending ?? 0) + added;
+  groups.putConsumer(group.name, { name, seenAt: wall, activeAt: wall, pending });
+  return entryReplies(entries);
+}
+
+/** What the consumer was given and has not acknowledged. */
+function readOwn({ groups, group, wanted, wall, stream }: Reader, from: StreamId): Reply[] {
+  const [name, count] = [wanted.consumer, countFor(stream, wanted)];
+  const own: Pending[] = [];
+  for (const one of groups.pendingFrom(group.name, from + 1n)) {
+    if (one.consumer === name && own.push(one) === count) break;
+  }
+  const replies: Reply[] = [];
+  let room = replyBytes / wanted.keys.length;
+  for (const pending of own) {
+    const entry: StreamEntry | undefined = stream.entry(pending.id);
+    for (const { length } of entry?.fields ?? []) room -= length;
+    if (room < 0 && replies.length > 0) break;
+    if (entry === undefined) replies.push([idText(pending.id), { kind: "no-list" }]);
+    else {
+      replies.push(entryReply(entry));
+      groups.putPending(group.name, { ...pending, givenAt: wall, times: pending.times + 1 });
+    }
+  }
+  const existing = groups.consumer(group.name, name);
+  const { activeAt = -1, pending = 0 } = existing ?? {};
+  groups.putConsumer(group.name, { name, seenAt: wall, activeAt, pending });
+  return replies;
+}
+
+function readAsGroup(items: Items, words: Words): Reply {
+  const wanted = wantedBy(words);
+  const name = wanted.group ?? "";
+  const starts = wanted.from.map((word) => {
+    const text = textOf(word);
+    if (text === "$") {
+      throw new CommandError(
+        "ERR The $ ID is meaningless in the context of XREADGROUP: you want to read the history " +
+          "of this consumer by specifying a proper ID, or use the > ID to get new messages. The " +
+          "$ ID would just return an empty result set.",
+      );
+    }
+    if (text === "+")
+      throw new CommandError("ERR The + ID is meaningless in the context of XREADGROUP");
+    return text === ">" ? undefined : parsedId(word);
+  });
+  const readers = wanted.keys.map((key): Reader => {
+    const stream = openStream(items, key);
+    const groups = stream && new Groups(stream);
+    const group = groups?.get(name);
+    if (stream === undefined || groups === undefined || group === undefined) {
+      const text = `No such key '${textOf(key)}' or consumer group '${name}'`;
+      throw new CommandError(`NOGROUP ${text} in XREADGROUP with GROUP option`);
+    }
+    return { stream, groups, group, wanted, wall: items.wall };
+  });
+  const replies: [Reply, Reply][] = [];
+  for (const [at, reader] of readers.entries()) {
+    const [key = none, start] = [wanted.keys[at], starts[at]];
+    const entries = start === undefined ? readNew(reader) : readOwn(reader, start);
+    if (start === undefined && entries.length === 0) continue;
+    replies.push([key, entries]);
+    storeStream(items, key, reader.stream);
+  }
+  if (replies.length > 0) return { kind: "rows", entries: replies };
+  items.wait(wanted.keys, `group ${name}`);
+  return { kind: "no-list" };
+}
+
+const waits = {
+  keys: { half: "STREAMS" },
+  waitMs: (words: Words) => wantedBy(words).blockMs,
+} as const;
+
+export const streamReadCommands = itemCommands("stream", {
+  xread: [-4, "Returns entries behind an id, of several streams.", { ...waits, run: read }],
+  xreadgroup: [
+    -7,
+    "Returns entries that nobody else of a group has, or those that a consumer was given.",
+    { ...waits, writes: true, run: readAsGroup },
+  ],
+});
+
+/** The indexes of the words that stand for the last id of a stream, by those of their keys. */
+export function lastIdsIn(words: Words): ReadonlyMap<number, number> {
+  const head = words.findIndex((word) => upper(word) === "STREAMS") + 1;
+  const count = (words.length - head) / 2;
+  const pairs = Array.from({ length: count }, (_, at) => [head + at, head + count + at] as const);
+  return new Map(pairs.filter(([, from]) => textOf(words[from] ?? none) === "$"));
+}

@@ -1,0 +1,177 @@
+// Commands on the entries of streams. Those on groups are in stream-groups.ts.
+
+import { emptyBytes } from "../../base/bytes.js";
+import { ok, type Reply } from "../../resp/reply.js";
+import type { Items } from "../types/items.js";
+import { entryReplies, newStream, openStream, storeStream } from "../types/streams/replies.js";
+import type { Stream, Trim } from "../types/streams/stream.js";
+import {
+  boundOf,
+  countOf,
+  highestId,
+  idText,
+  lowestId,
+  newIdOf,
+  parsedId,
+} from "../types/streams/stream-id.js";
+import {
+  bigintOf,
+  CommandError,
+  integerOf,
+  syntaxError,
+  upper,
+  type Words,
+  wrongArity,
+} from "../types/words.js";
+import { itemCommands } from "./command.js";
+
+const none = emptyBytes;
+/** Entries that one rough trim removes at most, unless it names another limit. */
+const roughTrimMax = 10_000;
+
+type TrimOptions = { readonly trim: Trim | undefined; readonly isOnlyForOld: boolean };
+
+/** Reads the options from `at` on. Returns them, and the index of the first other word. */
+function trimOptions(words: Words, at: number): TrimOptions & { readonly next: number } {
+  let [next, limit, isRough, isOnlyForOld] = [at, -1, false, false];
+  let keeps: Trim["keeps"] | undefined;
+  for (; next < words.length; next++) {
+    const option = upper(words[next]);
+    if (option === "NOMKSTREAM") isOnlyForOld = true;
+    else if (option === "LIMIT" && words[next + 1] !== undefined) {
+      limit = countOf(words[++next], "LIMIT");
+    } else if ((option === "MAXLEN" || option === "MINID") && words[next + 1] !== undefined) {
+      if (keeps !== undefined && "length" in keeps !== (option === "MAXLEN")) {
+        const text = "MAXLEN and MINID options at the same time are not compatible";
+        throw new CommandError(`ERR syntax error, ${text}`);
+      }
+      const sign = upper(words[next + 1]);
+      isRough = sign === "~";
+      if (isRough || sign === "=") next++;
+      const given = words[++next];
+      keeps =
+        option === "MAXLEN" ? { length: countOf(given, "MAXLEN") } : { from: parsedId(given) };
+    } else break;
+  }
+  if (limit >= 0 && !isRough) {
+    throw new CommandError("ERR syntax error, LIMIT cannot be used without the special ~ option");
+  }
+  const most = limit >= 0 ? limit : isRough ? roughTrimMax : 0;
+  return { trim: keeps && { keeps, isRough, limit: most }, isOnlyForOld, next };
+}
+
+function add(items: Items, words: Words): Reply {
+  const [, key = none] = words;
+  const { trim, isOnlyForOld, next } = trimOptions(words, 2);
+  const id = newIdOf(words[next]);
+  const fields = words.slice(next + 1);
+  if (fields.length === 0 || fields.length % 2 === 1) throw new CommandError(wrongArity("xadd"));
+  if (id.kind === "given" && id.id === lowestId) {
+    throw new CommandError("ERR The ID specified in XADD must be greater than 0-0");
+  }
+  const present = openStream(items, key);
+  if (present === undefined && isOnlyForOld) return null;
+  const stream = present ?? newStream(items);
+  const added = stream.add(id, fields, items.wall);
+  if (trim !== undefined) stream.trim(trim);
+  storeStream(items, key, stream);
+  return idText(added);
+}
+
+function trimTo(items: Items, words: Words): Reply {
+  const [, key = none] = words;
+  const { trim, next, isOnlyForOld } = trimOptions(words, 2);
+  if (trim === undefined || next < words.length || isOnlyForOld) {
+    throw new CommandError(syntaxError);
+  }
+  const stream = openStream(items, key);
+  const removed = stream?.trim(trim) ?? 0;
+  if (stream !== undefined && removed > 0) storeStream(items, key, stream);
+  return removed;
+}
+
+function range(isReverse: boolean) {
+  return (items: Items, words: Words): Reply => {
+    const [, key = none, first, second, option, given] = words;
+    const [from, to] = isReverse ? [second, first] : [first, second];
+    const [start, end] = [boundOf(from, true), boundOf(to, false)];
+    let count = Number.POSITIVE_INFINITY;
+    if (words.length > 4) {
+      if (words.length !== 6 || upper(option) !== "COUNT") throw new CommandError(syntaxError);
+      count = Math.max(0, integerOf(given));
+    }
+    const stream = openStream(items, key);
+    if (stream === undefined) return [];
+    if (count === 0) return { kind: "no-list" };
+    const all = stream.rangeOf(start, end, count, isReverse);
+    const part = items.returned(all.index, all.count, isReverse);
+    return entryReplies(stream.entriesAt(part, isReverse));
+  };
+}
+
+function remove(items: Items, [, key = none, ...words]: Words): Reply {
+  const ids = words.map((word) => parsedId(word));
+  const stream = openStream(items, key);
+  if (stream === undefined) return 0;
+  const removed = ids.filter((id) => stream.delete(id)).length;
+  if (removed > 0) storeStream(items, key, stream);
+  return removed;
+}
+
+function setId(items: Items, words: Words): Reply {
+  const [, key = none, given] = words;
+  const id = parsedId(given);
+  let [added, deleted] = [-1, lowestId];
+  for (let at = 3; at < words.length; at += 2) {
+    const option = upper(words[at]);
+    if (words[at + 1] === undefined) throw new CommandError(syntaxError);
+    if (option === "ENTRIESADDED") added = Number(bigintOf(words[at + 1]));
+    else if (option === "MAXDELETEDID") deleted = parsedId(words[at + 1]);
+    else throw new CommandError(syntaxError);
+    if (option === "ENTRIESADDED" && added < 0) {
+      throw new CommandError("ERR entries_added must be positive");
+    }
+  }
+  const smaller = (than: string) => new CommandError(`ERR The ID specified in XSETID is ${than}`);
+  if (id < deleted) throw smaller("smaller than the provided max_deleted_entry_id");
+  const stream = openStream(items, key);
+  if (stream === undefined) throw new CommandError("ERR no such key");
+  if (id < stream.maxDeletedId) throw smaller("smaller than current max_deleted_entry_id");
+  if (stream.length > 0 && id < lastEntryOf(stream)) {
+    throw smaller("smaller than the target stream top item");
+  }
+  if (added >= 0 && added < stream.length) {
+    const text = "entries_added specified in XSETID is smaller than the target stream length";
+    throw new CommandError(`ERR The ${text}`);
+  }
+  stream.lastId = id;
+  if (added >= 0) stream.entriesAdded = added;
+  if (deleted !== lowestId) stream.maxDeletedId = deleted;
+  storeStream(items, key, stream);
+  return ok;
+}
+
+function lastEntryOf(stream: Stream): bigint {
+  for (const { id } of stream.range(lowestId, highestId, 1, true)) return id;
+  return lowestId;
+}
+
+const writes = { writes: true } as const;
+
+export const streamCommands = itemCommands("stream", {
+  xadd: [-5, "Adds an entry to a stream.", { ...writes, run: add }],
+  xlen: [
+    2,
+    "Counts the entries.",
+    { run: (items, [, key = none]) => openStream(items, key)?.length ?? 0 },
+  ],
+  xrange: [-4, "Returns entries by their ids.", { isLong: true, run: range(false) }],
+  xrevrange: [
+    -4,
+    "Returns entries by their ids, the last ones first.",
+    { isLong: true, run: range(true) },
+  ],
+  xdel: [-3, "Removes entries.", { ...writes, run: remove }],
+  xtrim: [-4, "Removes the oldest entries.", { ...writes, run: trimTo }],
+  xsetid: [-3, "Changes the last id.", { ...writes, run: setId }],
+});

@@ -1,0 +1,319 @@
+// Commands on strings and counters.
+
+import { concatBytes, emptyBytes, utf8 } from "../../base/bytes.js";
+import { ok, type Reply } from "../../resp/reply.js";
+import { decimalOf, sumText } from "../types/decimals.js";
+import { boundedTtl, type Items, type Ttl } from "../types/items.js";
+import {
+  bigintOf,
+  CommandError,
+  demandLength,
+  type GivenTime,
+  integerOf,
+  lifetimeOf,
+  syntaxError,
+  textOf,
+  upper,
+  type Words,
+  wrongArity,
+} from "../types/words.js";
+import { everyKey, type ItemCommand, itemCommands } from "./command.js";
+
+const none = emptyBytes;
+const infinite = "ERR increment would produce NaN or Infinity";
+const pairs = { first: 1, last: -1, step: 2 } as const;
+
+/** The options of SET, in any order. */
+export type SetOptions = {
+  readonly condition: "NX" | "XX" | undefined;
+  readonly returnsOld: boolean;
+  /** As a number: milliseconds from now; 0 or less = the time is over. */
+  readonly ttl: Ttl;
+  readonly tags: readonly string[];
+};
+
+type Unit = Pick<GivenTime, "unitMs" | "isDate">;
+const seconds: Unit = { unitMs: 1000, isDate: false };
+const milliseconds: Unit = { unitMs: 1, isDate: false };
+const units: Readonly<Record<string, Unit>> = {
+  EX: seconds,
+  PX: milliseconds,
+  EXAT: { unitMs: 1000, isDate: true },
+  PXAT: { unitMs: 1, isDate: true },
+};
+
+/** Milliseconds from now. @throws {CommandError} when the time is invalid */
+function lifetime(word: Uint8Array | undefined, given: GivenTime): number {
+  const ms = lifetimeOf(word, given);
+  if (bigintOf(word) > 0n) return ms;
+  throw new CommandError(`ERR invalid expire time in '${given.command}' command`);
+}
+
+/** @throws {CommandError} when the options are malformed or exclude each other */
+export function setOptions(words: Words, wall: number): SetOptions {
+  let condition: SetOptions["condition"];
+  let returnsOld = false;
+  let keeps = false;
+  let time: { readonly word: Uint8Array | undefined; readonly unit: Unit } | undefined;
+  let tags: string[] = [];
+  for (let at = 3; at < words.length; at++) {
+    const option = upper(words[at]);
+    const hasNext = at + 1 < words.length;
+    const unit = units[option];
+    if ((option === "NX" || option === "XX") && (condition ?? option) === option) {
+      condition = option;
+    } else if (option === "GET") returnsOld = true;
+    else if (option === "KEEPTTL" && time === undefined) keeps = true;
+    else if (unit !== undefined && !keeps && time === undefined && hasNext) {
+      time = { word: words[++at], unit };
+    } else if (option === "TAGS" && hasNext && upper(words[0]) === "HOLDFAST.SET") {
+      tags = words.slice(at + 1).map((word) => Buffer.from(word).toString("utf8"));
+      break;
+    } else throw new CommandError(syntaxError);
+  }
+  // A wrong option is told before a wrong time.
+  const ttl = time && lifetime(time.word, { ...time.unit, command: "set", wall });
+  return { condition, returnsOld, ttl: ttl ?? (keeps ? "keep" : "default"), tags };
+}
+
+/** SET, and HOLDFAST.SET with tags. */
+export function set(items: Items, words: Words): Reply {
+  const [, key = none, value = none] = words;
+  const { condition, returnsOld, ttl, tags } = setOptions(words, items.wall);
+  const old = returnsOld ? (items.text(key) ?? null) : null;
+  const exists = items.item(key) !== undefined;
+  if ((condition === "NX" && exists) || (condition === "XX" && !exists)) return old;
+  if (typeof ttl === "number" && ttl <= 0) items.remove(key);
+  else items.put(key, value, typeof ttl === "number" ? boundedTtl(ttl) : ttl, tags);
+  return returnsOld ? old : ok;
+}
+
+function setFor(unit: Unit, command: string) {
+  return (items: Items, [, key = none, time, value = none]: Words): Reply => {
+    const ms = lifetime(time, { ...unit, command, wall: items.wall });
+    items.put(key, value, boundedTtl(ms));
+    return ok;
+  };
+}
+
+function add(items: Items, key: Uint8Array, delta: bigint): Reply {
+  const present = items.text(key);
+  const result = (present === undefined ? 0n : bigintOf(present)) + delta;
+  if (BigInt.asIntN(64, result) !== result) {
+    throw new CommandError("ERR increment or decrement would overflow");
+  }
+  items.put(key, utf8(String(result)), "keep");
+  return result;
+}
+
+function getex(items: Items, words: Words): Reply {
+  const [, key = none] = words;
+  let persists = false;
+  let time: { readonly word: Uint8Array | undefined; readonly unit: Unit } | undefined;
+  for (let at = 2; at < words.length; at++) {
+    const option = upper(words[at]);
+    const unit = units[option];
+    if (option === "PERSIST" && time === undefined) persists = true;
+    else if (unit !== undefined && !persists && time === undefined && at + 1 < words.length) {
+      time = { word: words[++at], unit };
+    } else throw new CommandError(syntaxError);
+  }
+  const value = items.text(key);
+  if (value === undefined) return null;
+  if (persists) items.expireIn(key, "none");
+  if (time !== undefined) {
+    const given = { ...time.unit, command: "getex", wall: items.wall };
+    items.expireIn(key, lifetime(time.word, given));
+  }
+  return value;
+}
+
+/** The part from `start` to `end`, both included; negative indexes count from the end. */
+function rangeOf(value: Uint8Array, start: number, end: number): Uint8Array {
+  if (start < 0 && end < 0 && start > end) return none;
+  const fromStart = (at: number) => (at < 0 ? Math.max(0, value.length + at) : at);
+  return value.subarray(fromStart(start), fromStart(end) + 1);
+}
+
+const getrange: ItemCommand["run"] = (items, [, key = none, start, end]) => {
+  const [from, to] = [integerOf(start), integerOf(end)];
+  return rangeOf(items.text(key) ?? none, from, to);
+};
+
+function setrange(items: Items, [, key = none, at, part = none]: Words): Reply {
+  const offset = integerOf(at);
+  if (offset < 0) throw new CommandError("ERR offset is out of range");
+  const present = items.text(key) ?? none;
+  if (part.length === 0) return present.length;
+  demandLength(
+    offset + part.length,
+    "ERR string exceeds maximum allowed size (proto-max-bulk-len)",
+  );
+  const value = new Uint8Array(Math.max(present.length, offset + part.length));
+  value.set(present);
+  value.set(part, offset);
+  items.put(key, value, "keep");
+  return value.length;
+}
+
+function putPairs(items: Items, words: Words): void {
+  for (let at = 1; at < words.length; at += 2) {
+    items.put(words[at] ?? none, words[at + 1] ?? none, "default");
+  }
+}
+
+function demandPairs(words: Words): void {
+  if (words.length % 2 === 1) return;
+  throw new CommandError(wrongArity(textOf(words[0] ?? none).toLowerCase()));
+}
+
+export const stringCommands = itemCommands("string", {
+  get: [2, "Returns a string.", { run: (items, [, key = none]) => items.text(key) ?? null }],
+  set: [-3, "Writes a string, on a condition and with a time to live.", { writes: true, run: set }],
+  setnx: [
+    3,
+    "Writes a string if the key is free.",
+    {
+      writes: true,
+      run: (items, [, key = none, value = none]) => {
+        if (items.item(key) !== undefined) return 0;
+        items.put(key, value, "default");
+        return 1;
+      },
+    },
+  ],
+  setex: [4, "Writes a string for some seconds.", { writes: true, run: setFor(seconds, "setex") }],
+  psetex: [
+    4,
+    "Writes a string for some milliseconds.",
+    { writes: true, run: setFor(milliseconds, "psetex") },
+  ],
+  getset: [
+    3,
+    "Writes a string and returns the one before.",
+    {
+      writes: true,
+      run: (items, [, key = none, value = none]) => {
+        const old = items.text(key) ?? null;
+        items.put(key, value, "default");
+        return old;
+      },
+    },
+  ],
+  getdel: [
+    2,
+    "Returns a string and deletes it.",
+    {
+      writes: true,
+      run: (items, [, key = none]) => {
+        const value = items.text(key) ?? null;
+        if (value !== null) items.remove(key);
+        return value;
+      },
+    },
+  ],
+  getex: [-2, "Returns a string and changes its time to live.", { writes: true, run: getex }],
+  append: [
+    3,
+    "Adds to the end of a string.",
+    {
+      writes: true,
+      run: (items, [, key = none, part = none]) => {
+        const value = concatBytes([items.text(key) ?? none, part]);
+        items.put(key, value, "keep");
+        return value.length;
+      },
+    },
+  ],
+  strlen: [
+    2,
+    "Returns the length of a string.",
+    { run: (items, [, key = none]) => items.text(key)?.length ?? 0 },
+  ],
+  getrange: [4, "Returns a part of a string.", { run: getrange }],
+  substr: [4, "Returns a part of a string: the old name of GETRANGE.", { run: getrange }],
+  setrange: [4, "Overwrites a part of a string.", { writes: true, run: setrange }],
+  incr: [
+    2,
+    "Adds one to a number.",
+    { writes: true, run: (items, [, key = none]) => add(items, key, 1n) },
+  ],
+  decr: [
+    2,
+    "Takes one from a number.",
+    { writes: true, run: (items, [, key = none]) => add(items, key, -1n) },
+  ],
+  incrby: [
+    3,
+    "Adds to a number.",
+    { writes: true, run: (items, [, key = none, by]) => add(items, key, bigintOf(by)) },
+  ],
+  decrby: [
+    3,
+    "Takes from a number.",
+    {
+      writes: true,
+      run: (items, [, key = none, by]) => {
+        const delta = -bigintOf(by);
+        if (BigInt.asIntN(64, delta) !== delta) {
+          throw new CommandError("ERR decrement would overflow");
+        }
+        return add(items, key, delta);
+      },
+    },
+  ],
+  incrbyfloat: [
+    3,
+    "Adds to a number with a fraction.",
+    {
+      writes: true,
+      run: (items, [, key = none, by]) => {
+        const noFloat = "ERR value is not a valid float";
+        const present = items.text(key);
+        const old = present === undefined ? 0n : decimalOf(present, noFloat);
+        const sum = sumText(old, decimalOf(by, noFloat), infinite);
+        const text = utf8(sum);
+        items.put(key, text, "keep");
+        return text;
+      },
+    },
+  ],
+  mget: [
+    -2,
+    "Returns several strings; null for each that is missing.",
+    {
+      keys: everyKey,
+      spread: "list",
+      run: (items, [, ...keys]) =>
+        keys.map((key) => (items.kind(key) === "string" ? (items.text(key) ?? null) : null)),
+    },
+  ],
+  mset: [
+    -3,
+    "Writes several strings.",
+    {
+      writes: true,
+      keys: pairs,
+      spread: "ok",
+      run: (items, words) => {
+        demandPairs(words);
+        putPairs(items, words);
+        return ok;
+      },
+    },
+  ],
+  msetnx: [
+    -3,
+    "Writes several strings of one slot if all keys are free.",
+    {
+      writes: true,
+      keys: pairs,
+      run: (items, words) => {
+        demandPairs(words);
+        const isTaken = words.some((key, at) => at % 2 === 1 && items.item(key) !== undefined);
+        if (!isTaken) putPairs(items, words);
+        return isTaken ? 0 : 1;
+      },
+    },
+  ],
+});

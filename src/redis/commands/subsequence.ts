@@ -1,0 +1,129 @@
+// LCS: the longest subsequence that two strings have in common.
+
+import { emptyBytes } from "../../base/bytes.js";
+import type { Reply } from "../../resp/reply.js";
+import type { Items } from "../types/items.js";
+import {
+  CommandError,
+  integerOf,
+  syntaxError,
+  unsupported,
+  upper,
+  type Words,
+} from "../types/words.js";
+import { itemCommands } from "./command.js";
+
+/** Words of the table: two strings of 4 KiB, which take some milliseconds. */
+const wordsMax = (4096 + 256) * 128;
+/** So many of them take about as long as reading one element of a collection. */
+const wordsPerElement = 50;
+
+/** Bytes that follow each other in both strings. */
+type Match = { inFirst: number; inSecond: number; length: number };
+
+/**
+ * The table of the usual algorithm with one bit for each cell (Crochemore and others, "A fast and
+ * practical bit-vector algorithm for the longest common subsequence problem"). Row i is for the
+ * first i bytes of `first`; its bit j is 0 if byte j of `second` makes the subsequence longer.
+ */
+function tableOf(first: Uint8Array, second: Uint8Array, width: number): Int32Array {
+  const masks = new Int32Array(256 * width);
+  for (let j = 0; j < second.length; j++) {
+    const at = (second[j] ?? 0) * width + (j >> 5);
+    masks[at] = (masks[at] ?? 0) | (1 << (j & 31));
+  }
+  const table = new Int32Array((first.length + 1) * width).fill(-1, 0, width);
+  for (let i = 0, at = 0; i < first.length; i++) {
+    const row = (first[i] ?? 0) * width;
+    for (let word = 0, carry = 0; word < width; word++, at++) {
+      const above = table[at] ?? 0;
+      const matched = above & (masks[row + word] ?? 0);
+      const sum = (above + matched + carry) | 0;
+      carry = (matched | (above & ~sum)) >>> 31;
+      table[at + width] = sum | (above & ~matched);
+    }
+  }
+  return table;
+}
+
+/**
+ * The parts of the subsequence, last first. Of several subsequences, the one that Redis chooses.
+ */
+function matchesOf(items: Items, first: Uint8Array, second: Uint8Array): Match[] {
+  const width = Math.ceil(second.length / 32);
+  const words = (first.length + 256) * width;
+  if (words > wordsMax) {
+    const lengths = `${first.length} and ${second.length} bytes`;
+    throw unsupported(`ERR LCS compares strings of up to 4096 bytes each, not of ${lengths}`);
+  }
+  items.work.spend(words / wordsPerElement, "compare fewer strings at once");
+  const table = tableOf(first, second, width);
+  const matches: Match[] = [];
+  for (let i = first.length - 1, j = second.length - 1; i >= 0 && j >= 0; ) {
+    if (first[i] === second[j]) {
+      const last = matches.at(-1);
+      const isJoined = last?.inFirst === i + 1 && last.inSecond === j + 1;
+      const match = { inFirst: i--, inSecond: j--, length: 1 + (isJoined ? last.length : 0) };
+      matches[matches.length - (isJoined ? 1 : 0)] = match;
+    } else if (((table[(i + 1) * width + (j >> 5)] ?? 0) & (1 << (j & 31))) === 0) i--;
+    else j--;
+  }
+  return matches;
+}
+
+type Options = { isLength: boolean; isIndexes: boolean; withLengths: boolean; lengthMin: number };
+
+function optionsOf(words: Words): Options {
+  const options = { isLength: false, isIndexes: false, withLengths: false, lengthMin: 0 };
+  for (let at = 3; at < words.length; at++) {
+    const option = upper(words[at]);
+    if (option === "LEN") options.isLength = true;
+    else if (option === "IDX") options.isIndexes = true;
+    else if (option === "WITHMATCHLEN") options.withLengths = true;
+    else if (option === "MINMATCHLEN" && at + 1 < words.length) {
+      options.lengthMin = integerOf(words[++at]);
+    } else throw new CommandError(syntaxError);
+  }
+  if (options.isLength && options.isIndexes) {
+    throw new CommandError("ERR If you want both the length and indexes, please just use IDX.");
+  }
+  return options;
+}
+
+function stringAt(items: Items, key: Uint8Array = emptyBytes): Uint8Array {
+  if (["string", "none"].includes(items.kind(key))) return items.text(key) ?? emptyBytes;
+  throw new CommandError("ERR The specified keys must contain string values");
+}
+
+function lcs(items: Items, words: Words): Reply {
+  const [first, second] = [stringAt(items, words[1]), stringAt(items, words[2])];
+  const { isLength, isIndexes, withLengths, lengthMin } = optionsOf(words);
+  const matches = matchesOf(items, first, second);
+  const total = matches.reduce((sum, { length }) => sum + length, 0);
+  if (isLength) return total;
+  if (!isIndexes) {
+    const parts = matches.map(({ inFirst, length }) => first.subarray(inFirst, inFirst + length));
+    return Buffer.concat(parts.reverse());
+  }
+  const ranges = matches
+    .filter(({ length }) => length >= lengthMin)
+    .map(({ inFirst, inSecond, length }) => {
+      const both = [inFirst, inSecond].map((start) => [start, start + length - 1]);
+      return withLengths ? [...both, length] : both;
+    });
+  return {
+    kind: "map",
+    entries: [
+      ["matches", ranges],
+      ["len", total],
+    ],
+  };
+}
+
+export const subsequenceCommands = itemCommands("string", {
+  lcs: [
+    -3,
+    "Finds the longest common subsequence of two strings.",
+    { keys: { first: 1, last: 2, step: 1 }, run: lcs },
+  ],
+});

@@ -1,0 +1,157 @@
+// The events of Redis' keyspace notifications: which a command causes, and the letters by which
+// `notify-keyspace-events` chooses them.
+
+import { bytesEqual } from "../base/bytes.js";
+import { keyspaceEventLetters } from "../model/namespace-config.js";
+import type { CommandGroup, ItemCommand } from "./commands/command.js";
+import type { ChangedKey, Items } from "./types/items.js";
+import { upper, type Words } from "./types/words.js";
+
+export type KeyEvent = {
+  /** The letter of its class. */
+  readonly letter: string;
+  readonly name: string;
+  readonly key: Uint8Array;
+};
+
+/** The classes that `A` stands for, in the order in which Redis shows them. */
+const allClasses = "g$lshzxetd";
+
+/** Whether these letters let anybody hear events of a class. */
+export function announces(letters: string, letter: string): boolean {
+  if (!letters.includes("K") && !letters.includes("E")) return false;
+  return letters.includes(letter) || (letters.includes("A") && allClasses.includes(letter));
+}
+
+/** Whether they choose events that only the step of a command can tell. */
+export function announcesCommands(letters: string): boolean {
+  return letters !== "none" && [..."g$lshztn"].some((letter) => announces(letters, letter));
+}
+
+/** The setting as CONFIG GET shows it. */
+export function shownLetters(letters: string): string {
+  if (letters === "none") return "";
+  const has = (letter: string): boolean => letters.includes(letter);
+  const classes = has("A") || [...allClasses].every(has) ? ["A"] : [...allClasses].filter(has);
+  return [...classes, ...[..."nKE"].filter(has)].join("");
+}
+
+/** The setting for what CONFIG SET was given; undefined = it has other letters. */
+export function settingOfLetters(given: string): string | undefined {
+  if (![...new Set(given)].every((letter) => keyspaceEventLetters.includes(letter)))
+    return undefined;
+  return shownLetters(given) || "none";
+}
+
+const classOfGroup: Partial<Record<CommandGroup, string>> = {
+  string: "$",
+  bitmap: "$",
+  hyperloglog: "$",
+  tags: "$",
+  list: "l",
+  set: "s",
+  hash: "h",
+  "sorted-set": "z",
+  geo: "z",
+  stream: "t",
+};
+
+/** The commands whose event has another name than they. An empty name = they have none. */
+const otherNames = new Map(
+  Object.entries({
+    set: "setnx setex psetex getset mset msetnx bitop holdfast.set",
+    incrby: "incr decr decrby",
+    setbit: "bitfield",
+    pfadd: "pfmerge",
+    expire: "pexpire expireat pexpireat",
+    copy_to: "copy",
+    sortstore: "sort",
+    hset: "hmset hsetnx",
+    hexpire: "hpexpire hexpireat hpexpireat",
+    lpush: "lpushx",
+    rpush: "rpushx",
+    lpop: "blpop",
+    rpop: "brpop",
+    zadd: "geoadd",
+    zincr: "zincrby",
+    zpopmin: "bzpopmin",
+    zpopmax: "bzpopmax",
+    georadiusstore: "georadius georadiusbymember",
+    "": "xack xclaim xautoclaim xreadgroup",
+  }).flatMap(([event, names]) => names.split(" ").map((name) => [name, event] as const)),
+);
+
+/** Events whose class is the same, whichever command causes them. */
+const classOfEvent = new Map(Object.entries({ expire: "g", persist: "g", del: "g", new: "n" }));
+
+/** The events of a command on one of its keys, but for `del` and `new`. */
+function namesOf(name: string, words: Words, key: Uint8Array, hasTtl: boolean): string[] {
+  const isAt = (at: number): boolean => bytesEqual(words[at] ?? new Uint8Array(0), key);
+  const end = (word: Uint8Array | undefined): string => (upper(word) === "LEFT" ? "l" : "r");
+  const lastEnd = (): string => upper(words.at(upper(words.at(-2)) === "COUNT" ? -3 : -1));
+  const moved = (source: string, target: string) => [isAt(2) ? target : "", isAt(1) ? source : ""];
+  switch (name) {
+    case "set":
+    case "holdfast.set":
+      return words.slice(3).some((word) => /^[EP]X(AT)?$/.test(upper(word)))
+        ? ["set", "expire"]
+        : ["set"];
+    case "setex":
+    case "psetex":
+      return ["set", "expire"];
+    case "getex":
+      return [hasTtl ? "expire" : "persist"];
+    case "rename":
+    case "renamenx":
+      return moved("rename_from", "rename_to");
+    case "smove":
+      return moved("srem", "sadd");
+    case "rpoplpush":
+    case "brpoplpush":
+      return moved("rpop", "lpush");
+    case "lmove":
+    case "blmove":
+      return moved(`${end(words[3])}pop`, `${end(words[4])}push`);
+    case "lmpop":
+    case "blmpop":
+      return [lastEnd() === "LEFT" ? "lpop" : "rpop"];
+    case "zmpop":
+    case "bzmpop":
+      return [`zpop${lastEnd().toLowerCase()}`];
+    case "xgroup":
+      // A new consumer is announced whichever command adds it.
+      return upper(words[1]) === "CREATECONSUMER"
+        ? []
+        : [`xgroup-${upper(words[1]).toLowerCase()}`];
+    default:
+      return [otherNames.get(name) ?? name];
+  }
+}
+
+/** The events of a command that has run, in Redis' order. */
+export function eventsOf(
+  items: Items,
+  { name: command, group }: ItemCommand,
+  words: Words,
+  changed: readonly ChangedKey[],
+): KeyEvent[] {
+  const own = command === "sort" ? "l" : (classOfGroup[group] ?? "g");
+  // Redis names the list that gets an element before the one that loses it.
+  const inOrder = own === "l" ? changed.toReversed() : changed;
+  const events = inOrder.flatMap(({ key, existed, events: further }) => {
+    const ttl = items.ttlOf(key);
+    if (ttl === undefined && !existed) return [];
+    let names = [...further, ...namesOf(command, words, key, Number.isFinite(ttl))];
+    if (ttl === undefined && !command.startsWith("rename")) {
+      // Only a command that takes the last element has an event of its own before the key goes.
+      const takes = "lshz".includes(own) && !names.some((name) => name.endsWith("store"));
+      names = [...(takes ? names : []), "del"];
+    }
+    return (existed ? names : ["new", ...names])
+      .filter((name) => name !== "")
+      .map((name) => ({ letter: classOfEvent.get(name) ?? own, name, key }));
+  });
+  // RENAME adds the new key before it says anything else.
+  const isNew = ({ letter }: KeyEvent): number => (letter === "n" ? 1 : 0);
+  return group === "generic" ? events.sort((a, b) => isNew(b) - isNew(a)) : events;
+}

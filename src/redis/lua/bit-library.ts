@@ -1,0 +1,67 @@
+// The library `bit` for scripts: operations on whole numbers of 32 bits with a sign.
+
+import { utf8 } from "../../base/bytes.js";
+import { failLua, type LuaState, lua } from "./interpreter.js";
+
+/** An argument as such a number. Larger ones wrap around. */
+function numberAt(state: LuaState, index: number): number {
+  if (lua.lua_type(state, index) === lua.LUA_TNUMBER) return lua.lua_tonumber(state, index) | 0;
+  return failLua(state, `bad argument #${index}: number expected`);
+}
+
+type Run = (state: LuaState) => number;
+
+function one(operation: (value: number) => number): Run {
+  return (state) => {
+    lua.lua_pushnumber(state, operation(numberAt(state, 1)) | 0);
+    return 1;
+  };
+}
+
+/** @param operation takes the second argument as a number of bits from 0 to 31 */
+function shift(operation: (value: number, by: number) => number): Run {
+  return (state) => {
+    lua.lua_pushnumber(state, operation(numberAt(state, 1), numberAt(state, 2) & 31) | 0);
+    return 1;
+  };
+}
+
+function all(operation: (a: number, b: number) => number): Run {
+  return (state) => {
+    let value = numberAt(state, 1);
+    for (let at = lua.lua_gettop(state); at > 1; at--)
+      value = operation(value, numberAt(state, at));
+    lua.lua_pushnumber(state, value | 0);
+    return 1;
+  };
+}
+
+function swapped(value: number): number {
+  const view = new DataView(new ArrayBuffer(4));
+  view.setInt32(0, value, true);
+  return view.getInt32(0);
+}
+
+export const bitFunctions: Readonly<Record<string, Run>> = {
+  tobit: one((value) => value),
+  bnot: one((value) => ~value),
+  bswap: one(swapped),
+  band: all((a, b) => a & b),
+  bor: all((a, b) => a | b),
+  bxor: all((a, b) => a ^ b),
+  lshift: shift((value, by) => value << by),
+  rshift: shift((value, by) => value >>> by),
+  arshift: shift((value, by) => value >> by),
+  rol: shift((value, by) => (value << by) | (value >>> ((32 - by) & 31))),
+  ror: shift((value, by) => (value >>> by) | (value << ((32 - by) & 31))),
+  tohex(state) {
+    const digits = lua.lua_gettop(state) > 1 ? numberAt(state, 2) : 8;
+    const width = Math.min(8, Math.abs(digits));
+    const text = (numberAt(state, 1) >>> 0)
+      .toString(16)
+      .padStart(8, "0")
+      .slice(8 - width);
+    lua.lua_pushstring(state, utf8(digits < 0 ? text.toUpperCase() : text));
+    return 1;
+  },
+};

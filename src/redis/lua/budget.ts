@@ -1,0 +1,87 @@
+// What the scripts of one step may take. Their node does nothing else meanwhile.
+
+import { threadMs } from "../../platform/thread-time.js";
+
+/** A script has used up what it may. */
+export class ScriptLimitError extends Error {
+  override readonly name = "ScriptLimitError";
+}
+
+/** Bytes of strings that scripts may make. */
+const bytesMax = 32 * 1024 * 1024;
+/** Instructions take some ten milliseconds. The time is for those that take long, like commands. */
+const usual = { instructions: 250_000, ms: 500 };
+/** About what the interpreter does in a millisecond, with some commands in between. */
+const instructionsPerMs = 5000;
+/** Milliseconds between two looks at the processor time. Most scripts end before the first. */
+const lookMs = 10;
+
+export class ScriptBudget {
+  readonly #instructionsMax: number;
+  readonly #msMax: number;
+  #instructions = 0;
+  #bytes = 0;
+  #nextLook = performance.now() + lookMs;
+  #threadMsAtFirst: number | undefined;
+  /** Once it is set, it stays: a script may catch errors. */
+  exceeded: ScriptLimitError | undefined;
+  /** Whether earlier scripts have used up the limit, so that this one might succeed by itself. */
+  isShared = false;
+  /** The part of one script's instructions or bytes that earlier scripts have used. */
+  #usedEarlier = 0;
+  #earlierMs = 0;
+  readonly #begunAt = performance.now();
+
+  /** @param longMs the time of scripts that may run long; 0 = these may not */
+  constructor(longMs = 0) {
+    this.#msMax = Math.max(usual.ms, longMs);
+    this.#instructionsMax = longMs > 0 ? this.#msMax * instructionsPerMs : usual.instructions;
+  }
+
+  /**
+   * Call it before each script. A script that may start has the full instructions and bytes, which
+   * tells one that exceeds them by itself from a step with too many scripts. The time is shared.
+   * @throws {ScriptLimitError} when earlier scripts have used as much as one may
+   */
+  beginScript(): void {
+    const instructions = this.#instructions / this.#instructionsMax;
+    this.#usedEarlier += Math.max(instructions, this.#bytes / bytesMax);
+    this.#instructions = 0;
+    this.#bytes = 0;
+    this.#earlierMs = performance.now() - this.#begunAt;
+    if (this.#usedEarlier <= 1) return;
+    this.isShared = true;
+    this.#exceed("exceeds the limits that the scripts of a transaction share");
+  }
+
+  /** @throws {ScriptLimitError} */
+  spendInstructions(count: number): void {
+    this.#instructions += count;
+    if (this.exceeded !== undefined) throw this.exceeded;
+    if (this.#instructions <= this.#instructionsMax) return;
+    this.#exceed(`takes more than ${this.#instructionsMax} instructions`);
+  }
+
+  /** @throws {ScriptLimitError} */
+  spendBytes(count: number): void {
+    this.#bytes += count;
+    if (this.#bytes > bytesMax) this.#exceed(`makes more than ${bytesMax} bytes of strings`);
+  }
+
+  /** Only processor time counts, since others may have the processor. @throws {ScriptLimitError} */
+  checkTime(): void {
+    const now = performance.now();
+    if (now < this.#nextLook) return;
+    this.#nextLook = now + lookMs;
+    const used = threadMs();
+    this.#threadMsAtFirst ??= used;
+    if (used - this.#threadMsAtFirst + lookMs <= this.#msMax) return;
+    this.isShared = this.#earlierMs > this.#msMax / 10;
+    this.#exceed(`takes more than ${this.#msMax} ms`);
+  }
+
+  #exceed(what: string): never {
+    this.exceeded ??= new ScriptLimitError(`the script ${what}`);
+    throw this.exceeded;
+  }
+}

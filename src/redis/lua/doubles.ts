@@ -1,0 +1,89 @@
+// Scripts of Redis are written for Lua 5.1, whose only numbers are doubles. The interpreter also
+// has the integers of Lua 5.3, with 32 bits, which would wrap around. No script gets one.
+
+import { textOf } from "../types/words.js";
+
+type Value = {
+  readonly value: number;
+  ttisinteger(): boolean;
+  setivalue(value: number): void;
+  setfltvalue(value: number): void;
+};
+type State = { readonly stack: readonly Value[] };
+type Objects = {
+  readonly TValue: { readonly prototype: Value };
+  luaO_str2num(text: Uint8Array, value: Value): number;
+};
+type Api = {
+  lua_pushinteger(state: State, value: number): void;
+  lua_pushnumber(state: State, value: number): void;
+  lua_type(state: State, index: number): number;
+};
+type Tables = { luaH_next(state: State, table: object, keyAt: number): boolean };
+type Arguments = {
+  luaL_checknumber(state: State, index: number): number;
+  luaL_checkinteger(state: State, index: number): number;
+  luaL_optinteger(state: State, index: number, usual: number): number;
+};
+
+const integerMax = 2 ** 31 - 1;
+const [letterX, lowerCase] = ["x".charCodeAt(0), 0x20];
+/** No name of an infinite number is longer, unless it has many spaces around it. */
+const nameBytesMax = 16;
+
+// Both functions must run before the interpreter's libraries are loaded, which keep what they find.
+
+/** Makes doubles of all numbers that reach a script. */
+export function useDoublesOnly(require: NodeJS.Require): void {
+  const api = require("fengari/src/lapi.js") as Api;
+  api.lua_pushinteger = api.lua_pushnumber;
+  const objects = require("fengari/src/lobject.js") as Objects;
+  const { prototype } = objects.TValue;
+  prototype.setivalue = prototype.setfltvalue;
+  const { luaO_str2num: parse } = objects;
+  objects.luaO_str2num = (text, value) => {
+    const length = parse(text, value);
+    const exact = length === 0 ? namedNumber(text) : longHexadecimal(text);
+    if (exact === undefined) return length;
+    value.setfltvalue(exact);
+    return length === 0 ? text.length + 1 : length;
+  };
+  // Tables keep whole keys as integers.
+  const tables = require("fengari/src/ltable.js") as Tables;
+  const { luaH_next: next } = tables;
+  tables.luaH_next = (state, table, keyAt) => {
+    const hasNext = next(state, table, keyAt);
+    const key = state.stack[keyAt];
+    if (hasNext && key?.ttisinteger()) key.setfltvalue(key.value);
+    return hasNext;
+  };
+}
+
+/** Where a library needs a whole number, it cuts off the fraction. */
+export function cutOffFractions(require: NodeJS.Require): void {
+  const api = require("fengari/src/lapi.js") as Api;
+  const checks = require("fengari/src/lauxlib.js") as Arguments;
+  checks.luaL_checkinteger = (state, index) => {
+    const whole = Math.trunc(checks.luaL_checknumber(state, index)) || 0;
+    return Math.max(-integerMax, Math.min(integerMax, whole));
+  };
+  checks.luaL_optinteger = (state, index, usual) => {
+    return api.lua_type(state, index) <= 0 ? usual : checks.luaL_checkinteger(state, index);
+  };
+}
+
+/** The interpreter reads only the last 32 bits of it. */
+function longHexadecimal(text: Uint8Array): number | undefined {
+  if (!text.some((byte) => (byte | lowerCase) === letterX)) return undefined;
+  const [, sign, digits] = /^\s*([+-]?)(0x[\da-f]+)[\s\0]*$/i.exec(textOf(text)) ?? [];
+  return digits === undefined ? undefined : (sign === "-" ? -1 : 1) * Number(digits);
+}
+
+/** Scores of sorted sets reach scripts as "inf" and "-inf". */
+function namedNumber(text: Uint8Array): number | undefined {
+  if (text.length > nameBytesMax) return undefined;
+  const [, sign, name] = /^\s*([+-]?)(inf|infinity|nan)\s*$/i.exec(textOf(text)) ?? [];
+  if (name === undefined) return undefined;
+  if (name.toLowerCase() === "nan") return Number.NaN;
+  return sign === "-" ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY;
+}

@@ -1,0 +1,277 @@
+// The Lua interpreter, with the numbers of Lua 5.1, for which scripts of Redis are written, and
+// with a limit on what a script may do. The interpreter offers no such settings, so a few of its
+// functions are replaced.
+
+import { createRequire } from "node:module";
+import { fromUtf8, utf8 } from "../../base/bytes.js";
+import { textOf } from "../types/words.js";
+import type { ScriptBudget } from "./budget.js";
+import { cutOffFractions, useDoublesOnly } from "./doubles.js";
+import { formatNumber } from "./number-format.js";
+
+/** A state of the interpreter; its content is the interpreter's own. */
+export type LuaState = { readonly brand: "lua" };
+type LuaFunction = (state: LuaState) => number;
+
+/** The part of the C interface that is used here, by its names there. */
+type Lua = {
+  readonly LUA_OK: number;
+  readonly LUA_MASKCOUNT: number;
+  readonly LUA_TNIL: number;
+  readonly LUA_TBOOLEAN: number;
+  readonly LUA_TFUNCTION: number;
+  readonly LUA_TLIGHTUSERDATA: number;
+  readonly LUA_TNUMBER: number;
+  readonly LUA_TSTRING: number;
+  readonly LUA_TTABLE: number;
+  lua_call(state: LuaState, args: number, results: number): void;
+  lua_checkstack(state: LuaState, slots: number): boolean;
+  lua_error(state: LuaState): never;
+  lua_getglobal(state: LuaState, name: Uint8Array): number;
+  lua_gettable(state: LuaState, index: number): number;
+  lua_gettop(state: LuaState): number;
+  lua_newtable(state: LuaState): void;
+  lua_next(state: LuaState, index: number): number;
+  lua_pcall(state: LuaState, args: number, results: number, handler: number): number;
+  lua_pop(state: LuaState, count: number): void;
+  lua_pushboolean(state: LuaState, value: boolean): void;
+  lua_pushjsfunction(state: LuaState, value: LuaFunction): void;
+  lua_pushlightuserdata(state: LuaState, value: object): void;
+  lua_pushnil(state: LuaState): void;
+  lua_pushnumber(state: LuaState, value: number): void;
+  lua_pushstring(state: LuaState, value: Uint8Array): void;
+  lua_pushvalue(state: LuaState, index: number): void;
+  lua_rawget(state: LuaState, index: number): number;
+  lua_rawgeti(state: LuaState, index: number, at: number): number;
+  lua_rawseti(state: LuaState, index: number, at: number): void;
+  lua_replace(state: LuaState, index: number): void;
+  lua_setfield(state: LuaState, index: number, name: Uint8Array): void;
+  lua_sethook(state: LuaState, hook: (() => void) | null, mask: number, count: number): void;
+  lua_settable(state: LuaState, index: number): void;
+  lua_settop(state: LuaState, index: number): void;
+  lua_setupvalue(state: LuaState, index: number, upvalue: number): void;
+  lua_toboolean(state: LuaState, index: number): boolean;
+  lua_tonumber(state: LuaState, index: number): number;
+  lua_topointer(state: LuaState, index: number): object;
+  lua_tostring(state: LuaState, index: number): Uint8Array | null;
+  lua_touserdata(state: LuaState, index: number): unknown;
+  lua_type(state: LuaState, index: number): number;
+  lua_typename(state: LuaState, type: number): Uint8Array;
+};
+type Auxiliary = {
+  luaL_checkany(state: LuaState, index: number): void;
+  luaL_checklstring(state: LuaState, index: number): Uint8Array;
+  luaL_checknumber(state: LuaState, index: number): number;
+  luaL_tolstring(state: LuaState, index: number): Uint8Array | null;
+  luaL_newstate(): LuaState;
+  luaL_where(state: LuaState, level: number): void;
+  luaL_loadbuffer(state: LuaState, source: Uint8Array, length: number, name: Uint8Array): number;
+};
+type Settings = { lua_number2str(value: number): string };
+/** How the library `table` reads and writes elements. */
+type Elements = {
+  lua_geti(state: LuaState, index: number, at: number): number;
+  lua_rawlen(state: LuaState, index: number): number;
+  lua_seti(state: LuaState, index: number, at: number): void;
+};
+/** How the library `table` joins texts. */
+type Joining = {
+  luaL_addlstring(buffer: object, text: Uint8Array, length: number): void;
+  luaL_addvalue(buffer: { readonly L: LuaState }): void;
+};
+type Strings = {
+  luaS_bless(state: LuaState, text: Uint8Array): object;
+  luaS_new(state: LuaState, text: Uint8Array): object;
+  /** By what a table knows the string as a key. */
+  luaS_hash(bytes: Uint8Array): string;
+  luaS_hashlongstr(text: { hash: string | null; getstr(): Uint8Array }): string;
+};
+/** How calls cut and fill the stack. */
+type Calls = { adjust_top(state: { top: number; stack: unknown[] }, top: number): void };
+
+/** How an instruction fails. */
+type Errors = { luaG_runerror(state: LuaState, text: Uint8Array): never };
+/** How every assignment reaches a table. */
+type Tables = { luaH_setfrom(state: LuaState, table: object, key: object, value: object): void };
+
+/** Instructions are counted in portions of this size. */
+const portion = 100;
+/** Bytes of strings that count as one instruction. */
+const bytesPerInstruction = 256;
+/** Elements that the library `table` reads or writes in the time of one instruction. */
+const elementsPerInstruction = 4;
+
+/** Instructions in whose time a number with a fraction becomes text. */
+const instructionsPerFraction = 20;
+
+/** Of the script that runs now. */
+let budget: ScriptBudget | undefined;
+/** Tables that all scripts share, and none may change. */
+const sealed = new WeakSet<object>();
+
+/** Counts a string that is made or copied. */
+export function spend(bytes: number): void {
+  budget?.spendBytes(bytes);
+  spendText(bytes);
+}
+
+/** Counts text that a library handles. */
+export function spendText(bytes: number): void {
+  if (bytes >= bytesPerInstruction) spendSteps(Math.floor(bytes / bytesPerInstruction));
+}
+
+/** Counts what a library does within one instruction, as so many. */
+export function spendSteps(instructions: number): void {
+  budget?.spendInstructions(instructions);
+}
+
+/** A number as scripts write it: with 14 digits, as by "%.14g" in C. */
+export function numberText(value: number, precision = 14): string {
+  const isShort = Number.isInteger(value) && Math.abs(value) < 10 ** precision;
+  if (isShort && !Object.is(value, -0)) return String(value);
+  // Exact digits take some microseconds.
+  spendSteps(instructionsPerFraction);
+  return formatNumber(value, { kind: "g", flags: "", precision }, 0);
+}
+
+function load(): { readonly lua: Lua; readonly lauxlib: Auxiliary; readonly lualib: LuaLibraries } {
+  const require = createRequire(import.meta.url);
+  const before = process.env["FENGARICONF"];
+  // Otherwise a whole number with a fraction of zero would be written as 3.0.
+  process.env["FENGARICONF"] = JSON.stringify({ LUA_COMPAT_FLOATSTRING: true });
+  // These two need each other, and only this order works.
+  require("fengari/src/defs.js");
+  const settings = require("fengari/src/luaconf.js") as Settings;
+  settings.lua_number2str = (value) => numberText(value);
+  const strings = require("fengari/src/lstring.js") as Strings;
+  const { luaS_bless: bless } = strings;
+  // Some callers use `new`, which arrow functions do not allow.
+  strings.luaS_bless = function bounded(state, text) {
+    spend(text.length);
+    return bless(state, text);
+  };
+  strings.luaS_new = function copied(state, text) {
+    return strings.luaS_bless(state, text.slice());
+  };
+  // Its own drops the leading zero of each byte, so that "\1\35" and "\18\3" are the same key.
+  strings.luaS_hash = (bytes) => `|${textOf(bytes)}`;
+  strings.luaS_hashlongstr = (text) => {
+    text.hash ??= strings.luaS_hash(text.getstr());
+    return text.hash;
+  };
+  useDoublesOnly(require);
+  meterTableLibrary(require);
+  cutOffFractions(require);
+  const tables = require("fengari/src/ltable.js") as Tables;
+  const { luaH_setfrom: assign } = tables;
+  const { luaG_runerror: raise } = require("fengari/src/ldebug.js") as Errors;
+  tables.luaH_setfrom = (state, table, key, value) => {
+    if (sealed.has(table)) raise(state, utf8("Attempt to modify a readonly table"));
+    assign(state, table, key, value);
+  };
+  // Its own deletes elements of an array, which takes V8 longer than the call that needs it.
+  const calls = require("fengari/src/ldo.js") as Calls;
+  const { adjust_top: fill } = calls;
+  calls.adjust_top = (state, top) => {
+    if (state.top < top) fill(state, top);
+    while (state.top > top) state.stack[--state.top] = undefined;
+  };
+  const loaded = require("fengari");
+  if (before === undefined) delete process.env["FENGARICONF"];
+  else process.env["FENGARICONF"] = before;
+  return loaded;
+}
+
+function meterTableLibrary(require: NodeJS.Require): void {
+  // The library `table` moves all elements behind a place within one instruction.
+  const elements = require("fengari/src/lapi.js") as Elements;
+  const { lua_geti: read, lua_seti: write } = elements;
+  elements.lua_geti = (state, index, at) => {
+    spendSteps(1 / elementsPerInstruction);
+    return read(state, index, at);
+  };
+  elements.lua_seti = (state, index, at) => {
+    spendSteps(1 / elementsPerInstruction);
+    write(state, index, at);
+  };
+  // It also joins them before the result counts as a string.
+  const joining = require("fengari/src/lauxlib.js") as Joining;
+  const { luaL_addlstring: addText, luaL_addvalue: addValue } = joining;
+  joining.luaL_addlstring = (buffer, text, length) => {
+    spendText(length);
+    addText(buffer, text, length);
+  };
+  joining.luaL_addvalue = (buffer) => {
+    spendText(elements.lua_rawlen(buffer.L, -1));
+    addValue(buffer);
+  };
+}
+
+type LuaLibraries = {
+  luaL_openlibs(state: LuaState): void;
+};
+
+export const { lua, lauxlib, lualib } = load();
+
+/** Whether the table at an index of the stack refuses every change, even by `rawset`. */
+export function setSealed(state: LuaState, index: number, isSealed: boolean): void {
+  const table = lua.lua_topointer(state, index);
+  if (isSealed) sealed.add(table);
+  else sealed.delete(table);
+}
+
+/**
+ * Runs something that calls Lua, within a budget.
+ * @throws {ScriptLimitError} when it needed more
+ */
+export function limited<T>(state: LuaState, given: ScriptBudget, run: () => T): T {
+  const count = (): void => {
+    try {
+      given.spendInstructions(portion);
+      given.checkTime();
+    } catch (error) {
+      // A script may catch errors, so that from now on each of its instructions fails.
+      lua.lua_sethook(state, count, lua.LUA_MASKCOUNT, 1);
+      throw error;
+    }
+  };
+  budget = given;
+  lua.lua_sethook(state, count, lua.LUA_MASKCOUNT, portion);
+  try {
+    const result = run();
+    if (given.exceeded !== undefined) throw given.exceeded;
+    return result;
+  } finally {
+    lua.lua_sethook(state, null, 0, 0);
+    budget = undefined;
+  }
+}
+
+const instructionsPerValue = 4;
+
+/**
+ * Makes room for the next value. Libraries call it for each one, which counts as some instructions:
+ * tables that contain themselves would keep them busy for ever.
+ */
+export function makeRoom(state: LuaState): void {
+  spendSteps(instructionsPerValue);
+  if (!lua.lua_checkstack(state, 16)) failLua(state, "reached lua stack limit");
+}
+
+/** Raises an error in the script. */
+export function failLua(state: LuaState, text: string): never {
+  lua.lua_pushstring(state, utf8(text));
+  return lua.lua_error(state);
+}
+
+/** The same; the message begins with the line of the script, as those of Lua's own libraries do. */
+export function failAtLine(state: LuaState, text: string): never {
+  lauxlib.luaL_where(state, 1);
+  const location = lua.lua_tostring(state, -1) ?? utf8("");
+  return failLua(state, fromUtf8(location) + text);
+}
+
+/** Lua's word for a type. */
+export function typeName(state: LuaState, type: number): string {
+  return fromUtf8(lua.lua_typename(state, type));
+}

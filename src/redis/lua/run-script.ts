@@ -1,0 +1,317 @@
+// Runs a script of Redis. Its commands are given by the caller; what it returns becomes a reply.
+
+import { createHash } from "node:crypto";
+import { utf8 } from "../../base/bytes.js";
+import { errorReply, isError, type Reply } from "../../resp/reply.js";
+import { doubleText } from "../../resp/reply-writer.js";
+import { redisVersion } from "../types/version.js";
+import { CommandError, type Words } from "../types/words.js";
+import { bitFunctions } from "./bit-library.js";
+import { type ScriptBudget, ScriptLimitError } from "./budget.js";
+import {
+  failLua,
+  type LuaState,
+  lauxlib,
+  limited,
+  lua,
+  lualib,
+  setSealed,
+  spend,
+  spendSteps,
+} from "./interpreter.js";
+import { jsonFunctions, jsonNull, resetJson } from "./json.js";
+import { mathFunctions } from "./math-library.js";
+import { packFunctions } from "./message-pack.js";
+import { prelude } from "./prelude.js";
+import { headOf } from "./shebang.js";
+import { format } from "./string-format.js";
+import { searchFunctions } from "./string-library.js";
+import { structFunctions } from "./struct-library.js";
+import { pushReply, pushTable, replyAt, type ScriptMode, textAt } from "./values.js";
+
+export type Script = {
+  readonly source: Uint8Array;
+  /** SHA-1 of the source in hexadecimal digits. */
+  readonly sha: string;
+  readonly keys: Words;
+  readonly args: Words;
+};
+
+export type ScriptWorld = {
+  /** Runs a command. Errors are replies; what it throws ends the script and undoes it. */
+  readonly call: (words: Words) => Reply;
+  readonly budget: ScriptBudget;
+};
+
+/** What the library `redis` works on while a script runs. */
+type Run = ScriptMode & Pick<ScriptWorld, "call">;
+const noRun: Run = { version: 2, call: () => null };
+let run = noRun;
+
+/** Compiled scripts that are kept, and the bytes of their sources together. */
+const compiledMax = 256;
+const compiledBytesMax = 1024 * 1024;
+
+/** An error that a script catches takes as long as so many instructions. */
+const instructionsPerError = 50;
+
+/** A compiled script: its index in the table at index 2, and the bytes of its source. */
+type Compiled = { readonly index: number; readonly bytes: number };
+
+/** One interpreter for all scripts of the process; they run one after the other. */
+class Interpreter {
+  readonly state: LuaState = lauxlib.luaL_newstate();
+  /** By hash, oldest first. */
+  readonly #compiled = new Map<string, Compiled>();
+  readonly #freeIndexes = Array.from({ length: compiledMax }, (_, at) => compiledMax - at);
+  #bytes = 0;
+
+  constructor() {
+    const { state } = this;
+    lualib.luaL_openlibs(state);
+    lua.lua_getglobal(state, utf8("string"));
+    setFunctions(state, { ...searchFunctions, format });
+    lua.lua_getglobal(state, utf8("math"));
+    setFunctions(state, mathFunctions);
+    lua.lua_pop(state, 2);
+    const source = utf8(prelude);
+    lauxlib.luaL_loadbuffer(state, source, source.length, utf8("@prelude"));
+    pushLibraries(state);
+    lua.lua_pushjsfunction(state, (at) => {
+      setSealed(at, 1, lua.lua_toboolean(at, 2));
+      return 0;
+    });
+    lua.lua_pushjsfunction(state, () => {
+      spendSteps(instructionsPerError);
+      return 0;
+    });
+    lua.lua_call(state, 3, 1);
+    lua.lua_newtable(state);
+  }
+
+  /** Pushes the script as a function. @throws {CommandError} when it is no Lua */
+  compile({ source, sha }: Pick<Script, "source" | "sha">): void {
+    const { state } = this;
+    const cached = this.#compiled.get(sha);
+    if (cached !== undefined) {
+      lua.lua_rawgeti(state, 2, cached.index);
+      return;
+    }
+    const { body } = headOf(source);
+    if (lauxlib.luaL_loadbuffer(state, body, body.length, utf8("@user_script")) !== lua.LUA_OK) {
+      const text = textAt(state, -1);
+      throw new CommandError(`ERR Error compiling script (new function): ${text}`);
+    }
+    this.#keep(sha, source.length);
+  }
+
+  /** Keeps the function on top of the stack, instead of the oldest ones if need be. */
+  #keep(sha: string, bytes: number): void {
+    const { state } = this;
+    if (bytes > compiledBytesMax) return;
+    this.#bytes += bytes;
+    for (const [oldest, one] of this.#compiled) {
+      if (this.#freeIndexes.length > 0 && this.#bytes <= compiledBytesMax) break;
+      this.#compiled.delete(oldest);
+      this.#bytes -= one.bytes;
+      this.#freeIndexes.push(one.index);
+      lua.lua_pushnil(state);
+      lua.lua_rawseti(state, 2, one.index);
+    }
+    const index = this.#freeIndexes.pop() ?? 1;
+    this.#compiled.set(sha, { index, bytes });
+    lua.lua_pushvalue(state, -1);
+    lua.lua_rawseti(state, 2, index);
+  }
+}
+
+/** Created at the first script, which takes some milliseconds. */
+let interpreter: Interpreter | undefined;
+
+/** Checks a script. @throws {CommandError} when it is no Lua */
+export function checkScript(source: Uint8Array, sha: string): void {
+  interpreter ??= new Interpreter();
+  const { state } = interpreter;
+  try {
+    interpreter.compile({ source, sha });
+  } finally {
+    lua.lua_settop(state, 2);
+  }
+}
+
+/**
+ * Runs a script.
+ * @throws {CommandError} when it fails; then nothing that it did may count
+ */
+export function runScript(script: Script, world: ScriptWorld): Reply {
+  interpreter ??= new Interpreter();
+  const { state } = interpreter;
+  let fatal: unknown;
+  const call = (words: Words): Reply => {
+    if (fatal !== undefined) return errorReply("ERR the script has failed");
+    try {
+      return world.call(words);
+    } catch (error) {
+      fatal = error;
+      return errorReply("ERR the script has failed");
+    }
+  };
+  run = { version: 2, call };
+  resetJson();
+  try {
+    interpreter.compile(script);
+    const reply = limited(state, world.budget, () => {
+      lua.lua_pushvalue(state, 1);
+      pushTable(state, script.keys);
+      pushTable(state, script.args);
+      lua.lua_call(state, 2, 1);
+      lua.lua_setupvalue(state, -2, 1);
+      const isDone = lua.lua_pcall(state, 0, 1, 0) === lua.LUA_OK;
+      return isDone ? replyAt(state, -1, run) : failureAt(state, script.sha);
+    });
+    if (fatal !== undefined) throw fatal;
+    if (reply instanceof CommandError) throw reply;
+    return reply;
+  } catch (error) {
+    // Whatever it was doing was cut off in the middle, and no other script may find it like that.
+    if (!(error instanceof CommandError)) interpreter = undefined;
+    if (fatal !== undefined) throw fatal;
+    if (!(error instanceof ScriptLimitError)) throw error;
+    throw new CommandError(`ERR ${error.message}, and has had no effect`);
+  } finally {
+    run = noRun;
+    if (interpreter !== undefined) lua.lua_settop(state, 2);
+  }
+}
+
+const libraries = {
+  bit: bitFunctions,
+  cjson: jsonFunctions,
+  cmsgpack: packFunctions,
+  struct: structFunctions,
+};
+
+/** Pushes a table with the libraries that Lua itself lacks. */
+function pushLibraries(state: LuaState): void {
+  lua.lua_newtable(state);
+  pushRedis(state);
+  lua.lua_setfield(state, -2, utf8("redis"));
+  for (const [name, functions] of Object.entries(libraries)) {
+    lua.lua_newtable(state);
+    setFunctions(state, functions);
+    if (name === "cjson") {
+      lua.lua_pushlightuserdata(state, jsonNull);
+      lua.lua_setfield(state, -2, utf8("null"));
+    }
+    lua.lua_setfield(state, -2, utf8(name));
+  }
+}
+
+/** The error of a script: what it raised, or a message of Lua. */
+function failureAt(state: LuaState, sha: string): CommandError {
+  const raised = replyAt(state, -1, { version: 2 });
+  if (isError(raised)) return new CommandError(raised.text);
+  return new CommandError(`ERR ${textAt(state, -1)} script: ${sha}`);
+}
+
+/** Puts functions into the table on top of the stack. */
+function setFunctions(
+  state: LuaState,
+  functions: Readonly<Record<string, (state: LuaState) => number>>,
+): void {
+  for (const [name, run] of Object.entries(functions)) {
+    lua.lua_pushjsfunction(state, run);
+    lua.lua_setfield(state, -2, utf8(name));
+  }
+}
+
+/** Flags by which scripts choose copies. They change nothing here. */
+const copyFlags = { REPL_NONE: 0, REPL_AOF: 1, REPL_SLAVE: 2, REPL_REPLICA: 2, REPL_ALL: 3 };
+const [major = 0, minor = 0, patch = 0] = redisVersion.split(".").map(Number);
+const numbers = {
+  ...copyFlags,
+  LOG_DEBUG: 0,
+  LOG_VERBOSE: 1,
+  LOG_NOTICE: 2,
+  LOG_WARNING: 3,
+  REDIS_VERSION_NUM: (major << 16) | (minor << 8) | patch,
+};
+
+function pushRedis(state: LuaState): void {
+  const command = (raises: boolean) => (at: LuaState) => {
+    const words = argumentsOf(at);
+    const reply =
+      words === undefined
+        ? errorReply("ERR Lua redis lib command arguments must be strings or integers")
+        : words.length === 0
+          ? errorReply("ERR Please specify at least one argument for this redis lib call")
+          : run.call(words);
+    pushReply(at, reply, run);
+    return raises && isError(reply) ? lua.lua_error(at) : 1;
+  };
+  const tagged = (name: "ok" | "err") => (at: LuaState) => {
+    if (lua.lua_gettop(at) !== 1 || lua.lua_type(at, 1) !== lua.LUA_TSTRING) {
+      return failLua(at, "wrong number or type of arguments");
+    }
+    const text = textAt(at, 1);
+    const isBare = name === "err" && !/^-?[A-Z][A-Z0-9_]* /.test(text);
+    const full = isBare ? `ERR ${text}` : text;
+    pushReply(at, { kind: name === "ok" ? "status" : "error", text: full }, run);
+    return 1;
+  };
+  lua.lua_newtable(state);
+  setFunctions(state, {
+    call: command(true),
+    pcall: command(false),
+    status_reply: tagged("ok"),
+    error_reply: tagged("err"),
+    log: (at) => {
+      if (lua.lua_gettop(at) > 1) return 0;
+      return failLua(at, "redis.log() requires two arguments or more.");
+    },
+    setresp: (at) => {
+      const version = lua.lua_gettop(at) === 1 ? lua.lua_tonumber(at, 1) : 0;
+      if (version !== 2 && version !== 3) return failLua(at, "RESP version must be 2 or 3.");
+      run.version = version;
+      return 0;
+    },
+    set_repl: (at) => {
+      const names = "REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE";
+      const isKnown = Object.values<number>(copyFlags).includes(lua.lua_tonumber(at, 1));
+      return isKnown ? 0 : failLua(at, `Invalid replication flags. Use ${names}.`);
+    },
+    breakpoint: () => 0,
+    replicate_commands: (at) => {
+      lua.lua_pushboolean(at, true);
+      return 1;
+    },
+    sha1hex: (at) => {
+      if (lua.lua_gettop(at) !== 1) return failLua(at, "wrong number of arguments");
+      const hash = createHash("sha1").update(lua.lua_tostring(at, 1) ?? "");
+      lua.lua_pushstring(at, utf8(hash.digest("hex")));
+      return 1;
+    },
+  });
+  for (const [name, value] of Object.entries(numbers)) {
+    lua.lua_pushnumber(state, value);
+    lua.lua_setfield(state, -2, utf8(name));
+  }
+  lua.lua_pushstring(state, utf8(redisVersion));
+  lua.lua_setfield(state, -2, utf8("REDIS_VERSION"));
+}
+
+/** The arguments of a call; undefined when one is neither text nor a number. */
+function argumentsOf(state: LuaState): Uint8Array[] | undefined {
+  const words: Uint8Array[] = [];
+  for (let at = 1; at <= lua.lua_gettop(state); at++) {
+    const type = lua.lua_type(state, at);
+    if (type === lua.LUA_TNUMBER) words.push(utf8(doubleText(lua.lua_tonumber(state, at))));
+    else if (type === lua.LUA_TSTRING) {
+      const word = lua.lua_tostring(state, at) ?? new Uint8Array(0);
+      // Short ones cost less than the call does.
+      if (word.length > 1024) spend(word.length);
+      words.push(word.slice());
+    } else return undefined;
+  }
+  return words;
+}

@@ -1,0 +1,54 @@
+// `string.format` as in Lua 5.1, where every conversion takes any number.
+
+import { emptyBytes } from "../../base/bytes.js";
+import { bytesOf, textOf } from "../types/words.js";
+import { failAtLine, type LuaState, lauxlib, lua, spendSteps, spendText } from "./interpreter.js";
+import { type Conversion, formatNumber, isNumberKind } from "./number-format.js";
+
+/** One conversion takes as long as so many instructions. */
+const instructionsPerConversion = 30;
+const escapes: Readonly<Record<string, string>> = { "\r": "\\r", "\0": "\\000" };
+
+export function format(state: LuaState): number {
+  const pattern = lauxlib.luaL_checklstring(state, 1);
+  spendText(pattern.length);
+  let index = 1;
+  const text = textOf(pattern).replace(
+    /%([-+ #0]{0,5})(\d{0,2})(?:\.(\d{0,2}))?(.?)/gs,
+    (all, flags: string, width: string, digits: string | undefined, kind: string) => {
+      spendSteps(instructionsPerConversion);
+      if (all === "%%") return "%";
+      const precision = digits === undefined ? undefined : Number(digits);
+      return converted(state, ++index, { kind, flags, precision }, Number(width));
+    },
+  );
+  lua.lua_pushstring(state, bytesOf(text));
+  return 1;
+}
+
+function converted(state: LuaState, index: number, conversion: Conversion, width: number): string {
+  const { kind, flags, precision } = conversion;
+  if (isNumberKind(kind)) {
+    return formatNumber(lauxlib.luaL_checknumber(state, index), conversion, width);
+  }
+  let text: string;
+  if (kind === "c") text = String.fromCharCode(lauxlib.luaL_checknumber(state, index) & 0xff);
+  else if (kind === "s") text = textArgument(state, index).slice(0, precision);
+  else if (kind === "q") text = quoted(textArgument(state, index));
+  else return failAtLine(state, `invalid option '%${kind}' to 'format'`);
+  return flags.includes("-") ? text.padEnd(width) : text.padStart(width);
+}
+
+/** Unlike Lua 5.1, it takes any value, as `tostring` does. */
+function textArgument(state: LuaState, index: number): string {
+  lauxlib.luaL_checkany(state, index);
+  const bytes = lauxlib.luaL_tolstring(state, index) ?? emptyBytes;
+  lua.lua_pop(state, 1);
+  // The copy is made before the result counts.
+  spendText(bytes.length);
+  return textOf(bytes);
+}
+
+function quoted(text: string): string {
+  return `"${text.replace(/["\\\n\r\0]/g, (sign) => escapes[sign] ?? `\\${sign}`)}"`;
+}

@@ -1,0 +1,241 @@
+// The functions of Lua's library `string` that search. They replace the interpreter's own, whose
+// time nothing would bound.
+
+import { emptyBytes } from "../../base/bytes.js";
+import {
+  failAtLine,
+  type LuaState,
+  lua,
+  makeRoom,
+  spendSteps,
+  spendText,
+  typeName,
+} from "./interpreter.js";
+import { type Capture, PatternError, PatternSearch } from "./patterns.js";
+
+type Run = (state: LuaState) => number;
+type Match = { readonly start: number; readonly end: number; readonly search: PatternSearch };
+
+const caret = "^".charCodeAt(0);
+const percent = "%".charCodeAt(0);
+const zero = "0".charCodeAt(0);
+/** A text that has one of these is more than itself as a pattern. */
+const signs: ReadonlySet<number> = new Set(Buffer.from("^$*+?.([%-"));
+/** Steps of a search that count as one instruction. */
+const stepsPerInstruction = 8;
+
+/** A text among the arguments; numbers count as text. */
+function textArgument(state: LuaState, index: number, name: string): Uint8Array {
+  const type = lua.lua_type(state, index);
+  if (type === lua.LUA_TSTRING || type === lua.LUA_TNUMBER) {
+    return lua.lua_tostring(state, index) ?? emptyBytes;
+  }
+  const given = type < 0 ? "no value" : typeName(state, type);
+  return failAtLine(state, `bad argument #${index} to '${name}' (string expected, got ${given})`);
+}
+
+/** Counts the steps of searches, some at a time. */
+function counter(): () => void {
+  let steps = 0;
+  return () => {
+    if (++steps % (64 * stepsPerInstruction) === 0) spendSteps(64);
+  };
+}
+
+/** Runs something that may find a wrong pattern, which is an error of the script. */
+function searching<T>(state: LuaState, run: () => T): T {
+  try {
+    return run();
+  } catch (error) {
+    if (error instanceof PatternError) return failAtLine(state, error.message);
+    throw error;
+  }
+}
+
+/** The first offset from `from` on where a pattern fits. A `^` allows no other offset. */
+function search(text: Uint8Array, pattern: Uint8Array, from: number): Match | undefined {
+  const isFixed = pattern[0] === caret;
+  const one = new PatternSearch(text, pattern, counter());
+  for (let start = from; start <= text.length; start++) {
+    const end = one.at(start, isFixed ? 1 : 0);
+    if (end !== undefined) return { start, end, search: one };
+    if (isFixed) return undefined;
+  }
+  return undefined;
+}
+
+function pushCapture(state: LuaState, text: Uint8Array, { start, end }: Capture): void {
+  makeRoom(state);
+  if (end === undefined) lua.lua_pushnumber(state, start + 1);
+  else lua.lua_pushstring(state, text.subarray(start, end));
+}
+
+function pushCaptures(state: LuaState, text: Uint8Array, captures: readonly Capture[]): number {
+  for (const one of captures) pushCapture(state, text, one);
+  return captures.length;
+}
+
+/** Where a search begins, from the third argument: from 1 on, or negative from the end. */
+function startOf(state: LuaState, { length }: Uint8Array): number {
+  const given = lua.lua_tonumber(state, 3) || 1;
+  const start = given < 0 ? length + given : given - 1;
+  return Math.min(Math.max(0, Math.trunc(start)), length);
+}
+
+function isPlain(pattern: Uint8Array): boolean {
+  return !pattern.some((byte) => signs.has(byte));
+}
+
+const find: Run = (state) => {
+  const text = textArgument(state, 1, "find");
+  const pattern = textArgument(state, 2, "find");
+  const from = startOf(state, text);
+  if (lua.lua_toboolean(state, 4) || isPlain(pattern)) {
+    const start = Buffer.from(text.buffer, text.byteOffset, text.length).indexOf(pattern, from);
+    spendText((start < 0 ? text.length : start) - from);
+    if (start < 0) lua.lua_pushnil(state);
+    else {
+      lua.lua_pushnumber(state, start + 1);
+      lua.lua_pushnumber(state, start + pattern.length);
+    }
+    return start < 0 ? 1 : 2;
+  }
+  return searching(state, () => {
+    const match = search(text, pattern, from);
+    if (match === undefined) {
+      lua.lua_pushnil(state);
+      return 1;
+    }
+    const { start, end } = match;
+    lua.lua_pushnumber(state, start + 1);
+    lua.lua_pushnumber(state, end);
+    return 2 + pushCaptures(state, text, match.search.groups());
+  });
+};
+
+const match: Run = (state) => {
+  const text = textArgument(state, 1, "match");
+  const pattern = textArgument(state, 2, "match");
+  return searching(state, () => {
+    const match = search(text, pattern, startOf(state, text));
+    if (match === undefined) {
+      lua.lua_pushnil(state);
+      return 1;
+    }
+    return pushCaptures(state, text, match.search.capturesOrWhole(match.start, match.end));
+  });
+};
+
+const gmatch: Run = (state) => {
+  const text = textArgument(state, 1, "gmatch").slice();
+  const pattern = textArgument(state, 2, "gmatch").slice();
+  let from = 0;
+  lua.lua_pushjsfunction(state, (at) =>
+    searching(at, () => {
+      const one = new PatternSearch(text, pattern, counter());
+      for (let start = from; start <= text.length; start++) {
+        const end = one.at(start);
+        if (end === undefined) continue;
+        from = end === start ? end + 1 : end;
+        return pushCaptures(at, text, one.capturesOrWhole(start, end));
+      }
+      from = text.length + 1;
+      return 0;
+    }),
+  );
+  return 1;
+};
+
+/** The pieces that take the place of what was found, with `%1` and its like filled in. */
+function filled(
+  state: LuaState,
+  text: Uint8Array,
+  replacement: Uint8Array,
+  [whole, captures]: readonly [Capture, readonly Capture[]],
+): Uint8Array[] {
+  const pieces: Uint8Array[] = [];
+  let from = 0;
+  for (let at = replacement.indexOf(percent); at >= 0; at = replacement.indexOf(percent, from)) {
+    pieces.push(replacement.subarray(from, at));
+    from = at + 2;
+    const sign = replacement[at + 1] ?? 0;
+    const index = sign - zero;
+    if (index < 0 || index > 9) {
+      pieces.push(replacement.subarray(at + 1, at + 2));
+      continue;
+    }
+    const group = index === 0 ? whole : captures[index - 1];
+    if (group === undefined) return failAtLine(state, "invalid capture index");
+    pushCapture(state, text, group);
+    pieces.push((lua.lua_tostring(state, -1) ?? emptyBytes).slice());
+    lua.lua_pop(state, 1);
+  }
+  pieces.push(replacement.subarray(from));
+  return pieces;
+}
+
+/** What a table or a function, the third argument, has for what was found. */
+function looked(
+  state: LuaState,
+  text: Uint8Array,
+  [whole, captures]: readonly [Capture, readonly Capture[]],
+): Uint8Array[] {
+  if (lua.lua_type(state, 3) === lua.LUA_TTABLE) {
+    pushCapture(state, text, captures[0] ?? whole);
+    lua.lua_gettable(state, 3);
+  } else {
+    lua.lua_pushvalue(state, 3);
+    lua.lua_call(state, pushCaptures(state, text, captures), 1);
+  }
+  const type = lua.lua_type(state, -1);
+  const isKept =
+    type === lua.LUA_TNIL || !(type !== lua.LUA_TBOOLEAN || lua.lua_toboolean(state, -1));
+  if (!isKept && type !== lua.LUA_TSTRING && type !== lua.LUA_TNUMBER) {
+    return failAtLine(state, `invalid replacement value (a ${typeName(state, type)})`);
+  }
+  const value = isKept
+    ? text.subarray(whole.start, whole.end)
+    : (lua.lua_tostring(state, -1) ?? emptyBytes).slice();
+  lua.lua_pop(state, 1);
+  return [value];
+}
+
+const gsub: Run = (state) => {
+  const text = textArgument(state, 1, "gsub");
+  const pattern = textArgument(state, 2, "gsub");
+  const type = lua.lua_type(state, 3);
+  const isText = type === lua.LUA_TSTRING || type === lua.LUA_TNUMBER;
+  if (!isText && type !== lua.LUA_TTABLE && type !== lua.LUA_TFUNCTION) {
+    return failAtLine(state, "bad argument #3 to 'gsub' (string/function/table expected)");
+  }
+  const replacement = isText ? textArgument(state, 3, "gsub") : emptyBytes;
+  const most = lua.lua_type(state, 4) > 0 ? lua.lua_tonumber(state, 4) : Number.POSITIVE_INFINITY;
+  const isFixed = pattern[0] === caret;
+  return searching(state, () => {
+    const one = new PatternSearch(text, pattern, counter());
+    const pieces: Uint8Array[] = [];
+    let [count, offset, kept] = [0, 0, 0];
+    while (count < most && offset <= text.length) {
+      const end = one.at(offset, isFixed ? 1 : 0);
+      if (end !== undefined) {
+        count++;
+        const whole = { start: offset, end };
+        const captured = [whole, one.capturesOrWhole(offset, end)] as const;
+        pieces.push(text.subarray(kept, offset));
+        pieces.push(
+          ...(isText ? filled(state, text, replacement, captured) : looked(state, text, captured)),
+        );
+        kept = end;
+      }
+      offset = end !== undefined && end > offset ? end : offset + 1;
+      if (isFixed) break;
+    }
+    pieces.push(text.subarray(kept));
+    lua.lua_pushstring(state, Buffer.concat(pieces));
+    lua.lua_pushnumber(state, count);
+    return 2;
+  });
+};
+
+/** By name in the library `string`. */
+export const searchFunctions: Readonly<Record<string, Run>> = { find, match, gmatch, gsub };

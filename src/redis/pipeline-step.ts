@@ -1,0 +1,78 @@
+// Commands that a client has pipelined for one slot, as one step. The step takes only as many of
+// them as promise the same together as one by one, and its sender asks again for the rest.
+
+import { emptyBytes } from "../base/bytes.js";
+import { limits } from "../model/limits.js";
+import type { Reply } from "../resp/reply.js";
+import { ReplyWriter, type RespVersion } from "../resp/reply-writer.js";
+import { type ItemCommand, keysOf } from "./commands/command.js";
+import { itemCommand } from "./commands/item-commands.js";
+import type { Items } from "./types/items.js";
+import { textOf, upper, type Words } from "./types/words.js";
+
+const expiries = new Set(["expire", "pexpire", "expireat", "pexpireat", "persist"]);
+
+/** Writes whose replies are short. One with a long reply could not be left to the next step. */
+const shortWrites = new Set([
+  ...expiries,
+  ...["set", "holdfast.set", "setex", "psetex", "setnx", "mset", "append", "setbit", "pfadd"],
+  ...["incr", "decr", "incrby", "decrby", "del", "unlink"],
+  ...["hset", "hmset", "hsetnx", "hincrby", "hdel", "sadd", "srem"],
+  ...["lpush", "rpush", "lset", "lrem", "ltrim", "xadd", "xack", "xdel", "xtrim"],
+  ...["zadd", "zincrby", "zrem", "zremrangebyrank", "zremrangebyscore", "geoadd"],
+]);
+
+/**
+ * Bytes of replies after which no further command runs. With one more short reply the result is
+ * still remembered, so a step that is repeated after a failover answers all its commands.
+ */
+const replyBytesMax = limits.stepResultBytesMax - 512;
+/** Bytes that the result takes for a reply's length. */
+const lengthBytes = 2;
+
+/** Whether a command may be one of several in such a step. */
+export function mayShareStep(command: ItemCommand, words: Words): boolean {
+  if (command.writes !== true) return command.isLong !== true && command.waitMs === undefined;
+  if (!shortWrites.has(command.name)) return false;
+  const isSet = command.name === "set" || command.name === "holdfast.set";
+  return !isSet || !words.slice(3).some((word) => upper(word) === "GET");
+}
+
+/** Runs the first command, and as many as may follow it. Returns their replies. */
+export function runPipeline(
+  { items, version }: { readonly items: Items; readonly version: RespVersion },
+  commands: readonly Words[],
+  run: (words: Words) => Reply,
+): Reply[] {
+  const writer = new ReplyWriter(limits.respReplyBytesMax);
+  writer.version = version;
+  const replies: Reply[] = [];
+  // A record has only the last change of a key, and waits for copies as that one demands. So a
+  // delete must stay the last, and an overwrite must not pass for the first write.
+  const closed = new Set<string>();
+  // Who waits for a list or sorted set is served before the next command sees its first element.
+  const awaited = new Set<string>();
+  let bytes = 0;
+  for (const words of commands) {
+    const command = itemCommand(textOf(words[0] ?? emptyBytes).toLowerCase());
+    const keys = command === undefined ? [] : keysOf(command, words);
+    const isWrite = command?.writes === true;
+    const replaces = isWrite && !expiries.has(command.name);
+    const names = keys.map(textOf);
+    if (names.some((name) => awaited.has(name) || (replaces && closed.has(name)))) break;
+    const before = isWrite ? keys.map((key) => items.kind(key)) : [];
+    writer.reply(run(words));
+    const reply = writer.take();
+    bytes += reply.length + lengthBytes;
+    // A read has changed nothing, so it can run again.
+    if (bytes > replyBytesMax && !isWrite && replies.length > 0) break;
+    replies.push({ kind: "encoded", bytes: reply });
+    if (bytes > replyBytesMax) break;
+    for (const [at, was] of before.entries()) {
+      const [name = "", kind] = [names[at], items.kind(keys[at] ?? emptyBytes)];
+      if (was === "none" || kind === "none") closed.add(name);
+      if (was !== kind && (kind === "list" || kind === "zset")) awaited.add(name);
+    }
+  }
+  return replies;
+}

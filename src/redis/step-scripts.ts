@@ -1,0 +1,166 @@
+// Runs the scripts of a step at the shard's primary, and decides what a script's failure means for
+// the other commands of its transaction.
+
+import { emptyBytes } from "../base/bytes.js";
+import { CacheError } from "../model/cache-error.js";
+import type { Slot } from "../model/ids.js";
+import { slotOf } from "../model/slot.js";
+import { errorReply, type Reply } from "../resp/reply.js";
+import { keysOf, malformed } from "./commands/command.js";
+import { itemCommand } from "./commands/item-commands.js";
+import { type ScriptBudget, ScriptLimitError } from "./lua/budget.js";
+import { runScript } from "./lua/run-script.js";
+import { headOf } from "./lua/shebang.js";
+import type { Items } from "./types/items.js";
+import {
+  CommandError,
+  crossSlot,
+  textOf,
+  unsupported,
+  type Words,
+  withPrefix,
+  wrongArity,
+} from "./types/words.js";
+
+/** The error for a script that calls what is no command on items. */
+export type Refusal = (name: string) => string;
+
+/** What scripts need of the step that they run in. */
+export type ScriptHost = {
+  readonly items: Items;
+  /** What they publish. It is sent once the step has succeeded. */
+  readonly messages: { readonly channel: Uint8Array; readonly message: Uint8Array }[];
+  readonly refusal: Refusal;
+  /** Runs a command on items. */
+  readonly run: (words: Words) => Reply;
+  /** What lasts when the step begins again; see {@link ScriptFailure}. */
+  readonly scripts: {
+    readonly budget: () => ScriptBudget;
+    /** The errors of the scripts that have failed, by their position in the step. */
+    readonly failures: Map<number, Reply>;
+  };
+};
+
+type ScriptWork = {
+  readonly source: Uint8Array;
+  readonly sha: string;
+  readonly keys: Words;
+  readonly args: Words;
+  readonly isRead: boolean;
+  /** A key of its slot; empty = it names none. */
+  readonly home: Uint8Array;
+  readonly borrowed?:
+    | readonly { readonly key: Uint8Array; readonly value: Uint8Array | undefined }[]
+    | undefined;
+};
+
+/** A script without keys begins with one of another slot. */
+export class ElsewhereError extends Error {
+  readonly key: Uint8Array;
+
+  constructor(key: Uint8Array) {
+    super("the script belongs to another slot");
+    this.key = key;
+  }
+}
+
+/**
+ * A script has failed as it would in Redis. The step begins again without it, so that the script
+ * has no effect and the other commands of its transaction still run atomically.
+ */
+export class ScriptFailure extends Error {}
+
+/** Each failure repeats the commands before it, while the node serves nobody else. */
+const scriptFailuresMax = 4;
+
+/**
+ * Runs the script at a position of the step.
+ * @throws {CacheError} when it fails for a reason that Redis does not have
+ * @throws {ScriptFailure} when it fails for another one
+ */
+export function runScriptAt(step: ScriptHost, work: ScriptWork, at: number): Reply {
+  const { failures } = step.scripts;
+  const failed = failures.get(at);
+  if (failed !== undefined) return failed;
+  const budget = step.scripts.budget();
+  const calls = new ScriptCalls(step, work);
+  try {
+    budget.beginScript();
+    return runScript(work, { budget, call: (one) => calls.call(one) });
+  } catch (error) {
+    if (!(error instanceof CommandError || error instanceof ScriptLimitError)) throw error;
+    const text = withPrefix(error.message, "ERR");
+    // This code lets the transaction be divided, so that each script has the limits to itself.
+    if (budget.isShared) throw new CacheError("ITEM_TOO_LARGE", text);
+    if (budget.exceeded !== undefined || calls.isUnsupported) throw unsupported(text);
+    if (failures.size === scriptFailuresMax) throw new CacheError("ITEM_TOO_LARGE", text);
+    failures.set(at, errorReply(text));
+    throw new ScriptFailure();
+  }
+}
+
+/** Runs the commands that one script calls. */
+class ScriptCalls {
+  /** Whether the last call was rejected although Redis might have served it. */
+  isUnsupported = false;
+  readonly #step: ScriptHost;
+  readonly #work: ScriptWork;
+  readonly #home: Slot;
+  /** Until it is true, the first command with keys tells where the script belongs. */
+  #isPlaced: boolean;
+  #isRead: boolean | undefined;
+
+  constructor(step: ScriptHost, work: ScriptWork) {
+    this.#step = step;
+    this.#work = work;
+    this.#home = slotOf(work.home);
+    this.#isPlaced = work.home.length > 0;
+  }
+
+  call(words: Words): Reply {
+    const [step, work] = [this.#step, this.#work];
+    const name = textOf(words[0] ?? emptyBytes).toLowerCase();
+    this.isUnsupported = false;
+    const own = ownReply(name, words, step);
+    if (own !== undefined) return own;
+    const command = itemCommand(name);
+    if (command === undefined) return this.#unsupported(step.refusal(name));
+    this.#isRead ??= work.isRead || headOf(work.source).isRead;
+    if (this.#isRead && command.writes === true) {
+      return errorReply("ERR Write commands are not allowed from read-only scripts.");
+    }
+    if (malformed(command, words) === wrongArity(name)) {
+      return errorReply("ERR Wrong number of args calling Redis command from script");
+    }
+    const keys = keysOf(command, words);
+    const other = keys.find((key) => !step.items.isTogether && slotOf(key) !== this.#home);
+    if (other !== undefined) {
+      const copy = work.borrowed?.find(({ key }) => Buffer.compare(key, other) === 0);
+      if (copy !== undefined && name === "get" && words.length === 2) return copy.value ?? null;
+      if (this.#isPlaced) return this.#unsupported(crossSlot);
+      throw new ElsewhereError(other);
+    }
+    this.#isPlaced ||= keys.length > 0;
+    return step.run(words);
+  }
+
+  #unsupported(text: string): Reply {
+    this.isUnsupported = true;
+    return errorReply(text);
+  }
+}
+
+/** A script's reply to a command that concerns no items; undefined = it is another command. */
+function ownReply(name: string, words: Words, { items, messages }: ScriptHost): Reply | undefined {
+  const [, first, second] = words;
+  if (name === "time" && words.length === 1) {
+    const { wall } = items;
+    return [String(Math.floor(wall / 1000)), String((wall % 1000) * 1000)];
+  }
+  if (name === "ping" && words.length < 3) return first ?? { kind: "status", text: "PONG" };
+  if (name === "echo" && words.length === 2) return first ?? null;
+  if (name !== "publish" || first === undefined || second === undefined) return undefined;
+  messages.push({ channel: first, message: second });
+  // It is sent once the script has succeeded, so nobody knows yet who hears it.
+  return 0;
+}

@@ -1,0 +1,93 @@
+// A worker's streams to all nodes of the cache: it reports what it can do, and gets tasks.
+
+import type { Client, ClientDuplexStream } from "@grpc/grpc-js";
+import type { cache } from "../gen/messages.js";
+import { originServiceDefinition } from "../gen/services.js";
+import type { CacheClient } from "./cache-client.js";
+
+type Stream = ClientDuplexStream<cache.v1.WorkerMessage.$Properties, cache.v1.OriginTask>;
+type Link = { readonly client: Client; readonly stream: Stream };
+
+export type NodeLinksParts = {
+  readonly cache: Pick<CacheClient, "map" | "on">;
+  /** Makes a channel to a node. */
+  readonly dial: (address: string) => Client;
+  readonly describe: () => cache.v1.OriginWorker.$Properties;
+  /** Does a task. Never rejects. */
+  readonly perform: (task: cache.v1.OriginTask) => Promise<cache.v1.TaskResult.$Properties>;
+};
+
+/** Milliseconds between two reports, and before a lost stream is opened again. */
+const reportMs = 500;
+const againMs = 250;
+/** Milliseconds for a node to accept the worker: a machine that is gone refuses nothing. */
+const acceptedMsMax = 5000;
+
+export class NodeLinks {
+  readonly #parts: NodeLinksParts;
+  readonly #links = new Map<string, Link>();
+  readonly #stopListening: () => void;
+  readonly #timer: NodeJS.Timeout;
+  #isClosed = false;
+
+  constructor(parts: NodeLinksParts) {
+    this.#parts = parts;
+    this.#stopListening = parts.cache.on("topology", () => this.#follow());
+    this.#timer = setInterval(() => this.tell(), reportMs);
+    this.#follow();
+  }
+
+  /** Reports to all nodes. */
+  tell(): void {
+    const worker = this.#parts.describe();
+    for (const { stream } of this.#links.values()) stream.write({ worker });
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#stopListening();
+    clearInterval(this.#timer);
+    for (const { client, stream } of this.#links.values()) {
+      stream.end();
+      client.close();
+    }
+    this.#links.clear();
+  }
+
+  /** Opens a stream to every node that has none. */
+  #follow(): void {
+    if (this.#isClosed) return;
+    for (const { address, state } of this.#parts.cache.map.nodes.values()) {
+      if (state !== "GONE" && !this.#links.has(address)) this.#open(address);
+    }
+  }
+
+  #open(address: string): void {
+    const client = this.#parts.dial(address);
+    const { path, requestSerialize, responseDeserialize } = originServiceDefinition.work;
+    const stream = client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
+    this.#links.set(address, { client, stream });
+    let isOver = false;
+    const over = (): void => {
+      if (isOver) return;
+      isOver = true;
+      clearTimeout(late);
+      client.close();
+      if (this.#links.get(address)?.client === client) this.#links.delete(address);
+      // An unreachable node is tried at the same pace: it costs one connection attempt.
+      setTimeout(() => this.#follow(), againMs).unref();
+    };
+    const late = setTimeout(over, acceptedMsMax).unref();
+    stream.on("error", over);
+    stream.on("end", over);
+    stream.on("data", (task: cache.v1.OriginTask) => {
+      clearTimeout(late);
+      // The first one only says that the node accepts the worker.
+      if (task.id === 0) return;
+      void this.#parts.perform(task).then((result) => {
+        if (!isOver) stream.write({ result: { ...result, id: task.id } });
+      });
+    });
+    stream.write({ worker: this.#parts.describe() });
+  }
+}

@@ -1,0 +1,84 @@
+// Addresses in configurations, "host:port": where a node listens, and where others reach it.
+
+import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
+import { redacted } from "../../base/redaction.js";
+import { UsageError } from "./flags.js";
+
+/** These mean every address of a machine. A node can listen on them, but nobody can call them. */
+const wildcards: ReadonlySet<string> = new Set(["0.0.0.0", "[::]", "[::0]", "[0:0:0:0:0:0:0:0]"]);
+
+/** @throws {UsageError} when the text is not "host:port" */
+export function address(text: string, origin: string): string {
+  const parts = /^(\[[0-9a-fA-F:]+\]|[A-Za-z0-9._-]+):(\d{1,5})$/.exec(text);
+  const port = Number(parts?.[2]);
+  if (parts !== null && port <= 65_535) return text;
+  throw new UsageError(`${origin} is "${redacted(text)}"; it must be host:port`);
+}
+
+/** @throws {UsageError} when other nodes could not connect to the address */
+export function reachable(text: string, origin: string): string {
+  const checked = address(text, origin);
+  if (wildcards.has(hostOf(checked))) {
+    const name = "the address or name by which they reach this machine";
+    throw new UsageError(`${origin} is "${text}", which no other machine can call; give ${name}`);
+  }
+  if (checked.endsWith(":0")) throw new UsageError(`${origin} is "${text}"; it needs a port`);
+  return checked;
+}
+
+/** Addresses that a configuration names: this node's, if it does, and those of other nodes. */
+export type ConfiguredAddresses = {
+  readonly own: string | undefined;
+  readonly others: readonly string[];
+};
+
+/**
+ * The address for others. If the node listens on all addresses, it is what `--voters` says of this
+ * node, or the machine's first address that others can call, of the kind that the others have.
+ */
+export function advertisedBy(listen: string, { own, others }: ConfiguredAddresses): string {
+  if (!wildcards.has(hostOf(listen))) return listen;
+  if (own !== undefined) return own;
+  const prefersSix = others.length > 0 && others.every((one) => one.startsWith("["));
+  const rank = ({ family, address: one }: NetworkInterfaceInfo): number =>
+    (isLinkLocal(one) ? 2 : 0) + ((family === "IPv6") === prefersSix ? 0 : 1);
+  const outward = Object.values(networkInterfaces())
+    .flatMap((addresses) => addresses ?? [])
+    // A link-local address of IPv6 means nothing without the interface.
+    .filter(({ internal, family, address: one }) => {
+      return !internal && !(family === "IPv6" && isLinkLocal(one));
+    })
+    .sort((a, b) => rank(a) - rank(b))[0];
+  const host = outward?.family === "IPv6" ? `[${outward.address}]` : outward?.address;
+  return `${host ?? "127.0.0.1"}${listen.slice(listen.lastIndexOf(":"))}`;
+}
+
+/** Such addresses reach no further than the next switch, and may be the same on each machine. */
+function isLinkLocal(one: string): boolean {
+  return one.startsWith("169.254.") || /^fe[89ab]/i.test(one);
+}
+
+/**
+ * Where others reach another door of a node: at the node's name for them, unless it has its own.
+ */
+export function advertisedDoor(listen: string, advertise: string): string {
+  if (!wildcards.has(hostOf(listen))) return listen;
+  return `${hostOf(advertise)}${listen.slice(listen.lastIndexOf(":"))}`;
+}
+
+/** Without TLS nothing is authenticated, so by default only this machine may connect. */
+export function demandLoopback(one: string): void {
+  const host = hostOf(one);
+  if (one === "" || host === "localhost" || host === "[::1]" || /^127(?:\.\d+){3}$/.test(host)) {
+    return;
+  }
+  throw new UsageError(
+    `${one} is reachable from other machines and nothing is authenticated; ` +
+      "give it certificates (--tls-cert, --tls-key, --tls-ca; `holdfast cert` makes them), " +
+      "listen on 127.0.0.1, or say --insecure",
+  );
+}
+
+function hostOf(one: string): string {
+  return one.slice(0, one.lastIndexOf(":"));
+}

@@ -1,0 +1,86 @@
+// Reads JSON configuration files, and rejects mistakes that JSON.parse accepts. Every error names
+// the file, and the line if possible.
+
+import { readFileSync } from "node:fs";
+import { parse, type ValueNode } from "@humanwhocodes/momoa";
+import { savedText } from "../../base/saved-text.js";
+import { UsageError } from "./flags.js";
+
+/**
+ * The fields of the JSON object in the file.
+ * @throws {UsageError} when it cannot be read, is not an object, or repeats a field
+ */
+export function readConfigObject(path: string): Readonly<Record<string, unknown>> {
+  const value = readJsonFile(path);
+  if (typeof value === "object" && value !== null && !Array.isArray(value)) {
+    return value as Readonly<Record<string, unknown>>;
+  }
+  throw new UsageError(`${path} must hold a JSON object`);
+}
+
+/** @throws {UsageError} when the file is not readable JSON, or an object repeats a field */
+export function readJsonFile(path: string): unknown {
+  const text = textOf(path);
+  if (text.trim() === "") throw new UsageError(`cannot read ${path}: it is empty`);
+  const { body, value } = parsed(text, path);
+  const repeated = repeatedName(body);
+  if (repeated !== undefined) {
+    const { name, lines } = repeated;
+    throw new UsageError(`${path}: "${name}" is given twice, in lines ${lines.join(" and ")}`);
+  }
+  return value;
+}
+
+function textOf(path: string): string {
+  try {
+    return savedText(readFileSync(path));
+  } catch (error) {
+    throw new UsageError(`cannot read ${path}: ${messageOf(error)}`);
+  }
+}
+
+/**
+ * The text as a syntax tree with line numbers, and as a value. Each parser rejects its own errors.
+ */
+function parsed(text: string, path: string): { body: ValueNode; value: unknown } {
+  try {
+    return { body: parse(text).body, value: JSON.parse(text) };
+  } catch (error) {
+    throw new UsageError(`cannot read ${path}: it is not valid JSON; ${faultOf(text, error)}`);
+  }
+}
+
+/** The problem at the place where the parser stopped. */
+function faultOf(text: string, error: unknown): string {
+  const { line, offset } = error as { readonly line?: number; readonly offset?: number };
+  if (/end of input/i.test(messageOf(error))) return "it ends too early";
+  if (line === undefined || offset === undefined) return messageOf(error);
+  return `line ${line} has an unexpected ${[...text.slice(offset, offset + 2)][0]}`;
+}
+
+/** The first repeated name in one object. JSON.parse silently ignores all but the last. */
+function repeatedName(value: ValueNode): { name: string; lines: number[] } | undefined {
+  if (value.type === "Array") return firstOf(value.elements, (one) => repeatedName(one.value));
+  if (value.type !== "Object") return undefined;
+  const lines = new Map<string, number>();
+  return firstOf(value.members, (member) => {
+    const name = member.name.type === "String" ? member.name.value : member.name.name;
+    const { line } = member.loc.start;
+    const before = lines.get(name);
+    if (before !== undefined) return { name, lines: [before, line] };
+    lines.set(name, line);
+    return repeatedName(member.value);
+  });
+}
+
+function firstOf<T, U>(items: readonly T[], find: (item: T) => U | undefined): U | undefined {
+  for (const item of items) {
+    const inner = find(item);
+    if (inner !== undefined) return inner;
+  }
+  return undefined;
+}
+
+function messageOf(error: unknown): string {
+  return (error instanceof Error ? error.message : String(error)).split("\n", 1)[0] ?? "";
+}

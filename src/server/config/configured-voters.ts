@@ -1,0 +1,52 @@
+// The first voters of a cluster in a configuration: either names and addresses, the same text for
+// all nodes, or also the identity of each data directory.
+
+import { isNodeId, type NodeId, type StoreId, storeId } from "../../model/ids.js";
+import { address, reachable } from "./address.js";
+import { UsageError } from "./flags.js";
+
+/** A first voter, identified by its data directory. */
+export type ConfiguredVoter = {
+  readonly id: NodeId;
+  readonly storeId: StoreId;
+  readonly address: string;
+};
+
+/** A node that founds the cluster together with others. */
+export type Founder = Pick<ConfiguredVoter, "id" | "address">;
+
+/** Either voters with data directories, or founders by name; never both. */
+export type FirstVoters = {
+  readonly voters: readonly ConfiguredVoter[];
+  readonly founders: readonly Founder[];
+};
+
+/** Reads "id@host:port,…" or "id=storeId@host:port,…". @throws {UsageError} naming the mistake */
+export function firstVotersOf(text: string | undefined, origin: string): FirstVoters {
+  const voters: ConfiguredVoter[] = [];
+  const founders: Founder[] = [];
+  for (const part of (text ?? "").split(",").flatMap((one) => one.trim() || [])) {
+    const [, id = "", store, where = ""] = /^([^=@]*)(?:=([^@]*))?@(.*)$/.exec(part) ?? [];
+    if (!isNodeId(id) || (store !== undefined && !/^[0-9a-f]{32}$/.test(store))) {
+      const form = "id@host:port, or id=storeId@host:port";
+      throw new UsageError(`${origin}: "${part}" is not of the form ${form}`);
+    }
+    const isKnown = [...voters, ...founders].some((one) => one.id === id);
+    if (isKnown) throw new UsageError(`${origin}: ${id} is named twice`);
+    const name = `${origin}: ${id}`;
+    if (store === undefined) founders.push({ id, address: reachable(where, name) });
+    else voters.push({ id, storeId: storeId(store), address: address(where, name) });
+  }
+  if (voters.length > 0 && founders.length > 0) {
+    throw new UsageError(`${origin}: name a store id for every voter, or for none`);
+  }
+  return { voters, founders };
+}
+
+/** Converts a voter in a JSON file to the form of the flag. */
+export function voterText(value: unknown): string {
+  if (typeof value !== "object" || value === null) return String(value);
+  const { id, storeId: store, address: where } = value as Record<string, unknown>;
+  const isNamed = store === undefined && where !== undefined;
+  return `${String(id)}${isNamed ? "" : `=${String(store)}`}@${String(where)}`;
+}

@@ -1,0 +1,84 @@
+// The security of a node, from its configuration: certificates, doors with TLS, and the guard.
+
+import { Guard } from "../../api/admission/guard.js";
+import type { NodeDriver } from "../../driver/node.js";
+import type { CertifiedName } from "../../model/certified-name.js";
+import { systemClock } from "../../platform/system-clock.js";
+import { TlsDoors } from "../../platform/tls-doors.js";
+import { TlsFileError, TlsMaterial } from "../../platform/tls-material.js";
+import type { Logger } from "../../ports/logger.js";
+import type { Metrics } from "../../ports/metrics.js";
+import { UsageError } from "./flags.js";
+import type { NodeConfig } from "./node-config.js";
+
+/** A node's TLS. Absent = it has none. */
+export type NodeTls = {
+  readonly material: TlsMaterial;
+  readonly doors: TlsDoors;
+  /** Whether connections without TLS are accepted, too. */
+  readonly plainToo: boolean;
+};
+
+export type SecurityParts = { readonly logger: Logger; readonly metrics: Metrics };
+
+/** @throws {UsageError} when the certificates cannot be used, or name another node */
+export async function openMaterial(config: Pick<NodeConfig, "id" | "tls">): Promise<TlsMaterial> {
+  const { id, tls } = config;
+  if (tls === undefined) throw new UsageError("--tls-cert, --tls-key and --tls-ca are missing");
+  let material: TlsMaterial;
+  try {
+    material = await TlsMaterial.open(tls);
+  } catch (error) {
+    throw error instanceof TlsFileError ? new UsageError(error.message) : error;
+  }
+  const { name } = material;
+  if (name?.kind === "node" && name.name === id) return material;
+  throw new UsageError(
+    `${tls.cert} is for ${nameText(name)}, not for node ${id}; ` +
+      `make a certificate with \`holdfast cert node ${id}\``,
+  );
+}
+
+export async function openTls(
+  config: NodeConfig,
+  parts: SecurityParts,
+): Promise<NodeTls | undefined> {
+  if (config.tls === undefined) return undefined;
+  const material = await openMaterial(config);
+  const { flaw } = material;
+  const { join, voters, founders } = config;
+  const hasPeers = join !== undefined || voters.length > 1 || founders.length > 1;
+  if (flaw !== undefined && hasPeers) throw new UsageError(flaw);
+  if (flaw !== undefined) parts.logger.warn("no other node can connect to this one", { flaw });
+  material.watch(parts);
+  const plainToo = config.tls.optional;
+  return { material, plainToo, doors: new TlsDoors({ material, plainToo, logger: parts.logger }) };
+}
+
+/** The guard of all doors. Without TLS it asks for nothing, since tokens could be read. */
+export function guardOf(
+  tls: NodeTls | undefined,
+  node: Pick<NodeDriver, "state" | "machine" | "onTick">,
+  parts: SecurityParts,
+): Guard {
+  const demand = tls === undefined ? "nobody" : tls.plainToo ? "willing" : "all";
+  const guard = new Guard({ ...parts, demand, users: () => node.state.users, clock: systemClock });
+  node.machine.listen(() => guard.refresh());
+  node.onTick(() => guard.refresh());
+  return guard;
+}
+
+/**
+ * The warning of missing security, for the log and the console at every start; undefined = none.
+ */
+export function insecurityOf({ tls, insecureListen }: NodeConfig): string | undefined {
+  if (tls?.optional === true) {
+    return "--tls-optional: callers without TLS and credentials may still do everything";
+  }
+  if (tls !== undefined || !insecureListen) return undefined;
+  return "INSECURE: anybody who reaches this node may read and change everything (--insecure)";
+}
+
+function nameText(name: CertifiedName | undefined): string {
+  return name === undefined ? "nobody that Holdfast knows" : `${name.kind} ${name.name}`;
+}

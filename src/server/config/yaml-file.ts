@@ -1,0 +1,37 @@
+// Reads the YAML files of the programs beside the nodes. Their texts may name variables of the
+// environment.
+
+import { readFileSync } from "node:fs";
+import { parse, YAMLParseError } from "yaml";
+import { savedText } from "../../base/saved-text.js";
+import { UsageError } from "./flags.js";
+import { withVariables } from "./variables.js";
+
+/** @throws {UsageError} naming the file, when it cannot be read or has no fields */
+export function readYaml(
+  path: string,
+  environment: Readonly<Record<string, string | undefined>>,
+): object {
+  const value = withVariables(parsed(path), path, environment);
+  if (typeof value === "object" && value !== null && !Array.isArray(value)) return value;
+  throw new UsageError(`${path} must have fields, as cache: 127.0.0.1:7401`);
+}
+
+function parsed(path: string): unknown {
+  let text: string;
+  try {
+    text = savedText(readFileSync(path));
+  } catch (error) {
+    throw new UsageError(`cannot read ${path}: ${(error as Error).message}`);
+  }
+  try {
+    // The parser's warnings quote lines of the file, which may hold passwords.
+    return parse(text, { logLevel: "error" });
+  } catch (error) {
+    // So do its errors, after a colon.
+    const [problem = ""] = (error as Error).message.split(/: |:?\n| at line \d/, 1);
+    const [start] = error instanceof YAMLParseError ? (error.linePos ?? []) : [];
+    const place = start === undefined ? "" : ` at line ${start.line}, column ${start.col}`;
+    throw new UsageError(`cannot read ${path}: it is not valid YAML; ${problem}${place}`);
+  }
+}

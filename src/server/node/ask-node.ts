@@ -1,0 +1,51 @@
+// Sends one question to another node over its public API. For the programs in this folder, which
+// start before they have a node of their own.
+
+import { type ChannelCredentials, Client, credentials } from "@grpc/grpc-js";
+import { tlsChannelOptions } from "../../platform/peer/peer-credentials.js";
+import { dialFailure, directly, targetOf } from "../../wire/dialing.js";
+
+/** A unary method, as the generated service tables describe it. */
+export type AskedMethod<Request, Answer> = {
+  readonly path: string;
+  readonly requestSerialize: (message: Request) => Buffer;
+  readonly responseDeserialize: (bytes: Buffer) => Answer;
+};
+
+/** A client of the node at "host:port", by default without TLS. The caller must close it. */
+export function clientOf(
+  address: string,
+  secured: ChannelCredentials = credentials.createInsecure(),
+): Client {
+  return new Client(targetOf(address), secured, { ...directly, ...tlsChannelOptions });
+}
+
+/** Why no answer came, in a few words. */
+export class Unanswered {
+  readonly why: string;
+
+  constructor(why: string) {
+    this.why = why;
+  }
+}
+
+export function askNode<Request, Answer>(
+  client: Client,
+  method: AskedMethod<Request, Answer>,
+  request: Request,
+  timeoutMs: number,
+): Promise<Answer | Unanswered> {
+  return new Promise((resolve) => {
+    client.makeUnaryRequest(
+      method.path,
+      method.requestSerialize,
+      method.responseDeserialize,
+      request,
+      { deadline: Date.now() + timeoutMs },
+      (error, answer) => {
+        if (error === null && answer !== undefined) resolve(answer);
+        else resolve(new Unanswered(dialFailure(error?.details || error?.message || "nothing")));
+      },
+    );
+  });
+}

@@ -1,0 +1,89 @@
+// The metrics of the cluster as a whole, as this node knows it, and of its copies elsewhere.
+
+import type { NodeDriver } from "../../driver/node.js";
+import { healthOf } from "../../model/cluster-health.js";
+import { counterOf, ordinalOf } from "../../model/sequence.js";
+import { copiesOf } from "../../model/shard-map.js";
+import type { PrometheusMetrics } from "../../platform/prometheus-metrics.js";
+import { factsIn } from "./readiness.js";
+
+/** Events that are worth an alert or a line on a board. */
+const countedEvents = ["failover", "cold-start", "promotion", "loss", "hand-over", "move", "fence"];
+
+export class ClusterGauges {
+  readonly #node: NodeDriver;
+  readonly #events = new Map(countedEvents.map((kind) => [kind, 0]));
+  #seen = 0;
+
+  constructor(node: NodeDriver) {
+    this.#node = node;
+    node.machine.listen(({ history }, before) => {
+      if (history === before.history) return;
+      // Events from before this process knew the cluster are not news.
+      if (before.clusterId !== undefined) this.#count(history);
+      this.#seen = history.at(-1)?.index ?? 0;
+    });
+  }
+
+  measure(metrics: PrometheusMetrics): void {
+    const { losses } = this.#node.state;
+    this.#measureHealth(metrics);
+    let lost = 0;
+    let unknown = 0;
+    for (const { lostCount } of losses) {
+      if (lostCount === "unknown") unknown++;
+      else lost += lostCount;
+    }
+    metrics.gauge("holdfast_lost_writes", lost);
+    metrics.gauge("holdfast_losses_unknown", unknown);
+    const events = [...this.#events].map(([kind, value]) => ({ labels: { kind }, value }));
+    metrics.show({ name: "holdfast_cluster_events_total", kind: "counter" }, events);
+    metrics.show({ name: "holdfast_replication_lag_records", kind: "gauge" }, this.#lags());
+  }
+
+  /** A node outside of its cluster knows only old things, which would raise false alarms. */
+  #measureHealth(metrics: PrometheusMetrics): void {
+    const facts = factsIn(this.#node);
+    const { total, serving, underReplicated } = facts.shards;
+    const { isHealthy } = healthOf(facts);
+    const missing = new Set([...facts.silentVoters, ...facts.lostVotes]);
+    const gauges = [
+      ["holdfast_shards", total],
+      ["holdfast_shards_lacking_copies", underReplicated],
+      ["holdfast_shards_without_primary", total - serving],
+      ["holdfast_voters_missing", missing.size],
+      ["holdfast_healthy", isHealthy ? 1 : 0],
+    ] as const;
+    for (const [name, value] of gauges) {
+      metrics.show({ name, kind: "gauge" }, facts.hasLeader ? [{ labels: {}, value }] : []);
+    }
+  }
+
+  #count(history: readonly { readonly index: number; readonly kind: string }[]): void {
+    for (let at = history.length - 1; at >= 0; at--) {
+      const row = history[at];
+      if (row === undefined || row.index <= this.#seen) break;
+      const count = this.#events.get(row.kind);
+      if (count !== undefined) this.#events.set(row.kind, count + 1);
+    }
+  }
+
+  /** The most records by which each other node's copies are behind the primaries here. */
+  #lags(): { readonly labels: { readonly to: string }; readonly value: number }[] {
+    const lags = new Map<string, number>();
+    const { shards } = this.#node.state;
+    for (const { replica, shard } of this.#node.copies()) {
+      if (replica.role() !== "primary") continue;
+      const { last, copies } = replica.status();
+      const record = shards[shard];
+      const members = record === undefined ? [] : copiesOf(record).map(({ node }) => node);
+      for (const { member, acked } of copies) {
+        if (!members.includes(member.node)) continue;
+        // Sequences of different epochs cannot be subtracted.
+        const behind = ordinalOf(acked) === ordinalOf(last) ? last - acked : counterOf(last);
+        lags.set(member.node, Math.max(lags.get(member.node) ?? 0, behind));
+      }
+    }
+    return [...lags].map(([to, value]) => ({ labels: { to }, value }));
+  }
+}

@@ -1,0 +1,168 @@
+// `holdfast --join HOST:PORT`: asks any node for the cluster's voters. They are saved in the data
+// directory, so that the node can start again even if that node is gone.
+
+import { existsSync, renameSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { type ChannelCredentials, credentials } from "@grpc/grpc-js";
+import type { cache } from "../../gen/messages.js";
+import { adminServiceDefinition as admin } from "../../gen/services.js";
+import { CacheError } from "../../model/cache-error.js";
+import { isNodeId, storeId } from "../../model/ids.js";
+import { demandUnlocked } from "../../platform/level-log-store.js";
+import { makeDirectory } from "../../platform/make-directory.js";
+import { credentialsFor } from "../../platform/peer/peer-credentials.js";
+import { TlsDoors } from "../../platform/tls-doors.js";
+import { readJsonFile } from "../config/config-file.js";
+import type { ConfiguredVoter } from "../config/configured-voters.js";
+import { UsageError } from "../config/flags.js";
+import type { NodeConfig } from "../config/node-config.js";
+import { openMaterial } from "../config/node-security.js";
+import { askNode, clientOf, Unanswered } from "./ask-node.js";
+import { WaitingRoom } from "./waiting-room.js";
+
+/** Milliseconds for one answer. A status waits up to a second for nodes that do not report. */
+const askMsMax = 2000;
+const pauseMs = 250;
+/** Milliseconds before a known member starts with the voters that it saved earlier. */
+const memberPatienceMs = 1000;
+/** Milliseconds before joining fails: when nobody answers, and when there is no leader. */
+const patienceMs = { silent: 10_000, leaderless: 60_000 };
+/** Milliseconds without success before the user is told what the node waits for. */
+const quietMs = 700;
+
+/**
+ * The result of a search. `silent`: nobody answers. `leaderless`: a node answers, but has no
+ * leader.
+ */
+type SearchResult =
+  | { readonly kind: "cluster"; readonly voters: readonly ConfiguredVoter[] }
+  | { readonly kind: "silent" | "leaderless"; readonly what: string };
+
+/**
+ * Adds the cluster's voters to a configuration. They come from the nodes in `join`, or from the
+ * founders if this node is not one of them. It waits for founders without a limit, since all nodes
+ * may be started at once.
+ * @param say called with a line about what the node waits for
+ * @throws {UsageError} when nobody answers, or a living node has the same name
+ * @throws {CacheError} NO_LEADER when the nodes that answer have no leader
+ * @throws {DataDirectoryError} when another process uses the data directory
+ */
+export async function joined(
+  config: NodeConfig,
+  say: (line: string) => void = () => undefined,
+): Promise<NodeConfig> {
+  const { data, id, founders } = config;
+  const isFounder = founders.some((one) => one.id === id);
+  const addresses = config.join?.split(",") ?? founders.map(({ address }) => address);
+  if (addresses.length === 0 || isFounder) return config;
+  await demandUnlocked(data);
+  const file = join(data, "cluster.json");
+  const isKnown = existsSync(file);
+  const beganAt = Date.now();
+  let said = "";
+  using material = config.tls && (await openMaterial(config));
+  const plainToo = config.tls?.optional === true;
+  const doors = material && new TlsDoors({ material, plainToo });
+  await using room = await WaitingRoom.open(config.http, doors);
+  // While a cluster changes over, its nodes may not have TLS yet.
+  const ways = [
+    ...(material === undefined ? [] : [() => credentialsFor(material)]),
+    ...(material === undefined || plainToo ? [credentials.createInsecure] : []),
+  ];
+  for (;;) {
+    const search = await clusterAmong(addresses, ways, isKnown ? undefined : id);
+    if (search.kind === "cluster") {
+      makeDirectory(data);
+      writeFileSync(`${file}.new`, `${JSON.stringify(search.voters, undefined, 2)}\n`);
+      renameSync(`${file}.new`, file);
+      return { ...config, join: addresses.join(","), voters: search.voters, founders: [] };
+    }
+    const { kind, what } = search;
+    const waitedMs = Date.now() - beganAt;
+    if (isKnown && waitedMs >= memberPatienceMs) {
+      const voters = readVoters(file);
+      return { ...config, join: addresses.join(","), voters, founders: [] };
+    }
+    if (config.join !== undefined && waitedMs >= patienceMs[kind]) {
+      throw givenUp(kind, config.join, what);
+    }
+    room.reason = `waits to join: ${what}`;
+    if (waitedMs >= quietMs && what !== said) {
+      said = what;
+      say(`${id} ${room.reason}`);
+    }
+    await new Promise((resolve) => setTimeout(resolve, pauseMs));
+  }
+}
+
+function givenUp(kind: "silent" | "leaderless", addresses: string, what: string): Error {
+  if (kind === "leaderless") return new CacheError("NO_LEADER", what);
+  return new UsageError(`no node of a cluster answers at --join ${addresses}: ${what}`);
+}
+
+function readVoters(file: string): readonly ConfiguredVoter[] {
+  return readJsonFile(file) as readonly ConfiguredVoter[];
+}
+
+/** The first cluster with a leader at these addresses, or else the most advanced answer. */
+async function clusterAmong(
+  addresses: readonly string[],
+  ways: readonly (() => ChannelCredentials)[],
+  newcomer: string | undefined,
+): Promise<SearchResult> {
+  let nearest: SearchResult | undefined;
+  for (const address of addresses) {
+    for (const way of ways) {
+      const search = await clusterAt(address, way(), newcomer);
+      if (search.kind === "cluster") return search;
+      if (nearest?.kind !== "leaderless") nearest = search;
+    }
+  }
+  const isOnlyOne = nearest?.kind === "leaderless" || addresses.length === 1;
+  if (nearest !== undefined && isOnlyOne) return nearest;
+  return { kind: "silent", what: `nobody answers at ${addresses.join(", ")}` };
+}
+
+/**
+ * The voters according to the node at this address.
+ * @param newcomer the new node's name, which no living node may have
+ */
+async function clusterAt(
+  address: string,
+  secured: ChannelCredentials,
+  newcomer: string | undefined,
+): Promise<SearchResult> {
+  const client = clientOf(address, secured);
+  const status = await askNode(client, admin.getStatus, {}, askMsMax);
+  const raft = await askNode(client, admin.raftStatus, {}, askMsMax);
+  client.close();
+  if (status instanceof Unanswered) return { kind: "silent", what: `${address}: ${status.why}` };
+  if (raft instanceof Unanswered) return { kind: "silent", what: `${address}: ${raft.why}` };
+  const taken = status.nodes.find((node) => node.id === newcomer && (node.pid ?? 0) > 0);
+  if (taken !== undefined) {
+    throw new UsageError(`${newcomer} is a node at ${taken.address}; choose another --id`);
+  }
+  const voters = raft.members.filter((member) => member.voter).map(voterOf);
+  if (status.clusterId === "" || (status.leader ?? "") === "" || voters.length === 0) {
+    const names = voters.map(({ id }) => id).join(", ");
+    const isFounded = voters.length > 0;
+    const lacks = isFounded
+      ? `nobody leads its cluster; it needs a majority of its voters ${names}`
+      : "its cluster is not founded yet";
+    const what = `${status.answeredBy} at ${address} answers, but ${lacks}`;
+    return { kind: "leaderless", what };
+  }
+  // A node that began with these voters could reach nobody.
+  if (!voters.some((voter) => voter.id === status.leader && voter.address !== "")) {
+    const what = `${status.answeredBy} at ${address} does not know its leader's address yet`;
+    return { kind: "leaderless", what };
+  }
+  return { kind: "cluster", voters };
+}
+
+function voterOf(member: cache.v1.RaftMember.$Properties): ConfiguredVoter {
+  const { node, storeId: store, address } = member;
+  const id = node ?? "";
+  if (!isNodeId(id)) throw new UsageError(`the cluster has a voter "${id}"`);
+  return { id, storeId: storeId(store ?? ""), address: address ?? "" };
+}

@@ -1,0 +1,216 @@
+// The gauges of a node on /metrics. They are read at the time of the request, unlike the counters.
+
+import type { NodeDriver } from "../../driver/node.js";
+import type { FlushStats } from "../../driver/shard/shard-flushes.js";
+import {
+  type NamespaceCounts,
+  type NamespaceStats,
+  noCounts,
+  sumOfCounts,
+} from "../../model/namespace-stats.js";
+import type { PrometheusMetrics } from "../../platform/prometheus-metrics.js";
+import { Slices } from "../../platform/slices.js";
+import { countedBy } from "../../service/admin/namespace-statistics.js";
+import { regionCountsOf } from "../../service/admin/region-statistics.js";
+import type { CacheService } from "../../service/cache-service.js";
+import type { Flushes } from "../../service/origin/flushes.js";
+
+/** The metric's label for each cause of evictions. */
+const evictionCauses = {
+  evictedForBytes: "max_bytes",
+  evictedForItems: "max_items",
+  evictedByShrinking: "shrunk",
+  evictedDead: "dead",
+} as const;
+
+/** The metric's label for each result of reads. */
+const readResults = { hits: "hit", misses: "miss", stale: "stale", negative: "negative" } as const;
+
+/** Totals of a namespace. `per` = how many of the counter's units make one of the metric's. */
+const totals = [
+  { name: "holdfast_expirations_total", count: "expirations", per: 1 },
+  { name: "holdfast_invalidations_total", count: "invalidations", per: 1 },
+  { name: "holdfast_evicted_age_seconds_total", count: "evictedAgeMs", per: 1000 },
+] as const;
+
+/**
+ * Metric names of the first release: all are gauges, and the copies of all roles are summed. They
+ * are kept for existing dashboards.
+ */
+const formerNames = {
+  items: "items",
+  bytes: "bytes",
+  hits: "hits",
+  misses: "misses",
+  stale: "stale",
+  negative: "negative",
+  evictedAgeMs: "evicted_age_milliseconds",
+  expirations: "expirations",
+  invalidations: "invalidations",
+} as const;
+
+export type NodeGauges = {
+  readonly cache: CacheService;
+  readonly metrics: PrometheusMetrics;
+  /** Whether each namespace has rows of its own. */
+  readonly byNamespace: boolean;
+};
+
+export async function measureNode(
+  node: NodeDriver,
+  { cache, metrics, byNamespace }: NodeGauges,
+): Promise<void> {
+  const raft = node.raftStatus();
+  metrics.gauge("holdfast_raft_term", raft.term);
+  metrics.gauge("holdfast_raft_leader", raft.role === "leader" ? 1 : 0);
+  metrics.gauge("holdfast_raft_commit_index", raft.commitIndex);
+  metrics.gauge("holdfast_raft_applied_index", raft.appliedIndex);
+  metrics.gauge("holdfast_map_version", node.state.mapVersion);
+  metrics.gauge("holdfast_lease_held", node.holdsLease() ? 1 : 0);
+  metrics.gauge("holdfast_time_seconds", node.options.ports.clock.wall() / 1000);
+  metrics.gauge("holdfast_shards_serving", node.servingShards().length);
+  metrics.gauge("holdfast_shards_copies", [...node.copies()].length);
+  metrics.gauge("holdfast_requests_parked", cache.parked);
+  metrics.gauge("holdfast_items_bytes", node.options.engine.bytesUsed());
+  metrics.gauge("holdfast_items_held_bytes", node.options.engine.bytesHeld());
+  metrics.gauge("holdfast_memory_bytes", node.options.memoryBytes);
+  const hot = node.hotKeys.list;
+  metrics.gauge("holdfast_hot_keys", hot.length);
+  metrics.gauge(
+    "holdfast_hot_keys_weight",
+    hot.reduce((sum, { weight }) => sum + weight, 0),
+  );
+  showRegion(node, metrics);
+  const slices = new Slices();
+  const counted = [...(await countsByName(node, byNamespace, slices))];
+  for (const show of [showContents, showTotals, showFormerNames]) {
+    if (slices.isOver) await slices.rest();
+    show(counted, metrics);
+  }
+}
+
+/** What the origins do not have yet, of the shards that this node leads. */
+export function measureFlushes(flushes: Flushes, metrics: PrometheusMetrics): void {
+  const stats = flushes.stats();
+  const rows = (read: (one: (typeof stats)[number]) => number) =>
+    stats.map((one) => ({ labels: { namespace: one.namespace }, value: read(one) }));
+  for (const [name, read] of Object.entries(flushGauges)) {
+    metrics.show({ name, kind: "gauge" }, rows(read));
+  }
+  const { done, failed } = flushes.counts;
+  metrics.show({ name: "holdfast_flushes_total", kind: "counter" }, [
+    { labels: { result: "done" }, value: done },
+    { labels: { result: "failed" }, value: failed },
+  ]);
+}
+
+const flushGauges: Readonly<Record<string, (stats: FlushStats) => number>> = {
+  holdfast_unflushed_items: ({ waiting }) => waiting,
+  holdfast_unflushed_refused_items: ({ refused }) => refused,
+  holdfast_unflushed_age_seconds: ({ oldestMs }) => oldestMs / 1000,
+};
+
+/** How this node's copies do, and what it sends across borders, under the name of its region. */
+function showRegion(node: NodeDriver, metrics: PrometheusMetrics): void {
+  const region = node.state.nodes.get(node.self)?.region;
+  if (region === undefined) return;
+  const { copyReads, stalenessMs, sentBytes } = regionCountsOf(node);
+  const rows = (value: number | undefined) =>
+    value === undefined ? [] : [{ labels: { region }, value }];
+  metrics.show({ name: "holdfast_copy_reads_total", kind: "counter" }, rows(copyReads));
+  const staleness = stalenessMs === undefined ? undefined : stalenessMs / 1000;
+  metrics.show({ name: "holdfast_copy_staleness_seconds", kind: "gauge" }, rows(staleness));
+  const sent = "holdfast_region_sent_bytes_total";
+  metrics.show({ name: sent, kind: "counter" }, rows(sentBytes));
+}
+
+type Counted = readonly [namespace: string, counts: Record<Role, NamespaceCounts>];
+type Role = "primary" | "backup";
+
+function showContents(counted: readonly Counted[], metrics: PrometheusMetrics): void {
+  const byRole = (count: "items" | "bytes") =>
+    counted.flatMap(([namespace, counts]) =>
+      entriesOf(counts).map(([role, of]) => ({ labels: { namespace, role }, value: of[count] })),
+    );
+  metrics.show({ name: "holdfast_cached_items", kind: "gauge" }, byRole("items"));
+  metrics.show({ name: "holdfast_cached_bytes", kind: "gauge" }, byRole("bytes"));
+  const budgets = counted.map(([namespace, counts]) => {
+    return { labels: { namespace }, value: bothRoles(counts).shareBytes };
+  });
+  metrics.show({ name: "holdfast_namespace_budget_bytes", kind: "gauge" }, budgets);
+}
+
+function showTotals(counted: readonly Counted[], metrics: PrometheusMetrics): void {
+  const rows = <Name extends keyof NamespaceCounts>(label: string, names: Record<Name, string>) =>
+    counted.flatMap(([namespace, counts]) => {
+      const both = bothRoles(counts);
+      return entriesOf(names).map(([count, value]) => {
+        return { labels: { namespace, [label]: value }, value: both[count] };
+      });
+    });
+  metrics.show({ name: "holdfast_reads_total", kind: "counter" }, rows("result", readResults));
+  metrics.show(
+    { name: "holdfast_evictions_total", kind: "counter" },
+    rows("cause", evictionCauses),
+  );
+  for (const { name, count, per } of totals) {
+    const values = counted.map(([namespace, counts]) => {
+      return { labels: { namespace }, value: bothRoles(counts)[count] / per };
+    });
+    metrics.show({ name, kind: "counter" }, values);
+  }
+}
+
+function showFormerNames(counted: readonly Counted[], metrics: PrometheusMetrics): void {
+  const help = "Of the first release; see the metrics with a role, a result or _total.";
+  for (const [count, name] of entriesOf(formerNames)) {
+    const rows = counted.map(([namespace, counts]) => {
+      return { labels: { namespace }, value: bothRoles(counts)[count] };
+    });
+    metrics.show({ name: `holdfast_namespace_${name}`, kind: "gauge", help }, rows);
+  }
+  const evictions = counted.flatMap(([namespace, counts]) =>
+    entriesOf(evictionCauses).map(([count, cause]) => {
+      return { labels: { namespace, cause }, value: bothRoles(counts)[count] };
+    }),
+  );
+  metrics.show({ name: "holdfast_namespace_evictions", kind: "gauge", help }, evictions);
+}
+
+function bothRoles({ primary, backup }: Record<Role, NamespaceCounts>): NamespaceCounts {
+  return sumOfCounts(primary, backup);
+}
+
+function entriesOf<Name extends string, Value>(record: Readonly<Record<Name, Value>>) {
+  return Object.entries(record) as [Name, Value][];
+}
+
+/**
+ * The contents of the copies by role, and the counters since the start, for each namespace, or for
+ * all together under the name "".
+ */
+async function countsByName(
+  node: NodeDriver,
+  byNamespace: boolean,
+  slices: Slices,
+): Promise<Map<string, Record<Role, NamespaceCounts>>> {
+  // Copies of an unused namespace share one object, and most copies are unused. So it is counted
+  // how often each occurs, before anything is added.
+  const times = { primary: new Map<NamespaceStats, number>(), backup: new Map() } as const;
+  for (const { leads, stats } of countedBy(node)) {
+    const seen: Map<NamespaceStats, number> = times[leads ? "primary" : "backup"];
+    seen.set(stats, (seen.get(stats) ?? 0) + 1);
+    if (slices.isOver) await slices.rest();
+  }
+  const byName = new Map<string, Record<Role, NamespaceCounts>>();
+  for (const [role, seen] of entriesOf<Role, Map<NamespaceStats, number>>(times)) {
+    for (const [stats, count] of seen) {
+      const name = byNamespace ? stats.name : "";
+      const counts = byName.get(name) ?? { primary: noCounts, backup: noCounts };
+      counts[role] = sumOfCounts(counts[role], stats, count);
+      byName.set(name, counts);
+      if (slices.isOver) await slices.rest();
+    }
+  }
+  return byName;
+}

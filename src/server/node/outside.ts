@@ -1,0 +1,65 @@
+// Notices that this node runs while its cluster does without it: behind a wrong firewall, or with
+// another process under its name. Then Prometheus reads no metrics here, so that also those who
+// watch nothing but `up` hear of it.
+
+import { after, type Duration, type Instant, longAgo } from "../../base/time.js";
+import type { NodeDriver } from "../../driver/node.js";
+import type { NodeId } from "../../model/ids.js";
+
+/**
+ * How long others must do without it. One that has served since its start may be overloaded, and
+ * then its figures tell why.
+ */
+const patienceMs = { first: 3000 as Duration, again: 15_000 as Duration };
+/** The longest time for which a leader that was heard counts. */
+const ledMs: Duration = 3000;
+
+export class Outside {
+  readonly #node: NodeDriver;
+  /** When there was last no sign that the cluster does without this node. */
+  #insideAt: Instant;
+  /** When another node was last known to lead. */
+  #ledAt = longAgo;
+  /** Whether it has heard any other node since its start, and held a lease. */
+  #hasHeard = false;
+  #hasServed = false;
+
+  constructor(node: NodeDriver) {
+    this.#node = node;
+    this.#insideAt = this.#now();
+    node.onTick((now) => this.#look(now));
+  }
+
+  get isSure(): boolean {
+    const { first, again } = patienceMs;
+    return this.#now() >= after(this.#insideAt, this.#hasServed ? again : first);
+  }
+
+  #look(now: Instant): void {
+    const serves = this.#node.holdsLease();
+    if (serves) this.#hasServed = true;
+    if (serves || this.#node.leaving || !this.#isMissed(now)) this.#insideAt = now;
+  }
+
+  /**
+   * Whether others lead the cluster. If nobody is known to lead, this may be the last node that can
+   * say so, and its metrics are needed. Only one without a vote that has reached nobody since its
+   * start surely knows nothing.
+   */
+  #isMissed(now: Instant): boolean {
+    const { leader, self, waitsFor, voters, options, state } = this.#node;
+    if (leader !== undefined) this.#hasHeard = true;
+    if (leader !== undefined && leader !== self) this.#ledAt = now;
+    if (now < after(this.#ledAt, ledMs)) return leader !== self;
+    if (this.#hasHeard || waitsFor !== undefined || voters.votes) return false;
+    const { ports, firstAddresses } = options;
+    const isReached = (id: NodeId): boolean =>
+      id !== self && ports.transport.factsOf(id) !== undefined;
+    this.#hasHeard = [...firstAddresses.keys(), ...state.nodes.keys()].some(isReached);
+    return !this.#hasHeard;
+  }
+
+  #now(): Instant {
+    return this.#node.options.ports.clock.now();
+  }
+}

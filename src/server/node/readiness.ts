@@ -1,0 +1,34 @@
+// Whether a node can serve, in the words of its HTTP pages.
+
+import type { NodeDriver } from "../../driver/node.js";
+import { type HealthFacts, healthOf } from "../../model/cluster-health.js";
+import { healthFacts } from "../../service/admin/health-facts.js";
+
+/** Why clients should not use this node now; undefined = they may. */
+export function notReady(node: NodeDriver): string | undefined {
+  if (node.leaving) return "leaving";
+  if (node.waitsFor !== undefined) return `no cluster yet: waits for ${node.waitsFor}`;
+  if (node.member === undefined) return "not registered yet";
+  if (node.leader === undefined) return "no leader of the control plane known";
+  return node.holdsLease() ? undefined : "no lease";
+}
+
+/**
+ * Why the next node must not be stopped now: the problems of the cluster as the log has them;
+ * undefined = it may. A node that restarts is still a member, so its copies are missing until they
+ * have caught up.
+ * @param isLate whether the asker has waited long enough for nodes that are down
+ */
+export function unhealthy(node: NodeDriver, isLate: boolean): string | undefined {
+  const facts = factsIn(node);
+  if (isLate && facts.silent.length > 0) return undefined;
+  const { isHealthy, problems } = healthOf(facts);
+  return isHealthy ? undefined : problems.join("; ");
+}
+
+/** The cluster's health without asking anybody. */
+export function factsIn(node: NodeDriver): HealthFacts {
+  const { state, leader, lostVotes } = node;
+  const voters = node.raftStatus().membership.voters.map(({ id }) => id);
+  return healthFacts({ state, leader, voters, lostVotes });
+}

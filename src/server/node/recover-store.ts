@@ -1,0 +1,62 @@
+// `holdfast --recover-from DIR|FILE`: creates a data directory for a new cluster with the policies
+// and epochs of a lost one. It reads a lost voter's data directory or a backup, and changes
+// neither.
+
+import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { storedInBackup } from "../../driver/raft/cluster-backup.js";
+import { recoverCluster } from "../../driver/raft/recover-cluster.js";
+import type { NodeId } from "../../model/ids.js";
+import { formatStore, openLogStore } from "../../platform/level-log-store.js";
+import { randomIdentity } from "../../platform/random-identity.js";
+import type { StoredLog } from "../../ports/log-store.js";
+import { UsageError } from "../config/flags.js";
+
+/** The result, printed as one line of JSON. */
+export type RecoveredStore = {
+  readonly clusterId: string;
+  /** The first log index of the new cluster. */
+  readonly index: number;
+  readonly shards: number;
+  readonly namespaces: readonly string[];
+  /** Nodes of the lost cluster. Each must come back with an empty data directory. */
+  readonly nodes: readonly string[];
+};
+
+/**
+ * @param from the data directory of the most advanced voter, whose process must have ended, or a
+ * backup
+ * @param to the data directory of the new cluster's first voter; must be empty or missing
+ * @throws {UsageError} when there is nothing to recover, or `to` is not empty
+ */
+export async function recoverStore(from: string, to: string, id: NodeId): Promise<RecoveredStore> {
+  if (!existsSync(from)) throw new UsageError(`there is no data directory or backup ${from}`);
+  if (existsSync(to) && readdirSync(to).length > 0) {
+    throw new UsageError(`${to} is not empty: name a new data directory`);
+  }
+  const lost = await storedAt(from);
+  const storeId = await formatStore(to);
+  const opened = await openLogStore(to);
+  try {
+    const next = { self: { id, storeId }, unique: randomIdentity.unique(), at: Date.now() };
+    const { batch, state } = recoverCluster(lost, next);
+    await new Promise<void>((resolve, reject) => {
+      opened.store.write(batch, (error) => (error ? reject(new Error(error.message)) : resolve()));
+    });
+    return {
+      clusterId: state.clusterId ?? "",
+      index: state.appliedIndex,
+      shards: state.shards.length,
+      namespaces: [...state.namespaces.keys()],
+      nodes: [...state.nodes.keys()],
+    };
+  } finally {
+    await opened.close();
+  }
+}
+
+async function storedAt(from: string): Promise<StoredLog> {
+  if (statSync(from).isFile()) return storedInBackup(new Uint8Array(readFileSync(from)));
+  const old = await openLogStore(from);
+  await old.close();
+  return old.stored;
+}

@@ -1,0 +1,33 @@
+// `holdfast --rejoin`: a node that was removed starts again as a new one. Its store must go for
+// that, and where an orchestrator keeps volumes, nobody else would empty it.
+
+import { existsSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { demandUnlocked } from "../../platform/level-log-store.js";
+
+const markName = "removed";
+/** Everything that a node writes. Other processes of its machine have folders beside these. */
+const ownNames = ["raft", "store-id", "durable-mark", "copies", "cluster.json"];
+
+/** Notes that the cluster has removed the node of this data directory. */
+export function markRemoved(directory: string): void {
+  try {
+    writeFileSync(join(directory, markName), "This node was removed from its cluster.\n");
+  } catch {
+    // The cluster tells the next process again.
+  }
+}
+
+/**
+ * Deletes the store of a removed node. The mark goes last, so a crash leaves no half store.
+ * @returns whether the node had been removed
+ * @throws {DataDirectoryError} when another process uses the store
+ */
+export async function discardIfRemoved(directory: string): Promise<boolean> {
+  if (!existsSync(join(directory, markName))) return false;
+  await demandUnlocked(directory);
+  for (const name of [...ownNames, markName]) {
+    rmSync(join(directory, name), { recursive: true, force: true });
+  }
+  return true;
+}

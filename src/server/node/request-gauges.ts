@@ -1,0 +1,55 @@
+// The metrics of clients' requests: by door and operation, and by namespace unless that is turned
+// off.
+
+import { Latencies } from "../../base/latencies.js";
+import type { DurationRow } from "../../platform/exposition.js";
+import type { PrometheusMetrics } from "../../platform/prometheus-metrics.js";
+import type { MeteredRequests, RequestMeter } from "../../service/traffic/request-meter.js";
+
+type Counted = Pick<MeteredRequests, "door" | "failures" | "latencies" | "namespace" | "operation">;
+
+export class RequestGauges {
+  readonly #meter: RequestMeter;
+  readonly #byNamespace: boolean;
+
+  constructor(meter: RequestMeter, byNamespace: boolean) {
+    this.#meter = meter;
+    this.#byNamespace = byNamespace;
+  }
+
+  *durations(): Iterable<DurationRow> {
+    for (const row of this.#rows()) yield { labels: labelsOf(row), latencies: row.latencies };
+  }
+
+  measure(metrics: PrometheusMetrics): void {
+    this.#meter.tidy();
+    const failures = Array.from(this.#rows(), (row) => {
+      return { labels: labelsOf(row), value: row.failures };
+    });
+    metrics.show({ name: "holdfast_request_failures_total", kind: "counter" }, failures);
+  }
+
+  #rows(): Iterable<Counted> {
+    return this.#byNamespace ? this.#meter.rows() : summed(this.#meter.rows());
+  }
+}
+
+function labelsOf({ door, operation, namespace }: Counted) {
+  return { door, operation, namespace };
+}
+
+/** The rows of all namespaces together. */
+function summed(rows: Iterable<Counted>): Iterable<Counted> {
+  const sums = new Map<string, Counted & { failures: number }>();
+  for (const { door, operation, failures, latencies } of rows) {
+    const key = `${door} ${operation}`;
+    let sum = sums.get(key);
+    if (sum === undefined) {
+      sum = { door, operation, namespace: "", failures: 0, latencies: new Latencies() };
+      sums.set(key, sum);
+    }
+    sum.failures += failures;
+    sum.latencies.merge(latencies);
+  }
+  return sums.values();
+}

@@ -1,0 +1,553 @@
+// Assembles one node process: it opens the store, starts the driver, and puts gRPC and HTTP in
+// front of the services.
+
+import { randomBytes } from "node:crypto";
+import { ClientBounds } from "../../api/admission/client-bounds.js";
+import type { DoorGuard } from "../../api/admission/guard.js";
+import type { Console } from "../../api/console/console.js";
+import { consoleOf } from "../../api/console/console-of.js";
+import type { AdminBackend } from "../../api/grpc/admin/admin-handlers.js";
+import { ApiCalls } from "../../api/grpc/api-calls.js";
+import type { RelayBackend } from "../../api/grpc/node-relay.js";
+import { GrpcServer } from "../../api/grpc/server.js";
+import { CommandDoor } from "../../api/http/command-door.js";
+import { HttpServer } from "../../api/http/server.js";
+import { ImportGate } from "../../api/import/import-gate.js";
+import {
+  ImportedCache,
+  importedInvalidations,
+  importedKeys,
+} from "../../api/import/imported-cache.js";
+import { refusedInScripts } from "../../api/resp/all-commands.js";
+import { RedisDoors, type RedisDoorsOptions } from "../../api/resp/door.js";
+import { Latencies } from "../../base/latencies.js";
+import { Random } from "../../base/random.js";
+import { after } from "../../base/time.js";
+import { createCacheEngine } from "../../cache/cache-engine.js";
+import type { ArenaOptions } from "../../cache/memory/arena.js";
+import { NodeDriver } from "../../driver/node.js";
+import type { NodeOptions } from "../../driver/node-options.js";
+import type { cache as messages } from "../../gen/messages.js";
+import { spokenVersions } from "../../model/cluster-version.js";
+import { coordinate, isCoordination } from "../../model/coordination/coordinate.js";
+import { settingsForLease } from "../../model/settings.js";
+import { busyShare } from "../../platform/busy-share.js";
+import { openCheckpoints } from "../../platform/checkpoint-file.js";
+import { watchDescriptors } from "../../platform/descriptor-watch.js";
+import { AddressInUseError, busyAddresses } from "../../platform/free-ports.js";
+import { type OpenLogStore, openLogStore } from "../../platform/level-log-store.js";
+import { nodeTimers } from "../../platform/node-timers.js";
+import { TcpPeerTransport } from "../../platform/peer/tcp-peer-transport.js";
+import { openPinoLogger, type PinoLogger } from "../../platform/pino-logger.js";
+import { PrometheusMetrics } from "../../platform/prometheus-metrics.js";
+import { randomIdentity } from "../../platform/random-identity.js";
+import { releaseVersion } from "../../platform/release.js";
+import { Reload } from "../../platform/reload.js";
+import { systemClock } from "../../platform/system-clock.js";
+import { timedLogStore } from "../../platform/timed-log-store.js";
+import { defaultRaftConfig, timingForLease } from "../../raft/config.js";
+import { redisSteps } from "../../redis/steps.js";
+import { AdminService } from "../../service/admin/admin-service.js";
+import { AutoSplit } from "../../service/admin/auto-split.js";
+import { ChangesEverywhere } from "../../service/admin/changes-everywhere.js";
+import { ClusterAdmin } from "../../service/admin/cluster-admin.js";
+import { HotKeyReports } from "../../service/admin/hot-key-reports.js";
+import { NamespaceStatistics } from "../../service/admin/namespace-statistics.js";
+import { RegionStatistics } from "../../service/admin/region-statistics.js";
+import { Relief } from "../../service/admin/relief.js";
+import { Resharding } from "../../service/admin/resharding.js";
+import { CacheService } from "../../service/cache-service.js";
+import { ClientConnection } from "../../service/client-connection.js";
+import type { DataNode } from "../../service/data-node.js";
+import { InvalidationService } from "../../service/invalidation/invalidation.js";
+import { hasKeys, KeyScan } from "../../service/key-scan.js";
+import { AutoBalance } from "../../service/memory/auto-balance.js";
+import { MemoryReports } from "../../service/memory/memory-reports.js";
+import { OneSlotCache } from "../../service/one-slot-cache.js";
+import { OneSlots } from "../../service/one-slots.js";
+import { Flushes } from "../../service/origin/flushes.js";
+import { OriginCache } from "../../service/origin/origin-cache.js";
+import { OriginWorkers } from "../../service/origin/origin-workers.js";
+import { PlainRequests } from "../../service/plain-requests.js";
+import { TracedRequests } from "../../service/traced-requests.js";
+import { MeteredCache } from "../../service/traffic/metered-cache.js";
+import { RequestMeter } from "../../service/traffic/request-meter.js";
+import { advertisedDoor } from "../config/address.js";
+import type { NodeConfig } from "../config/node-config.js";
+import { guardOf, insecurityOf, openTls } from "../config/node-security.js";
+import { ClusterGauges } from "./cluster-gauges.js";
+import { measureFlushes, measureNode } from "./node-gauges.js";
+import { openRedisDoors } from "./open-redis-doors.js";
+import { Outside } from "./outside.js";
+import { keepLeasesPatient } from "./patient-leases.js";
+import { notReady, unhealthy } from "./readiness.js";
+import { RequestGauges } from "./request-gauges.js";
+
+export type RunningNode = {
+  readonly node: NodeDriver;
+  readonly logger: PinoLogger;
+  /** Hands over the shards that this node leads, within at most this many milliseconds. */
+  leave(budgetMs: number): Promise<void>;
+  /** Writes down what the copies hold, for at most so many milliseconds; serves no more. */
+  seal(budgetMs: number): Promise<void>;
+  /** Stops everything. A second call waits for the first. */
+  stop(): Promise<void>;
+};
+
+/** The number of memory pages of a node, and the limits on their size. */
+const pagesMin = 1024;
+const pageBytesMin = 32 * 1024;
+const pageBytesMax = 256 * 1024;
+
+/**
+ * Starts a node.
+ * @param onFatal called when the node has stopped by itself and its process should end
+ * @param fields reads the configuration again, for `Reload`. Default: it stays as it is
+ * @throws {DataDirectoryError} when the data directory is in use or cannot be used
+ * @throws {CacheError} CORRUPT when the store is damaged
+ * @throws {AddressInUseError} when an address cannot be bound
+ */
+export async function startNode(
+  config: NodeConfig,
+  onFatal: (reason: string) => void,
+  fields: () => ReadonlyMap<string, string> = () => new Map(),
+): Promise<RunningNode> {
+  const metrics = new PrometheusMetrics();
+  const logger = openPinoLogger({
+    level: config.logLevel,
+    ...(config.log === undefined ? {} : { file: config.log }),
+    fields: { node: config.id },
+    onLost: (lines) => metrics.count("holdfast_log_lines_lost_total", lines),
+  });
+  const opened = await openLogStore(config.data);
+  try {
+    await demandFree([config.listen, config.http].filter((address) => address !== ""));
+    const reload = new Reload(fields, logger);
+    return await compose(config, opened, { logger, metrics, reload }, onFatal);
+  } catch (error) {
+    await opened.close();
+    throw error;
+  }
+}
+
+/** Checked first, so that one error names all addresses that are taken. */
+async function demandFree(addresses: readonly string[]): Promise<void> {
+  const busy = await busyAddresses(addresses);
+  if (busy.length === 0) return;
+  const text = `cannot listen on ${busy.join(", ")}: in use, or no address of this machine`;
+  throw new AddressInUseError(text);
+}
+
+const { pid: ownPid } = process;
+
+/** Shared by all nodes of this process. */
+const machinePorts = { clock: systemClock, timers: nodeTimers, identity: randomIdentity };
+
+type NodeParts = {
+  readonly logger: PinoLogger;
+  readonly metrics: PrometheusMetrics;
+  readonly reload: Reload;
+};
+
+async function compose(
+  config: NodeConfig,
+  opened: OpenLogStore,
+  { logger, metrics, reload }: NodeParts,
+  onFatal: (reason: string) => void,
+): Promise<RunningNode> {
+  const { id: self, advertise: address } = config;
+  const process = randomIdentity.unique();
+  const facts = { versions: spokenVersions, holdsVersion: !config.autoUpgrade, process };
+  const tls = await openTls(config, { logger, metrics });
+  const transport = new TcpPeerTransport({ self, address, facts, logger, metrics, tls });
+  const syncs = new Latencies();
+  const disk = await diskOf(config, opened, syncs);
+  const ports = { ...machinePorts, ...disk, transport, logger, metrics };
+  const node = new NodeDriver({ ...nodeOptions(config, opened, ports, onFatal), process });
+  const { slots, admin, cache, origins, backend, data, connect } = servicesOf(node, config);
+  const guard = guardOf(tls, node, { logger, metrics });
+  const meter = new RequestMeter((namespace) => node.state.namespaces.has(namespace));
+  const bounds = new ClientBounds(config.rates, systemClock);
+  const forClients = { meter, guard, bounds, tls, logger };
+  const redis = redisDoors(config, { ...data, ...forClients, slots, node, backend });
+  const grpc = new GrpcServer({
+    context: { clock: systemClock, logger, guard, bounds },
+    transport,
+    cache: { ...data, connect, region: config.region, map: () => node.map() },
+    meter,
+    plain: new PlainRequests(dataNode(node), meter.door("session")),
+    topology: topologyOf(node),
+    admin: { ...backend, reload: () => reload.run() },
+    origins,
+    imports: { gate: data.imports, redis },
+    relay: relayOf(node, config, tls?.material),
+  });
+  const shown = consoleOf({ node, backend, meter, guard, isSecure: tls !== undefined });
+  const counted = { transport, metrics, meter, syncs, byNamespace: config.namespaceMetrics };
+  const { flushes } = origins;
+  const commands = commandDoorOf(node, grpc, { redis, guard, bounds });
+  const http = httpServer(node, { cache, flushes, guard, ...counted, console: shown, commands });
+  await grpc.listen(config.listen, tls?.doors);
+  if (config.http !== "")
+    await http.listen(config.http, tls && ((hear) => tls.doors.secured(hear)));
+  const endRetries = await openRedisDoors(redis, config, logger);
+  node.onTick(() => grpc.health.set(notReady(node) === undefined ? "SERVING" : "NOT_SERVING"));
+  node.start();
+  const unwatch = watchDescriptors(logger);
+  const endPatience = keepLeasesPatient(node, admin, systemClock);
+  const insecurity = insecurityOf(config);
+  if (insecurity !== undefined) logger.warn(insecurity);
+  logger.info("node started", { listen: config.listen, http: config.http });
+  const stop = async (): Promise<void> => {
+    unwatch();
+    endPatience();
+    endRetries();
+    // Callers first, while the node can still forward their requests.
+    await Promise.all([grpc.close(), http.close(), redis.close()]);
+    node.stop();
+    transport.close();
+    tls?.material[Symbol.dispose]();
+    await opened.close();
+    logger.info("node stopped");
+    logger.flush();
+  };
+  return { node, logger, leave: leaving(node, grpc), ...endings(node, stop) };
+}
+
+/** The data plane as clients see it, of which an old Redis may still answer a part. */
+function importsOf(
+  node: NodeDriver,
+  data: {
+    readonly cache: OriginCache;
+    readonly invalidations: InvalidationService;
+    readonly keys: KeyScan;
+    readonly workers: Pick<OriginWorkers, "ask">;
+  },
+) {
+  const clock = systemClock;
+  const gate = new ImportGate({ ...data, clock, namespaces: () => node.state.namespaces });
+  const parts = { gate, clock, map: () => node.map() };
+  return {
+    imports: gate,
+    cache: new ImportedCache(data.cache, parts),
+    invalidations: importedInvalidations(data.invalidations, gate),
+    keys: importedKeys(data.keys, parts),
+  };
+}
+
+/** The use cases of a node, for all its doors. */
+function servicesOf(node: NodeDriver, config: NodeConfig) {
+  const slots = new OneSlots(() => node.state.namespaces);
+  const admin = new AdminService({
+    node,
+    pid: ownPid,
+    hasKeys: (...question) => hasKeys(keys, ...question),
+  });
+  const cache = new CacheService(dataNode(node), admin);
+  const invalidations = new InvalidationService(dataNode(node), cache);
+  const origins = originBackend(node, new OneSlotCache(cache, slots));
+  // Clients come this way. What other nodes forward has taken it already.
+  const front = new OriginCache({ ...origins, clock: systemClock }, () => node.state.namespaces);
+  node.onTick(() => front.tick());
+  const backend = adminBackend(node, admin, config.splitAbove);
+  const clusterVersion = () => node.state.clusterVersion;
+  const scans = { cache, slots, clock: systemClock, map: () => node.map(), clusterVersion };
+  const keys: KeyScan = new KeyScan(scans);
+  const data = importsOf(node, { cache: front, invalidations, keys, workers: origins.workers });
+  const connect = () => new ClientConnection(cache, slots);
+  return { slots, admin, cache, origins, backend, data, connect };
+}
+
+function commandDoorOf(
+  node: NodeDriver,
+  grpc: GrpcServer,
+  parts: Pick<ConstructorParameters<typeof CommandDoor>[0], "redis" | "guard" | "bounds">,
+): CommandDoor {
+  const nodes = () => [...node.state.nodes.values()].filter(({ state }) => state !== "GONE");
+  return new CommandDoor({ ...parts, nodes, calls: new ApiCalls(grpc.overHttp) });
+}
+
+function relayOf(
+  node: NodeDriver,
+  { id: self, peers }: NodeConfig,
+  material: RelayBackend["material"],
+): RelayBackend {
+  const addressOf: RelayBackend["addressOf"] = (id) => {
+    const member = node.state.nodes.get(id);
+    if (member === undefined || member.state === "GONE") return undefined;
+    return peers.get(id) ?? member.address;
+  };
+  return { self, clusterId: () => node.state.clusterId ?? "", addressOf, material };
+}
+
+function topologyOf(node: NodeDriver): ConstructorParameters<typeof GrpcServer>[0]["topology"] {
+  const { self, machine } = node;
+  return { self, state: () => node.state, onState: (listener) => machine.listen(listener) };
+}
+
+/** Milliseconds for the hand-over after a signal. */
+const handOverMs = 3000;
+/** Bytes that a slow disk writes in a millisecond: a node must have the time to keep its copies. */
+const writtenPerMs = 50_000;
+
+function leaving(node: NodeDriver, grpc: GrpcServer): RunningNode["leave"] {
+  return (stopMsMax) => {
+    grpc.health.set("NOT_SERVING");
+    const now = systemClock.now();
+    const writeMs = node.options.engine.bytesUsed() / writtenPerMs;
+    const copyMs = Math.max(handOverMs, stopMsMax - writeMs - syncMs);
+    const until = after(now, Math.min(handOverMs, stopMsMax));
+    const untilCopied = after(now, Math.min(copyMs, stopMsMax));
+    return new Promise((done) => node.leave({ until, untilCopied }, done));
+  };
+}
+
+async function diskOf({ data }: NodeConfig, { store }: OpenLogStore, syncs: Latencies) {
+  const checkpoints = await openCheckpoints(data);
+  return { logStore: timedLogStore(store, systemClock, syncs), checkpoints };
+}
+
+function httpServer(
+  node: NodeDriver,
+  {
+    cache,
+    flushes,
+    guard,
+    metrics,
+    meter,
+    syncs,
+    console,
+    commands,
+    byNamespace,
+    transport,
+  }: {
+    readonly transport: Pick<TcpPeerTransport, "measure">;
+    readonly commands: CommandDoor;
+    readonly byNamespace: boolean;
+    readonly flushes: Flushes;
+    readonly syncs: Latencies;
+    readonly meter: RequestMeter;
+    readonly console: Console;
+    readonly cache: CacheService;
+    readonly guard: DoorGuard;
+    readonly metrics: PrometheusMetrics;
+  },
+): HttpServer {
+  const requests = new RequestGauges(meter, byNamespace);
+  metrics.addDurations("holdfast_request_seconds", () => requests.durations());
+  metrics.addDurations("holdfast_raft_sync_seconds", () => [{ labels: {}, latencies: syncs }]);
+  const cluster = new ClusterGauges(node);
+  const outside = new Outside(node);
+  metrics.gauge("holdfast_build_info", 1, { version: releaseVersion(), node: node.self });
+  return new HttpServer({
+    guard,
+    console,
+    commands,
+    notReady: () => notReady(node),
+    unhealthy: (isLate) => unhealthy(node, isLate),
+    metricsType: metrics.contentType,
+    isOutside: () => outside.isSure,
+    metrics: async (seen) => {
+      await measureNode(node, { cache, metrics, byNamespace });
+      measureFlushes(flushes, metrics);
+      transport.measure();
+      cluster.measure(metrics);
+      requests.measure(metrics);
+      return metrics.page(seen);
+    },
+  });
+}
+
+type RedisParts = Pick<
+  RedisDoorsOptions,
+  "bounds" | "guard" | "imports" | "invalidations" | "keys" | "logger" | "node" | "slots"
+> & {
+  readonly tls: Awaited<ReturnType<typeof openTls>>;
+  readonly backend: AdminBackend;
+  readonly meter: RequestMeter;
+  readonly cache: ImportedCache;
+};
+
+function redisDoors(config: NodeConfig, { tls, backend, meter, ...parts }: RedisParts): RedisDoors {
+  return new RedisDoors({
+    ...parts,
+    cache: new MeteredCache(parts.cache, meter.door("redis"), systemClock),
+    plain: new PlainRequests(dataNode(parts.node), meter.door("redis")),
+    statistics: backend.statistics,
+    admin: backend.admin,
+    secured: tls && ((hear) => tls.doors.secured(hear)),
+    clock: systemClock,
+    version: releaseVersion(),
+    advertised: config.redis === "" ? "" : advertisedDoor(config.redis, config.advertise),
+    isReady: () => notReady(parts.node) === undefined,
+  });
+}
+
+/** Milliseconds to sync the last of what is written when a node ends. */
+const syncMs = 1000;
+
+/** The last steps of a node. A second call of either waits for the first. */
+function endings(node: NodeDriver, stop: () => Promise<void>): Pick<RunningNode, "seal" | "stop"> {
+  let sealed: Promise<void> | undefined;
+  let stopped: Promise<void> | undefined;
+  return {
+    seal: (budgetMs) => {
+      const deadline = after(systemClock.now(), budgetMs - syncMs);
+      sealed ??= new Promise((done) => {
+        // A disk may hang, but whoever stops the node does not wait longer.
+        const late = setTimeout(() => {
+          const reason = "the disk takes too long";
+          node.options.ports.logger.warn("copies are not kept", { reason });
+          done();
+        }, budgetMs);
+        node.seal(deadline, () => {
+          clearTimeout(late);
+          done();
+        });
+      });
+      return sealed;
+    },
+    stop: () => {
+      stopped ??= stop();
+      return stopped;
+    },
+  };
+}
+
+function originBackend(node: NodeDriver, cache: OneSlotCache) {
+  const workers = new OriginWorkers<messages.v1.OriginWorker>(systemClock, (hear) =>
+    node.onTick(hear),
+  );
+  const random = new Random(randomBytes(4).readUInt32LE());
+  const flushes = new Flushes({
+    workers,
+    clock: systemClock,
+    copies: () => node.copies(),
+    areCopiesAtRest: () => node.areCopiesAtRest,
+    namespaces: () => node.state.namespaces,
+    onTick: (hear) => node.onTick(hear),
+    onTrouble: (namespace, trouble) => {
+      const { logger } = node.options.ports;
+      if (trouble === undefined) logger.info("the origin takes late writes again", { namespace });
+      else logger.warn("late writes wait for their origin", { namespace, reason: trouble });
+    },
+  });
+  const clusterVersion = () => node.state.clusterVersion;
+  return { workers, flushes, cache, random, clusterVersion, map: () => node.map() };
+}
+
+function adminBackend(
+  node: NodeDriver,
+  admin: AdminService,
+  splitAbove: number | undefined,
+): AdminBackend {
+  const resharding = new Resharding({ node, admin });
+  const hotKeys = new HotKeyReports({ node, admin });
+  const memory = new MemoryReports({ node, admin });
+  new AutoBalance({ node, admin, memory });
+  new Relief({ node, admin, resharding, hotKeys });
+  new AutoSplit({ node, admin, resharding, hotKeys, above: splitAbove });
+  return {
+    admin,
+    resharding,
+    statistics: new NamespaceStatistics({ node, admin }),
+    regions: new RegionStatistics(node),
+    hotKeys,
+    memory,
+    cluster: new ClusterAdmin({ node, admin }),
+    users: new ChangesEverywhere({ node, admin }),
+    self: node.self,
+    raftStatus: () => node.raftStatus(),
+    state: () => node.state,
+  };
+}
+
+function nodeOptions(
+  config: NodeConfig,
+  opened: OpenLogStore,
+  ports: NodeOptions["ports"],
+  onFatal: (reason: string) => void,
+): NodeOptions {
+  const self = { id: config.id, storeId: opened.storeId };
+  const isNamed = config.voters.length > 0;
+  return {
+    self,
+    address: config.advertise,
+    listen: config.listen,
+    httpAddress: config.http === "" ? "" : advertisedDoor(config.http, config.advertise),
+    region: config.region,
+    zone: config.zone,
+    memoryBytes: config.witness ? 0 : config.memoryBytes,
+    trustsOutages: config.trustsOutages,
+    voters: isNamed ? config.voters : config.founders.length > 0 ? [] : [self],
+    joined: config.join !== undefined,
+    founders: config.founders.map(({ id }) => id),
+    peers: config.peers,
+    // A voter that never registered has no address that the cluster could tell to joining nodes.
+    firstAddresses: new Map(
+      [...config.voters, ...config.founders].map(({ id, address }) => [id, address]),
+    ),
+    expectedNodes: config.nodes,
+    settings: settingsForLease(config.leaseMs),
+    shardCount: config.shards,
+    raftConfig: { ...defaultRaftConfig, ...timingForLease(config.leaseMs) },
+    seed: randomBytes(4).readUInt32LE(),
+    busyShare: busyShare(),
+    engine: createCacheEngine({
+      memory: memoryFor(config.memoryBytes),
+      steps: (call, items) => (isCoordination(call) ? coordinate : redisStep)(call, items),
+    }),
+    stored: opened.stored,
+    ports,
+    onFatal,
+  };
+}
+
+const redisStep = redisSteps(Date.now, refusedInScripts);
+
+/** Pages must be small: each size class may leave one half empty. */
+function memoryFor(bytesMax: number): ArenaOptions {
+  const pageBytes = 2 ** Math.floor(Math.log2(bytesMax / pagesMin));
+  return {
+    bytesMax,
+    pageBytes: Math.min(pageBytesMax, Math.max(pageBytesMin, pageBytes)),
+    // Smaller regions may come from memory that the system's allocator has to clear.
+    isStocked: pageBytes >= pageBytesMax,
+  };
+}
+
+function dataNode(node: NodeDriver): DataNode {
+  return {
+    self: node.self,
+    clock: systemClock,
+    metrics: node.options.ports.metrics,
+    traced: new TracedRequests(node.options.ports.logger, systemClock),
+    calls: node.calls,
+    bootId: node.bootId,
+    get state() {
+      return node.state;
+    },
+    map: () => node.map(),
+    shard: (id) => node.shard(id),
+    leased: (now, forMs) => node.leased(now, forMs),
+    get ages() {
+      return node.ages;
+    },
+    isCutOff: () => node.isCutOff(),
+    isCutOffFrom: (other) => node.isCutOffFrom(other),
+    processOf: (other) => {
+      const facts = node.options.ports.transport.factsOf(other);
+      return facts && (facts.process ?? "");
+    },
+    origin: (namespace) => node.origin(namespace),
+    get copyReads() {
+      return node.copyReads;
+    },
+    set copyReads(reads: number) {
+      node.copyReads = reads;
+    },
+    onProgress: (listener) => node.onProgress(listener),
+    onTick: (listener, isWaiting) => node.onTick(listener, isWaiting),
+    onStop: (listener) => node.onStop(listener),
+  };
+}
