@@ -1,7 +1,7 @@
 // I17: after `Effective(v)` is committed no primary replies under an older config of the namespace.
 // Checked when an answer leaves its node, on the copy that gave it.
 
-import type { Attempt, Question } from "../world/sim/sim-door.js";
+import type { Attempt, Question } from "../world/sim/sim-listener.js";
 import type { RunningNode } from "../world/sim/sim-node.js";
 import type { ControlWatch } from "./control-watch.js";
 import { demand } from "./violation.js";

@@ -3,7 +3,7 @@
 
 import { type DataReply, isRead } from "../../src/model/data-request.js";
 import type { Shard } from "../../src/model/shard-map.js";
-import type { Attempt, Question } from "../world/sim/sim-door.js";
+import type { Attempt, Question } from "../world/sim/sim-listener.js";
 import type { RunningNode, SimNode } from "../world/sim/sim-node.js";
 import type { ControlWatch } from "./control-watch.js";
 import type { RecordLedger } from "./record-ledger.js";

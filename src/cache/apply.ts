@@ -25,13 +25,13 @@ import type {
 } from "../model/data-record.js";
 import type { NamespaceId, Sequence, ShardTime } from "../model/ids.js";
 import type { RemovalCause } from "../model/shard-store.js";
+import { type Handle, none } from "./eviction/item-access.js";
 import { neverFresh } from "./expiry/expirations.js";
 import { SoftStamps } from "./expiry/soft-stamps.js";
 import { hashOf } from "./key-hash.js";
 import type { LoadLeases } from "./load-leases.js";
 import type { Namespace } from "./namespace.js";
 import type { NewItem } from "./node-memory.js";
-import { type Handle, none } from "./order/item-access.js";
 import { pagesWritten } from "./page-edits.js";
 import type { ShardState } from "./shard-state.js";
 import { dirtyContent, dirtyRowOf } from "./write/behind.js";

@@ -5,8 +5,8 @@ import { crc32c } from "../base/checksum.js";
 import { hash32, mix32 } from "../base/hash.js";
 import { rareFields } from "../model/data-record.js";
 import type { ShardTime } from "../model/ids.js";
+import type { Handle } from "./eviction/item-access.js";
 import type { Namespace } from "./namespace.js";
-import type { Handle } from "./order/item-access.js";
 import type { ShardState } from "./shard-state.js";
 import { encodeSharedTables } from "./tables-codec.js";
 

@@ -6,10 +6,10 @@ import type { NamespaceId, Sequence, ShardTime } from "../model/ids.js";
 import type { StorePast } from "../model/shard-store.js";
 import { DedupeTable } from "./dedupe.js";
 import { DirtyItems } from "./dirty-items.js";
+import { type Handle, none } from "./eviction/item-access.js";
 import { neverFresh } from "./expiry/expirations.js";
 import { MergedPast } from "./merged-past.js";
 import type { Namespace } from "./namespace.js";
-import { type Handle, none } from "./order/item-access.js";
 import type { ShardState } from "./shard-state.js";
 import { WaitingItems } from "./waiting-items.js";
 

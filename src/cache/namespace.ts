@@ -18,14 +18,14 @@ import type { ResolvedNamespace } from "../model/shard-store.js";
 import { ShardMaximum } from "./budget/shard-maximum.js";
 import { type Amount, Budget, limitsOf, shareOf } from "./budget/shared-budget.js";
 import type { CurveSampler } from "./curve/curve-sampler.js";
+import { type Handle, none } from "./eviction/item-access.js";
+import { ShardOrder } from "./eviction/shard-order.js";
 import { type SoftMark, SoftStamps } from "./expiry/soft-stamps.js";
 import { InvalidationStamps } from "./expiry/stamps.js";
 import type { ItemLayout } from "./item/item-layout.js";
 import { seedOf } from "./key-hash.js";
 import { LargeSizes } from "./large-sizes.js";
 import type { NodeMemory } from "./node-memory.js";
-import { type Handle, none } from "./order/item-access.js";
-import { ShardOrder } from "./order/shard-order.js";
 import type { TagStamps } from "./tags/tag-stamps.js";
 
 /**

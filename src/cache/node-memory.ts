@@ -5,14 +5,14 @@ import { assert } from "../base/assert.js";
 import type { NamespaceId, Sequence } from "../model/ids.js";
 import { CommonBudgets } from "./budget/shared-budget.js";
 import { CurveSamplers } from "./curve/curve-samplers.js";
+import { type Handle, none } from "./eviction/item-access.js";
+import { NodeOrder } from "./eviction/node-order.js";
+import type { ShardOrder } from "./eviction/shard-order.js";
 import type { HashIndex } from "./index/hash-index.js";
 import { SegmentTable } from "./index/segment-table.js";
 import type { ItemContent } from "./item/item-extras.js";
 import { ItemLayout, ownersMax } from "./item/item-layout.js";
 import { Arena, type ArenaOptions } from "./memory/arena.js";
-import { type Handle, none } from "./order/item-access.js";
-import { NodeOrder } from "./order/node-order.js";
-import type { ShardOrder } from "./order/shard-order.js";
 import { SharedViews } from "./shared-views.js";
 import { TagNames } from "./tags/tag-names.js";
 

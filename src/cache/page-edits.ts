@@ -3,9 +3,9 @@
 import type { PageChange, PageEdit } from "../model/data-record.js";
 import { rareFields } from "../model/data-record.js";
 import type { Sequence } from "../model/ids.js";
+import { type Handle, none } from "./eviction/item-access.js";
 import type { Namespace } from "./namespace.js";
 import type { NewItem } from "./node-memory.js";
-import { type Handle, none } from "./order/item-access.js";
 import type { ShardState } from "./shard-state.js";
 
 /** A page has nothing that its item does not have, so its stamp is its version. */

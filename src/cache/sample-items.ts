@@ -10,9 +10,9 @@ import {
 } from "../model/item-sample.js";
 import { limits } from "../model/limits.js";
 import { type SampleWish, walkEnd } from "../model/shard-store.js";
+import { type Handle, none } from "./eviction/item-access.js";
 import { staleness } from "./expiry/stale.js";
 import type { Namespace } from "./namespace.js";
-import { type Handle, none } from "./order/item-access.js";
 import type { ShardState } from "./shard-state.js";
 
 /** The items of one step: those that are described, and those that are only looked at. */

@@ -5,7 +5,7 @@ import type { NamespaceId } from "../model/ids.js";
 import type { SlotRange } from "../model/shard-map.js";
 import { walkEnd } from "../model/shard-store.js";
 import { slotOf } from "../model/slot.js";
-import { type Handle, none } from "./order/item-access.js";
+import { type Handle, none } from "./eviction/item-access.js";
 import type { ItemSupply, ShardState } from "./shard-state.js";
 
 /** A former state, which nobody else uses any more. */

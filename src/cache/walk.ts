@@ -16,8 +16,8 @@ import type {
   WalkChunk,
 } from "../model/shard-store.js";
 import { walkEnd } from "../model/shard-store.js";
+import { type Handle, none } from "./eviction/item-access.js";
 import type { Namespace } from "./namespace.js";
-import { type Handle, none } from "./order/item-access.js";
 import type { ShardState } from "./shard-state.js";
 
 /** The most items in one chunk, except for further ones at the last hash: well below 1 ms. */

@@ -23,16 +23,16 @@ import type { Snapshot } from "../raft/snapshot.js";
 import type { RaftStatus } from "../raft/status.js";
 import type { AgeDriver } from "./age-driver.js";
 import { depart, type Patience } from "./departure.js";
+import { DuplicateNodeIds } from "./duplicate-node-id.js";
 import { HotKeys } from "./hot-keys/hot-keys.js";
 import { LeaderDriver } from "./leader-driver.js";
-import { Namesakes } from "./namesakes.js";
 import type { NodeOptions } from "./node-options.js";
 import { Pacing, type TickListener } from "./pacing.js";
 import { PeerCalls } from "./peer-calls.js";
 import { PeerDirectory } from "./peer-directory.js";
+import { BootstrapDriver } from "./raft/bootstrap-driver.js";
 import { ClusterUpgrade } from "./raft/cluster-upgrade.js";
 import { ControlMachine } from "./raft/control-machine.js";
-import { FoundingDriver } from "./raft/founding-driver.js";
 import { LostVotes } from "./raft/lost-votes.js";
 import { RaftDriver } from "./raft/raft-driver.js";
 import { recoverLog } from "./raft/recover-log.js";
@@ -65,9 +65,9 @@ export class NodeDriver {
   readonly #registration: Registration;
   readonly #restart: Restart;
   readonly #directory: PeerDirectory;
-  readonly #founding: FoundingDriver;
+  readonly #founding: BootstrapDriver;
   readonly #lostVotes: LostVotes;
-  readonly #namesakes: Namesakes;
+  readonly #namesakes: DuplicateNodeIds;
   readonly #ticker: Ticker;
   readonly #progressListeners: (() => void)[] = [];
   readonly #stopListeners: (() => void)[] = [];
@@ -119,8 +119,8 @@ export class NodeDriver {
     const propose = (command: Command) => this.#submitInternal(command, true);
     const does = { propose, wake: () => this.#wake() };
     this.voters = new VoterChanges({ ...asking, node: options, raft, ...does });
-    this.#founding = new FoundingDriver({ node: options, raft, calls, state, recovered, onFatal });
-    this.#namesakes = new Namesakes({
+    this.#founding = new BootstrapDriver({ node: options, raft, calls, state, recovered, onFatal });
+    this.#namesakes = new DuplicateNodeIds({
       ...asking,
       node: options,
       isFounding: (guest) => this.#isFoundingWith(guest),

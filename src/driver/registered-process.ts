@@ -8,8 +8,8 @@ import type { ControlState } from "../control/state/control-state.js";
 import type { NodeId, Term } from "../model/ids.js";
 import type { Member } from "../model/shard-map.js";
 import { AgeDriver } from "./age-driver.js";
-import { HearingDriver } from "./hearing-driver.js";
 import type { HotKeys } from "./hot-keys/hot-keys.js";
+import { IndirectProbeDriver } from "./indirect-probe-driver.js";
 import { LeaseDriver } from "./lease-driver.js";
 import type { NodeOptions } from "./node-options.js";
 import type { PeerCalls } from "./peer-calls.js";
@@ -27,7 +27,7 @@ export type RegisteredProcess = {
   readonly regions: RegionWatch;
   readonly origins: Origins;
   readonly loadEnds: LoadEnds;
-  readonly hearing: HearingDriver;
+  readonly hearing: IndirectProbeDriver;
 };
 
 export type ProcessSurroundings = {
@@ -88,7 +88,7 @@ export function openProcess(member: Member, node: ProcessSurroundings): Register
   });
   const regions = new RegionWatch({ self: member.node, state, voters, logger });
   const ages = new AgeDriver({ self: member, clock, calls, state, shards, regions, wake });
-  const hearing = new HearingDriver({ self: member, calls, send });
+  const hearing = new IndirectProbeDriver({ self: member, calls, send });
   return { member, shards, leases, requests, ages, regions, origins, loadEnds, hearing };
 }
 

@@ -1,6 +1,6 @@
 // Asks a database's catalogue about the mapped tables.
 
-import type { Catalogue } from "../changes/table-picture.js";
+import type { Catalogue } from "../changes/schema-snapshot.js";
 import type { Database } from "./database.js";
 import type { MappedTable, OriginSettings } from "./origin-options.js";
 

@@ -4,8 +4,8 @@
 import { bytesEqual } from "../base/bytes.js";
 import { keyspaceEventLetters } from "../model/namespace-config.js";
 import type { CommandGroup, ItemCommand } from "./commands/command.js";
+import { type Args, upper } from "./types/args.js";
 import type { ChangedKey, Items } from "./types/items.js";
-import { upper, type Words } from "./types/words.js";
 
 export type KeyEvent = {
   /** The letter of its class. */
@@ -85,7 +85,7 @@ const otherNames = new Map(
 const classOfEvent = new Map(Object.entries({ expire: "g", persist: "g", del: "g", new: "n" }));
 
 /** The events of a command on one of its keys, but for `del` and `new`. */
-function namesOf(name: string, words: Words, key: Uint8Array, hasTtl: boolean): string[] {
+function namesOf(name: string, words: Args, key: Uint8Array, hasTtl: boolean): string[] {
   const isAt = (at: number): boolean => bytesEqual(words[at] ?? new Uint8Array(0), key);
   const end = (word: Uint8Array | undefined): string => (upper(word) === "LEFT" ? "l" : "r");
   const lastEnd = (): string => upper(words.at(upper(words.at(-2)) === "COUNT" ? -3 : -1));
@@ -132,7 +132,7 @@ function namesOf(name: string, words: Words, key: Uint8Array, hasTtl: boolean): 
 export function eventsOf(
   items: Items,
   { name: command, group }: ItemCommand,
-  words: Words,
+  words: Args,
   changed: readonly ChangedKey[],
 ): KeyEvent[] {
   const own = command === "sort" ? "l" : (classOfGroup[group] ?? "g");

@@ -7,8 +7,8 @@ import type { Reply } from "../resp/reply.js";
 import { ReplyWriter, type RespVersion } from "../resp/reply-writer.js";
 import { type ItemCommand, keysOf } from "./commands/command.js";
 import { itemCommand } from "./commands/item-commands.js";
+import { type Args, textOf, upper } from "./types/args.js";
 import type { Items } from "./types/items.js";
-import { textOf, upper, type Words } from "./types/words.js";
 
 const expiries = new Set(["expire", "pexpire", "expireat", "pexpireat", "persist"]);
 
@@ -31,7 +31,7 @@ const replyBytesMax = limits.stepResultBytesMax - 512;
 const lengthBytes = 2;
 
 /** Whether a command may be one of several in such a step. */
-export function mayShareStep(command: ItemCommand, words: Words): boolean {
+export function mayShareStep(command: ItemCommand, words: Args): boolean {
   if (command.writes !== true) return command.isLong !== true && command.waitMs === undefined;
   if (!shortWrites.has(command.name)) return false;
   const isSet = command.name === "set" || command.name === "holdfast.set";
@@ -41,8 +41,8 @@ export function mayShareStep(command: ItemCommand, words: Words): boolean {
 /** Runs the first command, and as many as may follow it. Returns their replies. */
 export function runPipeline(
   { items, version }: { readonly items: Items; readonly version: RespVersion },
-  commands: readonly Words[],
-  run: (words: Words) => Reply,
+  commands: readonly Args[],
+  run: (words: Args) => Reply,
 ): Reply[] {
   const writer = new ReplyWriter(limits.respReplyBytesMax);
   writer.version = version;

@@ -11,16 +11,16 @@ import { itemCommand } from "./commands/item-commands.js";
 import { type ScriptBudget, ScriptLimitError } from "./lua/budget.js";
 import { runScript } from "./lua/run-script.js";
 import { headOf } from "./lua/shebang.js";
-import type { Items } from "./types/items.js";
 import {
+  type Args,
   CommandError,
   crossSlot,
   textOf,
   unsupported,
-  type Words,
   withPrefix,
   wrongArity,
-} from "./types/words.js";
+} from "./types/args.js";
+import type { Items } from "./types/items.js";
 
 /** The error for a script that calls what is no command on items. */
 export type Refusal = (name: string) => string;
@@ -32,7 +32,7 @@ export type ScriptHost = {
   readonly messages: { readonly channel: Uint8Array; readonly message: Uint8Array }[];
   readonly refusal: Refusal;
   /** Runs a command on items. */
-  readonly run: (words: Words) => Reply;
+  readonly run: (words: Args) => Reply;
   /** What lasts when the step begins again; see {@link ScriptFailure}. */
   readonly scripts: {
     readonly budget: () => ScriptBudget;
@@ -44,8 +44,8 @@ export type ScriptHost = {
 type ScriptWork = {
   readonly source: Uint8Array;
   readonly sha: string;
-  readonly keys: Words;
-  readonly args: Words;
+  readonly keys: Args;
+  readonly args: Args;
   readonly isRead: boolean;
   /** A key of its slot; empty = it names none. */
   readonly home: Uint8Array;
@@ -117,7 +117,7 @@ class ScriptCalls {
     this.#isPlaced = work.home.length > 0;
   }
 
-  call(words: Words): Reply {
+  call(words: Args): Reply {
     const [step, work] = [this.#step, this.#work];
     const name = textOf(words[0] ?? emptyBytes).toLowerCase();
     this.isUnsupported = false;
@@ -151,7 +151,7 @@ class ScriptCalls {
 }
 
 /** A script's reply to a command that concerns no items; undefined = it is another command. */
-function ownReply(name: string, words: Words, { items, messages }: ScriptHost): Reply | undefined {
+function ownReply(name: string, words: Args, { items, messages }: ScriptHost): Reply | undefined {
   const [, first, second] = words;
   if (name === "time" && words.length === 1) {
     const { wall } = items;

@@ -35,8 +35,8 @@ import {
   ScriptFailure,
   type ScriptHost,
 } from "./step-scripts.js";
+import { type Args, CommandError, integerOf, textOf } from "./types/args.js";
 import { Items, type SeenKey } from "./types/items.js";
-import { CommandError, integerOf, textOf, type Words } from "./types/words.js";
 
 const words = list(bytes);
 /** A key, and how it was when the client began to watch it. */
@@ -229,7 +229,7 @@ function runMixed(
 }
 
 /** Runs one command. If it refuses, it has changed nothing. */
-function run({ items, events }: Step, [name = new Uint8Array(0), ...rest]: Words): Reply {
+function run({ items, events }: Step, [name = new Uint8Array(0), ...rest]: Args): Reply {
   const command = itemCommand(textOf(name).toLowerCase());
   if (command === undefined) {
     return errorReply("ERR Unknown Redis command called from script");

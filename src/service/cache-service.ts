@@ -35,9 +35,9 @@ import { giveBack, type HeldLease } from "./give-back.js";
 import { LoadRates } from "./load-rates.js";
 import { NearbyReads } from "./nearby-reads.js";
 import { NewNamespaces } from "./new-namespaces.js";
-import { type ExecuteOptions, type Ongoing, ongoingOf } from "./ongoing.js";
 import { Parking } from "./parking.js";
 import { RememberedReads } from "./remembered-reads.js";
+import { type ExecuteOptions, type RequestContext, requestContextOf } from "./request-context.js";
 import { shardOf } from "./request-shard.js";
 import { shardRecordView } from "./shard-record.js";
 
@@ -64,7 +64,7 @@ export class CacheService {
   readonly #remembered: RememberedReads;
   /** The shard's record when its owner last could not be reached. */
   readonly #askedInVain = new Map<ShardId, Shard>();
-  readonly #forwards = new Set<Ongoing>();
+  readonly #forwards = new Set<RequestContext>();
   readonly #newNamespaces: NewNamespaces;
   /** The last map against which all forwards were checked. */
   #mapSeen: ShardMap | undefined;
@@ -124,7 +124,7 @@ export class CacheService {
   }
 
   /** The caller of a step has left, and must take nothing from those who still wait. */
-  #left({ request, forwarded }: Ongoing): void {
+  #left({ request, forwarded }: RequestContext): void {
     if (forwarded === undefined || request.kind !== "step" || request.identity === undefined)
       return;
     const { shard, to } = forwarded;
@@ -146,7 +146,7 @@ export class CacheService {
     const { trace, past } = options;
     const answer = trace === undefined ? respond : this.#telling(trace, request, options, respond);
     if (past === undefined) {
-      this.#dispatch(ongoingOf(request, options, answer, now), now);
+      this.#dispatch(requestContextOf(request, options, answer, now), now);
       return;
     }
     const namespace = this.#node.state.namespaces.get(request.namespace);
@@ -156,7 +156,7 @@ export class CacheService {
       if (executed.ok) past.answered(asked, executed.reply);
       answer(executed);
     };
-    this.#dispatch(ongoingOf(asked, options, noted, now), now);
+    this.#dispatch(requestContextOf(asked, options, noted, now), now);
   }
 
   /** The same as `respond`, but the log names the request with its trace. */
@@ -216,7 +216,7 @@ export class CacheService {
     return this.#parking.length;
   }
 
-  #dispatch(ongoing: Ongoing, now: Instant): void {
+  #dispatch(ongoing: RequestContext, now: Instant): void {
     if (ongoing.done) return;
     if (this.#stopped) {
       this.#giveUp(ongoing, "SHUTTING_DOWN", "this node is stopping");
@@ -264,7 +264,7 @@ export class CacheService {
   }
 
   /** Answers a read from what is here, if the read mode allows that and it is new enough. */
-  #readHere(ongoing: Ongoing, shard: Shard, now: Instant): boolean {
+  #readHere(ongoing: RequestContext, shard: Shard, now: Instant): boolean {
     const { request } = ongoing;
     if (!isCopyRead(request)) return false;
     const copied = this.#copies.read(request, shard, now);
@@ -277,7 +277,7 @@ export class CacheService {
   }
 
   /** Asks another node of this region for what its copy has. Returns false if there is none. */
-  #readNearby(ongoing: Ongoing, shard: Shard): boolean {
+  #readNearby(ongoing: RequestContext, shard: Shard): boolean {
     const { request, options, hasAskedNearby, attempt } = ongoing;
     if (!isCopyRead(request) || hasAskedNearby || !options.mayForward) return false;
     const to = this.#nearby.neighbourFor(request, shard);
@@ -291,7 +291,7 @@ export class CacheService {
     return true;
   }
 
-  #runHere(ongoing: Ongoing, shard: Shard, now: Instant): void {
+  #runHere(ongoing: RequestContext, shard: Shard, now: Instant): void {
     const { attempt, options } = ongoing;
     const isAwaited = () => attempt === ongoing.attempt && !ongoing.done;
     const respond = (executed: Executed): void => {
@@ -318,7 +318,7 @@ export class CacheService {
   }
 
   /** Whether this node may just not know the namespace yet. The request then continues later. */
-  #mayBeBehind(ongoing: Ongoing, executed: Executed): boolean {
+  #mayBeBehind(ongoing: RequestContext, executed: Executed): boolean {
     if (executed.ok || executed.error.code !== "UNKNOWN_NAMESPACE" || ongoing.isCurrent)
       return false;
     if (!this.#newNamespaces.add(ongoing)) {
@@ -328,13 +328,13 @@ export class CacheService {
   }
 
   /** This node now knows all namespaces from before the request, if `confirmed`. */
-  #caughtUp(ongoing: Ongoing, confirmed: boolean): void {
+  #caughtUp(ongoing: RequestContext, confirmed: boolean): void {
     ongoing.isCurrent = true;
     if (confirmed) this.#dispatch(ongoing, this.#node.clock.now());
     else this.#giveUp(ongoing, "NO_LEADER", "no leader confirms that there is no such namespace");
   }
 
-  #forward(ongoing: Ongoing, shard: Shard, to: NodeId, now: Instant): void {
+  #forward(ongoing: RequestContext, shard: Shard, to: NodeId, now: Instant): void {
     // ⚑ forward-has-identity
     if (!isRead(ongoing.request)) this.#mint(ongoing);
     const { attempt, options } = ongoing;
@@ -381,7 +381,7 @@ export class CacheService {
     if (reply.kind === "get") this.#remembered.note(request, reply, asked);
   }
 
-  #answered(ongoing: Ongoing, shard: ShardId, outcome: CallOutcome<ForwardAnswer>): void {
+  #answered(ongoing: RequestContext, shard: ShardId, outcome: CallOutcome<ForwardAnswer>): void {
     if (outcome.kind === "answered") {
       const { answer } = outcome;
       if (answer.ok || !this.#mayRetry(ongoing, answer.error)) {
@@ -412,7 +412,7 @@ export class CacheService {
   }
 
   /** Whether another attempt may succeed. */
-  #mayRetry(ongoing: Ongoing, error: CacheError): boolean {
+  #mayRetry(ongoing: RequestContext, error: CacheError): boolean {
     const left = ongoing.options.deadline - this.#node.clock.now();
     if (left <= 0 || ongoing.options.caller?.hasLeft === true) return false;
     switch (error.code) {
@@ -432,7 +432,7 @@ export class CacheService {
   }
 
   /** Waits until the map shows what the error says, then tries again. */
-  #again(ongoing: Ongoing, error: CacheError, shard: ShardId): void {
+  #again(ongoing: RequestContext, error: CacheError, shard: ShardId): void {
     if (error.outcome === "indeterminate") ongoing.maybeDone = true;
     ongoing.lastError = error;
     this.#park(ongoing, shard);
@@ -444,7 +444,7 @@ export class CacheService {
     if (request.kind === "load" && lease !== undefined) this.giveBack({ ...request, lease });
   }
 
-  #park(ongoing: Ongoing, shard: ShardId | undefined): void {
+  #park(ongoing: RequestContext, shard: ShardId | undefined): void {
     ongoing.attempt++;
     if (this.#stopped) {
       this.#giveUp(ongoing, "SHUTTING_DOWN", "this node is stopping");
@@ -530,7 +530,7 @@ export class CacheService {
     }
   }
 
-  #noPrimary(ongoing: Ongoing): void {
+  #noPrimary(ongoing: RequestContext): void {
     const { lastError } = ongoing;
     if (lastError?.code === "WRONG_OWNER" || lastError?.code === "STALE_EPOCH") {
       // This node's map is behind. The other node's answer helps the client more than a wait.
@@ -551,16 +551,16 @@ export class CacheService {
     else this.#giveUp(ongoing, "NO_PRIMARY", "this node is cut off from the cluster's majority");
   }
 
-  #giveUp(ongoing: Ongoing, code: ErrorCode, message: string): void {
+  #giveUp(ongoing: RequestContext, code: ErrorCode, message: string): void {
     this.#refuse(ongoing, code, message);
   }
 
-  #refuseHop(ongoing: Ongoing, shard: Shard): void {
+  #refuseHop(ongoing: RequestContext, shard: Shard): void {
     const owner = shard.primary?.node ?? "nobody";
     this.#refuse(ongoing, "WRONG_OWNER", `shard ${shard.id} is served by ${owner}`);
   }
 
-  #refuse(ongoing: Ongoing, code: ErrorCode, message: string): void {
+  #refuse(ongoing: RequestContext, code: ErrorCode, message: string): void {
     const shard = shardOf(this.#node.map(), ongoing.request);
     let error = this.#refusal?.error;
     if (this.#refusal?.shard !== shard || error?.code !== code || error.message !== message) {
@@ -573,7 +573,7 @@ export class CacheService {
     this.#finish(ongoing, { ok: false, error });
   }
 
-  #finish(ongoing: Ongoing, executed: Executed): void {
+  #finish(ongoing: RequestContext, executed: Executed): void {
     if (ongoing.done) return;
     ongoing.done = true;
     ongoing.attempt++;
@@ -590,7 +590,7 @@ export class CacheService {
   }
 
   /** Gives a client's mutation an identity, so that it can be repeated safely. */
-  #mint(ongoing: Ongoing): void {
+  #mint(ongoing: RequestContext): void {
     const { request } = ongoing;
     if (!("identity" in request) || request.identity !== undefined) return;
     const identity: RequestIdentity = this.#identity.mint();

@@ -5,7 +5,7 @@ import { unusedLoad } from "../driver/shard/shard-loads.js";
 import type { FillRequest } from "../model/data-request.js";
 import { limits } from "../model/limits.js";
 import type { Clock } from "../ports/clock.js";
-import type { ExecuteOptions } from "./ongoing.js";
+import type { ExecuteOptions } from "./request-context.js";
 
 /** A load lease, and the key that it is for. */
 export type HeldLease = Pick<FillRequest, "namespace" | "key" | "lease">;

@@ -18,7 +18,7 @@ import { slotCount } from "../model/slot.js";
 import type { Clock } from "../ports/clock.js";
 import type { CacheService } from "./cache-service.js";
 import type { OneSlots } from "./one-slots.js";
-import type { ExecuteOptions } from "./ongoing.js";
+import type { ExecuteOptions } from "./request-context.js";
 
 export type KeyScanRequest = {
   readonly namespace: string;

@@ -6,11 +6,11 @@ import { after, type Instant } from "../base/time.js";
 import { limits } from "../model/limits.js";
 import type { Clock } from "../ports/clock.js";
 import type { AdminService } from "./admin/admin-service.js";
-import type { Ongoing } from "./ongoing.js";
 import { Parking } from "./parking.js";
+import type { RequestContext } from "./request-context.js";
 
 /** Continues a request once this node has everything that was committed before it. */
-type Resume = (ongoing: Ongoing, confirmed: boolean) => void;
+type Resume = (ongoing: RequestContext, confirmed: boolean) => void;
 
 /** Requests that wait for this node to catch up. They share one question to the leader. */
 export class NewNamespaces {
@@ -36,7 +36,7 @@ export class NewNamespaces {
   }
 
   /** Continues a request later. Returns false when too many wait. */
-  add(ongoing: Ongoing): boolean {
+  add(ongoing: RequestContext): boolean {
     if (!this.#next.add(ongoing, undefined)) return false;
     if (!this.#hasAsked) this.#ask();
     return true;
@@ -52,7 +52,7 @@ export class NewNamespaces {
     if (this.#next.length > 0) this.#ask();
   }
 
-  takeAll(): readonly Ongoing[] {
+  takeAll(): readonly RequestContext[] {
     return [this.#asked, this.#next].flatMap((parking) => parking.take(() => true));
   }
 

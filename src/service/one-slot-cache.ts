@@ -6,7 +6,7 @@ import type { DataRequest } from "../model/data-request.js";
 import { behind } from "../model/one-slot.js";
 import type { ClientCache } from "./client-cache.js";
 import type { OneSlots } from "./one-slots.js";
-import type { ExecuteOptions } from "./ongoing.js";
+import type { ExecuteOptions } from "./request-context.js";
 
 export class OneSlotCache implements ClientCache {
   readonly #cache: ClientCache;

@@ -4,11 +4,11 @@ import type { Instant } from "../base/time.js";
 import { valueBytesOf } from "../model/data-request.js";
 import type { ShardId } from "../model/ids.js";
 import { limits } from "../model/limits.js";
-import type { Ongoing } from "./ongoing.js";
+import type { RequestContext } from "./request-context.js";
 
 /** The waiting requests of one node, by shard; `undefined` = before there are shards. */
 export class Parking {
-  readonly #byShard = new Map<ShardId | undefined, Ongoing[]>();
+  readonly #byShard = new Map<ShardId | undefined, RequestContext[]>();
   #length = 0;
   #bytes = 0;
 
@@ -21,7 +21,7 @@ export class Parking {
   }
 
   /** Parks a request. Returns false when too many wait. */
-  add(ongoing: Ongoing, shard: ShardId | undefined): boolean {
+  add(ongoing: RequestContext, shard: ShardId | undefined): boolean {
     const bytes = valueBytesOf(ongoing.request);
     if (this.#length >= limits.parkedRequestsMax) return false;
     if (this.#length > 0 && this.#bytes + bytes > limits.parkedBytesMax) return false;
@@ -39,14 +39,14 @@ export class Parking {
    */
   take(
     open: (shard: ShardId | undefined) => boolean,
-    ready: (ongoing: Ongoing, shard: ShardId | undefined) => boolean = () => true,
+    ready: (ongoing: RequestContext, shard: ShardId | undefined) => boolean = () => true,
     max = Number.POSITIVE_INFINITY,
-  ): Ongoing[] {
+  ): RequestContext[] {
     return this.#takeWhere(open, ready, max);
   }
 
   /** Removes and returns all requests that have waited too long. */
-  expired(now: Instant): Ongoing[] {
+  expired(now: Instant): RequestContext[] {
     return this.#takeWhere(
       () => true,
       (ongoing) => ongoing.ownerDeadline <= now,
@@ -56,14 +56,14 @@ export class Parking {
 
   #takeWhere(
     open: (shard: ShardId | undefined) => boolean,
-    wanted: (ongoing: Ongoing, shard: ShardId | undefined) => boolean,
+    wanted: (ongoing: RequestContext, shard: ShardId | undefined) => boolean,
     max: number,
-  ): Ongoing[] {
-    const taken: Ongoing[] = [];
+  ): RequestContext[] {
+    const taken: RequestContext[] = [];
     for (const [shard, waiting] of this.#byShard) {
       if (taken.length >= max) break;
       if (!open(shard)) continue;
-      const rest: Ongoing[] = [];
+      const rest: RequestContext[] = [];
       for (const ongoing of waiting) {
         (taken.length < max && wanted(ongoing, shard) ? taken : rest).push(ongoing);
       }

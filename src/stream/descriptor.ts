@@ -3,7 +3,7 @@
 
 import { writeSync, writevSync } from "node:fs";
 import type { Socket } from "node:net";
-import { type HandleOwner, isNode } from "./lent-bytes.js";
+import { type HandleOwner, isNode } from "./read-buffer.js";
 
 /** The socket's descriptor while it is open, plain and has nothing waiting; otherwise −1. */
 export function idleDescriptor(socket: Socket): number {

@@ -6,7 +6,6 @@ import { status } from "@grpc/grpc-js";
 import { RingBuffer } from "../base/ring-buffer.js";
 import type { DirectWrite } from "./descriptor.js";
 import { type Ending, type FrameListener, type FrameStream, lentEvent } from "./frame-stream.js";
-import { isNode } from "./lent-bytes.js";
 import {
   decodeEnding,
   encodeEnding,
@@ -16,6 +15,7 @@ import {
   preface,
   writeHeader,
 } from "./packets.js";
+import { isNode } from "./read-buffer.js";
 
 /**
  * Silence is counted in ticks, not measured: a process that stood still itself gets one tick for

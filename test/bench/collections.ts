@@ -17,9 +17,9 @@ import { holdfastVersion, processorUsOfThreads } from "./machine.js";
 import { RedisPeer, redisVersion } from "./redis-peer.js";
 import { median, rounded } from "./samples.js";
 
-type Words = readonly (string | number)[];
+type Args = readonly (string | number)[];
 /** One request of a kind, on a collection with so many elements. `at` = a number from 0 on. */
-type Request = (size: number, at: number) => Words;
+type Request = (size: number, at: number) => Args;
 
 const member = (at: number): string => `player:${at}`;
 /** Elements far from each other, one after the other. */
@@ -40,7 +40,7 @@ const reads: Readonly<Record<string, Request>> = {
   lindex: (size, at) => ["LINDEX", `l${size}`, spread(size, at)],
 };
 
-const fills: readonly ((size: number, members: readonly number[]) => Words)[] = [
+const fills: readonly ((size: number, members: readonly number[]) => Args)[] = [
   (size, members) => ["ZADD", `z${size}`, ...members.flatMap((at) => [at % 1000, member(at)])],
   (size, members) => ["HSET", `h${size}`, ...members.flatMap((at) => [member(at), `value:${at}`])],
   (size, members) => ["RPUSH", `l${size}`, ...members.map(member)],
@@ -53,7 +53,7 @@ const fills: readonly ((size: number, members: readonly number[]) => Words)[] = 
  */
 const stepElements = defaultNamespaceConfig.maxStepElements;
 const [slicedSize, sliceElements] = [100_000, 2000];
-const longSteps: Readonly<Record<string, readonly [words: Words, steps: number]>> = {
+const longSteps: Readonly<Record<string, readonly [words: Args, steps: number]>> = {
   "smembers, a slice": [["SMEMBERS", `s${slicedSize}`], slicedSize / sliceElements],
   "hgetall, a slice": [["HGETALL", `h${slicedSize}`], slicedSize / sliceElements],
   "zrange, a slice": [
@@ -94,7 +94,7 @@ class Client {
   }
 
   /** @throws {Error} with the server's words when it refuses */
-  async ask(words: Words): Promise<void> {
+  async ask(words: Args): Promise<void> {
     const parts = words.map((word) => `$${Buffer.byteLength(`${word}`)}\r\n${word}\r\n`);
     this.#socket.write(`*${words.length}\r\n${parts.join("")}`);
     const [answer] = (await once(this.#socket, "data")) as [Buffer];
@@ -102,7 +102,7 @@ class Client {
   }
 
   /** The same for an answer of any length. */
-  async askLong(words: Words): Promise<void> {
+  async askLong(words: Args): Promise<void> {
     const end = "+PONG\r\n";
     let tail = "";
     const ended = new Promise<void>((resolve) => {
@@ -149,7 +149,7 @@ async function fill({ port }: Subject, sizes: readonly number[]): Promise<void> 
 /** Microseconds of the server's processor for one request. */
 async function costOf(
   { port, pid }: Subject,
-  request: (at: number) => Words,
+  request: (at: number) => Args,
   requests: number,
 ): Promise<number> {
   const all = await Promise.all(Array.from({ length: clients }, () => Client.open(port)));

@@ -4,9 +4,9 @@ import fc from "fast-check";
 import "../model/fixed-seed.js";
 import { describe, expect, it } from "vitest";
 import { Random } from "../../src/base/random.js";
+import type { Handle } from "../../src/cache/eviction/item-access.js";
 import { HashIndex } from "../../src/cache/index/hash-index.js";
 import { SegmentTable } from "../../src/cache/index/segment-table.js";
-import type { Handle } from "../../src/cache/order/item-access.js";
 
 const hour = 3_600_000;
 const hashes = 2 ** 32;

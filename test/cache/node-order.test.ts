@@ -2,8 +2,8 @@
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { Random } from "../../src/base/random.js";
 import { DirtyItems } from "../../src/cache/dirty-items.js";
-import { NodeOrder } from "../../src/cache/order/node-order.js";
-import { ShardOrder } from "../../src/cache/order/shard-order.js";
+import { NodeOrder } from "../../src/cache/eviction/node-order.js";
+import { ShardOrder } from "../../src/cache/eviction/shard-order.js";
 import { epoch, shardId } from "../../src/model/ids.js";
 import { ItemArrays } from "../bench/hit-ratio/order-cache.js";
 import { World } from "./budget-world.js";

@@ -1,7 +1,7 @@
 // Items that orders are tested on: by handle in a map, so that they can move, with what a test
 // wants to know of them.
-import type { EvictionOrder } from "../../src/cache/order/eviction-order.js";
-import type { Handle, ItemAccess } from "../../src/cache/order/item-access.js";
+import type { EvictionOrder } from "../../src/cache/eviction/eviction-order.js";
+import type { Handle, ItemAccess } from "../../src/cache/eviction/item-access.js";
 
 type Fields = { colder: Handle; hotter: Handle; mark: number; hash: number; bytes: number };
 

@@ -3,11 +3,11 @@
 import { describe, expect, it } from "vitest";
 import { mix32 } from "../../src/base/hash.js";
 import { Random } from "../../src/base/random.js";
-import { createOrder } from "../../src/cache/order/create-order.js";
-import { FrequencySketch } from "../../src/cache/order/frequency-sketch.js";
-import { GhostTable } from "../../src/cache/order/ghost-table.js";
-import type { Handle, ItemAccess } from "../../src/cache/order/item-access.js";
-import { LiveOrder } from "../../src/cache/order/live-order.js";
+import { createOrder } from "../../src/cache/eviction/create-order.js";
+import { FrequencySketch } from "../../src/cache/eviction/frequency-sketch.js";
+import { GhostTable } from "../../src/cache/eviction/ghost-table.js";
+import type { Handle, ItemAccess } from "../../src/cache/eviction/item-access.js";
+import { LiveOrder } from "../../src/cache/eviction/live-order.js";
 import type { EvictionPolicy } from "../../src/model/namespace-config.js";
 import { ItemArrays } from "../bench/hit-ratio/order-cache.js";
 import { ranking, TestItems } from "./order-items.js";

@@ -4,7 +4,7 @@ import fc from "fast-check";
 import "../model/fixed-seed.js";
 import { describe, expect, it } from "vitest";
 import { mix32 } from "../../src/base/hash.js";
-import { LiveOrder } from "../../src/cache/order/live-order.js";
+import { LiveOrder } from "../../src/cache/eviction/live-order.js";
 import type { EvictionPolicy } from "../../src/model/namespace-config.js";
 import { NaiveRanking } from "./naive-ranking.js";
 import { ranking, TestItems } from "./order-items.js";

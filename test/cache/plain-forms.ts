@@ -1,6 +1,6 @@
 // Requests and records in the form in which the engine's short cuts take them.
 
-import { fillPlainSet } from "../../jepsen-like/world/sim/plain-door.js";
+import { fillPlainSet } from "../../jepsen-like/world/sim/fast-path.js";
 import { viewOf } from "../../src/base/byte-ranges.js";
 import type { DataRecord } from "../../src/model/data-record.js";
 import type { NamespaceId, Sequence, ShardTime } from "../../src/model/ids.js";

@@ -2,11 +2,11 @@
 // are arrays and exact counts, written from the papers.
 import { describe, expect, it } from "vitest";
 import { Random } from "../../src/base/random.js";
-import { ArcRule } from "../../src/cache/order/arc-rule.js";
-import type { EvictionOrder } from "../../src/cache/order/eviction-order.js";
-import type { ItemAccess } from "../../src/cache/order/item-access.js";
-import { LiveOrder } from "../../src/cache/order/live-order.js";
-import { SegmentedOrder } from "../../src/cache/order/segmented-order.js";
+import { ArcRule } from "../../src/cache/eviction/arc-rule.js";
+import type { EvictionOrder } from "../../src/cache/eviction/eviction-order.js";
+import type { ItemAccess } from "../../src/cache/eviction/item-access.js";
+import { LiveOrder } from "../../src/cache/eviction/live-order.js";
+import { SegmentedOrder } from "../../src/cache/eviction/segmented-order.js";
 import type { EvictionPolicy } from "../../src/model/namespace-config.js";
 import { backAndForth, loop, mixed, zipf } from "../bench/hit-ratio/draws.js";
 import { ItemArrays, OrderCache } from "../bench/hit-ratio/order-cache.js";

@@ -1,7 +1,7 @@
 // The console's page in a real browser, with simulated clusters.
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { type DoorGuard, openGuard } from "../../src/api/admission/guard.js";
+import { type AccessGuard, openGuard } from "../../src/api/admission/guard.js";
 import { Console } from "../../src/api/console/console.js";
 import { HttpServer } from "../../src/api/http/server.js";
 import { CacheError } from "../../src/model/cache-error.js";
@@ -29,7 +29,7 @@ describe.skipIf(noBrowser !== undefined)("the console's page", () => {
 
   async function serve(
     source: SimulatedSource,
-    guard: DoorGuard = openGuard,
+    guard: AccessGuard = openGuard,
   ): Promise<{ url: string; http: HttpServer }> {
     const door = { notReady: () => undefined, metrics: () => Promise.resolve(""), metricsType: "" };
     const http = new HttpServer({ ...door, console: new Console(source, guard) });
@@ -148,7 +148,7 @@ describe.skipIf(noBrowser !== undefined)("the console's page", () => {
   });
 
   it("offers to sign out only to those who are signed in", async () => {
-    const guard: DoorGuard = { ...openGuard, isOpen: false };
+    const guard: AccessGuard = { ...openGuard, isOpen: false };
     let refusal: CacheError | undefined = new CacheError("UNAUTHENTICATED", "no such token");
     const { url } = await serve(new SimulatedSource(3, 16), { ...guard, mayDo: () => refusal });
     const { page } = await open(url);

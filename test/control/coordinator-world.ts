@@ -8,7 +8,7 @@ import {
   type CoordinatorOptions,
   type CoordinatorReady,
 } from "../../src/control/leader/coordinator.js";
-import type { HearingQuery, LeaseMessage } from "../../src/control/lease/message.js";
+import type { IndirectProbeQuery, LeaseMessage } from "../../src/control/lease/message.js";
 import type { ControlState } from "../../src/control/state/control-state.js";
 import { stateHash } from "../../src/control/state/state-hash.js";
 import { spokenVersions } from "../../src/model/cluster-version.js";
@@ -291,7 +291,7 @@ export class World {
     else deliver();
   }
 
-  #heardBy(node: FakeNode, { term, round, nodes }: HearingQuery): LeaseMessage {
+  #heardBy(node: FakeNode, { term, round, nodes }: IndirectProbeQuery): LeaseMessage {
     const heard = nodes.flatMap((id) => {
       const other = this.nodes.get(id);
       return other?.alive === true && this.reaches(node, other) ? [other.member] : [];

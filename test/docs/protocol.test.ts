@@ -18,7 +18,7 @@ const sections = new Set([
 ]);
 
 /** Files whose sections are those of papers. */
-const citesPapers = /^(src\/raft|test\/raft|src\/cache\/order)\//;
+const citesPapers = /^(src\/raft|test\/raft|src\/cache\/eviction)\//;
 
 function sources(): string[] {
   return ["src", "cli", "test", "jepsen-like", "docs"].flatMap((folder) =>

@@ -7,13 +7,13 @@ import { OriginWorker } from "../../src/origin/index.js";
 import { type CacheClient, connect, text } from "../../src/sdk/index.js";
 import { cachectl } from "../cli/run-cachectl.js";
 import { eventually } from "../eventually.js";
-import { type OneDoor, startOneDoor } from "../redis/one-door.js";
+import { type RedisNode, startRedisNode } from "../redis/redis-node.js";
 import { freePort } from "../server/one-node.js";
 import { hasRedis, OldRedis } from "./old-redis.js";
 import { contentsOf, writeSamples } from "./sample-keys.js";
 
 describe.skipIf(!hasRedis)("an import that follows (needs redis-server 7 or newer)", () => {
-  let door: OneDoor;
+  let door: RedisNode;
   let cache: CacheClient;
   let ours: Redis;
   const run = (...words: string[]) => cachectl(["import", ...words, "--endpoints", door.endpoint]);
@@ -27,7 +27,7 @@ describe.skipIf(!hasRedis)("an import that follows (needs redis-server 7 or newe
     eventually(async () => expect(await status()).toMatchObject({ isComplete: true, pending: 0 }));
 
   beforeAll(async () => {
-    door = await startOneDoor();
+    door = await startRedisNode();
     cache = await connect({ endpoints: [door.endpoint] });
     ours = door.client({ protocol: 2 });
   });

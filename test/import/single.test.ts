@@ -6,13 +6,13 @@ import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { RdbFile } from "../../src/importer/rdb/rdb-file.js";
 import { cachectl, cachectlJson } from "../cli/run-cachectl.js";
-import { type OneDoor, startOneDoor } from "../redis/one-door.js";
+import { type RedisNode, startRedisNode } from "../redis/redis-node.js";
 import { freePort } from "../server/one-node.js";
 import { hasRedis, OldRedis, oldPrograms } from "./old-redis.js";
 import { contentsOf, writeSamples } from "./sample-keys.js";
 
 describe.skipIf(!hasRedis)("a single import (needs redis-server 7 or newer)", () => {
-  let door: OneDoor;
+  let door: RedisNode;
   const words = (...more: string[]) => ["import", ...more, "--endpoints", door.endpoint];
   const run = (...more: string[]) => cachectl(words(...more));
   const saved = async (old: OldRedis): Promise<string> => {
@@ -20,7 +20,7 @@ describe.skipIf(!hasRedis)("a single import (needs redis-server 7 or newer)", ()
     return join(old.folder, "dump.rdb");
   };
   beforeAll(async () => {
-    door = await startOneDoor();
+    door = await startRedisNode();
   });
   beforeEach(() => door.client().flushall());
   afterAll(() => door[Symbol.asyncDispose]());

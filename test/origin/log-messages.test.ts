@@ -3,7 +3,7 @@ import type { Pgoutput } from "pg-logical-replication";
 import { expect, it } from "vitest";
 import { ChangeFeed } from "../../src/changes/change-feed.js";
 import { snapshotOf } from "../../src/changes/log-position.js";
-import type { StoredPart, TablePicture } from "../../src/changes/table-picture.js";
+import type { SchemaSnapshot, StoredPart } from "../../src/changes/schema-snapshot.js";
 import { loggedTables, tellFeed } from "../../src/origin/cdc/log-messages.js";
 import { originSettings } from "../../src/origin/origin-options.js";
 
@@ -12,7 +12,7 @@ const part = (oid: string, more: Partial<StoredPart> = {}): StoredPart => ({
   ...{ identity: null, file: null, joined: null },
   ...more,
 });
-const picture = (parts: readonly StoredPart[]): TablePicture => ({
+const picture = (parts: readonly StoredPart[]): SchemaSnapshot => ({
   ...{ schema: "public", table: "events", oid: "1", columns: ["id", "org", "note"], key: [] },
   ...{ shape: "", labels: [], publication: "1", isComplete: true, parts },
 });

@@ -18,10 +18,10 @@ import type { FrontOptions, PurgeOptions } from "../../src/purge/purge-options.j
 import { PurgeWorker } from "../../src/purge/purge-worker.js";
 import { type CacheClient, connect, tagHeaders, text } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
-import { type OneDoor, startOneDoor } from "../redis/one-door.js";
+import { type RedisNode, startRedisNode } from "../redis/redis-node.js";
 import { freePort } from "../server/one-node.js";
 
-let door: OneDoor;
+let door: RedisNode;
 let cache: CacheClient;
 let folder = "";
 /** An application whose pages show what is in the cache. */
@@ -32,7 +32,7 @@ const programs: ChildProcess[] = [];
 const workers: PurgeWorker[] = [];
 
 beforeAll(async () => {
-  door = await startOneDoor();
+  door = await startRedisNode();
   cache = await connect({ endpoints: [door.endpoint], shared: false });
   folder = mkdtempSync(join(tmpdir(), "holdfast-purge-"));
   // Varnish works as another user.

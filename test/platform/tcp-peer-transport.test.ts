@@ -13,7 +13,7 @@ import { Server, ServerCredentials, type ServerDuplexStream } from "@grpc/grpc-j
 import { afterEach, expect, it, vi } from "vitest";
 import { LinkProxy } from "../../jepsen-like/world/live/link-proxy.js";
 import { openGuard } from "../../src/api/admission/guard.js";
-import { FrameDoor } from "../../src/api/grpc/session/frame-door.js";
+import { FrameListener } from "../../src/api/grpc/session/frame-listener.js";
 import { SharedPort } from "../../src/api/grpc/shared-port.js";
 import { peerServiceDefinition } from "../../src/gen/services.js";
 import { spokenVersions } from "../../src/model/cluster-version.js";
@@ -72,7 +72,7 @@ type Door = { readonly port: number; close(): void };
 
 async function socketDoor(accept: (stream: FrameStream) => void, port: number): Promise<Door> {
   const handlers = new Map([[exchange.path, accept]]);
-  const door = new FrameDoor({ guard: openGuard, handlers, frameBytesMax });
+  const door = new FrameListener({ guard: openGuard, handlers, frameBytesMax });
   const shared = new SharedPort({
     http2: (socket) => socket.destroy(),
     frames: (socket) => door.accept(socket),

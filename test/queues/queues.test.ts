@@ -7,16 +7,16 @@ import type { Redis } from "ioredis";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { connect } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
-import { type OneDoor, startOneDoor } from "../redis/one-door.js";
+import { type RedisNode, startRedisNode } from "../redis/redis-node.js";
 import { allPrograms, createQueueDatabase, queueDatabase } from "./all-programs.js";
 import { JobLedger } from "./job-ledger.js";
 import type { RedisAddress } from "./program.js";
 
-let door: OneDoor;
+let door: RedisNode;
 let redis: Redis;
 let connection: RedisAddress;
 beforeAll(async () => {
-  door = await startOneDoor();
+  door = await startRedisNode();
   await using sdk = await connect({ endpoints: [door.endpoint], shared: false });
   await createQueueDatabase(sdk);
   connection = { host: "127.0.0.1", port: door.proxy, db: queueDatabase };

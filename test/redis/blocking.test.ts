@@ -3,12 +3,12 @@ import { connect } from "node:net";
 import type { Redis } from "ioredis";
 import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
 import { eventually } from "../eventually.js";
-import { type OneDoor, startOneDoor } from "./one-door.js";
+import { type RedisNode, startRedisNode } from "./redis-node.js";
 
-let door: OneDoor;
+let door: RedisNode;
 let redis: Redis;
 beforeAll(async () => {
-  door = await startOneDoor();
+  door = await startRedisNode();
   redis = door.client();
   await eventually(() => {
     if (door.running.node.state.clusterVersion < 3) throw new Error("not upgraded yet");

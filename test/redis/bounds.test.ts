@@ -5,15 +5,15 @@ import type { Redis } from "ioredis";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { limits } from "../../src/model/limits.js";
 import { eventually } from "../eventually.js";
-import { type OneDoor, startOneDoor } from "./one-door.js";
+import { type RedisNode, startRedisNode } from "./redis-node.js";
 
 const mib = 2 ** 20;
 
-let door: OneDoor;
+let door: RedisNode;
 let redis: Redis;
 const sockets: Socket[] = [];
 beforeAll(async () => {
-  door = await startOneDoor();
+  door = await startRedisNode();
   redis = door.client();
 });
 afterAll(async () => {

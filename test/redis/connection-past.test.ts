@@ -3,11 +3,11 @@
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { connect } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
-import { type OneDoor, startOneDoor } from "./one-door.js";
+import { type RedisNode, startRedisNode } from "./redis-node.js";
 
-let door: OneDoor;
+let door: RedisNode;
 beforeAll(async () => {
-  door = await startOneDoor();
+  door = await startRedisNode();
 });
 afterAll(async () => door[Symbol.asyncDispose]());
 

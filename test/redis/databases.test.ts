@@ -3,12 +3,12 @@
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { type CacheClient, CacheError, connect, text } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
-import { type OneDoor, startOneDoor } from "./one-door.js";
+import { type RedisNode, startRedisNode } from "./redis-node.js";
 
-let door: OneDoor;
+let door: RedisNode;
 let client: CacheClient;
 beforeAll(async () => {
-  door = await startOneDoor();
+  door = await startRedisNode();
   client = await connect({ endpoints: [door.endpoint] });
   const { admin } = client;
   const { index } = await admin.createNamespace("sessions", { redis_db: "3" });

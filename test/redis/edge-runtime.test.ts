@@ -3,11 +3,11 @@
 import { EdgeRuntime } from "edge-runtime";
 import { build } from "esbuild";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { type OneDoor, startOneDoor } from "./one-door.js";
+import { type RedisNode, startRedisNode } from "./redis-node.js";
 
-let door: OneDoor;
+let door: RedisNode;
 beforeAll(async () => {
-  door = await startOneDoor();
+  door = await startRedisNode();
 });
 afterAll(async () => door[Symbol.asyncDispose]());
 

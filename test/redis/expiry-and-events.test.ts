@@ -4,12 +4,12 @@ import type { Redis } from "ioredis";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { connect, text } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
-import { type OneDoor, startOneDoor } from "./one-door.js";
+import { type RedisNode, startRedisNode } from "./redis-node.js";
 
-let door: OneDoor;
+let door: RedisNode;
 let redis: Redis;
 beforeAll(async () => {
-  door = await startOneDoor();
+  door = await startRedisNode();
   redis = door.client();
 });
 afterAll(() => door[Symbol.asyncDispose]());

@@ -11,7 +11,7 @@ import { decodeResult, encodeCall, redisSteps } from "../../src/redis/steps.js";
 import { type CacheClient, connect } from "../../src/sdk/index.js";
 import { LoneShard } from "../cache/lone-shard.js";
 import { eventually } from "../eventually.js";
-import { type OneDoor, startOneDoor } from "./one-door.js";
+import { type RedisNode, startRedisNode } from "./redis-node.js";
 
 type Line = readonly string[];
 
@@ -26,17 +26,17 @@ async function pipelined(redis: Redis, lines: readonly Line[]): Promise<string[]
 }
 
 describe("at a node that forwards", () => {
-  let owner: OneDoor;
-  let other: OneDoor;
+  let owner: RedisNode;
+  let other: RedisNode;
   let client: CacheClient;
 
   beforeAll(async () => {
-    owner = await startOneDoor();
+    owner = await startRedisNode();
     client = await connect({ endpoints: [owner.endpoint] });
     await client.admin.setCluster({ auto_balance: "off" });
     await client.admin.setNamespace("default", { max_item_bytes: "20kb" });
     await owner.client({ db: 1 }).set("opens", "the database");
-    other = await startOneDoor({ id: "n2", join: owner.endpoint });
+    other = await startRedisNode({ id: "n2", join: owner.endpoint });
     await eventually(() => {
       for (const { inSync } of other.running.node.state.shards) expect(inSync).toHaveLength(2);
     });

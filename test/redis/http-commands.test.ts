@@ -3,12 +3,12 @@ import { connect } from "node:net";
 import { Ratelimit } from "@upstash/ratelimit";
 import { Redis } from "@upstash/redis";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { type OneDoor, startOneDoor } from "./one-door.js";
+import { type RedisNode, startRedisNode } from "./redis-node.js";
 
-let door: OneDoor;
+let door: RedisNode;
 let redis: Redis;
 beforeAll(async () => {
-  door = await startOneDoor();
+  door = await startRedisNode();
   redis = new Redis({ url: door.url, token: "any", enableTelemetry: false });
 });
 afterAll(async () => door[Symbol.asyncDispose]());

@@ -6,7 +6,7 @@ import { sequence, shardTime } from "../../src/model/ids.js";
 import { isPageKey } from "../../src/model/page-key.js";
 import { decodeResult, encodeCall, redisSteps } from "../../src/redis/steps.js";
 import { LoneShard } from "../cache/lone-shard.js";
-import { type OneDoor, startOneDoor } from "./one-door.js";
+import { type RedisNode, startRedisNode } from "./redis-node.js";
 
 const steps = redisSteps(
   () => 0,
@@ -93,9 +93,9 @@ describe("a collection", () => {
 });
 
 describe("a collection that is read whole", () => {
-  let door: OneDoor;
+  let door: RedisNode;
   beforeAll(async () => {
-    door = await startOneDoor();
+    door = await startRedisNode();
   });
   afterAll(() => door[Symbol.asyncDispose]());
 

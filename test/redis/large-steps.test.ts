@@ -2,12 +2,12 @@
 // node's memory or time.
 import type { Redis } from "ioredis";
 import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
-import { type OneDoor, startOneDoor } from "./one-door.js";
+import { type RedisNode, startRedisNode } from "./redis-node.js";
 
-let door: OneDoor;
+let door: RedisNode;
 let redis: Redis;
 beforeAll(async () => {
-  door = await startOneDoor();
+  door = await startRedisNode();
   redis = door.client();
 });
 beforeEach(() => redis.flushdb());

@@ -10,7 +10,7 @@ import { mix32 } from "../../src/base/hash.js";
 import { connect } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
 import { freePort } from "../server/one-node.js";
-import { type OneDoor, startOneDoor } from "./one-door.js";
+import { type RedisNode, startRedisNode } from "./redis-node.js";
 import { repliesIn } from "./resp-text.js";
 import { sameEstimates, sameEvents, sameFieldExpiry, samePlaces } from "./same-extras.js";
 import { sameRequests } from "./same-requests.js";
@@ -63,14 +63,14 @@ function seeded(seed: number): () => number {
 const minor = redisMinor();
 
 describe.skipIf(minor === undefined)("beside redis-server", () => {
-  let door: OneDoor;
+  let door: RedisNode;
   let port = 0;
   let redis: ReturnType<typeof spawn>;
   beforeAll(async () => {
     port = await freePort();
     const flags = ["--port", String(port), "--save", "", "--bind", "127.0.0.1"];
     redis = spawn("redis-server", flags, { stdio: "ignore" });
-    door = await startOneDoor();
+    door = await startRedisNode();
     await eventually(() => ask(port, []));
   });
   afterAll(async () => {

@@ -4,12 +4,12 @@ import { Cluster } from "ioredis";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { type CacheClient, connect, json } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
-import { type OneDoor, startOneDoor } from "./one-door.js";
+import { type RedisNode, startRedisNode } from "./redis-node.js";
 
-let door: OneDoor;
+let door: RedisNode;
 let sdk: CacheClient;
 beforeAll(async () => {
-  door = await startOneDoor();
+  door = await startRedisNode();
   sdk = await connect({ endpoints: [door.endpoint], shared: false });
   await eventually(() => sdk.admin.setNamespace("default", { one_slot: "true" }));
 });

@@ -4,8 +4,8 @@ import { utf8 } from "../../src/base/bytes.js";
 import { Random } from "../../src/base/random.js";
 import { edited } from "../../src/cache/page-edits.js";
 import type { StepPages } from "../../src/model/step.js";
+import { textOf } from "../../src/redis/types/args.js";
 import { PageTree } from "../../src/redis/types/paged/page-tree.js";
-import { textOf } from "../../src/redis/types/words.js";
 
 class PagesInMemory implements StepPages {
   readonly pages = new Map<number, Uint8Array>();

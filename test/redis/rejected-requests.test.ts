@@ -3,10 +3,10 @@
 import { connect as connectTo } from "node:net";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { connect } from "../../src/sdk/index.js";
-import { type OneDoor, startOneDoor } from "./one-door.js";
 import { PlainClient, type Request } from "./plain-client.js";
+import { type RedisNode, startRedisNode } from "./redis-node.js";
 
-let door: OneDoor;
+let door: RedisNode;
 let client: PlainClient;
 const open = (port: number) =>
   new PlainClient(connectTo({ port, host: "127.0.0.1", noDelay: true }));
@@ -70,7 +70,7 @@ const fill: Request[] = [
 const state = () => client.call("MGET", "{a}data", "{b}other");
 
 beforeAll(async () => {
-  door = await startOneDoor();
+  door = await startRedisNode();
   client = open(door.proxy);
   await using sdk = await connect({ endpoints: [door.endpoint], shared: false });
   await sdk.admin.setNamespace("default", { max_step_elements: "1000", max_item_bytes: "64kb" });
@@ -145,7 +145,7 @@ describe("a transaction", () => {
   });
 
   it("is never separated from its database or its MULTI by the rate limit", async () => {
-    await using limited = await startOneDoor({ "client-rate": "1" });
+    await using limited = await startRedisNode({ "client-rate": "1" });
     using greedy = open(limited.proxy);
     await greedy.call("MGET", ...many);
     const replies = await greedy.pipeline([["SELECT", 1], ["MULTI"], ["DEL", "k"], ["EXEC"]]);

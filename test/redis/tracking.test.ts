@@ -3,16 +3,16 @@ import { connect } from "node:net";
 import type { Redis } from "ioredis";
 import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
 import { eventually } from "../eventually.js";
-import { type OneDoor, startOneDoor } from "./one-door.js";
+import { type RedisNode, startRedisNode } from "./redis-node.js";
 
-let door: OneDoor;
+let door: RedisNode;
 let redis: Redis;
 let other: Redis;
 let id = "";
 /** The keys that the clients that redirect to it are told to forget, one text for each message. */
 const heard: string[] = [];
 beforeAll(async () => {
-  door = await startOneDoor();
+  door = await startRedisNode();
   other = door.client();
   const listener = door.client({ protocol: 2 });
   listener.on("message", (_channel, keys) => heard.push(String(keys)));

@@ -1,17 +1,17 @@
 // What needs a second node: WAIT counts its copies, and its subscribers hear of keys elsewhere.
 import { expect, it } from "vitest";
 import { eventually } from "../eventually.js";
-import { startOneDoor } from "./one-door.js";
+import { startRedisNode } from "./redis-node.js";
 
 it("counts copies for WAIT, and tells subscribers of both nodes", async () => {
-  await using first = await startOneDoor();
+  await using first = await startRedisNode();
   const redis = first.client();
   await redis.set("early", "1");
   expect([await redis.wait(0, 0), await redis.wait(1, 50)]).toEqual([0, 0]);
   await redis.pipeline().set("a", "1").hset("b", "f", "1").incr("c").exec();
   // It waits through the changes of the shards' members, until the new node has everything.
   const copies = redis.wait(1, 0);
-  await using second = await startOneDoor({ id: "n2", join: first.endpoint });
+  await using second = await startRedisNode({ id: "n2", join: first.endpoint });
   expect(await copies).toBe(1);
   const keys = Array.from({ length: 50 }, (_, at) => `key:${at}`);
   await Promise.all(keys.map((key) => redis.set(key, "1")));

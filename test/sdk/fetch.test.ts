@@ -4,12 +4,12 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import { CacheError, connect, type FetchOptions, json, text } from "../../src/sdk/fetch.js";
 import { connect as connectFully } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
-import { type OneDoor, startOneDoor } from "../redis/one-door.js";
+import { type RedisNode, startRedisNode } from "../redis/redis-node.js";
 import { freePort } from "../server/one-node.js";
 
-let door: OneDoor;
+let door: RedisNode;
 beforeAll(async () => {
-  door = await startOneDoor();
+  door = await startRedisNode();
 });
 afterAll(async () => door[Symbol.asyncDispose]());
 

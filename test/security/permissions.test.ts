@@ -1,5 +1,5 @@
 // Every Redis command and HTTP route, for every role, over every protocol that carries it. The
-// cases are generated from the declared permissions; those of gRPC are in doors.test.ts.
+// cases are generated from the declared permissions; those of gRPC are in grpc-access.test.ts.
 import { json, text } from "node:stream/consumers";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { actionPermissions } from "../../src/api/console/actions.js";
@@ -15,7 +15,7 @@ import {
 } from "../../src/api/resp/permissions.js";
 import { cacheServiceDefinition } from "../../src/gen/services.js";
 import type { Permission } from "../../src/model/access.js";
-import { bytesOf } from "../../src/redis/types/words.js";
+import { bytesOf } from "../../src/redis/types/args.js";
 import type { PlainClient } from "../redis/plain-client.js";
 import { databases, type SharedCluster, startSharedCluster } from "./shared-cluster.js";
 

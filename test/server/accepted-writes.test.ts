@@ -7,7 +7,7 @@ import { limits } from "../../src/model/limits.js";
 import { slotOf } from "../../src/model/slot.js";
 import { connect } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
-import { type OneDoor, startOneDoor } from "../redis/one-door.js";
+import { type RedisNode, startRedisNode } from "../redis/redis-node.js";
 import { readCheckpoint } from "../replication/read-checkpoint.js";
 import { type Message, type OneNode, startOneNode } from "./one-node.js";
 
@@ -39,7 +39,7 @@ const fields = fc.record({
   namespace: mostly("default", ...lengths(limits.namespaceNameMax)),
 });
 type Fields = typeof fields extends fc.Arbitrary<infer T> ? T : never;
-type Apis = { readonly node: OneNode; readonly door: OneDoor };
+type Apis = { readonly node: OneNode; readonly door: RedisNode };
 /** Rejects when the API rejects the write. */
 type Write = (fields: Fields, apis: Apis) => Promise<unknown>;
 
@@ -81,7 +81,7 @@ function session(request: (fields: Fields) => Message): Write {
   };
 }
 
-function writesOf(redis: ReturnType<OneDoor["client"]>): Record<string, Write> {
+function writesOf(redis: ReturnType<RedisNode["client"]>): Record<string, Write> {
   const call = ([name = "", ...args]: readonly (string | number)[]) => redis.call(`${name}`, args);
   return {
     "gRPC Set": grpc("Set", fullSet),
@@ -155,7 +155,7 @@ async function decodingFailures(url: string): Promise<string[]> {
 
 it("accepts only writes that replicas and the checkpoint reader can decode", async () => {
   await using node = await startOneNode();
-  await using door = await startOneDoor({ id: "n2", join: node.address });
+  await using door = await startRedisNode({ id: "n2", join: node.address });
   await spread({ node, door });
   const redis = door.client();
   for (const [name, write] of Object.entries(writesOf(redis))) {
@@ -179,7 +179,7 @@ it("accepts only writes that replicas and the checkpoint reader can decode", asy
 });
 
 it("rejects invalid tags of HOLDFAST.SET with their cause, and keeps the old value", async () => {
-  await using door = await startOneDoor();
+  await using door = await startRedisNode();
   const redis = door.client();
   const set = (tags: string[]) => redis.call("HOLDFAST.SET", "key", "new", "TAGS", ...tags);
   await redis.set("key", "old");

@@ -1,8 +1,8 @@
 // The lease ends in the middle of a batch of plain requests: neither door lets its answers leave.
 import { expect, it } from "vitest";
 import { anybody, openGuard } from "../../src/api/admission/guard.js";
-import { PlainOperations } from "../../src/api/grpc/session/plain-operations.js";
-import { QuickAnswers } from "../../src/api/resp/quick-answers.js";
+import { SessionFastPath } from "../../src/api/grpc/session/fast-path.js";
+import { RespFastPath } from "../../src/api/resp/fast-path.js";
 import { WrittenShards } from "../../src/api/resp/written-shards.js";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import { ReplyWriter } from "../../src/resp/reply-writer.js";
@@ -10,7 +10,7 @@ import { RequestParser } from "../../src/resp/request-parser.js";
 import { FrameReader } from "../../src/wire/frame-reader.js";
 import { FrameWriter } from "../../src/wire/frame-writer.js";
 import { ItemFrame } from "../../src/wire/request-frames.js";
-import { door } from "../service/plain-door.js";
+import { door } from "../service/fast-path-client.js";
 
 /** A door whose process stands still once it has looked at the clock. */
 function pausing() {
@@ -28,7 +28,7 @@ it.each([
   [[get, set, set, get], ["-CLUSTERDOWN", "-INDETERMINATE", "-INDETERMINATE"], 1],
 ])("refuses Redis commands up to the last set, and leaves the rest", (commands, errors, left) => {
   const [writer, parser] = [new ReplyWriter(), new RequestParser()];
-  const quick = new QuickAnswers({ plain: pausing(), guard: openGuard, writer });
+  const quick = new RespFastPath({ plain: pausing(), guard: openGuard, writer });
   let failed = 0;
   const services = { stats: { countPlain: () => undefined, failedPlain: () => failed++ } };
   const client = { namespace: "loose", written: new WrittenShards(), services };
@@ -45,7 +45,7 @@ it.each([
 it("refuses every operation of a request stream's batch", () => {
   const [reader, fields, results] = [new FrameReader(), new ItemFrame(), new FrameWriter()];
   const refused: unknown[] = [];
-  const operations = new PlainOperations({
+  const operations = new SessionFastPath({
     plain: pausing(),
     reader,
     fields,

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import { Random } from "../../src/base/random.js";
 import { type CacheClient, compressed, connect, json, text } from "../../src/sdk/index.js";
 import { AdminService } from "../../src/service/admin/admin-service.js";
-import { AutoBalance } from "../../src/service/memory/auto-balance.js";
+import { MemoryBalancer } from "../../src/service/memory/memory-balancer.js";
 import { MemoryReports } from "../../src/service/memory/memory-reports.js";
 import { cachectl, cachectlJson } from "../cli/run-cachectl.js";
 import { eventually } from "../eventually.js";
@@ -138,7 +138,7 @@ it("moves memory by itself in small steps, among those that allow it and have no
   const { node: driver } = node.running;
   const admin = new AdminService({ node: driver, pid: process.pid });
   const reports = new MemoryReports({ node: driver, admin });
-  new AutoBalance({ node: driver, admin, memory: reports, lookMs: 100, settledMs: 100 });
+  new MemoryBalancer({ node: driver, admin, memory: reports, lookMs: 100, settledMs: 100 });
   const sizes = () =>
     ["spare", "queue", "hungry"].map((name) => driver.state.namespaces.get(name)?.config.maxBytes);
   await eventually(() => expect(sizes()).toEqual([180 * 1024, 2 ** 23, 84 * 1024]));

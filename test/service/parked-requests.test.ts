@@ -23,7 +23,7 @@ import type { PeerMessage } from "../../src/ports/peer-transport.js";
 import { CacheService } from "../../src/service/cache-service.js";
 import type { DataNode } from "../../src/service/data-node.js";
 import { forwardAnswer } from "../../src/service/forward.js";
-import { Caller } from "../../src/service/ongoing.js";
+import { Caller } from "../../src/service/request-context.js";
 
 const owner = { node: nodeId("n2"), incarnation: incarnation(2) };
 const shard: Shard = {

@@ -7,7 +7,7 @@ import { startOneNode } from "../server/one-node.js";
 
 const application = `
   process.versions.bun = "1.3.0";
-  const { isNode } = await import("./dist/src/stream/lent-bytes.js");
+  const { isNode } = await import("./dist/src/stream/read-buffer.js");
   const { connect } = await import("./dist/src/sdk/index.js");
   const client = await connect({ endpoints: [process.argv[1]], timeoutMs: 20_000 });
   const items = client.namespace("default");

@@ -1,30 +1,30 @@
 // All directed scenarios by name.
 
 import { awaitedReturnScenarios } from "./awaited-returns.js";
+import { foundingScenarios } from "./bootstraps.js";
 import { configScenarios } from "./config-scenarios.js";
 import { coordinationScenarios } from "./coordination.js";
 import { copyReadScenarios } from "./copy-reads.js";
 import type { Directed } from "./directed.js";
+import { namesakeScenarios } from "./duplicate-node-id.js";
 import { failoverScenarios } from "./failover-takeover.js";
 import { fanOutScenarios } from "./fan-outs.js";
-import { foundingScenarios } from "./foundings.js";
 import { handOverScenarios } from "./hand-over-release.js";
 import { homeMoveScenarios } from "./home-moves.js";
 import { hotKeyScenarios } from "./hot-keys.js";
 import { leaseChangeScenarios } from "./lease-changes.js";
 import { leaseScenarios } from "./lease-scenarios.js";
-import { levelingScenarios } from "./levelings.js";
 import { limitScenarios } from "./limits.js";
 import { loadScenarios } from "./load-leases.js";
 import { memoryScenarios } from "./memory.js";
 import { mergeScenarios } from "./merges.js";
 import { movedNodeScenarios } from "./moved-nodes.js";
 import { moveScenarios } from "./moves.js";
-import { namesakeScenarios } from "./namesakes.js";
 import { nearScenarios } from "./near-caches.js";
 import { newcomerScenarios } from "./newcomers.js";
 import { originBudgetScenarios } from "./origin-budgets.js";
 import { originScenarios } from "./origins.js";
+import { levelingScenarios } from "./primary-balance.js";
 import { raftScenarios } from "./raft-scenarios.js";
 import { recoveryScenarios } from "./recoveries.js";
 import { regionScenarios } from "./regions.js";

@@ -7,7 +7,7 @@ import type { Sequence } from "../../../src/model/ids.js";
 import { SessionToken } from "../../../src/model/session-token.js";
 import { settingsForLease } from "../../../src/model/settings.js";
 import { slotOf } from "../../../src/model/slot.js";
-import type { Attempt } from "../../world/sim/sim-door.js";
+import type { Attempt } from "../../world/sim/sim-listener.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import {

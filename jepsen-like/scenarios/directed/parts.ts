@@ -6,7 +6,7 @@ import type { DataRequest, SetRequest } from "../../../src/model/data-request.js
 import { clientId } from "../../../src/model/ids.js";
 import { hasMember } from "../../../src/model/shard-map.js";
 import type { ReplicationMessage } from "../../../src/replication/message.js";
-import type { Attempt, Question } from "../../world/sim/sim-door.js";
+import type { Attempt, Question } from "../../world/sim/sim-listener.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Stage } from "./stage.js";
 

@@ -6,8 +6,8 @@ import { instant } from "../../../src/base/time.js";
 import type { DataReply, DataRequest } from "../../../src/model/data-request.js";
 import { settingsForLease } from "../../../src/model/settings.js";
 import { slotOf } from "../../../src/model/slot.js";
-import { OwnPast } from "../../../src/service/own-past.js";
-import type { Question } from "../../world/sim/sim-door.js";
+import { ReadYourWrites } from "../../../src/service/read-your-writes.js";
+import type { Question } from "../../world/sim/sim-listener.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { RegionKnobs } from "../../world/sim/sim-regions.js";
 import type { Directed } from "./directed.js";
@@ -320,7 +320,7 @@ const nearAtEveryDoor: Directed = {
     stage.set(key);
     stage.runFor(2000);
     for (const node of stage.region("us")) {
-      const past = new OwnPast();
+      const past = new ReadYourWrites();
       /** Runs a request of one connection, and returns how long it took and what it found. */
       const ask = (request: DataRequest): { readonly tookMs: number; readonly answer: string } => {
         const { process, clock, cache } = stage.running(node);

@@ -5,7 +5,7 @@ import { utf8 } from "../../../src/base/bytes.js";
 import { instant } from "../../../src/base/time.js";
 import type { IncrementRequest } from "../../../src/model/data-request.js";
 import { settingsForLease } from "../../../src/model/settings.js";
-import type { Attempt } from "../../world/sim/sim-door.js";
+import type { Attempt } from "../../world/sim/sim-listener.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import {

@@ -14,7 +14,7 @@ import { type NodeId, nodeId } from "../../../src/model/ids.js";
 import type { NearConnect } from "../../../src/sdk/near/near-cache.js";
 import type { Facts } from "./facts.js";
 import type { Scheduler } from "./scheduler.js";
-import type { SimDoor } from "./sim-door.js";
+import type { SimDoor } from "./sim-listener.js";
 import type { RunningNode, SimNode } from "./sim-node.js";
 
 export type NearLinkOptions = {

@@ -8,7 +8,7 @@ import type { NodeId } from "../../../src/model/ids.js";
 import { OriginPace } from "../../../src/sdk/load/origin-pace.js";
 import type { LimitedOrigin } from "./limited-origin.js";
 import type { Scheduler } from "./scheduler.js";
-import type { Attempt, SimDoor } from "./sim-door.js";
+import type { Attempt, SimDoor } from "./sim-listener.js";
 import type { SimNode } from "./sim-node.js";
 
 export type SimCallerOptions = {

@@ -11,7 +11,7 @@ import type { ReceiptPart } from "../../../src/service/invalidation/invalidation
 import type { Action, Answer, Ending, History, Operation } from "../../history.js";
 import type { Facts } from "./facts.js";
 import type { Scheduler } from "./scheduler.js";
-import type { Attempt, Question, SimDoor } from "./sim-door.js";
+import type { Attempt, Question, SimDoor } from "./sim-listener.js";
 
 /** A client's next operation, as its workload decides. */
 export type Intent = {

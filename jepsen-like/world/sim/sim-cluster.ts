@@ -40,7 +40,7 @@ import { recordHash, tapEngine } from "./record-tap.js";
 import { type Recording, sampleMs } from "./recording.js";
 import { Scheduler } from "./scheduler.js";
 import type { DiskConfig } from "./sim-disk.js";
-import { SimDoor } from "./sim-door.js";
+import { SimDoor } from "./sim-listener.js";
 import { SimMetrics } from "./sim-metrics.js";
 import { type NetworkConfig, SimNetwork } from "./sim-network.js";
 import { firstAddressOf, type NodeSetting, type RunningNode, SimNode } from "./sim-node.js";

@@ -14,7 +14,7 @@ import { NearCache } from "../../../src/sdk/near/near-cache.js";
 import { NearReader, nearReplyOf } from "../../../src/sdk/near/near-reader.js";
 import type { NearAnswer } from "../../invariants/near-answers.js";
 import { type NearLinkOptions, nearLink } from "./near-link.js";
-import type { Question } from "./sim-door.js";
+import type { Question } from "./sim-listener.js";
 import { learnMap } from "./sim-near.js";
 
 export type SimHotOptions = Omit<NearLinkOptions, "isDeafTo"> & {

@@ -9,7 +9,7 @@ import { isEmpty, type LoadHistory, loadedNamespace, type RowChange } from "../.
 import type { Facts } from "./facts.js";
 import type { LimitedOrigin } from "./limited-origin.js";
 import type { Scheduler } from "./scheduler.js";
-import type { Attempt, Question, SimDoor } from "./sim-door.js";
+import type { Attempt, Question, SimDoor } from "./sim-listener.js";
 
 export type SimLoaderOptions = {
   readonly id: number;

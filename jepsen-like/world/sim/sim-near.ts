@@ -17,7 +17,7 @@ import { NearCache, nearTickMs } from "../../../src/sdk/near/near-cache.js";
 import { type Freshness, NearReader, nearReplyOf } from "../../../src/sdk/near/near-reader.js";
 import type { NearAnswer } from "../../invariants/near-answers.js";
 import { type NearLinkOptions, nearLink } from "./near-link.js";
-import type { Attempt } from "./sim-door.js";
+import type { Attempt } from "./sim-listener.js";
 
 export type SimNearOptions = Omit<NearLinkOptions, "isDeafTo"> & {
   readonly id: number;

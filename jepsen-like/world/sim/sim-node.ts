@@ -17,8 +17,8 @@ import { AdminService } from "../../../src/service/admin/admin-service.js";
 import { ClusterAdmin } from "../../../src/service/admin/cluster-admin.js";
 import { Resharding } from "../../../src/service/admin/resharding.js";
 import { CacheService } from "../../../src/service/cache-service.js";
+import { FastPath } from "../../../src/service/fast-path.js";
 import { InvalidationService } from "../../../src/service/invalidation/invalidation.js";
-import { PlainRequests } from "../../../src/service/plain-requests.js";
 import { RequestMeter } from "../../../src/service/traffic/request-meter.js";
 import { demand } from "../../invariants/violation.js";
 import type { Facts } from "./facts.js";
@@ -55,7 +55,7 @@ export type RunningNode = {
   readonly clock: SimClock;
   readonly driver: NodeDriver;
   readonly cache: CacheService;
-  readonly plain: PlainRequests;
+  readonly plain: FastPath;
   readonly invalidation: InvalidationService;
   readonly admin: AdminService;
   readonly resharding: Resharding;
@@ -247,7 +247,7 @@ export class SimNode {
       const cache = new CacheService(node, admin);
       const invalidation = new InvalidationService(node, cache);
       const resharding = new Resharding({ node: driver, admin });
-      const plain = new PlainRequests(node, new RequestMeter(() => true).door("session"));
+      const plain = new FastPath(node, new RequestMeter(() => true).door("session"));
       const services = { plain, cache, invalidation, admin, resharding };
       const operators = new ClusterAdmin({ node: driver, admin });
       running = { process, clock, driver, ...services, cluster: operators, served };

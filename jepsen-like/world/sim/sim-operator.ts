@@ -6,7 +6,7 @@ import type { NodeId } from "../../../src/model/ids.js";
 import type { Changed, ChangeTerms } from "../../../src/service/admin/admin-service.js";
 import type { AdminAction, AdminHistory, AdminOperation } from "../../admin-history.js";
 import type { Scheduler } from "./scheduler.js";
-import type { Attempt, OperatorReply, SimDoor } from "./sim-door.js";
+import type { Attempt, OperatorReply, SimDoor } from "./sim-listener.js";
 import type { RunningNode, SimNode } from "./sim-node.js";
 
 export type SimOperatorOptions = {

@@ -18,7 +18,7 @@ import { Targets } from "../../../src/changes/targets.js";
 import type { NodeId } from "../../../src/model/ids.js";
 import type { Scheduler } from "./scheduler.js";
 import type { SimDatabase } from "./sim-database.js";
-import type { Question, SimDoor } from "./sim-door.js";
+import type { Question, SimDoor } from "./sim-listener.js";
 
 export type SimOriginOptions = {
   readonly scheduler: Scheduler;

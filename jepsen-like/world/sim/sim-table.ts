@@ -1,5 +1,5 @@
 // A simulated table that only the cache writes, later, with the fence beside it: a twin of
-// src/origin/sources/fence.ts. A transaction takes its time, and whoever sent it may be dead by then.
+// src/origin/sources/fence.ts. A transaction takes time, and its sender may be dead by then.
 
 import { fromUtf8, toHex } from "../../../src/base/bytes.js";
 import type { Flushed, FlushPart } from "../../../src/model/flush.js";

@@ -17,7 +17,7 @@ import type { ClusterMap } from "../../../src/sdk/map/shard-view.js";
 import { mapAfter } from "../../../src/sdk/map/wire-records.js";
 import { type MapStreams, mapText } from "../../invariants/map-streams.js";
 import type { Scheduler } from "./scheduler.js";
-import type { SimDoor } from "./sim-door.js";
+import type { SimDoor } from "./sim-listener.js";
 import type { RunningNode, SimNode } from "./sim-node.js";
 
 export type SimWatcherOptions = {

@@ -1,11 +1,11 @@
 // The caller behind an HTTP request.
 
 import type { IncomingMessage } from "node:http";
-import { anybody, type Caller, type DoorGuard } from "./guard.js";
+import { type AccessGuard, anybody, type Caller } from "./guard.js";
 import { certificateOf, shownBy } from "./shown-credentials.js";
 
 /** @throws {CacheError} UNAUTHENTICATED when its credentials are missing or wrong */
-export function callerOfRequest({ headers, socket }: IncomingMessage, guard: DoorGuard): Caller {
+export function callerOfRequest({ headers, socket }: IncomingMessage, guard: AccessGuard): Caller {
   if (guard.isOpen) return anybody;
   const address = socket.remoteAddress ?? "";
   const shown = shownBy(address, headers.authorization, () => certificateOf(socket));

@@ -3,11 +3,11 @@
 
 import type { CacheError } from "../../model/cache-error.js";
 import type { DataRequest } from "../../model/data-request.js";
-import type { Caller, DoorGuard } from "./guard.js";
+import type { AccessGuard, Caller } from "./guard.js";
 
 /** Why a caller may not do this with items, or undefined when it may. */
 export function dataRefusal(
-  guard: DoorGuard,
+  guard: AccessGuard,
   caller: Caller,
   { kind, namespace }: Pick<DataRequest, "kind" | "namespace">,
 ): CacheError | undefined {

@@ -70,13 +70,13 @@ export class Caller {
 export const anybody = new Caller(undefined, undefined);
 
 /** The part of the guard that the doors use. */
-export type DoorGuard = Pick<
+export type AccessGuard = Pick<
   Guard,
   "isOpen" | "authenticate" | "mayDo" | "allows" | "view" | "onAccessChange"
 >;
 
 /** A guard that asks nobody for anything. */
-export const openGuard: DoorGuard = {
+export const openGuard: AccessGuard = {
   isOpen: true,
   authenticate: () => anybody,
   mayDo: () => undefined,

@@ -6,7 +6,7 @@ import { systemClock } from "../../platform/system-clock.js";
 import { ClusterWatch } from "../../service/admin/cluster-watch.js";
 import type { RequestMeter } from "../../service/traffic/request-meter.js";
 import { TrafficHistory } from "../../service/traffic/traffic-history.js";
-import type { DoorGuard } from "../admission/guard.js";
+import type { AccessGuard } from "../admission/guard.js";
 import type { AdminBackend } from "../grpc/admin/admin-handlers.js";
 import { Console } from "./console.js";
 import { NodeConsole } from "./source.js";
@@ -15,7 +15,7 @@ export function consoleOf(parts: {
   readonly node: NodeDriver;
   readonly backend: AdminBackend;
   readonly meter: RequestMeter;
-  readonly guard: DoorGuard;
+  readonly guard: AccessGuard;
   /** Whether the node has TLS. */
   readonly isSecure: boolean;
 }): Console {

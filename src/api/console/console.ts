@@ -8,7 +8,7 @@ import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 import { readBy, seenBy } from "../../model/memory-report.js";
 import { callerOfRequest } from "../admission/caller.js";
-import type { DoorGuard } from "../admission/guard.js";
+import type { AccessGuard } from "../admission/guard.js";
 import { asCacheError } from "../grpc/error-status.js";
 import { demandAllowed, readAction } from "./actions.js";
 import { LivePage } from "./live-page.js";
@@ -40,10 +40,10 @@ const statusOf: Readonly<Record<string, number>> = {
 
 export class Console {
   readonly #source: ConsoleSource;
-  readonly #guard: DoorGuard;
+  readonly #guard: AccessGuard;
   #open = 0;
 
-  constructor(source: ConsoleSource, guard: DoorGuard) {
+  constructor(source: ConsoleSource, guard: AccessGuard) {
     this.#source = source;
     this.#guard = guard;
   }

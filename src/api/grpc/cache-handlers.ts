@@ -16,7 +16,7 @@ import type {
   InvalidationService,
 } from "../../service/invalidation/invalidation.js";
 import { cursorEnd, type KeyScan } from "../../service/key-scan.js";
-import type { OwnPast } from "../../service/own-past.js";
+import type { ReadYourWrites } from "../../service/read-your-writes.js";
 import { dataRefusal } from "../admission/data-access.js";
 import { ConnectionPasts } from "./connection-pasts.js";
 import { coordinationResult, limitRequest, lockRequest } from "./coordination-translation.js";
@@ -193,7 +193,7 @@ function runBatch(
     readonly refusal: (one: DataRequest) => CacheError | undefined;
     readonly trace: TraceContext | undefined;
     readonly leases: HeldLeases;
-    readonly past: OwnPast | undefined;
+    readonly past: ReadYourWrites | undefined;
   },
   request: cache.v1.BatchRequest,
   deadline: Instant,

@@ -2,26 +2,26 @@
 // copy near by must not show a caller its own past.
 
 import { after, type Duration, type Instant } from "../../base/time.js";
-import { OwnPast } from "../../service/own-past.js";
+import { ReadYourWrites } from "../../service/read-your-writes.js";
 
 /** Connections that are remembered. Others read at the primary. */
 const connectionsMax = 10_000;
 /** Milliseconds after which a connection without calls is forgotten, if others need its place. */
 const idleMsMax: Duration = 600_000;
 
-type Entry = { readonly past: OwnPast; usedAt: Instant };
+type Entry = { readonly past: ReadYourWrites; usedAt: Instant };
 
 export class ConnectionPasts {
   /** By the caller's address and port, the least recently used first. */
   readonly #entries = new Map<string, Entry>();
 
   /** undefined = there are too many. */
-  of(peer: string, now: Instant): OwnPast | undefined {
+  of(peer: string, now: Instant): ReadYourWrites | undefined {
     const existing = this.#entries.get(peer);
     if (existing === undefined && this.#entries.size >= connectionsMax && !this.#forgetOne(now)) {
       return undefined;
     }
-    const entry = existing ?? { past: new OwnPast(), usedAt: now };
+    const entry = existing ?? { past: new ReadYourWrites(), usedAt: now };
     entry.usedAt = now;
     this.#entries.delete(peer);
     this.#entries.set(peer, entry);

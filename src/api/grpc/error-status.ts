@@ -6,7 +6,7 @@ import { CacheError, errorTable, type Outcome } from "../../model/cache-error.js
 import type { ShardRecordView } from "../../service/shard-record.js";
 import type { Ending } from "../../stream/frame-stream.js";
 import { statusOf } from "../../stream/grpc-stream.js";
-import type { RetryAfter } from "../admission/client-bounds.js";
+import type { RetryAfter } from "../admission/rate-limiter.js";
 
 const outcomes: Readonly<Record<Outcome, cache.v1.Error.Outcome>> = {
   refused: cache.v1.Error.Outcome.REFUSED,

@@ -10,7 +10,7 @@ import type {
 import { assert } from "../../base/assert.js";
 import type { NamespaceView } from "../../model/access.js";
 import type { NodeId } from "../../model/ids.js";
-import { anybody, type Caller, type Credentials, type DoorGuard } from "../admission/guard.js";
+import { type AccessGuard, anybody, type Caller, type Credentials } from "../admission/guard.js";
 import {
   nameOnCertificate,
   type ShownCertificate,
@@ -47,7 +47,7 @@ export function provenNode({ shown }: Caller): NodeId | undefined {
  * Lets the caller of a stream through that no gRPC call carries, by its method's rule.
  * @throws {CacheError} UNAUTHENTICATED or PERMISSION_DENIED when it may not open the stream
  */
-export function admit(guard: DoorGuard, path: string, credentials: () => Credentials): Caller {
+export function admit(guard: AccessGuard, path: string, credentials: () => Credentials): Caller {
   const rule = accessRuleOf(path);
   assert(rule !== undefined, () => `no rule says who may call ${path}`);
   return admitBy(guard, rule, credentials, undefined);
@@ -55,7 +55,7 @@ export function admit(guard: DoorGuard, path: string, credentials: () => Credent
 
 /** The handlers of a service behind the guard. Every method must have a rule. */
 export function guarded(
-  guard: DoorGuard,
+  guard: AccessGuard,
   definition: ServiceDefinition<UntypedServiceImplementation>,
   handlers: UntypedServiceImplementation,
 ): UntypedServiceImplementation {
@@ -72,7 +72,7 @@ export function guarded(
 }
 
 function behind(
-  guard: DoorGuard,
+  guard: AccessGuard,
   rule: AccessRule,
   handler: UntypedServiceImplementation[string],
   isStream: boolean,
@@ -99,7 +99,7 @@ function behind(
 }
 
 function admitBy(
-  guard: DoorGuard,
+  guard: AccessGuard,
   rule: AccessRule,
   credentials: () => Credentials,
   request: unknown,

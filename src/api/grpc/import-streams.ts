@@ -9,7 +9,7 @@ import type { cache } from "../../gen/messages.js";
 import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 import type { ImportGate } from "../import/import-gate.js";
-import type { RedisDoors } from "../resp/door.js";
+import type { RedisListener } from "../resp/listener.js";
 import { errorStatus } from "./error-status.js";
 import { callerOf } from "./guarded.js";
 import { namespaceName } from "./request-fields.js";
@@ -20,7 +20,7 @@ type Opening = Pick<cache.v1.ImportChunk, "namespace" | "term" | "configVersion"
 
 export type ImportBackend = {
   readonly gate: ImportGate;
-  readonly redis: Pick<RedisDoors, "open">;
+  readonly redis: Pick<RedisListener, "open">;
 };
 
 const path = "/cache.v1.OriginService/Import";

@@ -11,11 +11,11 @@ import {
 import { limits } from "../../model/limits.js";
 import { openWindow } from "../../platform/peer/peer-window.js";
 import type { TcpPeerTransport } from "../../platform/peer/tcp-peer-transport.js";
-import type { TlsDoors } from "../../platform/tls-doors.js";
+import type { TlsListener } from "../../platform/tls-listener.js";
 import { MeteredCache, meteredInvalidations } from "../../service/traffic/metered-cache.js";
 import type { RequestMeter } from "../../service/traffic/request-meter.js";
 import { acceptCall, withFrames } from "../../stream/grpc-stream.js";
-import type { DoorGuard } from "../admission/guard.js";
+import type { AccessGuard } from "../admission/guard.js";
 import { adminHandlers, type NodeBackend } from "./admin/admin-handlers.js";
 import type { ApiService } from "./api-calls.js";
 import { type CacheBackend, cacheHandlers } from "./cache-handlers.js";
@@ -25,7 +25,7 @@ import { addReflection, HealthService } from "./introspection.js";
 import { traceHandler } from "./invalidate-translation.js";
 import { NodeRelay, type RelayBackend } from "./node-relay.js";
 import { type OriginBackend, OriginStreams } from "./origin-streams.js";
-import { FrameDoor, type StreamHandler } from "./session/frame-door.js";
+import { FrameListener, type StreamHandler } from "./session/frame-listener.js";
 import type { RequestStreamBackend } from "./session/request-stream.js";
 import { RequestStreams } from "./session/request-streams.js";
 import { SharedPort } from "./shared-port.js";
@@ -50,7 +50,7 @@ export type GrpcServerOptions = {
 };
 
 /** A server whose services are all behind the guard. */
-function behind(server: Server, guard: DoorGuard, relay: NodeRelay): Pick<Server, "addService"> {
+function behind(server: Server, guard: AccessGuard, relay: NodeRelay): Pick<Server, "addService"> {
   return {
     addService: (definition, handlers) =>
       server.addService(definition, guarded(guard, definition, relay.around(definition, handlers))),
@@ -58,7 +58,7 @@ function behind(server: Server, guard: DoorGuard, relay: NodeRelay): Pick<Server
 }
 
 function apiService(
-  guard: DoorGuard,
+  guard: AccessGuard,
   definition: ApiService["definition"],
   handlers: ApiService["handlers"],
 ): ApiService {
@@ -92,7 +92,7 @@ export class GrpcServer {
   readonly #server: Server;
   readonly #requestStreams: RequestStreams;
   readonly #subscribers: SubscribeStreams;
-  readonly #frames: FrameDoor;
+  readonly #frames: FrameListener;
   readonly #port: SharedPort;
   readonly #origins: OriginStreams;
   readonly #imports: ImportStreams;
@@ -157,7 +157,7 @@ export class GrpcServer {
       [exchangeMethod.path, servePeer],
     ]);
     const { guard } = context;
-    this.#frames = new FrameDoor({ guard, handlers, frameBytesMax: receivedBytesMax });
+    this.#frames = new FrameListener({ guard, handlers, frameBytesMax: receivedBytesMax });
     // Connections are secure before gRPC sees them, so it needs no credentials of its own.
     const injector = this.#server.createConnectionInjector(ServerCredentials.createInsecure());
     this.#port = new SharedPort({
@@ -171,7 +171,7 @@ export class GrpcServer {
    * @param doors makes connections secure. Default: they stay as they are
    * @throws {Error} when the address cannot be bound
    */
-  listen(address: string, doors?: Pick<TlsDoors, "secured">): Promise<number> {
+  listen(address: string, doors?: Pick<TlsListener, "secured">): Promise<number> {
     return this.#port.listen(address, doors);
   }
 

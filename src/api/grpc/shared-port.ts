@@ -3,7 +3,7 @@
 
 import { lookup } from "node:dns/promises";
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
-import type { OnSocket, TlsDoors } from "../../platform/tls-doors.js";
+import type { OnSocket, TlsListener } from "../../platform/tls-listener.js";
 import { preface } from "../../stream/packets.js";
 
 /** Milliseconds in which a caller must send its first byte. */
@@ -28,7 +28,7 @@ export class SharedPort {
    * @param doors makes connections secure. Default: they stay as they are
    * @throws {Error} when no address can be bound
    */
-  async listen(address: string, doors?: Pick<TlsDoors, "secured">): Promise<number> {
+  async listen(address: string, doors?: Pick<TlsListener, "secured">): Promise<number> {
     const sort: OnSocket = (socket) => this.#sort(socket);
     const accept = doors?.secured(sort, ["h2"]) ?? sort;
     const colon = address.lastIndexOf(":");

@@ -15,8 +15,8 @@ import { limits } from "../../model/limits.js";
 import { type TraceContext, traceContextOf } from "../../model/trace-context.js";
 import type { Clock } from "../../ports/clock.js";
 import type { Logger } from "../../ports/logger.js";
-import type { ClientBounds } from "../admission/client-bounds.js";
-import type { Caller, DoorGuard } from "../admission/guard.js";
+import type { AccessGuard, Caller } from "../admission/guard.js";
+import type { RateLimiters } from "../admission/rate-limiter.js";
 import { asCacheError, errorStatus } from "./error-status.js";
 import { callerOf } from "./guarded.js";
 import { MalformedRequest } from "./malformed-request.js";
@@ -24,9 +24,9 @@ import { MalformedRequest } from "./malformed-request.js";
 export type CallContext = {
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly guard: DoorGuard;
+  readonly guard: AccessGuard;
   /** How many requests a client may send; default: any number. */
-  readonly bounds?: ClientBounds | undefined;
+  readonly bounds?: RateLimiters | undefined;
 };
 
 /** The longest deadline in milliseconds that a node accepts. */

@@ -10,12 +10,12 @@ import {
 import type { Socket } from "node:net";
 import type { Action, NamespaceView, Permission } from "../../model/access.js";
 import type { CacheError } from "../../model/cache-error.js";
-import type { OnSocket } from "../../platform/tls-doors.js";
+import type { OnSocket } from "../../platform/tls-listener.js";
 import { callerOfRequest } from "../admission/caller.js";
-import { type DoorGuard, openGuard } from "../admission/guard.js";
+import { type AccessGuard, openGuard } from "../admission/guard.js";
 import { type Console, consoleRoutes } from "../console/console.js";
 import { asCacheError } from "../grpc/error-status.js";
-import type { CommandDoor } from "./command-door.js";
+import type { RestApi } from "./rest-api.js";
 
 export type HttpSources = {
   /** Why the node is not ready to serve, or undefined when it is. */
@@ -28,11 +28,11 @@ export type HttpSources = {
   /** Whether the cluster does without this node. Default: it does not. */
   readonly isOutside?: () => boolean;
   /** Default: asks nobody for anything. */
-  readonly guard?: DoorGuard;
+  readonly guard?: AccessGuard;
   /** Default: none. */
   readonly console?: Pick<Console, "answer">;
   /** Default: no commands. */
-  readonly commands?: Pick<CommandDoor, "isFor" | "answer" | "close">;
+  readonly commands?: Pick<RestApi, "isFor" | "answer" | "close">;
 };
 
 type Page = {
@@ -201,7 +201,7 @@ function isConsole(path: string): boolean {
 /** The namespaces that the caller may see. @throws {CacheError} when it may see nothing */
 function admitted(
   request: IncomingMessage,
-  guard: DoorGuard,
+  guard: AccessGuard,
   action: Action,
 ): NamespaceView | undefined {
   if (guard.isOpen) return undefined;

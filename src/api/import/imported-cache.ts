@@ -16,7 +16,7 @@ import type { Clock } from "../../ports/clock.js";
 import type { ClientCache } from "../../service/client-cache.js";
 import type { InvalidationService } from "../../service/invalidation/invalidation.js";
 import { cursorEnd, type KeyScan, type KeyScanRequest } from "../../service/key-scan.js";
-import type { ExecuteOptions } from "../../service/ongoing.js";
+import type { ExecuteOptions } from "../../service/request-context.js";
 import { shardOf } from "../../service/request-shard.js";
 import type { ImportGate } from "./import-gate.js";
 

@@ -4,9 +4,9 @@
 import { CacheError } from "../../model/cache-error.js";
 import type { Logger } from "../../ports/logger.js";
 import { keysOf, malformed } from "../../redis/commands/command.js";
-import { CommandError, textOf, upper, type Words } from "../../redis/types/words.js";
+import { type Args, CommandError, textOf, upper } from "../../redis/types/args.js";
 import { errorReply, type Reply } from "../../resp/reply.js";
-import type { ClientBound } from "../admission/client-bounds.js";
+import type { RateLimiter } from "../admission/rate-limiter.js";
 import { unknownCommand } from "./all-commands.js";
 import { type Client, type Command, isClientCommand } from "./client.js";
 import { errorOf } from "./data.js";
@@ -17,7 +17,7 @@ const onlySubscribers =
   "only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context";
 
 /** Whether a command changes which replies come, and how: that needs a connection that lasts. */
-function changesReplies(command: Command, [, second]: Words): boolean {
+function changesReplies(command: Command, [, second]: Args): boolean {
   if (command.name === "hello" || (isClientCommand(command) && command.tells)) return true;
   return command.name === "client" && upper(second) === "REPLY";
 }
@@ -30,7 +30,7 @@ export function refusalOf(
     readonly isBrief?: boolean;
   },
   command: Command | undefined,
-  words: Words,
+  words: Args,
 ): string | undefined {
   const name = textOf(words[0] ?? new Uint8Array(0));
   if (command === undefined) return unknownCommand(name, words.slice(1).map(textOf));
@@ -55,10 +55,10 @@ export function refusalOf(
 const neverLimited = new Set(["select", "multi", "discard", "reset"]);
 
 /** Counts a request, or one for each of its keys. Returns the error if that is too many. */
-export function refusalByBound(
-  bound: ClientBound,
+export function rateLimitError(
+  bound: RateLimiter,
   command: Command | undefined,
-  words: Words,
+  words: Args,
 ): string | undefined {
   if (command !== undefined && neverLimited.has(command.name)) return undefined;
   const hasKeys =

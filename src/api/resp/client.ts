@@ -4,10 +4,10 @@ import type { Action } from "../../model/access.js";
 import type { ReadMode } from "../../model/namespace-config.js";
 import { type Described, helpOf, type ItemCommand, isHelp } from "../../redis/commands/command.js";
 import type { Watched } from "../../redis/steps.js";
-import type { Words } from "../../redis/types/words.js";
+import type { Args } from "../../redis/types/args.js";
 import type { ErrorReply, Reply } from "../../resp/reply.js";
 import type { RespVersion } from "../../resp/reply-writer.js";
-import type { OwnPast } from "../../service/own-past.js";
+import type { ReadYourWrites } from "../../service/read-your-writes.js";
 import type { Caller } from "../admission/guard.js";
 import type { ClusterView } from "./cluster-view.js";
 import type { CommandStats } from "./command-stats.js";
@@ -31,7 +31,7 @@ export type Transaction = {
 };
 
 /** A command of a transaction, with the database that is selected when it runs. */
-export type Queued = Database & { readonly command: Command; readonly words: Words };
+export type Queued = Database & { readonly command: Command; readonly words: Args };
 
 /** A key that the client watches, in the namespace that it had opened. */
 export type WatchedKey = Watched & { readonly namespace: string };
@@ -83,7 +83,7 @@ export type Client = Subscriber & {
   /** Its own cache of values; undefined = it does not say that it has one. */
   tracker: Tracker | undefined;
   /** What it has written, so that copies never show it its own past. */
-  readonly past: OwnPast;
+  readonly past: ReadYourWrites;
   readonly written: WrittenShards;
   /** Its requests that wait. */
   readonly waits: Waits;
@@ -107,9 +107,9 @@ export type Client = Subscriber & {
 
 /** A command that the client's node runs itself. */
 export type ClientCommand = Described & {
-  readonly serve: (client: Client, words: Words) => Reply | undefined | Promise<Reply>;
+  readonly serve: (client: Client, words: Args) => Reply | undefined | Promise<Reply>;
   /** For commands whose client is told what they do: the messages, which `serve` sends. */
-  readonly tells?: (client: Client, words: Words) => readonly Reply[];
+  readonly tells?: (client: Client, words: Args) => readonly Reply[];
   /** Whether it works while a client of the second version of the protocol is subscribed. */
   readonly isForSubscribers?: boolean;
   /** Whether later requests may begin while only its reply is missing. */

@@ -3,7 +3,7 @@
 // bench:resp.
 
 import type { Described } from "../../redis/commands/command.js";
-import { bytesOf, textOf, type Words } from "../../redis/types/words.js";
+import { type Args, bytesOf, textOf } from "../../redis/types/args.js";
 import type { Reply } from "../../resp/reply.js";
 
 export type CommandCounts = { calls: number; us: number; rejected: number; failed: number };
@@ -11,7 +11,7 @@ export type CommandCounts = { calls: number; us: number; rejected: number; faile
 /** A command that runs. */
 export type Call = {
   readonly command: Described;
-  readonly words: Words;
+  readonly words: Args;
   readonly client: {
     readonly address: string;
     readonly name: string;
@@ -27,7 +27,7 @@ export type SlowEntry = {
   /** Seconds since 1970. */
   readonly time: number;
   readonly us: number;
-  readonly words: Words;
+  readonly words: Args;
   readonly address: string;
   readonly name: string;
   /** Only those who may read it see the entry; undefined = those who may read all namespaces. */
@@ -140,14 +140,14 @@ function errorTextOf(reply: Reply): string | undefined {
 }
 
 /** With its subcommand. Unknown ones never run, so there are only so many names. */
-export function callName({ name, parts }: Described, [, second]: Words): string {
+export function callName({ name, parts }: Described, [, second]: Args): string {
   return parts === undefined || second === undefined
     ? name
     : `${name}|${textOf(second).toLowerCase()}`;
 }
 
 /** The words for the log: shortened copies, and none that may be a secret. */
-function keptOf({ name }: Described, words: Words): Words {
+function keptOf({ name }: Described, words: Args): Args {
   const isSecret = (at: number): boolean =>
     name === "config"
       ? at > 2 && /pass|auth/i.test(textOf(words[at - 1] ?? bytesOf("")))

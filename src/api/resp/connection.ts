@@ -7,15 +7,15 @@ import { limits } from "../../model/limits.js";
 import type { ReadMode } from "../../model/namespace-config.js";
 import type { Logger } from "../../ports/logger.js";
 import type { ItemCommand } from "../../redis/commands/command.js";
-import type { Words } from "../../redis/types/words.js";
+import type { Args } from "../../redis/types/args.js";
 import { type ErrorReply, errorReply, ok, type Reply } from "../../resp/reply.js";
 import type { ReplyWriter, RespVersion } from "../../resp/reply-writer.js";
 import { ProtocolError, RequestParser } from "../../resp/request-parser.js";
-import { OwnPast } from "../../service/own-past.js";
-import type { ClientBound, ClientBounds } from "../admission/client-bounds.js";
-import type { Caller, DoorGuard } from "../admission/guard.js";
+import { ReadYourWrites } from "../../service/read-your-writes.js";
+import type { AccessGuard, Caller } from "../admission/guard.js";
+import type { RateLimiter, RateLimiters } from "../admission/rate-limiter.js";
 import type { TurnShare } from "../admission/turn-share.js";
-import { failureReply, notSignedIn, refusalByBound, refusalOf } from "./admission.js";
+import { failureReply, notSignedIn, rateLimitError, refusalOf } from "./admission.js";
 import {
   type Client,
   type Command,
@@ -30,12 +30,12 @@ import { isVisible } from "./client-visibility.js";
 import type { CommandIndex } from "./command-index.js";
 import { type Call, callName } from "./command-stats.js";
 import { errorOf } from "./data.js";
+import type { RespFastPath } from "./fast-path.js";
 import { ItemRuns } from "./item-runs.js";
 import type { Viewer } from "./peers.js";
 import { denialOf, readsAnyDatabase } from "./permissions.js";
 import { type Followed, nothingFollowed } from "./push/pubsub.js";
 import type { Tracker } from "./push/tracking.js";
-import type { QuickAnswers } from "./quick-answers.js";
 import { type Due, RepliesDue } from "./replies-due.js";
 import { admitToTransaction } from "./transaction-check.js";
 import { Waits } from "./waiting.js";
@@ -54,9 +54,9 @@ export type ConnectionOptions = {
 
 /** The parts that all clients of a node share. */
 export type SharedParts = {
-  readonly quick: QuickAnswers;
-  readonly guard: DoorGuard;
-  readonly bounds: ClientBounds;
+  readonly quick: RespFastPath;
+  readonly guard: AccessGuard;
+  readonly bounds: RateLimiters;
   readonly index: CommandIndex<Command>;
   /** Shared by all connections, since only one of them writes at a time. */
   readonly writer: ReplyWriter;
@@ -96,7 +96,7 @@ export class Connection implements Client, Holder {
   isExecuting = false;
   watched: WatchedKey[] = [];
   tracker: Tracker | undefined;
-  readonly past = new OwnPast();
+  readonly past = new ReadYourWrites();
   readonly written = new WrittenShards();
   readonly waits: Waits;
   lastCommand = "";
@@ -110,7 +110,7 @@ export class Connection implements Client, Holder {
   readonly #isOrdered: boolean;
   readonly #options: SharedParts;
   readonly #socket: Wire;
-  #bound: ClientBound | undefined;
+  #bound: RateLimiter | undefined;
   readonly #parser = new RequestParser();
   #followed: Followed | undefined;
   readonly #due = new RepliesDue();
@@ -417,7 +417,7 @@ export class Connection implements Client, Holder {
     const command = index.find(parser.bytes, parser.starts[0] ?? 0, parser.ends[0] ?? 0);
     // A request that had to wait was counted when it came.
     if (this.#bound !== undefined && !this.#isHeld) {
-      const refusal = refusalByBound(this.#bound, command, parser.words());
+      const refusal = rateLimitError(this.#bound, command, parser.words());
       if (refusal !== undefined) {
         this.#refuse(command, refusal);
         return true;
@@ -453,7 +453,7 @@ export class Connection implements Client, Holder {
   }
 
   /** Keeps a command for EXEC. Returns the reply. */
-  #queue(transaction: Transaction, command: Command, words: Words): Reply {
+  #queue(transaction: Transaction, command: Command, words: Args): Reply {
     if (transaction.queued.length === 0) this.#queuedBytes = 0;
     this.#queuedBytes += this.#parser.requestBytes;
     const isTooMuch =
@@ -487,7 +487,7 @@ export class Connection implements Client, Holder {
   }
 
   /** Runs a command of this node. False = earlier requests have to end first. */
-  #serve(command: Extract<Command, { serve: unknown }>, words: Words): boolean {
+  #serve(command: Extract<Command, { serve: unknown }>, words: Args): boolean {
     this.#runs?.beginGathered();
     if (this.#runs?.holdsUp(command)) return false;
     let reply: Reply | undefined | Promise<Reply>;
@@ -518,7 +518,7 @@ export class Connection implements Client, Holder {
   }
 
   /** Runs a command on items. False = earlier requests of its slots have to end first. */
-  #run(command: ItemCommand, words: Words): boolean {
+  #run(command: ItemCommand, words: Args): boolean {
     this.#runs ??= new ItemRuns(this, {
       isOrdered: this.#isOrdered,
       logger: this.#options.logger,
@@ -538,7 +538,7 @@ export class Connection implements Client, Holder {
   }
 
   /** Runs a command that may wait. False = earlier requests have to end first. */
-  #runWaiting(command: ItemCommand, words: Words): boolean {
+  #runWaiting(command: ItemCommand, words: Args): boolean {
     this.#runs?.beginGathered();
     if (this.#runs?.isBusy) return false;
     let ms: number | undefined;

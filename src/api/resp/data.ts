@@ -25,13 +25,13 @@ import type { Clock } from "../../ports/clock.js";
 import { demand, type ItemCommand, keysOf } from "../../redis/commands/command.js";
 import { itemCommand } from "../../redis/commands/item-commands.js";
 import { decodeResult, encodeCall, type StepCall, type Watched } from "../../redis/steps.js";
-import { crossSlot, integerOf, textOf, type Words, withPrefix } from "../../redis/types/words.js";
+import { type Args, crossSlot, integerOf, textOf, withPrefix } from "../../redis/types/args.js";
 import { type ErrorReply, errorReply, type Reply } from "../../resp/reply.js";
 import type { RespVersion } from "../../resp/reply-writer.js";
 import type { CacheService } from "../../service/cache-service.js";
 import type { OneSlots } from "../../service/one-slots.js";
-import type { Caller } from "../../service/ongoing.js";
-import type { OwnPast } from "../../service/own-past.js";
+import type { ReadYourWrites } from "../../service/read-your-writes.js";
+import type { Caller } from "../../service/request-context.js";
 import type { ImportGate } from "../import/import-gate.js";
 import { relayStep } from "../import/relayed-steps.js";
 import type { Databases } from "./databases.js";
@@ -54,7 +54,7 @@ export type DataClient = {
   /** Hears how long a result is as soon as it is here, even before it can be sent. */
   received?(bytes: number): void;
   /** What it has written and read; undefined = it reads at primaries only. */
-  readonly past?: OwnPast;
+  readonly past?: ReadYourWrites;
   /** Hears of its writes, for WAIT. */
   readonly written?: { noteFence(namespace: string, fence: ReplyFence): void };
   /** The mode of its reads outside transactions and scripts; absent = as the namespace says. */
@@ -164,7 +164,7 @@ export class Data {
   async run(
     client: DataClient,
     command: ItemCommand,
-    words: Words,
+    words: Args,
     turn?: StepTurn,
   ): Promise<Reply> {
     const shares = sharesOf(command, words, this.options.slots.slotsOf(client.namespace));
@@ -314,7 +314,7 @@ export class Data {
   /** Sends a request to the shard that it belongs to. */
   ask(
     request: DataRequest,
-    past?: OwnPast,
+    past?: ReadYourWrites,
     hear: (reply: DataReply) => void = () => undefined,
     caller?: Caller,
   ): Promise<DataReply | CacheError> {
@@ -330,7 +330,7 @@ export class Data {
   /** @param past of the client's connection, which notes what this shows or changes */
   execute(
     request: DataRequest,
-    past: OwnPast | undefined,
+    past: ReadYourWrites | undefined,
     respond: (executed: Executed) => void,
     caller?: Caller,
   ): void {
@@ -372,7 +372,7 @@ export class Data {
   async #spread(
     client: DataClient,
     command: ItemCommand,
-    words: Words,
+    words: Args,
     { how, shares }: { readonly how: Omit<StepHow, "work">; readonly shares: readonly Share[] },
   ): Promise<Reply> {
     this.checkKeys(client.namespace, keysOf(command, words));
@@ -427,7 +427,7 @@ export function encodedText(reply: Reply): string {
   return Buffer.from(encodedBytes(reply)).toString("latin1").split("\r\n")[1] ?? "";
 }
 
-export function commandsOf(commands: readonly Words[]): StepCall["work"] {
+export function commandsOf(commands: readonly Args[]): StepCall["work"] {
   return { kind: "commands", commands };
 }
 

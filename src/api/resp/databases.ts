@@ -12,7 +12,7 @@ import {
 } from "../../model/namespace-config.js";
 import type { Clock } from "../../ports/clock.js";
 import { announcesCommands } from "../../redis/key-events.js";
-import { CommandError, integerOf } from "../../redis/types/words.js";
+import { CommandError, integerOf } from "../../redis/types/args.js";
 import type { AdminService } from "../../service/admin/admin-service.js";
 
 export type DatabasesOptions = {

@@ -5,7 +5,7 @@
 import type { Socket } from "node:net";
 import { idleDescriptor, writeAtOnce } from "../../stream/descriptor.js";
 import { lentEvent } from "../../stream/frame-stream.js";
-import { takeOver } from "../../stream/lent-bytes.js";
+import { takeOver } from "../../stream/read-buffer.js";
 import type { Wire } from "./wire.js";
 
 /** Takes over a connection that nothing was read from. Where that cannot be done, it stays. */

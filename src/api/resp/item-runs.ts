@@ -5,7 +5,7 @@ import { emptyBytes } from "../../base/bytes.js";
 import type { Slot } from "../../model/ids.js";
 import type { Logger } from "../../ports/logger.js";
 import { type ItemCommand, keysOf } from "../../redis/commands/command.js";
-import type { Words } from "../../redis/types/words.js";
+import type { Args } from "../../redis/types/args.js";
 import type { Reply } from "../../resp/reply.js";
 import { failureReply } from "./admission.js";
 import { BusySlots } from "./busy-slots.js";
@@ -69,7 +69,7 @@ export class ItemRuns {
   }
 
   /** Runs a command on items. False = earlier requests of its slots have to end first. */
-  run(command: ItemCommand, words: Words): boolean {
+  run(command: ItemCommand, words: Args): boolean {
     const keys = keysOf(command, words);
     const slots = keys.map(
       this.#client.services.data.options.slots.slotsOf(this.#client.namespace),
@@ -165,7 +165,7 @@ export class ItemRuns {
    */
   #start(
     command: ItemCommand,
-    words: Words,
+    words: Args,
     slots: readonly Slot[],
     due?: Due,
     ended?: () => void,
@@ -214,7 +214,7 @@ export class ItemRuns {
   }
 
   /** Runs a command that needs no step. False = it needs one. */
-  #runPlainly(command: ItemCommand, words: Words, free: () => void, place?: Due): boolean {
+  #runPlainly(command: ItemCommand, words: Args, free: () => void, place?: Due): boolean {
     const { data } = this.#client.services;
     let request: ReturnType<typeof plainRequest>;
     try {

@@ -5,7 +5,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { concatBytes, fromUtf8, utf8 } from "../../base/bytes.js";
 import type { StepCall } from "../../redis/steps.js";
-import type { Words } from "../../redis/types/words.js";
+import type { Args } from "../../redis/types/args.js";
 import { type ErrorReply, errorReply, type Reply } from "../../resp/reply.js";
 import { askForLess } from "../../resp/reply-writer.js";
 
@@ -28,7 +28,7 @@ type Part = {
 
 /** Runs such a command. @param step asks the shard for one part */
 export async function readLong(
-  words: Words,
+  words: Args,
   step: (work: StepCall["work"]) => Promise<{ readonly replies: readonly Reply[] } | ErrorReply>,
 ): Promise<Reply> {
   let most = partMax;

@@ -3,8 +3,8 @@
 import { createHash } from "node:crypto";
 import { totalmem } from "node:os";
 import { keysOf } from "../../redis/commands/command.js";
+import { textOf } from "../../redis/types/args.js";
 import { redisVersion } from "../../redis/types/version.js";
-import { textOf } from "../../redis/types/words.js";
 import type { CommandStats } from "./command-stats.js";
 import type { Databases } from "./databases.js";
 import type { Notifications } from "./push/notifications.js";

@@ -20,7 +20,7 @@ import type { PeerCalls } from "../../driver/peer-calls.js";
 import type { Incarnation, NodeId } from "../../model/ids.js";
 import type { ShardMap } from "../../model/shard-map.js";
 import type { Clock } from "../../ports/clock.js";
-import { textOf } from "../../redis/types/words.js";
+import { textOf } from "../../redis/types/args.js";
 import { askNodes } from "../../service/admin/ask-nodes.js";
 
 /** A message for subscribers. */
@@ -59,9 +59,9 @@ const question = union({
     ),
   }),
 });
-export type DoorQuestion = ValueOf<typeof question>;
-const doorQuestion = message(question);
-const doorAnswer = message(
+export type PeerRequest = ValueOf<typeof question>;
+const peerRequest = message(question);
+const peerResponse = message(
   struct({
     /** "host:port" of the cluster port; empty = none. */
     address: text(),
@@ -82,7 +82,7 @@ const rowsQuestion = message(rowsFields);
 const filteredRowsQuestion = message(rowsFields, undefined, 4);
 export type RowsQuestion = ReturnType<typeof rowsQuestion.decode>;
 const rowsAnswer = message(list(struct({ name: bytes, count: counter() })));
-export type DoorRows = ReturnType<typeof rowsAnswer.decode>;
+export type PeerRows = ReturnType<typeof rowsAnswer.decode>;
 
 export type PeersOptions = {
   readonly self: NodeId;
@@ -95,8 +95,8 @@ export type PeersOptions = {
   /** Whether there is a connection to another node. */
   readonly isConnected: (node: NodeId) => boolean;
   /** Carries out what another node asks for; returns the number of receivers. */
-  readonly receive: (question: DoorQuestion) => number;
-  readonly rows: (question: RowsQuestion) => DoorRows;
+  readonly receive: (question: PeerRequest) => number;
+  readonly rows: (question: RowsQuestion) => PeerRows;
 };
 
 /** Milliseconds that other nodes have to answer, and between two rounds of questions. */
@@ -142,8 +142,8 @@ export class Peers {
       reply(rowsAnswer.encode(rows(filteredRowsQuestion.decode(payload))));
     });
     options.calls.serve("door", ({ payload, reply }) => {
-      const asked = doorQuestion.decode(payload);
-      reply(doorAnswer.encode({ address: address(), receivers: receive(asked) }));
+      const asked = peerRequest.decode(payload);
+      reply(peerResponse.encode({ address: address(), receivers: receive(asked) }));
     });
   }
 
@@ -204,7 +204,7 @@ export class Peers {
   }
 
   /** Tells all other nodes. Resolves with the number of receivers there. */
-  tell(what: DoorQuestion): Promise<number> {
+  tell(what: PeerRequest): Promise<number> {
     const others = this.#others();
     if (this.#silent.size === 0) return this.#ask(what, others);
     // They get it all the same, in case they are only slow.
@@ -216,7 +216,7 @@ export class Peers {
   }
 
   /** The rows of this node and of all others that answer, with the sum for each name. */
-  async rows(question: RowsQuestion): Promise<DoorRows> {
+  async rows(question: RowsQuestion): Promise<PeerRows> {
     const { calls, clock, clusterVersion, rows } = this.#options;
     const all = [...rows(question)];
     const others = this.#others().filter((node) => !this.#silent.has(node));
@@ -237,7 +237,7 @@ export class Peers {
         });
       });
     }
-    const sums = new Map<string, DoorRows[number]>();
+    const sums = new Map<string, PeerRows[number]>();
     for (const { name, count } of all) {
       const text = textOf(name);
       sums.set(text, { name, count: count + (sums.get(text)?.count ?? 0) });
@@ -260,14 +260,14 @@ export class Peers {
     });
   }
 
-  #ask(what: DoorQuestion, nodes: readonly NodeId[], waitMs = answerMs): Promise<number> {
+  #ask(what: PeerRequest, nodes: readonly NodeId[], waitMs = answerMs): Promise<number> {
     const { calls, clock, clusterVersion, map, isConnected } = this.#options;
     if (nodes.length === 0 || clusterVersion() < versionNeeded) return Promise.resolve(0);
     const asked = {
       method: "door",
-      payload: doorQuestion.encode(what),
+      payload: peerRequest.encode(what),
       deadline: after(clock.now(), waitMs),
-      decode: doorAnswer.decode,
+      decode: peerResponse.decode,
     } as const;
     return new Promise((resolve) => {
       let receivers = 0;

@@ -3,7 +3,7 @@
 
 import type { Permission } from "../../model/access.js";
 import { isHelp } from "../../redis/commands/command.js";
-import { textOf, type Words } from "../../redis/types/words.js";
+import { type Args, textOf } from "../../redis/types/args.js";
 import { type ErrorReply, errorReply } from "../../resp/reply.js";
 import { type Client, type Command, isClientCommand } from "./client.js";
 import { callName } from "./command-stats.js";
@@ -67,7 +67,7 @@ export const commandPermissions: ReadonlyMap<string, CommandPermission> = new Ma
 );
 
 /** The permission that a well-formed request needs; undefined = none is declared. */
-export function permissionOf(command: Command, words: Words): CommandPermission | undefined {
+export function permissionOf(command: Command, words: Args): CommandPermission | undefined {
   if (!isClientCommand(command)) return command.writes === true ? write : read;
   if (command.parts !== undefined && isHelp(words)) return ownConnection;
   return commandPermissions.get(callName(command, words));
@@ -81,7 +81,7 @@ export function denialOf(
   client: Client,
   namespace: string,
   command: Command,
-  words: Words,
+  words: Args,
 ): ErrorReply | undefined {
   const permission = permissionOf(command, words);
   if (permission === undefined) return errorReply(`NOPERM ${command.name} has no permission`);

@@ -5,9 +5,9 @@ import { emptyBytes } from "../../base/bytes.js";
 import type { Executed } from "../../driver/shard/shard-call.js";
 import type { DataRequest, SetRequest, TtlChoice } from "../../model/data-request.js";
 import { setOptions } from "../../redis/commands/strings.js";
+import { type Args, bigintOf, wrongType } from "../../redis/types/args.js";
 import { kindOf } from "../../redis/types/collections.js";
 import { boundedTtl } from "../../redis/types/items.js";
-import { bigintOf, type Words, wrongType } from "../../redis/types/words.js";
 import { errorReply, ok, type Reply } from "../../resp/reply.js";
 import { errorOf } from "./data.js";
 
@@ -54,7 +54,7 @@ function increment(namespace: string, key: Uint8Array, by: bigint): DataRequest 
  */
 export function plainRequest(
   name: string,
-  words: Words,
+  words: Args,
   namespace: string,
   wall: () => number,
 ): DataRequest | undefined {

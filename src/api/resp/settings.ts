@@ -4,7 +4,7 @@
 import type { Action } from "../../model/access.js";
 import { matchesGlob } from "../../model/glob.js";
 import { settingOfLetters, shownLetters } from "../../redis/key-events.js";
-import { bytesOf, CommandError } from "../../redis/types/words.js";
+import { bytesOf, CommandError } from "../../redis/types/args.js";
 import type { ErrorReply } from "../../resp/reply.js";
 import { errorOf } from "./data.js";
 import type { Databases } from "./databases.js";

@@ -7,7 +7,7 @@ import type { ErrorCode } from "../../model/cache-error.js";
 import type { Slot } from "../../model/ids.js";
 import { type ItemCommand, keysOf } from "../../redis/commands/command.js";
 import { mayShareStep } from "../../redis/pipeline-step.js";
-import type { Words } from "../../redis/types/words.js";
+import type { Args } from "../../redis/types/args.js";
 import type { Reply } from "../../resp/reply.js";
 import type { Client } from "./client.js";
 import type { Due } from "./replies-due.js";
@@ -15,7 +15,7 @@ import type { Due } from "./replies-due.js";
 /** A command that has a place for its reply, and has not begun. */
 export type Pipelined = {
   readonly command: ItemCommand;
-  readonly words: Words;
+  readonly words: Args;
   /** One for each key. */
   readonly slots: readonly Slot[];
   readonly due: Due;

@@ -9,7 +9,7 @@ import {
   keyIndexesOf,
   type SlotOf,
 } from "../../redis/commands/command.js";
-import type { Words } from "../../redis/types/words.js";
+import type { Args } from "../../redis/types/args.js";
 import { isError, ok, type Reply } from "../../resp/reply.js";
 
 /** The part of a command that concerns one slot. */
@@ -22,7 +22,7 @@ export type Share = {
 };
 
 /** The keys of a command by slot, in the order of their first appearance. */
-export function sharesOf(command: Described, words: Words, slotOf: SlotOf): Share[] {
+export function sharesOf(command: Described, words: Args, slotOf: SlotOf): Share[] {
   const shares = new Map<Slot, Share>();
   for (const at of keyIndexesOf(command, words)) {
     const key = words[at] ?? emptyBytes;
@@ -35,7 +35,7 @@ export function sharesOf(command: Described, words: Words, slotOf: SlotOf): Shar
 }
 
 /** The commands that run in the slot of a share. */
-export function commandsOfShare(command: ItemCommand, words: Words, { indexes }: Share): Words[] {
+export function commandsOfShare(command: ItemCommand, words: Args, { indexes }: Share): Args[] {
   const { keys, spread } = command;
   const step = keys !== undefined && "step" in keys ? keys.step : 1;
   const name = words[0] ?? emptyBytes;

@@ -3,7 +3,7 @@
 
 import { CacheError } from "../../model/cache-error.js";
 import { demandOneSlot, keysOf } from "../../redis/commands/command.js";
-import { CommandError, type Words } from "../../redis/types/words.js";
+import { type Args, CommandError } from "../../redis/types/args.js";
 import { type ErrorReply, errorReply } from "../../resp/reply.js";
 import { type Client, type Command, isClientCommand, type Transaction } from "./client.js";
 import { isScript, mayUseSeveralSlots } from "./commands/scripting.js";
@@ -17,7 +17,7 @@ export function admitToTransaction(
   client: Client,
   transaction: Transaction,
   command: Command,
-  words: Words,
+  words: Args,
 ): ErrorReply | undefined {
   try {
     if (command.name !== "select") check(client, transaction.selected.namespace, command, words);
@@ -32,7 +32,7 @@ export function admitToTransaction(
 }
 
 /** @throws {CacheError} when the command would be rejected, whatever the data */
-function check(client: Client, namespace: string, command: Command, words: Words): void {
+function check(client: Client, namespace: string, command: Command, words: Args): void {
   const { data } = client.services;
   const slotOf = data.options.slots.slotsOf(namespace);
   const keys = keysOf(command, words);

@@ -3,7 +3,7 @@
 
 import { emptyBytes } from "../../base/bytes.js";
 import type { Slot } from "../../model/ids.js";
-import { CommandError, type Words } from "../../redis/types/words.js";
+import { type Args, CommandError } from "../../redis/types/args.js";
 import { errorReply, ok, type Reply } from "../../resp/reply.js";
 import type { OneSlots } from "../../service/one-slots.js";
 import { type Client, type Command, isClientCommand, type Queued } from "./client.js";
@@ -14,7 +14,7 @@ import { commandsOfShare, joinShares, sharesOf } from "./spread.js";
 /** A command, a script, or the share of a command in one slot. */
 export type Piece = {
   readonly command: Command;
-  readonly words: Words;
+  readonly words: Args;
   readonly script?: ScriptCall;
   /** Receives its reply. The pieces of one share have the same list. */
   readonly replies: Reply[];

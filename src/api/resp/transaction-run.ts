@@ -6,7 +6,7 @@ import { CacheError } from "../../model/cache-error.js";
 import type { Slot } from "../../model/ids.js";
 import { keysOf } from "../../redis/commands/command.js";
 import type { StepCall } from "../../redis/steps.js";
-import { bytesOf, CommandError, crossSlot } from "../../redis/types/words.js";
+import { bytesOf, CommandError, crossSlot } from "../../redis/types/args.js";
 import { type ErrorReply, errorReply, isError, type Reply } from "../../resp/reply.js";
 import { type Client, isClientCommand, type Queued, type WatchedKey } from "./client.js";
 import { isScript } from "./commands/scripting.js";

@@ -6,9 +6,9 @@ import { type ClientId, clientId } from "../../model/ids.js";
 import type { ItemCommand } from "../../redis/commands/command.js";
 import { itemCommand } from "../../redis/commands/item-commands.js";
 import { lastIdsIn } from "../../redis/commands/stream-reads.js";
-import { bytesOf, textOf, type Words } from "../../redis/types/words.js";
+import { type Args, bytesOf, textOf } from "../../redis/types/args.js";
 import { type ErrorReply, errorReply, isError, type Reply } from "../../resp/reply.js";
-import { Caller } from "../../service/ongoing.js";
+import { Caller } from "../../service/request-context.js";
 import type { Data, DataClient, StepTurn } from "./data.js";
 
 /** Milliseconds until a primary is asked anew. */
@@ -29,7 +29,7 @@ export class Waits {
   #present: { readonly caller: Pick<Caller, "leave">; reply: Reply | undefined } | undefined;
 
   /** What the present one waits for. */
-  awaited: { readonly command: ItemCommand; readonly words: Words } | undefined;
+  awaited: { readonly command: ItemCommand; readonly words: Args } | undefined;
 
   /** @param name of the client, unlike that of any other of the cluster */
   constructor(name: string) {
@@ -65,7 +65,7 @@ export class Waits {
   async run(
     data: Data,
     client: DataClient,
-    asked: { readonly command: ItemCommand; readonly words: Words; readonly ms: number },
+    asked: { readonly command: ItemCommand; readonly words: Args; readonly ms: number },
   ): Promise<Reply> {
     const { command, ms } = asked;
     const caller = new Caller();
@@ -113,8 +113,8 @@ export class Waits {
 async function withLastIds(
   data: Data,
   client: DataClient,
-  { command, words }: { readonly command: ItemCommand; readonly words: Words },
-): Promise<Words | ErrorReply> {
+  { command, words }: { readonly command: ItemCommand; readonly words: Args },
+): Promise<Args | ErrorReply> {
   const indexes = command.name === "xread" ? lastIdsIn(words) : new Map<number, number>();
   const last = itemCommand("xrevrange");
   if (indexes.size === 0 || last === undefined) return words;

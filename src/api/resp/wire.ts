@@ -1,7 +1,7 @@
 // What a connection runs on: a socket, or whatever another door puts in its place.
 
-import type { ClientBound } from "../admission/client-bounds.js";
-import type { Caller, DoorGuard } from "../admission/guard.js";
+import type { AccessGuard, Caller } from "../admission/guard.js";
+import type { RateLimiter } from "../admission/rate-limiter.js";
 import { certificateOf } from "../admission/shown-credentials.js";
 
 export type Wire = {
@@ -30,7 +30,7 @@ export type Wire = {
 export type Visitor = {
   readonly caller: Caller;
   /** How many requests it may send; undefined = any number. */
-  readonly bound: ClientBound | undefined;
+  readonly bound: RateLimiter | undefined;
   /** Whether the connection lasts for one request only. */
   readonly isBrief: boolean;
   /** The database that it begins in, and the namespace. Default: database 0. */
@@ -68,7 +68,7 @@ export function takeLeave(socket: Wire): void {
 }
 
 /** Whom the connection itself names; undefined = it has to sign in. */
-export function callerOn(socket: Wire, guard: DoorGuard): Caller | undefined {
+export function callerOn(socket: Wire, guard: AccessGuard): Caller | undefined {
   try {
     const certificate = certificateOf(socket);
     return guard.authenticate({ address: socket.remoteAddress ?? "", certificate });

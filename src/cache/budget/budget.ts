@@ -4,8 +4,8 @@
 import type { ShardTime } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { Eviction } from "../../model/shard-store.js";
+import type { Handle } from "../eviction/item-access.js";
 import type { Namespace } from "../namespace.js";
-import type { Handle } from "../order/item-access.js";
 import type { ShardState } from "../shard-state.js";
 import type { Amount } from "./shared-budget.js";
 import { type Lack, Victims } from "./victims.js";

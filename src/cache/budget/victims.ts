@@ -4,8 +4,8 @@
 
 import type { ShardTime } from "../../model/ids.js";
 import type { Eviction } from "../../model/shard-store.js";
-import type { Handle } from "../order/item-access.js";
-import type { NodeOrder } from "../order/node-order.js";
+import type { Handle } from "../eviction/item-access.js";
+import type { NodeOrder } from "../eviction/node-order.js";
 import type { Holder } from "../shard-state.js";
 import type { Amount } from "./shared-budget.js";
 

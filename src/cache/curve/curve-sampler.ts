@@ -6,9 +6,9 @@
 import type { ShardTime } from "../../model/ids.js";
 import { type CurveCounts, curveScales } from "../../model/miss-curve.js";
 import type { ResolvedNamespace } from "../../model/shard-store.js";
+import { type Handle, none } from "../eviction/item-access.js";
 import { neverFresh } from "../expiry/expirations.js";
 import type { ItemLayout } from "../item/item-layout.js";
-import { type Handle, none } from "../order/item-access.js";
 import { type Lifetime, MiniatureCache } from "./miniature-cache.js";
 import { SamplingPace } from "./sampling-pace.js";
 

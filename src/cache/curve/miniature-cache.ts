@@ -3,12 +3,12 @@
 
 import type { ShardTime } from "../../model/ids.js";
 import type { EvictionPolicy } from "../../model/namespace-config.js";
-import { AdaptiveOrder } from "../order/adaptive-order.js";
-import { createOrder } from "../order/create-order.js";
-import type { PolicyOrder } from "../order/eviction-order.js";
-import { type Handle, none } from "../order/item-access.js";
-import { RuleTrials } from "../order/rule-trials.js";
-import { ShadowCache } from "../order/shadow-cache.js";
+import { AdaptiveOrder } from "../eviction/adaptive-order.js";
+import { createOrder } from "../eviction/create-order.js";
+import type { PolicyOrder } from "../eviction/eviction-order.js";
+import { type Handle, none } from "../eviction/item-access.js";
+import { RuleTrials } from "../eviction/rule-trials.js";
+import { ShadowCache } from "../eviction/shadow-cache.js";
 
 /** What decides how long an item lives. Times and stamps are those of its shard. */
 export type Lifetime = {

@@ -3,8 +3,8 @@
 
 import { mix32 } from "../../base/hash.js";
 import type { ShardTime } from "../../model/ids.js";
+import { type Handle, none } from "../eviction/item-access.js";
 import type { Namespace } from "../namespace.js";
-import { type Handle, none } from "../order/item-access.js";
 import type { ShardState } from "../shard-state.js";
 import { neverFresh } from "./expirations.js";
 

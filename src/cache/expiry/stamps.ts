@@ -2,8 +2,8 @@
 // (PROTOCOL §C3). There are no sets of keys and no clocks. Only sequences are compared.
 
 import type { Sequence, ShardTime } from "../../model/ids.js";
+import type { Handle } from "../eviction/item-access.js";
 import type { ItemLayout } from "../item/item-layout.js";
-import type { Handle } from "../order/item-access.js";
 import type { TagOwner } from "../tags/tag-names.js";
 import type { TagStamps } from "../tags/tag-stamps.js";
 

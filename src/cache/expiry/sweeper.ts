@@ -3,8 +3,8 @@
 
 import type { Sequence } from "../../model/ids.js";
 import { walkEnd } from "../../model/shard-store.js";
+import type { Handle } from "../eviction/item-access.js";
 import type { Namespace } from "../namespace.js";
-import type { Handle } from "../order/item-access.js";
 import type { ShardState } from "../shard-state.js";
 
 /** The most pending kills. If there are more, only the last is kept. */

@@ -4,7 +4,7 @@
 // Hot path: bench:engine.
 
 import { assert } from "../../base/assert.js";
-import { type Handle, none } from "../order/item-access.js";
+import { type Handle, none } from "../eviction/item-access.js";
 import { dueUnit, dueUnitMs, neverDue } from "./due-column.js";
 import type { IndexedItems } from "./indexed-items.js";
 import type { SegmentTable } from "./segment-table.js";

@@ -1,6 +1,6 @@
 // The index's view of the items in a shard. Hot path: bench:engine.
 
-import type { Handle } from "../order/item-access.js";
+import type { Handle } from "../eviction/item-access.js";
 
 /** Called rarely, since every answer may miss the processor's cache. */
 export interface IndexedItems {

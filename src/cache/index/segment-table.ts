@@ -1,7 +1,7 @@
 // The index of a node: the segments of all its shards by number, with the depth, pages and other
 // data of each. Hot path: bench:engine.
 
-import { none } from "../order/item-access.js";
+import { none } from "../eviction/item-access.js";
 import { neverDue } from "./due-column.js";
 import { IndexPages, pageSlots } from "./slot-pages.js";
 

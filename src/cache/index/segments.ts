@@ -3,7 +3,7 @@
 // "Ordered hash tables" (1974). Hot path: bench:engine.
 
 import { assert } from "../../base/assert.js";
-import { type Handle, none } from "../order/item-access.js";
+import { type Handle, none } from "../eviction/item-access.js";
 import { columnMax, columnOf, driftMax, dueUnit, neverDue } from "./due-column.js";
 import type { IndexedItems } from "./indexed-items.js";
 import { moving, type SegmentTable } from "./segment-table.js";

@@ -21,10 +21,10 @@ import type { RareFields } from "../../model/data-record.js";
 import type { Sequence, ShardTime } from "../../model/ids.js";
 import type { PlainItem } from "../../model/plain-item.js";
 import type { ReadResult } from "../../model/shard-store.js";
+import { type Handle, none } from "../eviction/item-access.js";
+import type { SharedItems } from "../eviction/shard-order.js";
 import { plainFootprint } from "../footprint.js";
 import type { Arena } from "../memory/arena.js";
-import { type Handle, none } from "../order/item-access.js";
-import type { SharedItems } from "../order/shard-order.js";
 import { EpochCodes, uncoded } from "./epoch-codes.js";
 import {
   backMax,

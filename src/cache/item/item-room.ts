@@ -1,10 +1,10 @@
 // Allocates the memory for items' contents: a slot, plus pieces if they are too large for it. Also
 // reserves memory for an accepted item until it is written. Hot path: bench:engine.
 
+import { type Handle, none } from "../eviction/item-access.js";
 import { sizeClassOf } from "../footprint.js";
 import type { Arena } from "../memory/arena.js";
 import { unitBytes } from "../memory/size-class.js";
-import { type Handle, none } from "../order/item-access.js";
 import { headBytes, inlineValueMax, shortKeyMax, shortValueMax } from "./item-head.js";
 import { largeBytes } from "./large-items.js";
 import { headerBytes, type Pieces } from "./pieces.js";

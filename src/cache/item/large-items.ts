@@ -5,7 +5,7 @@
 //
 // The pieces contain head, key, extras and value, so the first has the parts that are read often.
 
-import type { Handle } from "../order/item-access.js";
+import type { Handle } from "../eviction/item-access.js";
 import { headBytes, keyLengthIn } from "./item-head.js";
 import { firstPieceWord, type Pieces } from "./pieces.js";
 

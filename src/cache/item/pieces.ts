@@ -5,8 +5,8 @@
 //
 //   0 what is before it: a piece, or the item   1 the piece behind it   4 zero, as no item has
 
+import { type Handle, none } from "../eviction/item-access.js";
 import type { Arena } from "../memory/arena.js";
-import { type Handle, none } from "../order/item-access.js";
 
 const regionShift = 22;
 const slotMask = 2 ** regionShift - 1;

@@ -2,7 +2,7 @@
 // Hot path: bench:engine.
 
 import { assert } from "../../base/assert.js";
-import { type Handle, none } from "../order/item-access.js";
+import { type Handle, none } from "../eviction/item-access.js";
 import { Compactor, type Moved } from "./compactor.js";
 import { type AllocateBuffer, allocateBuffer, HeldMemory } from "./held-memory.js";
 import { Regions, regionPagesMax } from "./regions.js";

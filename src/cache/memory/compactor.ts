@@ -1,7 +1,7 @@
 // Compacts memory in steps of any size. It moves slots from sparse pages into fuller ones of their
 // class, and then empties whole regions, so that their memory returns to the system.
 
-import { type Handle, none } from "../order/item-access.js";
+import { type Handle, none } from "../eviction/item-access.js";
 import { type Regions, regionPagesMax } from "./regions.js";
 import type { SlotPages } from "./slot-pages.js";
 

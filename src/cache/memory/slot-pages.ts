@@ -1,7 +1,7 @@
 // Pages divided into slots of one size, with their free slots. Hot path: bench:engine.
 
 import { assert } from "../../base/assert.js";
-import { type Handle, none } from "../order/item-access.js";
+import { type Handle, none } from "../eviction/item-access.js";
 import { listCount, PageLists } from "./page-lists.js";
 import { type Regions, regionPagesMax } from "./regions.js";
 import { slotUnits, unitBytes } from "./size-class.js";

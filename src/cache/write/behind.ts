@@ -7,11 +7,11 @@ import type { BehindRequest } from "../../model/data-request.js";
 import type { Sequence, ShardTime } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { Evaluation } from "../../model/shard-store.js";
+import { none } from "../eviction/item-access.js";
 import { neverFresh } from "../expiry/expirations.js";
 import { staleness } from "../expiry/stale.js";
 import { footprintOf } from "../footprint.js";
 import type { ItemContent } from "../item/item-extras.js";
-import { none } from "../order/item-access.js";
 import { type Decision, done, type Target } from "./decision.js";
 import {
   checkCondition,

@@ -8,8 +8,8 @@ import type { RequestIdentity, SetCondition, TtlChoice } from "../../model/data-
 import type { Sequence, ShardTime } from "../../model/ids.js";
 import type { WriteConcern } from "../../model/namespace-config.js";
 import type { Evaluation, EvaluationContext, Eviction } from "../../model/shard-store.js";
+import { type Handle, none } from "../eviction/item-access.js";
 import type { Namespace } from "../namespace.js";
-import { type Handle, none } from "../order/item-access.js";
 import type { ShardState } from "../shard-state.js";
 import { expiresAt } from "./ttl.js";
 

@@ -5,7 +5,7 @@ import { unreachable } from "../../base/assert.js";
 import type { RequestIdentity } from "../../model/data-request.js";
 import type { Evaluation, EvaluationContext, MutationRequest } from "../../model/shard-store.js";
 import type { StepProgram } from "../../model/step.js";
-import { none } from "../order/item-access.js";
+import { none } from "../eviction/item-access.js";
 import type { ShardState } from "../shard-state.js";
 import { decideBehind } from "./behind.js";
 import { Decision, stillDirty, type Writer } from "./decision.js";

@@ -3,7 +3,7 @@
 import type { DataRecord } from "../../model/data-record.js";
 import type { DeleteRequest, InvalidateShardRequest } from "../../model/data-request.js";
 import type { Evaluation } from "../../model/shard-store.js";
-import { none } from "../order/item-access.js";
+import { none } from "../eviction/item-access.js";
 import { type Decision, done, type Target } from "./decision.js";
 import { checkTags, refuse } from "./request-check.js";
 

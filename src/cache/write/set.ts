@@ -16,9 +16,9 @@ import type {
 } from "../../model/data-request.js";
 import type { Sequence } from "../../model/ids.js";
 import type { Evaluation } from "../../model/shard-store.js";
+import { none } from "../eviction/item-access.js";
 import { neverFresh } from "../expiry/expirations.js";
 import type { Namespace } from "../namespace.js";
-import { none } from "../order/item-access.js";
 import { type Decision, done, type Target } from "./decision.js";
 import {
   checkIncrement,

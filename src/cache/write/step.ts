@@ -27,7 +27,7 @@ import type {
   StepWait,
   StepWrite,
 } from "../../model/step.js";
-import { none } from "../order/item-access.js";
+import { none } from "../eviction/item-access.js";
 import { pageItem, viewOf } from "../page-edits.js";
 import { type Decision, done, stillDirty, type Target } from "./decision.js";
 import {

@@ -8,7 +8,7 @@ import type { FailoverItem } from "../commands/command.js";
 import type { ControlState } from "../state/control-state.js";
 import { isEligible } from "../state/registry.js";
 import { heirlessShards } from "./failover.js";
-import type { Hearing } from "./hearing.js";
+import type { IndirectProbe } from "./indirect-probe.js";
 import { chooseColdPrimary } from "./placement/copy-plans.js";
 import type { ProposalBook } from "./proposals.js";
 import { isBehind, silentRegions, wasBehind } from "./regions/silent-regions.js";
@@ -27,7 +27,7 @@ const promotionMsMax: Duration = 5000;
 export type Unheard = {
   /** Whether a lease has not passed yet since its election. */
   readonly quiet: boolean;
-  readonly hearing: Hearing;
+  readonly hearing: IndirectProbe;
   /** Nodes that were stopped and are expected back. */
   readonly awaited: ReadonlySet<NodeId>;
 };

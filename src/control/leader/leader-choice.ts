@@ -5,7 +5,7 @@
 import { after, type Duration, type Instant, longAgo } from "../../base/time.js";
 import type { NodeId } from "../../model/ids.js";
 import { type Member, memberText, type Shard } from "../../model/shard-map.js";
-import type { Hearing } from "./hearing.js";
+import type { IndirectProbe } from "./indirect-probe.js";
 import type { LeaderView, RosterEntry } from "./roster.js";
 
 /** Who votes, and which of them leads. */
@@ -42,7 +42,7 @@ export class LeaderChoice {
    * The voter that should lead instead; undefined = none, or not yet. Call it once after each round
    * of `hearing`.
    */
-  next(cluster: LeaderView, hearing: Hearing, { self, ids }: Voters): NodeId | undefined {
+  next(cluster: LeaderView, hearing: IndirectProbe, { self, ids }: Voters): NodeId | undefined {
     const { roster, time } = cluster;
     const voters = roster.all.filter(({ record }) => ids.includes(record.id));
     const reachOf = (entry: RosterEntry) => reach(entry, voters, cluster, hearing);
@@ -80,7 +80,7 @@ function reach(
   { member, record }: RosterEntry,
   voters: readonly RosterEntry[],
   { state, roster }: LeaderView,
-  hearing: Hearing,
+  hearing: IndirectProbe,
 ): Reach | undefined {
   const heard = hearing.by(member);
   if (heard === undefined) return undefined;

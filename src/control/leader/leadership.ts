@@ -7,7 +7,12 @@ import { fullLease, type Settings } from "../../model/settings.js";
 import type { Member } from "../../model/shard-map.js";
 import { LeaseGrantor } from "../lease/grantor.js";
 import { LeaseChange } from "../lease/length.js";
-import type { HearingAnswer, Heartbeat, LeaseMessage, PositionAnswer } from "../lease/message.js";
+import type {
+  Heartbeat,
+  IndirectProbeResponse,
+  LeaseMessage,
+  PositionAnswer,
+} from "../lease/message.js";
 import { PermitLender } from "../origin/lender.js";
 import type { ControlState } from "../state/control-state.js";
 import { Absences, type Announcements } from "./absences.js";
@@ -16,15 +21,15 @@ import { Detector, type DetectorLimits } from "./detector.js";
 import { planEffective } from "./effective.js";
 import { Failovers, heirlessShards } from "./failover.js";
 import { planFirstBudget } from "./first-budget.js";
-import { Hearing } from "./hearing.js";
+import { IndirectProbe } from "./indirect-probe.js";
 import { LeaderChoice, type Voters } from "./leader-choice.js";
 import { NodeStates } from "./node-states.js";
 import { CopyRepair } from "./placement/copy-repair.js";
 import { HandOvers } from "./placement/hand-over.js";
-import { Leveling } from "./placement/leveling.js";
 import { Merging } from "./placement/merging.js";
 import { MoveSchedule } from "./placement/move-schedule.js";
 import { Newcomers } from "./placement/newcomers.js";
+import { PrimaryBalance } from "./placement/primary-balance.js";
 import { ReturnedNodes } from "./placement/returned-nodes.js";
 import { SlowJoins } from "./placement/slow-joins.js";
 import { PlanTime } from "./plan-time.js";
@@ -60,7 +65,7 @@ export class Leadership {
   readonly #promotions: Promotions;
   readonly #handOvers = new HandOvers();
   readonly #merging = new Merging();
-  readonly #hearing: Hearing;
+  readonly #hearing: IndirectProbe;
   readonly #leaderChoice = new LeaderChoice();
   readonly #nodes = new NodeStates();
   readonly #absences: Absences;
@@ -70,7 +75,7 @@ export class Leadership {
   readonly #moves = new MoveSchedule();
   readonly #returned: ReturnedNodes;
   readonly #newcomers = new Newcomers();
-  readonly #leveling: Leveling;
+  readonly #leveling: PrimaryBalance;
   readonly #slowJoins = new SlowJoins();
   readonly #leaseChange = new LeaseChange();
   readonly #lender: PermitLender;
@@ -90,10 +95,10 @@ export class Leadership {
     this.#failovers = new Failovers(term, this.grantor);
     this.#colds = new ColdStarts(expectedNodes, electedAt);
     this.#promotions = new Promotions(term);
-    this.#hearing = new Hearing(term);
+    this.#hearing = new IndirectProbe(term);
     this.#followers = new FollowerPlan(term);
     this.#returned = new ReturnedNodes(expectedNodes);
-    this.#leveling = new Leveling(electedAt);
+    this.#leveling = new PrimaryBalance(electedAt);
     this.#lender = new PermitLender(state, electedAt);
     this.#watch(state);
   }
@@ -137,7 +142,7 @@ export class Leadership {
   }
 
   /** Returns false for an answer that no longer counts. */
-  hearingAnswered(from: NodeId, answer: HearingAnswer): boolean {
+  hearingAnswered(from: NodeId, answer: IndirectProbeResponse): boolean {
     const isNew = this.#hearing.answered(from, answer);
     if (isNew) this.#replanning.changed();
     return isNew;

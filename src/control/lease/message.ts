@@ -221,8 +221,8 @@ export type PositionQuery = Of<"position-query">;
 export type PositionAnswer = Of<"position-answer">;
 export type ReleaseRequest = Of<"release-request">;
 export type DropRequest = Of<"drop-request">;
-export type HearingQuery = Of<"hearing-query">;
-export type HearingAnswer = Of<"hearing-answer">;
+export type IndirectProbeQuery = Of<"hearing-query">;
+export type IndirectProbeResponse = Of<"hearing-answer">;
 
 const format = new VersionedFormat("a lease message", 2, leaseMessage);
 

@@ -6,7 +6,7 @@ import { initialControlState } from "../../control/state/control-state.js";
 import { CacheError } from "../../model/cache-error.js";
 import { logIndex, type Term } from "../../model/ids.js";
 import type { StoreBatch } from "../../ports/log-store.js";
-import type { GivenUp } from "../../raft/founding.js";
+import type { GivenUp } from "../../raft/bootstrap.js";
 import { type GroupMember, isRightfulVoter, type Membership } from "../../raft/membership.js";
 import { initialHardState, type StoredState } from "../../raft/ready.js";
 import { encodeHardState, encodeSnapshot } from "../../raft/record-codec.js";

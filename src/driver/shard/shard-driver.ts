@@ -61,6 +61,7 @@ import type { HotKeys } from "../hot-keys/hot-keys.js";
 import { KeyUses } from "../hot-keys/key-uses.js";
 import { ConfigLog, type LatestNews } from "./config-records.js";
 import { CopyDemands, readBy, waitsForPrimaryOnly } from "./copy-demands.js";
+import { ShardFastPath, type ShardFastPathParts } from "./fast-path.js";
 import type { LoadEnds } from "./load-ends.js";
 import { leaseEndOf, nearTerms } from "./near-terms.js";
 import { indeterminate, lapsed, overloaded, unknownNamespace } from "./refusals.js";
@@ -70,7 +71,6 @@ import { ShardAnswers } from "./shard-answers.js";
 import { refuse, type ShardCall } from "./shard-call.js";
 import { type FlushStats, type ReadyFlush, ShardFlushes } from "./shard-flushes.js";
 import { type LoadWaiters, ShardLoads } from "./shard-loads.js";
-import { ShardRow, type ShardRowParts } from "./shard-row.js";
 import { ShardWaits } from "./shard-waits.js";
 
 export type ShardDriverOptions = {
@@ -124,7 +124,7 @@ export class ShardDriver {
   /** Whether it {@link isAtRest} since its last tick, so that it needs few of them. */
   isResting = false;
   /** The same copy for plain gets and sets. */
-  readonly row: ShardRow;
+  readonly row: ShardFastPath;
   /** When all earlier primaries have surely stopped answering. */
   predecessorGoneAt: Instant = longAgo;
   readonly #options: ShardDriverOptions;
@@ -170,7 +170,7 @@ export class ShardDriver {
     const { store, replica } = this;
     const { shard, settings, origins, loadEnds, loadWaiters: waiters, hotKeys } = options;
     const mayServe = (): boolean => this.mayServe();
-    const append: ShardRowParts["append"] = (records, now) => this.#append(records, now);
+    const append: ShardFastPathParts["append"] = (records, now) => this.#append(records, now);
     const shared = { store, replica, mayServe, append };
     this.uses = new KeyUses(hotKeys, store);
     this.#demands = new CopyDemands({ store, replica, settings, regionOf });
@@ -195,7 +195,7 @@ export class ShardDriver {
     const run = (request: DataRequest, call: ShardCall): boolean => this.execute(request, call);
     this.#waits = new ShardWaits({ store, waiters, mayServe, run });
     this.#flushes = new ShardFlushes({ ...shared, slots: () => this.#slots() });
-    this.row = new ShardRow({
+    this.row = new ShardFastPath({
       ...shared,
       uses: this.uses,
       sampler: hotKeys.sampler,

@@ -41,16 +41,16 @@ import type { RestoredCopy } from "../../replication/sealed-copy.js";
 import type { HotKeys } from "../hot-keys/hot-keys.js";
 import { Allowances } from "./allowances.js";
 import { type NamespaceNews, namespaceNews } from "./config-records.js";
+import { Evictor } from "./evictor.js";
+import type { ShardFastPath } from "./fast-path.js";
 import { IncomingFrames } from "./incoming-frames.js";
 import type { LoadEnds } from "./load-ends.js";
 import { join, joiningsOf } from "./merged-copies.js";
 import { PairFrames } from "./pair-frames.js";
 import { Reclaimer } from "./reclaimer.js";
-import { RoomMaker } from "./room-maker.js";
 import { ShardDriver, type ShardDriverOptions } from "./shard-driver.js";
 import { ShardEvents } from "./shard-events.js";
 import { LoadWaiters } from "./shard-loads.js";
-import type { ShardRow } from "./shard-row.js";
 
 export type ShardTableOptions = {
   readonly self: Member;
@@ -98,14 +98,14 @@ export class ShardTable {
   readonly #options: ShardTableOptions;
   readonly #drivers = new Map<ShardId, ShardDriver>();
   /** Their rows, by shard. */
-  readonly #rows: (ShardRow | undefined)[] = [];
+  readonly #rows: (ShardFastPath | undefined)[] = [];
   /** They outlast the copies: a shard may return to this process within one epoch. */
   readonly #rounds = new Map<ShardId, RoundCounter>();
   readonly #dirty = new WorkList<ShardDriver>();
   readonly #pacer = new CatchUpPacer();
   readonly #contacts = new Contacts();
   readonly #loadWaiters = new LoadWaiters();
-  readonly room: RoomMaker;
+  readonly room: Evictor;
   /** When to drop copies that the map no longer assigns to this process. */
   readonly #dropAt = new Map<ShardId, Instant>();
   readonly #frames: PairFrames;
@@ -147,7 +147,7 @@ export class ShardTable {
       drainSoon: (driver) => this.#dirty.add(driver),
       onDropped: (shard, items) => this.#noteDropped(shard, items),
     });
-    this.room = new RoomMaker(options.engine, this.#drivers);
+    this.room = new Evictor(options.engine, this.#drivers);
     this.#events = new ShardEvents(options.logger);
     this.#logMemory = new LogMemory(options.memoryBytes);
     this.#reclaimer = new Reclaimer({
@@ -169,7 +169,7 @@ export class ShardTable {
   }
 
   /** The same for plain gets and sets. */
-  row(shard: number): ShardRow | undefined {
+  row(shard: number): ShardFastPath | undefined {
     return this.#rows[shard];
   }
 

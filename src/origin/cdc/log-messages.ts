@@ -4,8 +4,8 @@ import type { Pgoutput } from "pg-logical-replication";
 import type { ChangeFeed } from "../../changes/change-feed.js";
 import { logPosition } from "../../changes/log-position.js";
 import type { QueriedRows } from "../../changes/queried-rows.js";
+import type { SchemaSnapshot } from "../../changes/schema-snapshot.js";
 import { addOutdated, type TableMapping } from "../../changes/table-mapping.js";
-import type { TablePicture } from "../../changes/table-picture.js";
 import type { Row } from "../../changes/template.js";
 import type { MappedTable } from "../origin-options.js";
 
@@ -30,8 +30,8 @@ export type LoggedTables = ReadonlyMap<number, LoggedTable>;
  */
 export function loggedTables(
   tables: readonly MappedTable[],
-  pictures: readonly TablePicture[],
-  queriedOf: (picture: TablePicture) => QueriedRows | undefined = () => undefined,
+  pictures: readonly SchemaSnapshot[],
+  queriedOf: (picture: SchemaSnapshot) => QueriedRows | undefined = () => undefined,
 ): LoggedTables {
   const logged = new Map<number, LoggedTable>();
   for (const [at, picture] of pictures.entries()) {

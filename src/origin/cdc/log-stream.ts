@@ -5,7 +5,7 @@ import type { Client, ClientConfig } from "pg";
 import type { LogicalReplicationService, Pgoutput } from "pg-logical-replication";
 import { ChangeFeed } from "../../changes/change-feed.js";
 import { type LogPosition, logPosition } from "../../changes/log-position.js";
-import type { Catalogue } from "../../changes/table-picture.js";
+import type { Catalogue } from "../../changes/schema-snapshot.js";
 import type { Targets } from "../../changes/targets.js";
 import type { CacheClient } from "../../sdk/cache-client.js";
 import { lookAt } from "../catalogue.js";

@@ -6,7 +6,7 @@ import { createHash } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import { type LogPosition, positionText } from "../../changes/log-position.js";
 import { QueriedRows } from "../../changes/queried-rows.js";
-import { type Catalogue, gapOf, type TablePicture } from "../../changes/table-picture.js";
+import { type Catalogue, gapOf, type SchemaSnapshot } from "../../changes/schema-snapshot.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { CacheClient } from "../../sdk/cache-client.js";
 import { json } from "../../sdk/codec.js";
@@ -70,14 +70,14 @@ export class QueryBoard {
   }
 
   /** The tags of all results that read a table. */
-  tagsOf(picture: TablePicture): readonly string[] {
+  tagsOf(picture: SchemaSnapshot): readonly string[] {
     if (!this.#isWanted(picture)) return [];
     const name = tableName(picture.schema, picture.table);
     return [tableTag(this.#id, name), wholeTag(this.#id, name)];
   }
 
   /** How a change of a table's rows reaches the results; undefined = nobody caches them. */
-  readonly queriedOf = (picture: TablePicture): QueriedRows | undefined => {
+  readonly queriedOf = (picture: SchemaSnapshot): QueriedRows | undefined => {
     if (!this.#isWanted(picture) || gapOf(picture) !== undefined) return undefined;
     const name = tableName(picture.schema, picture.table);
     return new QueriedRows({
@@ -128,7 +128,7 @@ export class QueryBoard {
     this.#isTelling = false;
   }
 
-  #isWanted(picture: TablePicture): boolean {
+  #isWanted(picture: SchemaSnapshot): boolean {
     const { queries = [] } = this.#parts.settings;
     return queries === "all" || queries.some(isAt(picture));
   }
@@ -191,13 +191,13 @@ export class QueryBoard {
 }
 
 /** Another one = the same query has another result, whatever the rows are. */
-function versionOf({ oid, columns, key, shape, labels }: TablePicture): string {
+function versionOf({ oid, columns, key, shape, labels }: SchemaSnapshot): string {
   const text = JSON.stringify([oid, columns, key, shape, labels]);
   return createHash("sha256").update(text).digest("base64url").slice(0, 8);
 }
 
 /** Nothing, if a value of the key could look different in a query and in the log. */
-function keyOf({ key }: TablePicture): readonly (readonly [string, KeyKind])[] {
+function keyOf({ key }: SchemaSnapshot): readonly (readonly [string, KeyKind])[] {
   const typed = key.filter(({ kind }) => kind !== null);
   if (typed.length < key.length) return [];
   return typed.map(({ name, kind }) => [name, kind as KeyKind]);

@@ -7,8 +7,8 @@ import {
   gapOf,
   hasSameRows,
   nameOf,
-  type TablePicture,
-} from "../../changes/table-picture.js";
+  type SchemaSnapshot,
+} from "../../changes/schema-snapshot.js";
 import {
   mayForget,
   mayLeave,
@@ -39,7 +39,7 @@ export type TableWatcherParts = {
   readonly isReplayed: (position: LogPosition) => Promise<boolean>;
   readonly clear: (doubtful: Targets) => Promise<void>;
   /** The tags of all cached results of queries that read a table. */
-  readonly queried: (table: TablePicture) => readonly string[];
+  readonly queried: (table: SchemaSnapshot) => readonly string[];
   /** What was committed before is invalidated. Called again and again while that is so. */
   readonly onFollowing: (gap: Gap | undefined) => void;
   /** Also, nothing waits to be invalidated for the present picture. */

@@ -1,7 +1,7 @@
 // What the log lacks of the old values of changed rows. REPLICA IDENTITY FULL gives it everything,
 // but PostgreSQL refuses updates of such a table while any publication has a part of its columns.
 
-import { nameOf } from "../../changes/table-picture.js";
+import { nameOf } from "../../changes/schema-snapshot.js";
 import { better, needed, type OriginFinding, quoted, tableInSql } from "./finding.js";
 import { type About, inSql, plain, wantedOf } from "./table-facts.js";
 

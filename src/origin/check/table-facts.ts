@@ -1,6 +1,6 @@
 // What `holdfast origin check` has to know of a mapped table and its publication.
 
-import type { TablePicture } from "../../changes/table-picture.js";
+import type { SchemaSnapshot } from "../../changes/schema-snapshot.js";
 import type { Database } from "../database.js";
 import type { MappedTable } from "../origin-options.js";
 
@@ -33,7 +33,7 @@ export type Top = {
 
 export type About = {
   readonly table: MappedTable;
-  readonly picture: TablePicture;
+  readonly picture: SchemaSnapshot;
   readonly top: Top;
   readonly publication: Publication | undefined;
 };
@@ -107,7 +107,7 @@ const facts = `
 export async function topOf(
   database: Database,
   { schema, table }: MappedTable,
-  { publication, picture }: { readonly publication: string; readonly picture: TablePicture },
+  { publication, picture }: { readonly publication: string; readonly picture: SchemaSnapshot },
 ): Promise<Top> {
   const parts = picture.parts.map(({ oid }) => oid);
   const [top] = await database.rows<Top>(facts, [schema, table, publication, parts]);

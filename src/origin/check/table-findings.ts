@@ -1,7 +1,7 @@
 // What the log lacks of the mapped tables: the publication, and the old values of changed rows. The
 // findings stand in an order in which their SQL never makes PostgreSQL refuse a write of others.
 
-import { nameOf } from "../../changes/table-picture.js";
+import { nameOf } from "../../changes/schema-snapshot.js";
 import { pictureOf } from "../catalogue.js";
 import type { Database } from "../database.js";
 import type { OriginSettings } from "../origin-options.js";

@@ -6,7 +6,7 @@ import { writeAllAtOnce } from "../../stream/descriptor.js";
 import { DialedStream, type DialSecurity } from "../../stream/dialed-stream.js";
 import type { FrameStream } from "../../stream/frame-stream.js";
 import { channelCredentials, openCall } from "../../stream/grpc-stream.js";
-import { connectLending } from "../../stream/lent-bytes.js";
+import { connectLending } from "../../stream/read-buffer.js";
 import { directly, targetOf } from "../../wire/dialing.js";
 import { peerFrameBytesMax } from "./peer-connection.js";
 import { tlsChannelOptions } from "./peer-credentials.js";

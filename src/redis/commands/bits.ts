@@ -2,16 +2,16 @@
 
 import { emptyBytes } from "../../base/bytes.js";
 import type { Reply } from "../../resp/reply.js";
-import type { Items } from "../types/items.js";
 import {
+  type Args,
   bigintOf,
   CommandError,
   demandLength,
   integerOf,
   syntaxError,
   upper,
-  type Words,
-} from "../types/words.js";
+} from "../types/args.js";
+import type { Items } from "../types/items.js";
 import { everyKey, itemCommands } from "./command.js";
 
 const none = emptyBytes;
@@ -42,7 +42,7 @@ function withRoom(value: Uint8Array, bits: number): Uint8Array {
   return copy;
 }
 
-function setbit(items: Items, [, key = none, offsetWord, given]: Words): Reply {
+function setbit(items: Items, [, key = none, offsetWord, given]: Args): Reply {
   const offset = offsetOf(offsetWord);
   const noBit = "ERR bit is not an integer or out of range";
   const bit = Number(bigintOf(given, noBit));
@@ -74,7 +74,7 @@ const bitsOf = Uint8Array.from(
   (_, byte) => byte.toString(2).replace(/0/g, "").length,
 );
 
-function bitcount(items: Items, words: Words): Reply {
+function bitcount(items: Items, words: Args): Reply {
   const [, key = none, start, stop, unit] = words;
   if (words.length === 3 || words.length > 5) throw new CommandError(syntaxError);
   const [from, to] = start === undefined ? [0, -1] : [integerOf(start), integerOf(stop)];
@@ -87,7 +87,7 @@ function bitcount(items: Items, words: Words): Reply {
   return count;
 }
 
-function bitpos(items: Items, words: Words): Reply {
+function bitpos(items: Items, words: Args): Reply {
   const [, key = none, wanted, start, stop, unit] = words;
   const bit = integerOf(wanted);
   if (bit !== 0 && bit !== 1) throw new CommandError("ERR The bit argument must be 1 or 0.");
@@ -131,7 +131,7 @@ const operations = new Map<string, (result: Int32Array, other: Int32Array) => vo
   ],
 ]);
 
-function bitop(items: Items, [, name, to = none, ...keys]: Words): Reply {
+function bitop(items: Items, [, name, to = none, ...keys]: Args): Reply {
   const isNot = upper(name) === "NOT";
   const operation = operations.get(isNot ? "XOR" : upper(name));
   if (operation === undefined) throw new CommandError(syntaxError);
@@ -202,7 +202,7 @@ type FieldTask = {
 };
 
 /** @throws {CommandError} before anything is changed */
-function fieldTasks(words: Words, mayWrite: boolean): FieldTask[] {
+function fieldTasks(words: Args, mayWrite: boolean): FieldTask[] {
   const tasks: FieldTask[] = [];
   let overflow = "WRAP";
   for (let at = 2; at < words.length; ) {
@@ -232,7 +232,7 @@ function fieldTasks(words: Words, mayWrite: boolean): FieldTask[] {
 
 const bitfield =
   (mayWrite: boolean) =>
-  (items: Items, words: Words): Reply => {
+  (items: Items, words: Args): Reply => {
     const [, key = none] = words;
     const tasks = fieldTasks(words, mayWrite);
     const present = items.text(key) ?? none;

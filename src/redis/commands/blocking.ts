@@ -3,8 +3,8 @@
 
 import { emptyBytes } from "../../base/bytes.js";
 import type { Reply } from "../../resp/reply.js";
+import { type Args, bytesOf, CommandError, textOf, wrongType } from "../types/args.js";
 import type { Items } from "../types/items.js";
-import { bytesOf, CommandError, textOf, type Words, wrongType } from "../types/words.js";
 import { type ItemCommand, itemCommands } from "./command.js";
 import { listCommands } from "./lists.js";
 import { keysBehind } from "./several-keys.js";
@@ -16,7 +16,7 @@ type Kind = "list" | "zset";
 
 const relatives = new Map([...listCommands, ...sortedSetCommands].map((one) => [one.name, one]));
 
-function run(items: Items, name: string, words: Words): Reply {
+function run(items: Items, name: string, words: Args): Reply {
   return relatives.get(name)?.run(items, [bytesOf(name), ...words]) ?? null;
 }
 
@@ -34,13 +34,13 @@ function secondsOf(word: Uint8Array = none): number {
   return ms;
 }
 
-function nothingIn(items: Items, keys: Words, kind: Kind): Reply {
+function nothingIn(items: Items, keys: Args, kind: Kind): Reply {
   items.wait(keys, kind);
   return { kind: "no-list" };
 }
 
 /** The keys that may have something. After a wait, a value of another type is no reason to end. */
-function usable(items: Items, keys: Words, kind: Kind): Words {
+function usable(items: Items, keys: Args, kind: Kind): Args {
   return keys.filter((key) => {
     const present = items.kind(key);
     if (present === kind) return true;
@@ -87,8 +87,8 @@ function move(name: string): ItemCommand["run"] {
   };
 }
 
-const last = { writes: true, waitMs: (words: Words) => secondsOf(words.at(-1)) } as const;
-const first = { writes: true, waitMs: (words: Words) => secondsOf(words[1]) } as const;
+const last = { writes: true, waitMs: (words: Args) => secondsOf(words.at(-1)) } as const;
+const first = { writes: true, waitMs: (words: Args) => secondsOf(words[1]) } as const;
 const each = { ...last, keys: { first: 1, last: -2, step: 1 } } as const;
 const two = { ...last, keys: { first: 1, last: 2, step: 1 } } as const;
 const counted = { ...first, keys: { count: 2 } } as const;

@@ -5,8 +5,8 @@ import type { Problem } from "../../model/argument-check.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { Slot } from "../../model/ids.js";
 import type { Reply } from "../../resp/reply.js";
+import { type Args, crossSlot, textOf, unsupported, upper, wrongArity } from "../types/args.js";
 import type { Items } from "../types/items.js";
-import { crossSlot, textOf, unsupported, upper, type Words, wrongArity } from "../types/words.js";
 
 /** Where the keys are among the words. `last` counts from the end if it is negative. */
 export type KeyIndexes =
@@ -58,20 +58,20 @@ export type Described = {
    * Lets a transaction fail before its first effect.
    * @throws {CacheError} when the command would be rejected for its arguments alone
    */
-  readonly precheck?: (words: Words, slotOf: SlotOf) => void;
+  readonly precheck?: (words: Args, slotOf: SlotOf) => void;
 };
 
 /** A command on items of one slot. It runs alone or as a part of a step. */
 export type ItemCommand = Described & {
   /** @throws {CommandError} before it has changed anything */
-  readonly run: (items: Items, words: Words) => Reply;
+  readonly run: (items: Items, words: Args) => Reply;
   /** Whether it returns the elements of one collection, which may be many; see long-reads.ts. */
   readonly isLong?: boolean;
   /**
    * Milliseconds for which it waits if it finds nothing; 0 = without end, undefined = not at all.
    * @throws {CommandError} when the words name no time
    */
-  readonly waitMs?: (words: Words) => number | undefined;
+  readonly waitMs?: (words: Args) => number | undefined;
   /** How to join the replies when the keys are in several slots; absent = that is refused. */
   readonly spread?: "list" | "sum" | "ok";
 };
@@ -96,7 +96,7 @@ export function itemCommands(
 }
 
 /** Whether the second word asks what the command can do. */
-export function isHelp([, second]: Words): boolean {
+export function isHelp([, second]: Args): boolean {
   return second?.length === 4 && textOf(second).toLowerCase() === "help";
 }
 
@@ -108,7 +108,7 @@ export function helpOf(name: string, parts: NonNullable<Described["parts"]>): Re
 }
 
 /** The indexes of the keys that a request names. */
-export function keyIndexesOf({ keys }: Described, words: Words): number[] {
+export function keyIndexesOf({ keys }: Described, words: Args): number[] {
   if (keys === undefined) return [];
   const indexes: number[] = [];
   if ("half" in keys) {
@@ -130,7 +130,7 @@ export function keyIndexesOf({ keys }: Described, words: Words): number[] {
   return indexes;
 }
 
-export function keysOf(command: Described, words: Words): Uint8Array[] {
+export function keysOf(command: Described, words: Args): Uint8Array[] {
   return keyIndexesOf(command, words).flatMap((at) => words[at] ?? []);
 }
 
@@ -149,7 +149,7 @@ function fits(arity: number, words: number): boolean {
 }
 
 /** Why a request is malformed, in Redis' words; undefined = it is not. */
-export function malformed({ name, arity, parts }: Described, words: Words): string | undefined {
+export function malformed({ name, arity, parts }: Described, words: Args): string | undefined {
   if (!fits(arity, words.length)) return wrongArity(name);
   const [, second] = words;
   if (parts === undefined || second === undefined) return undefined;

@@ -2,10 +2,10 @@
 
 import { emptyBytes } from "../../base/bytes.js";
 import type { Reply } from "../../resp/reply.js";
+import { type Args, bigintOf, CommandError, integerOf, textOf, upper } from "../types/args.js";
 import type { Hash } from "../types/collection-access.js";
 import type { Items } from "../types/items.js";
 import { type Deadline, ExpiringHash } from "../types/paged/expiring-hash.js";
-import { bigintOf, CommandError, integerOf, textOf, upper, type Words } from "../types/words.js";
 import { type ItemCommand, itemCommands } from "./command.js";
 
 const none = emptyBytes;
@@ -24,7 +24,7 @@ const conditions = new Map<string, (given: number, present: number) => boolean>(
 ]);
 
 /** The names behind `FIELDS count`. @throws {CommandError} when the words are malformed */
-function fieldsAt(words: Words, at: number, noCount: string): string[] {
+function fieldsAt(words: Args, at: number, noCount: string): string[] {
   if (upper(words[at]) !== "FIELDS") {
     throw new CommandError("ERR Mandatory argument FIELDS is missing or not at the right position");
   }
@@ -83,7 +83,7 @@ function timeLeft(show: (deadline: Deadline, now: number) => number): ItemComman
   };
 }
 
-function persist(items: Items, words: Words): Reply {
+function persist(items: Items, words: Args): Reply {
   const [, key = none] = words;
   const hash = items.hash(key);
   const replies = fieldsAt(words, 2, noPositiveCount).map((field) => {

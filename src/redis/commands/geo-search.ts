@@ -2,20 +2,20 @@
 
 import { emptyBytes } from "../../base/bytes.js";
 import type { Reply } from "../../resp/reply.js";
-import type { Scores } from "../types/collection-access.js";
-import { distanceWithin, type Point, pointOf, rangesAround, type Shape } from "../types/geohash.js";
-import type { Items } from "../types/items.js";
-import { scoreOf } from "../types/score-range.js";
-import { SmallScores } from "../types/small-collections.js";
 import {
+  type Args,
   bytesOf,
   CommandError,
   integerOf,
   syntaxError,
   textOf,
   upper,
-  type Words,
-} from "../types/words.js";
+} from "../types/args.js";
+import type { Scores } from "../types/collection-access.js";
+import { distanceWithin, type Point, pointOf, rangesAround, type Shape } from "../types/geohash.js";
+import type { Items } from "../types/items.js";
+import { scoreOf } from "../types/score-range.js";
+import { SmallScores } from "../types/small-collections.js";
 import { demandOneSlot, type ItemCommand, itemCommands } from "./command.js";
 import { distanceReply, pointAt, pointOfMember, pointReply, unitOf } from "./geo.js";
 
@@ -41,14 +41,14 @@ type Hit = { readonly member: string; readonly score: number; readonly distance:
 
 const details = ["WITHDIST", "WITHHASH", "WITHCOORD"];
 
-function circleAt(words: Words, at: number): Area {
+function circleAt(words: Args, at: number): Area {
   const radius = scoreOf(words[at], "ERR need numeric radius");
   if (radius < 0) throw new CommandError("ERR radius cannot be negative");
   const unit = unitOf(words[at + 1]);
   return { shape: { radius: radius * unit }, unit };
 }
 
-function boxAt(words: Words, at: number): Area {
+function boxAt(words: Args, at: number): Area {
   const width = scoreOf(words[at], "ERR need numeric width");
   const height = scoreOf(words[at + 1], "ERR need numeric height");
   if (width < 0 || height < 0) throw new CommandError("ERR height or width cannot be negative");
@@ -66,7 +66,7 @@ function centreAt(scores: Scores, member: Uint8Array | undefined): Point {
 /**
  * Reads the option at an index into the search. Returns how many words it has; 0 = it is unknown.
  */
-type OptionReader = (search: Search, words: Words, at: number, scores: Scores) => number;
+type OptionReader = (search: Search, words: Args, at: number, scores: Scores) => number;
 
 const commonOption: OptionReader = (search, words, at) => {
   const option = upper(words[at]);
@@ -116,12 +116,12 @@ type Syntax = {
   readonly keyAt: number;
   readonly optionsAt: number;
   /** What stands before the options. */
-  readonly head: (words: Words, scores: Scores) => Omit<Search, "flags">;
+  readonly head: (words: Args, scores: Scores) => Omit<Search, "flags">;
   readonly ownOption?: OptionReader;
 };
 
 /** @throws {CommandError} when the words are malformed */
-function searchOf(words: Words, scores: Scores, syntax: Syntax): Search & Area & { centre: Point } {
+function searchOf(words: Args, scores: Scores, syntax: Syntax): Search & Area & { centre: Point } {
   const search: Search = { flags: new Set(), ...syntax.head(words, scores) };
   for (let at = syntax.optionsAt; at < words.length; ) {
     const length =

@@ -2,6 +2,7 @@
 
 import { emptyBytes } from "../../base/bytes.js";
 import type { Reply } from "../../resp/reply.js";
+import { type Args, bytesOf, CommandError, syntaxError, textOf, upper } from "../types/args.js";
 import type { Scores } from "../types/collection-access.js";
 import {
   distanceOf,
@@ -14,7 +15,6 @@ import {
 } from "../types/geohash.js";
 import type { Items } from "../types/items.js";
 import { scoreOf } from "../types/score-range.js";
-import { bytesOf, CommandError, syntaxError, textOf, upper, type Words } from "../types/words.js";
 import { itemCommands } from "./command.js";
 import { addScores } from "./sorted-sets.js";
 
@@ -29,7 +29,7 @@ export function unitOf(word: Uint8Array | undefined): number {
 }
 
 /** The point that two words name. @throws {CommandError} when it is not on the map */
-export function pointAt(words: Words, at: number): Point {
+export function pointAt(words: Args, at: number): Point {
   const [longitude, latitude] = [scoreOf(words[at]), scoreOf(words[at + 1])];
   if (Math.abs(longitude) <= longitudeMax && Math.abs(latitude) <= latitudeMax) {
     return { longitude, latitude };
@@ -51,7 +51,7 @@ export function distanceReply(distance: number): Reply {
   return distance.toFixed(4);
 }
 
-function add(items: Items, words: Words): Reply {
+function add(items: Items, words: Args): Reply {
   let first = 2;
   while (["NX", "XX", "CH"].includes(upper(words[first]))) first++;
   const options = words.slice(2, first).map(upper);
@@ -64,7 +64,7 @@ function add(items: Items, words: Words): Reply {
   return addScores(items, scored);
 }
 
-function distance(items: Items, words: Words): Reply {
+function distance(items: Items, words: Args): Reply {
   if (words.length > 5) throw new CommandError(syntaxError);
   const unit = words.length === 5 ? unitOf(words[4]) : 1;
   const scores = items.scores(words[1] ?? none);
@@ -73,7 +73,7 @@ function distance(items: Items, words: Words): Reply {
 }
 
 function forMembers(show: (point: Point) => Reply, absent: Reply) {
-  return (items: Items, [, key = none, ...members]: Words): Reply => {
+  return (items: Items, [, key = none, ...members]: Args): Reply => {
     const scores = items.scores(key);
     return members.map((member) => {
       const point = pointOfMember(scores, member);

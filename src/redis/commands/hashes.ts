@@ -2,10 +2,8 @@
 
 import { emptyBytes, utf8 } from "../../base/bytes.js";
 import { ok, type Reply } from "../../resp/reply.js";
-import { decimalOf, sumText } from "../types/decimals.js";
-import type { Items } from "../types/items.js";
-import { someOf } from "../types/random-elements.js";
 import {
+  type Args,
   bigintOf,
   bytesOf,
   CommandError,
@@ -13,16 +11,18 @@ import {
   syntaxError,
   textOf,
   upper,
-  type Words,
   wrongArity,
-} from "../types/words.js";
+} from "../types/args.js";
+import { decimalOf, sumText } from "../types/decimals.js";
+import type { Items } from "../types/items.js";
+import { someOf } from "../types/random-elements.js";
 import { itemCommands } from "./command.js";
 import { scanItem } from "./item-scan.js";
 
 const none = emptyBytes;
 
 /** Returns how many fields are new. */
-function setFields(items: Items, words: Words): number {
+function setFields(items: Items, words: Args): number {
   const [name = none, key = none] = words;
   if (words.length % 2 === 1) throw new CommandError(wrongArity(textOf(name).toLowerCase()));
   const hash = items.hash(key);
@@ -37,7 +37,7 @@ function setFields(items: Items, words: Words): number {
 /** Writes what becomes of a field, and returns it. */
 function change(
   items: Items,
-  [, key = none, field = none]: Words,
+  [, key = none, field = none]: Args,
   next: (present: Uint8Array | undefined) => string,
 ): Uint8Array {
   const hash = items.hash(key);
@@ -47,7 +47,7 @@ function change(
   return value;
 }
 
-function incrby(items: Items, words: Words): Reply {
+function incrby(items: Items, words: Args): Reply {
   const delta = bigintOf(words[3]);
   const value = change(items, words, (present) => {
     const old = present === undefined ? 0n : bigintOf(present, "ERR hash value is not an integer");
@@ -58,7 +58,7 @@ function incrby(items: Items, words: Words): Reply {
   return BigInt(textOf(value));
 }
 
-function randomFields(items: Items, words: Words): Reply {
+function randomFields(items: Items, words: Args): Reply {
   const [, key = none, count, option] = words;
   const hash = items.hash(key);
   if (count === undefined)

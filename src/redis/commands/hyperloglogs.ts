@@ -2,15 +2,15 @@
 
 import { emptyBytes } from "../../base/bytes.js";
 import { ok, type Reply } from "../../resp/reply.js";
+import type { Args } from "../types/args.js";
 import { hasSeen, Sketch, storedCount } from "../types/hyperloglog.js";
 import type { Items } from "../types/items.js";
-import type { Words } from "../types/words.js";
 import { everyKey, itemCommands } from "./command.js";
 
 /** Reading a sketch takes about as long as reading so many elements of a collection. */
 const elementsPerSketch = 200;
 
-function unionOf(items: Items, keys: Words): Sketch {
+function unionOf(items: Items, keys: Args): Sketch {
   const sketch = new Sketch();
   for (const key of keys) {
     const value = items.text(key);
@@ -21,7 +21,7 @@ function unionOf(items: Items, keys: Words): Sketch {
   return sketch;
 }
 
-function add(items: Items, [, key = emptyBytes, ...elements]: Words): Reply {
+function add(items: Items, [, key = emptyBytes, ...elements]: Args): Reply {
   const present = items.text(key);
   if (present !== undefined && hasSeen(present, elements)) return 0;
   const sketch = new Sketch();
@@ -33,12 +33,12 @@ function add(items: Items, [, key = emptyBytes, ...elements]: Words): Reply {
 }
 
 /** Unlike Redis it does not store the count, so that copies and readers may ask for it. */
-function count(items: Items, [, ...keys]: Words): Reply {
+function count(items: Items, [, ...keys]: Args): Reply {
   const only = keys.length === 1 ? items.text(keys[0] ?? emptyBytes) : undefined;
   return (only && storedCount(only)) ?? unionOf(items, keys).count();
 }
 
-function merge(items: Items, [, ...keys]: Words): Reply {
+function merge(items: Items, [, ...keys]: Args): Reply {
   items.put(keys[0] ?? emptyBytes, unionOf(items, keys).encode(), "keep");
   return ok;
 }

@@ -3,8 +3,8 @@
 import { emptyBytes } from "../../base/bytes.js";
 import { matchesGlob } from "../../model/glob.js";
 import type { Reply } from "../../resp/reply.js";
+import { type Args, CommandError, integerOf, syntaxError, textOf, upper } from "../types/args.js";
 import type { Named } from "../types/collection-access.js";
-import { CommandError, integerOf, syntaxError, textOf, upper, type Words } from "../types/words.js";
 import type { Work } from "../types/work.js";
 
 /** A name, and what belongs to it. */
@@ -21,7 +21,7 @@ const countMax = 2000;
  * @throws {CommandError} when the options are malformed
  */
 export function scanItem<E>(
-  { words, work }: { readonly words: Words; readonly work: Work },
+  { words, work }: { readonly words: Args; readonly work: Work },
   open: () => Named<E>,
   show: (element: E) => Shown,
   bare?: string,

@@ -2,10 +2,8 @@
 
 import { bytesEqual, emptyBytes } from "../../base/bytes.js";
 import { ok, type Reply } from "../../resp/reply.js";
-import type { List } from "../types/collection-access.js";
-import { isPaged } from "../types/collections.js";
-import type { Items } from "../types/items.js";
 import {
+  type Args,
   CommandError,
   integerOf,
   lifetimeOf,
@@ -13,14 +11,16 @@ import {
   textOf,
   unsupported,
   upper,
-  type Words,
-} from "../types/words.js";
+} from "../types/args.js";
+import type { List } from "../types/collection-access.js";
+import { isPaged } from "../types/collections.js";
+import type { Items } from "../types/items.js";
 import { everyKey, itemCommands } from "./command.js";
 
 const none = emptyBytes;
 
 function count(holds: (items: Items, key: Uint8Array) => boolean) {
-  return (items: Items, [, ...keys]: Words): Reply =>
+  return (items: Items, [, ...keys]: Args): Reply =>
     keys.reduce((sum, key) => sum + (holds(items, key) ? 1 : 0), 0);
 }
 
@@ -37,7 +37,7 @@ function mayExpire(options: ReadonlySet<string>, ms: number, present: number): b
 }
 
 /** @throws {CommandError} when they are unknown or exclude each other */
-function expireOptions(words: Words): ReadonlySet<string> {
+function expireOptions(words: Args): ReadonlySet<string> {
   const options = new Set(words.slice(3).map(upper));
   const wrong = words.slice(3).find((one) => !["NX", "XX", "GT", "LT"].includes(upper(one)));
   if (wrong !== undefined) throw new CommandError(`ERR Unsupported option ${textOf(wrong)}`);
@@ -51,7 +51,7 @@ function expireOptions(words: Words): ReadonlySet<string> {
 }
 
 function expire(unitMs: 1 | 1000, isDate: boolean) {
-  return (items: Items, words: Words): Reply => {
+  return (items: Items, words: Args): Reply => {
     const [name = none, key = none, time] = words;
     const options = expireOptions(words);
     const command = textOf(name).toLowerCase();
@@ -65,7 +65,7 @@ function expire(unitMs: 1 | 1000, isDate: boolean) {
 
 /** @param read what to make of the milliseconds that are left */
 function timeLeft(read: (ms: number, wall: number) => number) {
-  return (items: Items, [, key = none]: Words): Reply => {
+  return (items: Items, [, key = none]: Args): Reply => {
     const ms = items.ttlOf(key);
     if (ms === undefined) return -2;
     return ms === Number.POSITIVE_INFINITY ? -1 : read(ms, items.wall);
@@ -79,7 +79,7 @@ function rename(items: Items, from: Uint8Array, to: Uint8Array): boolean {
 }
 
 /** Whether COPY may replace its target. @throws {CacheError} when it names another database */
-function copyReplaces(words: Words): boolean {
+function copyReplaces(words: Args): boolean {
   let replaces = false;
   for (let at = 3; at < words.length; at++) {
     const option = upper(words[at]);
@@ -92,7 +92,7 @@ function copyReplaces(words: Words): boolean {
   return replaces;
 }
 
-function copy(items: Items, words: Words): Reply {
+function copy(items: Items, words: Args): Reply {
   const [, from = none, to = none] = words;
   const replaces = copyReplaces(words);
   if (bytesEqual(from, to)) {
@@ -154,7 +154,7 @@ function isInteger(text: string): boolean {
   return /^(?:0|-?[1-9]\d{0,18})$/.test(text) && BigInt.asIntN(64, BigInt(text)) === BigInt(text);
 }
 
-function object(items: Items, [, what = none, key = none]: Words): Reply {
+function object(items: Items, [, what = none, key = none]: Args): Reply {
   const name = upper(what);
   const item = items.item(key);
   if (item === undefined) return null;

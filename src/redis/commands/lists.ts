@@ -2,19 +2,19 @@
 
 import { bytesEqual, emptyBytes } from "../../base/bytes.js";
 import { ok, type Reply } from "../../resp/reply.js";
-import type { End, List } from "../types/collection-access.js";
-import { indexRange } from "../types/collections.js";
-import type { Items } from "../types/items.js";
-import { SmallList } from "../types/small-collections.js";
 import {
+  type Args,
   bigintOf,
   CommandError,
   integerOf,
   syntaxError,
   upper,
-  type Words,
   wrongArity,
-} from "../types/words.js";
+} from "../types/args.js";
+import type { End, List } from "../types/collection-access.js";
+import { indexRange } from "../types/collections.js";
+import type { Items } from "../types/items.js";
+import { SmallList } from "../types/small-collections.js";
 import { type ItemCommand, itemCommands } from "./command.js";
 import { keysBehind } from "./several-keys.js";
 
@@ -54,7 +54,7 @@ function endOf(word: Uint8Array | undefined): End {
   throw new CommandError(syntaxError);
 }
 
-function popFirst(items: Items, words: Words): Reply {
+function popFirst(items: Items, words: Args): Reply {
   const { keys, rest } = keysBehind(words, 1);
   const [end, option, given] = rest;
   const from = endOf(end);
@@ -118,7 +118,7 @@ function search(items: Items, list: List, wanted: Search): number[] {
   return indexes.slice(0, matchesMax);
 }
 
-function insert(items: Items, [, key = none, where, pivot = none, value = none]: Words): Reply {
+function insert(items: Items, [, key = none, where, pivot = none, value = none]: Args): Reply {
   const side = upper(where);
   if (side !== "BEFORE" && side !== "AFTER") throw new CommandError(syntaxError);
   const list = items.list(key);
@@ -130,7 +130,7 @@ function insert(items: Items, [, key = none, where, pivot = none, value = none]:
   return list.size;
 }
 
-function remove(items: Items, [, key = none, wanted, value = none]: Words): Reply {
+function remove(items: Items, [, key = none, wanted, value = none]: Args): Reply {
   const count = integerOf(wanted);
   const list = items.list(key);
   const matchesMax = count === 0 ? list.size : Math.abs(count);
@@ -150,7 +150,7 @@ const noRank =
   "ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... " +
   "or use negative to start from the end of the list";
 
-function lpos(items: Items, words: Words): Reply {
+function lpos(items: Items, words: Args): Reply {
   const [, key = none, value = none] = words;
   let [rank, length] = [1, 0];
   let count: number | undefined;

@@ -2,10 +2,10 @@
 
 import { bytesEqual, emptyBytes } from "../../base/bytes.js";
 import type { Reply } from "../../resp/reply.js";
+import { type Args, bytesOf, textOf, upper } from "../types/args.js";
 import type { Members } from "../types/collection-access.js";
 import type { Items } from "../types/items.js";
 import { SmallMembers } from "../types/small-collections.js";
-import { bytesOf, textOf, upper, type Words } from "../types/words.js";
 import type { Work } from "../types/work.js";
 import { everyKey, type ItemCommand, itemCommands } from "./command.js";
 import { countLimit, keysBehind } from "./several-keys.js";
@@ -24,7 +24,7 @@ const union: Compare = (first, others, work) =>
 const diff: Compare = (first, others, work) =>
   new SmallMembers([...work.all(first)].filter((one) => !others.some((other) => other.has(one))));
 
-function compared(items: Items, keys: Words, compare: Compare): SmallMembers {
+function compared(items: Items, keys: Args, compare: Compare): SmallMembers {
   const [first = new SmallMembers(), ...others] = keys.map((key) => items.members(key));
   return compare(first, others, items.work);
 }
@@ -44,7 +44,7 @@ function stored(compare: Compare): ItemCommand["run"] {
   };
 }
 
-function move(items: Items, [, from = none, to = none, member = none]: Words): Reply {
+function move(items: Items, [, from = none, to = none, member = none]: Args): Reply {
   if (items.item(from) === undefined) return 0;
   const [source, target] = [items.members(from), items.members(to)];
   const name = textOf(member);
@@ -56,7 +56,7 @@ function move(items: Items, [, from = none, to = none, member = none]: Words): R
   return 1;
 }
 
-function count(items: Items, words: Words): Reply {
+function count(items: Items, words: Args): Reply {
   const few = "ERR numkeys should be greater than 0";
   const many = "ERR Number of keys can't be greater than number of args";
   const { keys, rest } = keysBehind(words, 1, { few, many, noNumber: few });

@@ -2,22 +2,15 @@
 
 import { emptyBytes } from "../../base/bytes.js";
 import type { Reply } from "../../resp/reply.js";
+import { type Args, bigintOf, bytesOf, CommandError, syntaxError, textOf } from "../types/args.js";
 import type { Items } from "../types/items.js";
 import { someOf } from "../types/random-elements.js";
-import {
-  bigintOf,
-  bytesOf,
-  CommandError,
-  syntaxError,
-  textOf,
-  type Words,
-} from "../types/words.js";
 import { itemCommands } from "./command.js";
 import { scanItem } from "./item-scan.js";
 
 const none = emptyBytes;
 
-function pick(items: Items, words: Words, removes: boolean): Reply {
+function pick(items: Items, words: Args, removes: boolean): Reply {
   const [, key = none, count] = words;
   if (words.length > 3) throw new CommandError(syntaxError);
   const notPositive = "ERR value is out of range, must be positive";

@@ -1,8 +1,8 @@
 // Words of commands that say how many keys follow.
 
-import { bigintOf, CommandError, syntaxError, type Words } from "../types/words.js";
+import { type Args, bigintOf, CommandError, syntaxError } from "../types/args.js";
 
-export type KeysBehind = { readonly keys: Words; readonly rest: Words };
+export type KeysBehind = { readonly keys: Args; readonly rest: Args };
 
 /** The errors for too few keys, for more than there are words, and for what is no number. */
 type Failures = { readonly few: string; readonly many: string; readonly noNumber?: string };
@@ -14,7 +14,7 @@ const usual: Failures = { few, many: syntaxError, noNumber: few };
  * The keys behind the word that counts them, and what follows them.
  * @throws {CommandError} when the number is wrong
  */
-export function keysBehind(words: Words, at: number, failures: Failures = usual): KeysBehind {
+export function keysBehind(words: Args, at: number, failures: Failures = usual): KeysBehind {
   const count = Number(bigintOf(words[at], failures.noNumber));
   if (count < 1) throw new CommandError(failures.few);
   if (count > words.length - at - 1) throw new CommandError(failures.many);
@@ -22,7 +22,7 @@ export function keysBehind(words: Words, at: number, failures: Failures = usual)
 }
 
 /** The limit of a count, at the end of a command; 0 = none. */
-export function countLimit(rest: Words, option: string): number {
+export function countLimit(rest: Args, option: string): number {
   const [, given] = rest;
   if (rest.length === 0) return 0;
   if (rest.length !== 2 || option !== "LIMIT") throw new CommandError(syntaxError);

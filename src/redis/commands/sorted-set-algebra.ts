@@ -2,11 +2,11 @@
 
 import { emptyBytes } from "../../base/bytes.js";
 import type { Reply } from "../../resp/reply.js";
+import { type Args, CommandError, syntaxError, textOf, upper } from "../types/args.js";
 import type { Scored, Scores } from "../types/collection-access.js";
 import type { Items } from "../types/items.js";
 import { scoreOf } from "../types/score-range.js";
 import { SmallScores } from "../types/small-collections.js";
-import { CommandError, syntaxError, textOf, upper, type Words } from "../types/words.js";
 import { type ItemCommand, itemCommands } from "./command.js";
 import { countLimit, keysBehind } from "./several-keys.js";
 import { entriesReply } from "./sorted-sets.js";
@@ -46,7 +46,7 @@ type Wish = {
 
 /** @throws {CommandError} when they are malformed */
 function wishOf(
-  rest: Words,
+  rest: Args,
   kind: Kind,
   { count, isStored }: { count: number; isStored: boolean },
 ): Wish {
@@ -98,7 +98,7 @@ function compared(inputs: readonly Input[], kind: Kind, { weights, join }: Wish)
 }
 
 /** @param at the index of the number of keys */
-function inputsOf(items: Items, words: Words, at: number) {
+function inputsOf(items: Items, words: Args, at: number) {
   const name = textOf(words[0] ?? none).toLowerCase();
   const few = `ERR at least 1 input key is needed for '${name}' command`;
   const { keys, rest } = keysBehind(words, at, { few, many: syntaxError });
@@ -126,7 +126,7 @@ function stored(kind: Kind): ItemCommand["run"] {
   };
 }
 
-function count(items: Items, words: Words): Reply {
+function count(items: Items, words: Args): Reply {
   const { inputs, rest } = inputsOf(items, words, 1);
   const limit = countLimit(rest, upper(rest[0]));
   const wish = wishOf([], "inter", { count: 0, isStored: false });

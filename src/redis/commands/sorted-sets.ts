@@ -3,12 +3,7 @@
 import { emptyBytes } from "../../base/bytes.js";
 import type { Reply } from "../../resp/reply.js";
 import { doubleText } from "../../resp/reply-writer.js";
-import type { Range, Scored, Scores } from "../types/collection-access.js";
-import type { Items } from "../types/items.js";
-import { someOf } from "../types/random-elements.js";
-import { membersOf, partOf, type RangeWish, scoreOf } from "../types/score-range.js";
-import { SmallScores } from "../types/small-collections.js";
-import type { Words } from "../types/words.js";
+import type { Args } from "../types/args.js";
 import {
   bigintOf,
   bytesOf,
@@ -17,7 +12,12 @@ import {
   syntaxError,
   textOf,
   upper,
-} from "../types/words.js";
+} from "../types/args.js";
+import type { Range, Scored, Scores } from "../types/collection-access.js";
+import type { Items } from "../types/items.js";
+import { someOf } from "../types/random-elements.js";
+import { membersOf, partOf, type RangeWish, scoreOf } from "../types/score-range.js";
+import { SmallScores } from "../types/small-collections.js";
 import { type ItemCommand, itemCommands } from "./command.js";
 import { scanItem } from "./item-scan.js";
 import { keysBehind } from "./several-keys.js";
@@ -68,7 +68,7 @@ function nextScore(
 }
 
 /** ZADD. */
-export function addScores(items: Items, words: Words): Reply {
+export function addScores(items: Items, words: Args): Reply {
   const [, key = none] = words;
   const options = new Set<string>();
   let at = 2;
@@ -99,7 +99,7 @@ export function addScores(items: Items, words: Words): Reply {
 const kinds = { BYSCORE: "score", BYLEX: "name" } as const;
 
 /** ZRANGE and ZRANGESTORE. @param at the index of the first bound */
-function rangeWish(words: Words, at: number): RangeWish & { readonly withScores: boolean } {
+function rangeWish(words: Args, at: number): RangeWish & { readonly withScores: boolean } {
   let by: RangeWish["by"] = "rank";
   let limit: RangeWish["limit"];
   let [isReverse, withScores] = [false, false];
@@ -224,7 +224,7 @@ function pop(isMost: boolean): ItemCommand["run"] {
   };
 }
 
-function popFirst(items: Items, words: Words): Reply {
+function popFirst(items: Items, words: Args): Reply {
   const { keys, rest } = keysBehind(words, 1);
   const [end, option, given] = rest;
   const isMost = upper(end) === "MAX";
@@ -243,7 +243,7 @@ function popFirst(items: Items, words: Words): Reply {
   return { kind: "no-list" };
 }
 
-function random(items: Items, words: Words): Reply {
+function random(items: Items, words: Args): Reply {
   const [, key = none, wanted, option] = words;
   if (words.length > 4 || (option !== undefined && upper(option) !== "WITHSCORES")) {
     throw new CommandError(syntaxError);
@@ -255,7 +255,7 @@ function random(items: Items, words: Words): Reply {
   return chosen[0] === undefined ? null : bytesOf(chosen[0][0]);
 }
 
-function scan(items: Items, words: Words): Reply {
+function scan(items: Items, words: Args): Reply {
   return scanItem(
     { words, work: items.work },
     () => items.scores(words[1] ?? none),

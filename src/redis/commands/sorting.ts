@@ -2,19 +2,19 @@
 
 import { emptyBytes } from "../../base/bytes.js";
 import type { Reply } from "../../resp/reply.js";
-import type { Items } from "../types/items.js";
-import { scoreOf } from "../types/score-range.js";
-import { SmallList } from "../types/small-collections.js";
 import {
+  type Args,
   bytesOf,
   CommandError,
   integerOf,
   syntaxError,
   textOf,
   upper,
-  type Words,
   wrongType,
-} from "../types/words.js";
+} from "../types/args.js";
+import type { Items } from "../types/items.js";
+import { scoreOf } from "../types/score-range.js";
+import { SmallList } from "../types/small-collections.js";
 import { demandOneSlot, itemCommands, type SlotOf } from "./command.js";
 
 const none = emptyBytes;
@@ -29,7 +29,7 @@ type Wish = {
 };
 
 /** @throws {CommandError} when the options are malformed */
-function wishOf(words: Words, mayStore: boolean): Wish {
+function wishOf(words: Args, mayStore: boolean): Wish {
   const wish: Wish = {
     isReverse: false,
     isText: false,
@@ -106,7 +106,7 @@ function sorted(items: Items, elements: readonly string[], { by, isText }: Wish)
 
 const sort =
   (mayStore: boolean) =>
-  (items: Items, words: Words): Reply => {
+  (items: Items, words: Args): Reply => {
     const [, key = none] = words;
     const wish = wishOf(words, mayStore);
     const { by, isReverse, limit, get, store } = wish;
@@ -129,7 +129,7 @@ const sort =
     return list.length;
   };
 
-function precheck(words: Words, slotOf: SlotOf): void {
+function precheck(words: Args, slotOf: SlotOf): void {
   const { store } = wishOf(words, true);
   if (store !== undefined) demandOneSlot([words[1] ?? none, store], slotOf);
 }

@@ -2,6 +2,15 @@
 
 import { emptyBytes } from "../../base/bytes.js";
 import { ok, type Reply } from "../../resp/reply.js";
+import {
+  type Args,
+  bigintOf,
+  CommandError,
+  integerOf,
+  syntaxError,
+  textOf,
+  upper,
+} from "../types/args.js";
 import type { Items } from "../types/items.js";
 import { type Consumer, type Group, Groups, type Pending } from "../types/streams/groups.js";
 import { entryReply, newStream, openStream, storeStream } from "../types/streams/replies.js";
@@ -14,15 +23,6 @@ import {
   parsedId,
   type StreamId,
 } from "../types/streams/stream-id.js";
-import {
-  bigintOf,
-  CommandError,
-  integerOf,
-  syntaxError,
-  textOf,
-  upper,
-  type Words,
-} from "../types/words.js";
 import { itemCommands } from "./command.js";
 
 const none = emptyBytes;
@@ -40,7 +40,7 @@ function opened(items: Items, key: Uint8Array, name: string): Opened {
   throw new CommandError(`NOGROUP No such key '${textOf(key)}' or consumer group '${name}'`);
 }
 
-function acknowledge(items: Items, [, key = none, group = none, ...words]: Words): Reply {
+function acknowledge(items: Items, [, key = none, group = none, ...words]: Args): Reply {
   const ids = words.map((word) => parsedId(word));
   const stream = openStream(items, key);
   if (stream === undefined) return 0;
@@ -54,7 +54,7 @@ function idleOf({ givenAt }: Pending, { wall }: Items): number {
   return Math.max(0, wall - givenAt);
 }
 
-function pending(items: Items, words: Words): Reply {
+function pending(items: Items, words: Args): Reply {
   const [, key = none, name = none, ...rest] = words;
   const hasIdle = upper(rest[0]) === "IDLE";
   const minIdle = hasIdle ? integerOf(rest[1]) : 0;
@@ -137,7 +137,7 @@ function minIdleOf(word: Uint8Array | undefined, command: string): number {
   return Math.max(0, Number(bigintOf(word, failure)));
 }
 
-function claim(items: Items, words: Words): Reply {
+function claim(items: Items, words: Args): Reply {
   const [, key = none, name = none, consumer = none, idle] = words;
   const minIdle = minIdleOf(idle, "XCLAIM");
   const opening = opened(items, key, textOf(name));
@@ -180,7 +180,7 @@ const looksPerClaim = 10;
 /** The most of them: the reply says where to go on. */
 const looksMax = 1000;
 
-function claimOld(items: Items, words: Words): Reply {
+function claimOld(items: Items, words: Args): Reply {
   const [, key = none, name = none, consumer = none, idle, first] = words;
   const minIdle = minIdleOf(idle, "XAUTOCLAIM");
   const from = boundOf(first, true);
@@ -222,13 +222,13 @@ const noKey =
   "ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to use " +
   "the MKSTREAM option to create an empty stream automatically.";
 
-function readOption(words: Words, at: number): number | undefined {
+function readOption(words: Args, at: number): number | undefined {
   const count = Number(bigintOf(words[at]));
   if (count < -1) throw new CommandError("ERR value for ENTRIESREAD must be positive or -1");
   return count < 0 ? undefined : count;
 }
 
-function changeGroup(items: Items, words: Words): Reply {
+function changeGroup(items: Items, words: Args): Reply {
   const [, action, key = none, groupName = none, given = none] = words;
   const [what, name] = [upper(action), textOf(groupName)];
   let [isMade, entriesRead] = [false, undefined as number | undefined];

@@ -2,12 +2,12 @@
 
 import { emptyBytes } from "../../base/bytes.js";
 import type { Reply } from "../../resp/reply.js";
+import { type Args, CommandError, integerOf, syntaxError, textOf, upper } from "../types/args.js";
 import type { Items } from "../types/items.js";
 import { type Group, Groups } from "../types/streams/groups.js";
 import { entryReplies, entryReply, openStream } from "../types/streams/replies.js";
 import type { Stream } from "../types/streams/stream.js";
 import { highestId, idText, lowestId } from "../types/streams/stream-id.js";
-import { CommandError, integerOf, syntaxError, textOf, upper, type Words } from "../types/words.js";
 import { itemCommands } from "./command.js";
 
 const none = emptyBytes;
@@ -86,7 +86,7 @@ function full(stream: Stream, count: number): Reply {
   return mapOf({ ...heads(stream), entries, groups: shown });
 }
 
-function info(items: Items, words: Words): Reply {
+function info(items: Items, words: Args): Reply {
   const [, action, key = none, given = none] = words;
   const stream = openStream(items, key);
   if (stream === undefined) throw new CommandError("ERR no such key");

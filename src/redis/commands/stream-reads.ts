@@ -3,6 +3,15 @@
 
 import { emptyBytes } from "../../base/bytes.js";
 import type { Reply } from "../../resp/reply.js";
+import {
+  type Args,
+  bigintOf,
+  CommandError,
+  integerOf,
+  syntaxError,
+  textOf,
+  upper,
+} from "../types/args.js";
 import type { Items } from "../types/items.js";
 import { type Group, Groups, type Pending } from "../types/streams/groups.js";
 import { entryReplies, entryReply, openStream, storeStream } from "../types/streams/replies.js";
@@ -14,15 +23,6 @@ import {
   parsedId,
   type StreamId,
 } from "../types/streams/stream-id.js";
-import {
-  bigintOf,
-  CommandError,
-  integerOf,
-  syntaxError,
-  textOf,
-  upper,
-  type Words,
-} from "../types/words.js";
 import { itemCommands } from "./command.js";
 
 const none = emptyBytes;
@@ -31,9 +31,9 @@ const unnamedCount = 20_000;
 const replyBytes = 8 * 1024 * 1024;
 
 type Wanted = {
-  readonly keys: Words;
+  readonly keys: Args;
   /** Where to begin in each stream: an id, `$` or `>`. */
-  readonly from: Words;
+  readonly from: Args;
   readonly count: number;
   /** Milliseconds to wait; undefined = not at all. */
   readonly blockMs: number | undefined;
@@ -49,7 +49,7 @@ function millisecondsOf(word: Uint8Array): number {
 }
 
 /** @throws {CommandError} when the words are malformed */
-function wantedBy(words: Words): Wanted {
+function wantedBy(words: Args): Wanted {
   const name = textOf(words[0] ?? none).toLowerCase();
   const isGroups = name === "xreadgroup";
   let [count, blockMs, isAcknowledged] = [0, undefined as number | undefined, false];
@@ -106,7 +106,7 @@ function fitting(entries: Iterable<StreamEntry>, { keys }: Pick<Wanted, "keys">)
   return chosen;
 }
 
-function read(items: Items, words: Words): Reply {
+function read(items: Items, words: Args): Reply {
   const { keys, from, count } = wantedBy(words);
   const replies: [Reply, Reply][] = [];
   const starts = from.map((word) => {
@@ -192,7 +192,7 @@ function readOwn({ groups, group, wanted, wall, stream }: Reader, from: StreamId
   return replies;
 }
 
-function readAsGroup(items: Items, words: Words): Reply {
+function readAsGroup(items: Items, words: Args): Reply {
   const wanted = wantedBy(words);
   const name = wanted.group ?? "";
   const starts = wanted.from.map((word) => {
@@ -233,7 +233,7 @@ function readAsGroup(items: Items, words: Words): Reply {
 
 const waits = {
   keys: { half: "STREAMS" },
-  waitMs: (words: Words) => wantedBy(words).blockMs,
+  waitMs: (words: Args) => wantedBy(words).blockMs,
 } as const;
 
 export const streamReadCommands = itemCommands("stream", {
@@ -246,7 +246,7 @@ export const streamReadCommands = itemCommands("stream", {
 });
 
 /** The indexes of the words that stand for the last id of a stream, by those of their keys. */
-export function lastIdsIn(words: Words): ReadonlyMap<number, number> {
+export function lastIdsIn(words: Args): ReadonlyMap<number, number> {
   const head = words.findIndex((word) => upper(word) === "STREAMS") + 1;
   const count = (words.length - head) / 2;
   const pairs = Array.from({ length: count }, (_, at) => [head + at, head + count + at] as const);

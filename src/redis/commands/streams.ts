@@ -2,6 +2,15 @@
 
 import { emptyBytes } from "../../base/bytes.js";
 import { ok, type Reply } from "../../resp/reply.js";
+import {
+  type Args,
+  bigintOf,
+  CommandError,
+  integerOf,
+  syntaxError,
+  upper,
+  wrongArity,
+} from "../types/args.js";
 import type { Items } from "../types/items.js";
 import { entryReplies, newStream, openStream, storeStream } from "../types/streams/replies.js";
 import type { Stream, Trim } from "../types/streams/stream.js";
@@ -14,15 +23,6 @@ import {
   newIdOf,
   parsedId,
 } from "../types/streams/stream-id.js";
-import {
-  bigintOf,
-  CommandError,
-  integerOf,
-  syntaxError,
-  upper,
-  type Words,
-  wrongArity,
-} from "../types/words.js";
 import { itemCommands } from "./command.js";
 
 const none = emptyBytes;
@@ -32,7 +32,7 @@ const roughTrimMax = 10_000;
 type TrimOptions = { readonly trim: Trim | undefined; readonly isOnlyForOld: boolean };
 
 /** Reads the options from `at` on. Returns them, and the index of the first other word. */
-function trimOptions(words: Words, at: number): TrimOptions & { readonly next: number } {
+function trimOptions(words: Args, at: number): TrimOptions & { readonly next: number } {
   let [next, limit, isRough, isOnlyForOld] = [at, -1, false, false];
   let keeps: Trim["keeps"] | undefined;
   for (; next < words.length; next++) {
@@ -60,7 +60,7 @@ function trimOptions(words: Words, at: number): TrimOptions & { readonly next: n
   return { trim: keeps && { keeps, isRough, limit: most }, isOnlyForOld, next };
 }
 
-function add(items: Items, words: Words): Reply {
+function add(items: Items, words: Args): Reply {
   const [, key = none] = words;
   const { trim, isOnlyForOld, next } = trimOptions(words, 2);
   const id = newIdOf(words[next]);
@@ -78,7 +78,7 @@ function add(items: Items, words: Words): Reply {
   return idText(added);
 }
 
-function trimTo(items: Items, words: Words): Reply {
+function trimTo(items: Items, words: Args): Reply {
   const [, key = none] = words;
   const { trim, next, isOnlyForOld } = trimOptions(words, 2);
   if (trim === undefined || next < words.length || isOnlyForOld) {
@@ -91,7 +91,7 @@ function trimTo(items: Items, words: Words): Reply {
 }
 
 function range(isReverse: boolean) {
-  return (items: Items, words: Words): Reply => {
+  return (items: Items, words: Args): Reply => {
     const [, key = none, first, second, option, given] = words;
     const [from, to] = isReverse ? [second, first] : [first, second];
     const [start, end] = [boundOf(from, true), boundOf(to, false)];
@@ -109,7 +109,7 @@ function range(isReverse: boolean) {
   };
 }
 
-function remove(items: Items, [, key = none, ...words]: Words): Reply {
+function remove(items: Items, [, key = none, ...words]: Args): Reply {
   const ids = words.map((word) => parsedId(word));
   const stream = openStream(items, key);
   if (stream === undefined) return 0;
@@ -118,7 +118,7 @@ function remove(items: Items, [, key = none, ...words]: Words): Reply {
   return removed;
 }
 
-function setId(items: Items, words: Words): Reply {
+function setId(items: Items, words: Args): Reply {
   const [, key = none, given] = words;
   const id = parsedId(given);
   let [added, deleted] = [-1, lowestId];

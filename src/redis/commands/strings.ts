@@ -2,9 +2,8 @@
 
 import { concatBytes, emptyBytes, utf8 } from "../../base/bytes.js";
 import { ok, type Reply } from "../../resp/reply.js";
-import { decimalOf, sumText } from "../types/decimals.js";
-import { boundedTtl, type Items, type Ttl } from "../types/items.js";
 import {
+  type Args,
   bigintOf,
   CommandError,
   demandLength,
@@ -14,9 +13,10 @@ import {
   syntaxError,
   textOf,
   upper,
-  type Words,
   wrongArity,
-} from "../types/words.js";
+} from "../types/args.js";
+import { decimalOf, sumText } from "../types/decimals.js";
+import { boundedTtl, type Items, type Ttl } from "../types/items.js";
 import { everyKey, type ItemCommand, itemCommands } from "./command.js";
 
 const none = emptyBytes;
@@ -50,7 +50,7 @@ function lifetime(word: Uint8Array | undefined, given: GivenTime): number {
 }
 
 /** @throws {CommandError} when the options are malformed or exclude each other */
-export function setOptions(words: Words, wall: number): SetOptions {
+export function setOptions(words: Args, wall: number): SetOptions {
   let condition: SetOptions["condition"];
   let returnsOld = false;
   let keeps = false;
@@ -77,7 +77,7 @@ export function setOptions(words: Words, wall: number): SetOptions {
 }
 
 /** SET, and HOLDFAST.SET with tags. */
-export function set(items: Items, words: Words): Reply {
+export function set(items: Items, words: Args): Reply {
   const [, key = none, value = none] = words;
   const { condition, returnsOld, ttl, tags } = setOptions(words, items.wall);
   const old = returnsOld ? (items.text(key) ?? null) : null;
@@ -89,7 +89,7 @@ export function set(items: Items, words: Words): Reply {
 }
 
 function setFor(unit: Unit, command: string) {
-  return (items: Items, [, key = none, time, value = none]: Words): Reply => {
+  return (items: Items, [, key = none, time, value = none]: Args): Reply => {
     const ms = lifetime(time, { ...unit, command, wall: items.wall });
     items.put(key, value, boundedTtl(ms));
     return ok;
@@ -106,7 +106,7 @@ function add(items: Items, key: Uint8Array, delta: bigint): Reply {
   return result;
 }
 
-function getex(items: Items, words: Words): Reply {
+function getex(items: Items, words: Args): Reply {
   const [, key = none] = words;
   let persists = false;
   let time: { readonly word: Uint8Array | undefined; readonly unit: Unit } | undefined;
@@ -140,7 +140,7 @@ const getrange: ItemCommand["run"] = (items, [, key = none, start, end]) => {
   return rangeOf(items.text(key) ?? none, from, to);
 };
 
-function setrange(items: Items, [, key = none, at, part = none]: Words): Reply {
+function setrange(items: Items, [, key = none, at, part = none]: Args): Reply {
   const offset = integerOf(at);
   if (offset < 0) throw new CommandError("ERR offset is out of range");
   const present = items.text(key) ?? none;
@@ -156,13 +156,13 @@ function setrange(items: Items, [, key = none, at, part = none]: Words): Reply {
   return value.length;
 }
 
-function putPairs(items: Items, words: Words): void {
+function putPairs(items: Items, words: Args): void {
   for (let at = 1; at < words.length; at += 2) {
     items.put(words[at] ?? none, words[at + 1] ?? none, "default");
   }
 }
 
-function demandPairs(words: Words): void {
+function demandPairs(words: Args): void {
   if (words.length % 2 === 1) return;
   throw new CommandError(wrongArity(textOf(words[0] ?? none).toLowerCase()));
 }

@@ -2,15 +2,15 @@
 
 import { emptyBytes } from "../../base/bytes.js";
 import type { Reply } from "../../resp/reply.js";
-import type { Items } from "../types/items.js";
 import {
+  type Args,
   CommandError,
   integerOf,
   syntaxError,
   unsupported,
   upper,
-  type Words,
-} from "../types/words.js";
+} from "../types/args.js";
+import type { Items } from "../types/items.js";
 import { itemCommands } from "./command.js";
 
 /** Words of the table: two strings of 4 KiB, which take some milliseconds. */
@@ -73,7 +73,7 @@ function matchesOf(items: Items, first: Uint8Array, second: Uint8Array): Match[]
 
 type Options = { isLength: boolean; isIndexes: boolean; withLengths: boolean; lengthMin: number };
 
-function optionsOf(words: Words): Options {
+function optionsOf(words: Args): Options {
   const options = { isLength: false, isIndexes: false, withLengths: false, lengthMin: 0 };
   for (let at = 3; at < words.length; at++) {
     const option = upper(words[at]);
@@ -95,7 +95,7 @@ function stringAt(items: Items, key: Uint8Array = emptyBytes): Uint8Array {
   throw new CommandError("ERR The specified keys must contain string values");
 }
 
-function lcs(items: Items, words: Words): Reply {
+function lcs(items: Items, words: Args): Reply {
   const [first, second] = [stringAt(items, words[1]), stringAt(items, words[2])];
   const { isLength, isIndexes, withLengths, lengthMin } = optionsOf(words);
   const matches = matchesOf(items, first, second);

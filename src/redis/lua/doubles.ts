@@ -1,7 +1,7 @@
 // Scripts of Redis are written for Lua 5.1, whose only numbers are doubles. The interpreter also
 // has the integers of Lua 5.3, with 32 bits, which would wrap around. No script gets one.
 
-import { textOf } from "../types/words.js";
+import { textOf } from "../types/args.js";
 
 type Value = {
   readonly value: number;

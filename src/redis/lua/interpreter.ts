@@ -4,7 +4,7 @@
 
 import { createRequire } from "node:module";
 import { fromUtf8, utf8 } from "../../base/bytes.js";
-import { textOf } from "../types/words.js";
+import { textOf } from "../types/args.js";
 import type { ScriptBudget } from "./budget.js";
 import { cutOffFractions, useDoublesOnly } from "./doubles.js";
 import { formatNumber } from "./number-format.js";

@@ -4,8 +4,8 @@ import { createHash } from "node:crypto";
 import { utf8 } from "../../base/bytes.js";
 import { errorReply, isError, type Reply } from "../../resp/reply.js";
 import { doubleText } from "../../resp/reply-writer.js";
+import { type Args, CommandError } from "../types/args.js";
 import { redisVersion } from "../types/version.js";
-import { CommandError, type Words } from "../types/words.js";
 import { bitFunctions } from "./bit-library.js";
 import { type ScriptBudget, ScriptLimitError } from "./budget.js";
 import {
@@ -33,13 +33,13 @@ export type Script = {
   readonly source: Uint8Array;
   /** SHA-1 of the source in hexadecimal digits. */
   readonly sha: string;
-  readonly keys: Words;
-  readonly args: Words;
+  readonly keys: Args;
+  readonly args: Args;
 };
 
 export type ScriptWorld = {
   /** Runs a command. Errors are replies; what it throws ends the script and undoes it. */
-  readonly call: (words: Words) => Reply;
+  readonly call: (words: Args) => Reply;
   readonly budget: ScriptBudget;
 };
 
@@ -147,7 +147,7 @@ export function runScript(script: Script, world: ScriptWorld): Reply {
   interpreter ??= new Interpreter();
   const { state } = interpreter;
   let fatal: unknown;
-  const call = (words: Words): Reply => {
+  const call = (words: Args): Reply => {
     if (fatal !== undefined) return errorReply("ERR the script has failed");
     try {
       return world.call(words);

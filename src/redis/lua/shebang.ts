@@ -1,7 +1,7 @@
 // The first line of a script may say how it may run: `#!lua flags=no-writes`.
 
 import { fromUtf8, utf8 } from "../../base/bytes.js";
-import { CommandError } from "../types/words.js";
+import { CommandError } from "../types/args.js";
 
 /** Of Upstash: the script uses only the keys that it names. */
 const keyLocking = "allow-key-locking";

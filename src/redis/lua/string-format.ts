@@ -1,7 +1,7 @@
 // `string.format` as in Lua 5.1, where every conversion takes any number.
 
 import { emptyBytes } from "../../base/bytes.js";
-import { bytesOf, textOf } from "../types/words.js";
+import { bytesOf, textOf } from "../types/args.js";
 import { failAtLine, type LuaState, lauxlib, lua, spendSteps, spendText } from "./interpreter.js";
 import { type Conversion, formatNumber, isNumberKind } from "./number-format.js";
 

@@ -3,7 +3,7 @@
 import { fromUtf8, utf8 } from "../../base/bytes.js";
 import { errorReply, type Reply } from "../../resp/reply.js";
 import { doubleText, type RespVersion } from "../../resp/reply-writer.js";
-import type { Words } from "../types/words.js";
+import type { Args } from "../types/args.js";
 import { type LuaState, lua, makeRoom } from "./interpreter.js";
 
 /** Tables in tables, at most. */
@@ -14,7 +14,7 @@ export function textAt(state: LuaState, index: number): string {
   return fromUtf8(lua.lua_tostring(state, index) ?? utf8("unknown error"));
 }
 
-export function pushTable(state: LuaState, words: Words): void {
+export function pushTable(state: LuaState, words: Args): void {
   lua.lua_newtable(state);
   for (const [at, word] of words.entries()) {
     lua.lua_pushstring(state, word);

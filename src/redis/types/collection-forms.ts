@@ -1,6 +1,7 @@
 // The two forms in which each kind of collection is stored: whole in its item, or in pages.
 
 import { emptyBytes } from "../../base/bytes.js";
+import { bytesOf } from "./args.js";
 import type { Elements, Hash, List, Members, Scores } from "./collection-access.js";
 import {
   type CollectionKind,
@@ -19,7 +20,6 @@ import { PagedHash, PagedList, PagedMembers, PagedScores } from "./paged/paged-c
 import { bytesOfScore, scoreOrder } from "./paged/score-bytes.js";
 import type { Trees } from "./paged/trees.js";
 import { SmallHash, SmallList, SmallMembers, SmallScores } from "./small-collections.js";
-import { bytesOf } from "./words.js";
 
 /** How a kind of collection is read and written. */
 export type CollectionForm<Any extends Elements<unknown>, Whole extends Any> = {

@@ -3,12 +3,12 @@
 // and the kind comes a small collection as a whole, or where the pages of a large one begin.
 
 import { Reader, Writer } from "../../base/binary.js";
+import { bytesOf, textOf } from "./args.js";
 import type { Range } from "./collection-access.js";
 import type { TreeState } from "./paged/page-tree.js";
 import type { PagedState } from "./paged/trees.js";
 import { SmallHash, SmallList, SmallMembers, SmallScores } from "./small-collections.js";
 import { WholeTrees } from "./streams/trees.js";
-import { bytesOf, textOf } from "./words.js";
 
 /** As TYPE names them. */
 export type ValueKind = "string" | "hash" | "set" | "list" | "zset" | "stream";

@@ -1,7 +1,7 @@
 // Numbers with a fraction, as INCRBYFLOAT adds them: in decimal digits, so that 0.1 and 0.2 make
 // 0.3.
 
-import { CommandError, textOf } from "./words.js";
+import { CommandError, textOf } from "./args.js";
 
 /** In units of 10^-scale; "infinite" = more than Redis can count to. */
 export type Decimal = bigint | "infinite";

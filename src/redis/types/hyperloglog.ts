@@ -10,8 +10,8 @@
 //   1vvvvvnn           n + 1 registers with the value v + 1
 
 import { utf8 } from "../../base/bytes.js";
+import { CommandError } from "./args.js";
 import { murmur64 } from "./murmur.js";
-import { CommandError } from "./words.js";
 
 const indexBits = 14;
 const registerCount = 2 ** indexBits;

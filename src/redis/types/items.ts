@@ -4,6 +4,7 @@ import { DecodeError } from "../../base/binary.js";
 import { limits } from "../../model/limits.js";
 import { slotOf } from "../../model/slot.js";
 import type { StepItem, StepItems, StepWrite } from "../../model/step.js";
+import { bytesOf, CommandError, crossSlot, textOf, unsupported, wrongType } from "./args.js";
 import {
   type Elements,
   type Hash,
@@ -35,7 +36,6 @@ import { ExpiringHash } from "./paged/expiring-hash.js";
 import { Trees } from "./paged/trees.js";
 import type { SmallHash } from "./small-collections.js";
 import { type StreamTrees, streamTrees, WholeTrees } from "./streams/trees.js";
-import { bytesOf, CommandError, crossSlot, textOf, unsupported, wrongType } from "./words.js";
 import { Work } from "./work.js";
 
 /** Larger collections are in pages: decoding this much takes as long as changing some pages. */

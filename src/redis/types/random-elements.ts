@@ -1,7 +1,7 @@
 // Elements chosen at random, in a time that grows with their number and not with the collection.
 
+import { CommandError } from "./args.js";
 import { type Elements, lengthOf } from "./collection-access.js";
-import { CommandError } from "./words.js";
 import type { Work } from "./work.js";
 
 /** Up to this size, reading a collection once costs less than finding several indexes in it. */

@@ -1,8 +1,8 @@
 // Parts of a sorted set: by rank, by score or by name, in both directions.
 
+import { CommandError, integerOf, textOf } from "./args.js";
 import type { Range, Scored, Scores } from "./collection-access.js";
 import { indexRange } from "./collections.js";
-import { CommandError, integerOf, textOf } from "./words.js";
 
 /** The part that a client wants. Without `limit`, all of it. */
 export type RangeWish = {

@@ -11,7 +11,7 @@ import { type TraceContext, traceparentOf } from "../../model/trace-context.js";
 import { DialedStream, type DialOptions } from "../../stream/dialed-stream.js";
 import type { FrameStream } from "../../stream/frame-stream.js";
 import { openCall } from "../../stream/grpc-stream.js";
-import { connectCopying } from "../../stream/lent-bytes.js";
+import { connectCopying } from "../../stream/read-buffer.js";
 import { directly, targetOf } from "../../wire/dialing.js";
 import { endingScheme, endingWith } from "./ending-resolver.js";
 import { NodeHealth } from "./node-health.js";

@@ -61,7 +61,7 @@ function isLinkLocal(one: string): boolean {
 /**
  * Where others reach another door of a node: at the node's name for them, unless it has its own.
  */
-export function advertisedDoor(listen: string, advertise: string): string {
+export function advertisedListener(listen: string, advertise: string): string {
   if (!wildcards.has(hostOf(listen))) return listen;
   return `${hostOf(advertise)}${listen.slice(listen.lastIndexOf(":"))}`;
 }

@@ -2,7 +2,7 @@
 // Everything is checked here, and every error names the field and where it was given.
 
 import { dirname, isAbsolute, join, resolve } from "node:path";
-import type { ClientRates } from "../../api/admission/client-bounds.js";
+import type { ClientRates } from "../../api/admission/rate-limiter.js";
 import { isLease } from "../../model/cluster-settings.js";
 import { firstShardsFor, firstShardsHelp } from "../../model/first-shards.js";
 import { isNodeId, type NodeId } from "../../model/ids.js";

@@ -4,7 +4,7 @@ import { Guard } from "../../api/admission/guard.js";
 import type { NodeDriver } from "../../driver/node.js";
 import type { CertifiedName } from "../../model/certified-name.js";
 import { systemClock } from "../../platform/system-clock.js";
-import { TlsDoors } from "../../platform/tls-doors.js";
+import { TlsListener } from "../../platform/tls-listener.js";
 import { TlsFileError, TlsMaterial } from "../../platform/tls-material.js";
 import type { Logger } from "../../ports/logger.js";
 import type { Metrics } from "../../ports/metrics.js";
@@ -14,7 +14,7 @@ import type { NodeConfig } from "./node-config.js";
 /** A node's TLS. Absent = it has none. */
 export type NodeTls = {
   readonly material: TlsMaterial;
-  readonly doors: TlsDoors;
+  readonly doors: TlsListener;
   /** Whether connections without TLS are accepted, too. */
   readonly plainToo: boolean;
 };
@@ -52,7 +52,11 @@ export async function openTls(
   if (flaw !== undefined) parts.logger.warn("no other node can connect to this one", { flaw });
   material.watch(parts);
   const plainToo = config.tls.optional;
-  return { material, plainToo, doors: new TlsDoors({ material, plainToo, logger: parts.logger }) };
+  return {
+    material,
+    plainToo,
+    doors: new TlsListener({ material, plainToo, logger: parts.logger }),
+  };
 }
 
 /** The guard of all doors. Without TLS it asks for nothing, since tokens could be read. */

@@ -11,7 +11,7 @@ import { isNodeId, storeId } from "../../model/ids.js";
 import { demandUnlocked } from "../../platform/level-log-store.js";
 import { makeDirectory } from "../../platform/make-directory.js";
 import { credentialsFor } from "../../platform/peer/peer-credentials.js";
-import { TlsDoors } from "../../platform/tls-doors.js";
+import { TlsListener } from "../../platform/tls-listener.js";
 import { readJsonFile } from "../config/config-file.js";
 import type { ConfiguredVoter } from "../config/configured-voters.js";
 import { UsageError } from "../config/flags.js";
@@ -62,7 +62,7 @@ export async function joined(
   let said = "";
   using material = config.tls && (await openMaterial(config));
   const plainToo = config.tls?.optional === true;
-  const doors = material && new TlsDoors({ material, plainToo });
+  const doors = material && new TlsListener({ material, plainToo });
   await using room = await WaitingRoom.open(config.http, doors);
   // While a cluster changes over, its nodes may not have TLS yet.
   const ways = [

@@ -2,15 +2,15 @@
 // front of the services.
 
 import { randomBytes } from "node:crypto";
-import { ClientBounds } from "../../api/admission/client-bounds.js";
-import type { DoorGuard } from "../../api/admission/guard.js";
+import type { AccessGuard } from "../../api/admission/guard.js";
+import { RateLimiters } from "../../api/admission/rate-limiter.js";
 import type { Console } from "../../api/console/console.js";
 import { consoleOf } from "../../api/console/console-of.js";
 import type { AdminBackend } from "../../api/grpc/admin/admin-handlers.js";
 import { ApiCalls } from "../../api/grpc/api-calls.js";
 import type { RelayBackend } from "../../api/grpc/node-relay.js";
 import { GrpcServer } from "../../api/grpc/server.js";
-import { CommandDoor } from "../../api/http/command-door.js";
+import { RestApi } from "../../api/http/rest-api.js";
 import { HttpServer } from "../../api/http/server.js";
 import { ImportGate } from "../../api/import/import-gate.js";
 import {
@@ -19,7 +19,7 @@ import {
   importedKeys,
 } from "../../api/import/imported-cache.js";
 import { refusedInScripts } from "../../api/resp/all-commands.js";
-import { RedisDoors, type RedisDoorsOptions } from "../../api/resp/door.js";
+import { RedisListener, type RedisListenerOptions } from "../../api/resp/listener.js";
 import { Latencies } from "../../base/latencies.js";
 import { Random } from "../../base/random.js";
 import { after } from "../../base/time.js";
@@ -52,34 +52,34 @@ import { AutoSplit } from "../../service/admin/auto-split.js";
 import { ChangesEverywhere } from "../../service/admin/changes-everywhere.js";
 import { ClusterAdmin } from "../../service/admin/cluster-admin.js";
 import { HotKeyReports } from "../../service/admin/hot-key-reports.js";
+import { HotNodeOffload } from "../../service/admin/hot-node-offload.js";
 import { NamespaceStatistics } from "../../service/admin/namespace-statistics.js";
 import { RegionStatistics } from "../../service/admin/region-statistics.js";
-import { Relief } from "../../service/admin/relief.js";
 import { Resharding } from "../../service/admin/resharding.js";
 import { CacheService } from "../../service/cache-service.js";
 import { ClientConnection } from "../../service/client-connection.js";
 import type { DataNode } from "../../service/data-node.js";
+import { FastPath } from "../../service/fast-path.js";
 import { InvalidationService } from "../../service/invalidation/invalidation.js";
 import { hasKeys, KeyScan } from "../../service/key-scan.js";
-import { AutoBalance } from "../../service/memory/auto-balance.js";
+import { MemoryBalancer } from "../../service/memory/memory-balancer.js";
 import { MemoryReports } from "../../service/memory/memory-reports.js";
 import { OneSlotCache } from "../../service/one-slot-cache.js";
 import { OneSlots } from "../../service/one-slots.js";
 import { Flushes } from "../../service/origin/flushes.js";
 import { OriginCache } from "../../service/origin/origin-cache.js";
 import { OriginWorkers } from "../../service/origin/origin-workers.js";
-import { PlainRequests } from "../../service/plain-requests.js";
 import { TracedRequests } from "../../service/traced-requests.js";
 import { MeteredCache } from "../../service/traffic/metered-cache.js";
 import { RequestMeter } from "../../service/traffic/request-meter.js";
-import { advertisedDoor } from "../config/address.js";
+import { advertisedListener } from "../config/address.js";
 import type { NodeConfig } from "../config/node-config.js";
 import { guardOf, insecurityOf, openTls } from "../config/node-security.js";
+import { adaptLeases } from "./adaptive-lease.js";
 import { ClusterGauges } from "./cluster-gauges.js";
 import { measureFlushes, measureNode } from "./node-gauges.js";
-import { openRedisDoors } from "./open-redis-doors.js";
+import { openRedisListeners } from "./open-redis-listeners.js";
 import { Outside } from "./outside.js";
-import { keepLeasesPatient } from "./patient-leases.js";
 import { notReady, unhealthy } from "./readiness.js";
 import { RequestGauges } from "./request-gauges.js";
 
@@ -167,15 +167,15 @@ async function compose(
   const { slots, admin, cache, origins, backend, data, connect } = servicesOf(node, config);
   const guard = guardOf(tls, node, { logger, metrics });
   const meter = new RequestMeter((namespace) => node.state.namespaces.has(namespace));
-  const bounds = new ClientBounds(config.rates, systemClock);
+  const bounds = new RateLimiters(config.rates, systemClock);
   const forClients = { meter, guard, bounds, tls, logger };
-  const redis = redisDoors(config, { ...data, ...forClients, slots, node, backend });
+  const redis = redisListener(config, { ...data, ...forClients, slots, node, backend });
   const grpc = new GrpcServer({
     context: { clock: systemClock, logger, guard, bounds },
     transport,
     cache: { ...data, connect, region: config.region, map: () => node.map() },
     meter,
-    plain: new PlainRequests(dataNode(node), meter.door("session")),
+    plain: new FastPath(dataNode(node), meter.door("session")),
     topology: topologyOf(node),
     admin: { ...backend, reload: () => reload.run() },
     origins,
@@ -185,16 +185,16 @@ async function compose(
   const shown = consoleOf({ node, backend, meter, guard, isSecure: tls !== undefined });
   const counted = { transport, metrics, meter, syncs, byNamespace: config.namespaceMetrics };
   const { flushes } = origins;
-  const commands = commandDoorOf(node, grpc, { redis, guard, bounds });
+  const commands = restApiOf(node, grpc, { redis, guard, bounds });
   const http = httpServer(node, { cache, flushes, guard, ...counted, console: shown, commands });
   await grpc.listen(config.listen, tls?.doors);
   if (config.http !== "")
     await http.listen(config.http, tls && ((hear) => tls.doors.secured(hear)));
-  const endRetries = await openRedisDoors(redis, config, logger);
+  const endRetries = await openRedisListeners(redis, config, logger);
   node.onTick(() => grpc.health.set(notReady(node) === undefined ? "SERVING" : "NOT_SERVING"));
   node.start();
   const unwatch = watchDescriptors(logger);
-  const endPatience = keepLeasesPatient(node, admin, systemClock);
+  const endPatience = adaptLeases(node, admin, systemClock);
   const insecurity = insecurityOf(config);
   if (insecurity !== undefined) logger.warn(insecurity);
   logger.info("node started", { listen: config.listen, http: config.http });
@@ -258,13 +258,13 @@ function servicesOf(node: NodeDriver, config: NodeConfig) {
   return { slots, admin, cache, origins, backend, data, connect };
 }
 
-function commandDoorOf(
+function restApiOf(
   node: NodeDriver,
   grpc: GrpcServer,
-  parts: Pick<ConstructorParameters<typeof CommandDoor>[0], "redis" | "guard" | "bounds">,
-): CommandDoor {
+  parts: Pick<ConstructorParameters<typeof RestApi>[0], "redis" | "guard" | "bounds">,
+): RestApi {
   const nodes = () => [...node.state.nodes.values()].filter(({ state }) => state !== "GONE");
-  return new CommandDoor({ ...parts, nodes, calls: new ApiCalls(grpc.overHttp) });
+  return new RestApi({ ...parts, nodes, calls: new ApiCalls(grpc.overHttp) });
 }
 
 function relayOf(
@@ -322,14 +322,14 @@ function httpServer(
     transport,
   }: {
     readonly transport: Pick<TcpPeerTransport, "measure">;
-    readonly commands: CommandDoor;
+    readonly commands: RestApi;
     readonly byNamespace: boolean;
     readonly flushes: Flushes;
     readonly syncs: Latencies;
     readonly meter: RequestMeter;
     readonly console: Console;
     readonly cache: CacheService;
-    readonly guard: DoorGuard;
+    readonly guard: AccessGuard;
     readonly metrics: PrometheusMetrics;
   },
 ): HttpServer {
@@ -359,7 +359,7 @@ function httpServer(
 }
 
 type RedisParts = Pick<
-  RedisDoorsOptions,
+  RedisListenerOptions,
   "bounds" | "guard" | "imports" | "invalidations" | "keys" | "logger" | "node" | "slots"
 > & {
   readonly tls: Awaited<ReturnType<typeof openTls>>;
@@ -368,17 +368,20 @@ type RedisParts = Pick<
   readonly cache: ImportedCache;
 };
 
-function redisDoors(config: NodeConfig, { tls, backend, meter, ...parts }: RedisParts): RedisDoors {
-  return new RedisDoors({
+function redisListener(
+  config: NodeConfig,
+  { tls, backend, meter, ...parts }: RedisParts,
+): RedisListener {
+  return new RedisListener({
     ...parts,
     cache: new MeteredCache(parts.cache, meter.door("redis"), systemClock),
-    plain: new PlainRequests(dataNode(parts.node), meter.door("redis")),
+    plain: new FastPath(dataNode(parts.node), meter.door("redis")),
     statistics: backend.statistics,
     admin: backend.admin,
     secured: tls && ((hear) => tls.doors.secured(hear)),
     clock: systemClock,
     version: releaseVersion(),
-    advertised: config.redis === "" ? "" : advertisedDoor(config.redis, config.advertise),
+    advertised: config.redis === "" ? "" : advertisedListener(config.redis, config.advertise),
     isReady: () => notReady(parts.node) === undefined,
   });
 }
@@ -444,8 +447,8 @@ function adminBackend(
   const resharding = new Resharding({ node, admin });
   const hotKeys = new HotKeyReports({ node, admin });
   const memory = new MemoryReports({ node, admin });
-  new AutoBalance({ node, admin, memory });
-  new Relief({ node, admin, resharding, hotKeys });
+  new MemoryBalancer({ node, admin, memory });
+  new HotNodeOffload({ node, admin, resharding, hotKeys });
   new AutoSplit({ node, admin, resharding, hotKeys, above: splitAbove });
   return {
     admin,
@@ -474,7 +477,7 @@ function nodeOptions(
     self,
     address: config.advertise,
     listen: config.listen,
-    httpAddress: config.http === "" ? "" : advertisedDoor(config.http, config.advertise),
+    httpAddress: config.http === "" ? "" : advertisedListener(config.http, config.advertise),
     region: config.region,
     zone: config.zone,
     memoryBytes: config.witness ? 0 : config.memoryBytes,

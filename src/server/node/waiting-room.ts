@@ -3,7 +3,7 @@
 
 import { HttpServer } from "../../api/http/server.js";
 import { busyAddresses } from "../../platform/free-ports.js";
-import type { TlsDoors } from "../../platform/tls-doors.js";
+import type { TlsListener } from "../../platform/tls-listener.js";
 
 /** Answers until the node itself takes over. */
 export class WaitingRoom implements AsyncDisposable {
@@ -14,7 +14,7 @@ export class WaitingRoom implements AsyncDisposable {
    * @param address "host:port"; empty = none. If it is in use, the node itself reports that later
    * @param doors makes connections secure. Default: they stay as they are
    */
-  static async open(address: string, doors?: Pick<TlsDoors, "secured">): Promise<WaitingRoom> {
+  static async open(address: string, doors?: Pick<TlsListener, "secured">): Promise<WaitingRoom> {
     const room = new WaitingRoom();
     if (address === "" || (await busyAddresses([address])).length > 0) return room;
     room.#server = new HttpServer({

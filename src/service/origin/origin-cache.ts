@@ -6,7 +6,7 @@ import { CacheError } from "../../model/cache-error.js";
 import type { DataRequest } from "../../model/data-request.js";
 import type { NamespaceConfig } from "../../model/namespace-config.js";
 import type { ClientCache } from "../client-cache.js";
-import type { ExecuteOptions } from "../ongoing.js";
+import type { ExecuteOptions } from "../request-context.js";
 import { type OriginParts, ReadThrough } from "./read-through.js";
 import { WriteBehind } from "./write-behind.js";
 import { WriteThrough } from "./write-through.js";

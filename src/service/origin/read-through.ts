@@ -8,7 +8,7 @@ import type { GetReply, GetRequest } from "../../model/data-request.js";
 import type { Clock } from "../../ports/clock.js";
 import type { CacheService } from "../cache-service.js";
 import { giveBack } from "../give-back.js";
-import type { ExecuteOptions } from "../ongoing.js";
+import type { ExecuteOptions } from "../request-context.js";
 import { fillRequest, type LoadEnd, leaseRequest } from "./fill-requests.js";
 import type { OriginItem, OriginWorkers } from "./origin-workers.js";
 

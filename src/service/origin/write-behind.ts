@@ -11,7 +11,7 @@ import type {
   SetRequest,
 } from "../../model/data-request.js";
 import { limits } from "../../model/limits.js";
-import type { ExecuteOptions } from "../ongoing.js";
+import type { ExecuteOptions } from "../request-context.js";
 import type { OriginParts, ReadThrough } from "./read-through.js";
 
 type WriteRequest = SetRequest | DeleteRequest | IncrementRequest;

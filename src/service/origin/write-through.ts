@@ -6,7 +6,7 @@ import type { Executed, Respond } from "../../driver/shard/shard-call.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { DataReply, DeleteRequest, SetRequest } from "../../model/data-request.js";
 import { giveBack } from "../give-back.js";
-import type { ExecuteOptions } from "../ongoing.js";
+import type { ExecuteOptions } from "../request-context.js";
 import { fillRequest, leaseIn, leaseRequest } from "./fill-requests.js";
 import type { TaskEnd } from "./origin-workers.js";
 import { fillMs, type OriginParts } from "./read-through.js";

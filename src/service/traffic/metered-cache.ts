@@ -6,15 +6,15 @@ import type { DataRequest } from "../../model/data-request.js";
 import type { Clock } from "../../ports/clock.js";
 import type { ClientCache } from "../client-cache.js";
 import type { InvalidationService } from "../invalidation/invalidation.js";
-import type { ExecuteOptions } from "../ongoing.js";
-import type { DoorMeter } from "./request-meter.js";
+import type { ExecuteOptions } from "../request-context.js";
+import type { ListenerMeter } from "./request-meter.js";
 
 export class MeteredCache implements ClientCache {
   readonly #cache: ClientCache;
   readonly #clock: Clock;
-  readonly #door: DoorMeter;
+  readonly #door: ListenerMeter;
 
-  constructor(cache: ClientCache, door: DoorMeter, clock: Clock) {
+  constructor(cache: ClientCache, door: ListenerMeter, clock: Clock) {
     this.#cache = cache;
     this.#door = door;
     this.#clock = clock;
@@ -36,7 +36,7 @@ type Invalidations = Pick<InvalidationService, "invalidate" | "receipts" | "subs
 /** The same for invalidations. They concern many shards, so they take a way of their own. */
 export function meteredInvalidations(
   inner: Invalidations,
-  door: DoorMeter,
+  door: ListenerMeter,
   clock: Clock,
 ): Invalidations {
   const { receipts, subscriptions } = inner;

@@ -42,7 +42,7 @@ export class MeteredRequests {
 
 /** The requests of all doors. */
 export class RequestMeter {
-  readonly #doors = new Map<string, DoorMeter>();
+  readonly #doors = new Map<string, ListenerMeter>();
   readonly #isKnown: (namespace: string) => boolean;
   #size = 0;
 
@@ -52,12 +52,12 @@ export class RequestMeter {
   }
 
   /** The requests that come through one door, such as `session`. */
-  door(name: string): DoorMeter {
+  door(name: string): ListenerMeter {
     let door = this.#doors.get(name);
     if (door === undefined) {
       const mayAdd = (namespace: string): boolean =>
         this.#isKnown(namespace) && this.#size++ < limits.meteredRequestsMax;
-      door = new DoorMeter(name, mayAdd);
+      door = new ListenerMeter(name, mayAdd);
       this.#doors.set(name, door);
     }
     return door;
@@ -74,7 +74,7 @@ export class RequestMeter {
   }
 }
 
-export class DoorMeter {
+export class ListenerMeter {
   readonly #name: string;
   readonly #mayAdd: (namespace: string) => boolean;
   /** By operation and namespace. */

@@ -1,7 +1,7 @@
 // One trace through one policy at one size: what the table's cells are.
 
 import { mix32 } from "../../../src/base/hash.js";
-import { LiveOrder } from "../../../src/cache/order/live-order.js";
+import { LiveOrder } from "../../../src/cache/eviction/live-order.js";
 import { slotCount } from "../../../src/model/slot.js";
 import { optimalHits } from "./optimum.js";
 import { ItemArrays, OrderCache } from "./order-cache.js";

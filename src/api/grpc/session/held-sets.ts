@@ -3,8 +3,8 @@
 // timed together. Hot path: bench:sdk.
 
 import { type Instant, longAgo } from "../../../base/time.js";
+import type { ShardFastPath } from "../../../driver/shard/fast-path.js";
 import type { Waiter } from "../../../driver/shard/held-replies.js";
-import type { ShardRow } from "../../../driver/shard/shard-row.js";
 import type { CacheError } from "../../../model/cache-error.js";
 import type { Sequence, ShardId } from "../../../model/ids.js";
 import type { MeteredRequests } from "../../../service/traffic/request-meter.js";
@@ -26,7 +26,7 @@ export class HeldSets implements Waiter {
   /** The columns, by ticket. A row stays until its shard has decided, even if its caller left. */
   readonly #tags: number[] = [];
   readonly #since: Instant[] = [];
-  readonly #shards: (ShardRow | undefined)[] = [];
+  readonly #shards: (ShardFastPath | undefined)[] = [];
   readonly #meters: (MeteredRequests | undefined)[] = [];
   readonly #freeTickets: number[] = [];
   /** Released sets that began together and are not counted yet. */
@@ -39,7 +39,12 @@ export class HeldSets implements Waiter {
   }
 
   /** Returns the ticket to give to the shard. */
-  add(tag: number, shard: ShardRow, meter: MeteredRequests | undefined, since: Instant): number {
+  add(
+    tag: number,
+    shard: ShardFastPath,
+    meter: MeteredRequests | undefined,
+    since: Instant,
+  ): number {
     const ticket = this.#freeTickets.pop() ?? this.#tags.length;
     this.#tags[ticket] = tag;
     this.#since[ticket] = since;

@@ -2,8 +2,8 @@
 // Plain gets and sets are answered while their frame is being read. All others take the same path
 // as unary calls. Hot path: bench:sdk.
 
+import type { ShardFastPath } from "../../../driver/shard/fast-path.js";
 import type { Executed } from "../../../driver/shard/shard-call.js";
-import type { ShardRow } from "../../../driver/shard/shard-row.js";
 import { cache } from "../../../gen/messages.js";
 import { CacheError } from "../../../model/cache-error.js";
 import type { DataReply, DataRequest, GetReply } from "../../../model/data-request.js";
@@ -13,31 +13,31 @@ import type { ShardMap } from "../../../model/shard-map.js";
 import { type TraceContext, traceContextBytes } from "../../../model/trace-context.js";
 import type { ClientCache } from "../../../service/client-cache.js";
 import type { ClientConnection } from "../../../service/client-connection.js";
-import type { PlainRequests, PlainRoute } from "../../../service/plain-requests.js";
+import type { FastPath, FastPathRoute } from "../../../service/fast-path.js";
 import { shardRecordView } from "../../../service/shard-record.js";
 import type { FrameStream } from "../../../stream/frame-stream.js";
 import { FrameError, FrameReader } from "../../../wire/frame-reader.js";
 import { readModes } from "../../../wire/read-modes.js";
 import { resultStatus, writeHit, writeStored } from "../../../wire/reply-frames.js";
 import { ItemFrame, OperationFrame, operationField } from "../../../wire/request-frames.js";
-import type { ClientBound } from "../../admission/client-bounds.js";
 import { dataRefusal } from "../../admission/data-access.js";
 import type { Caller } from "../../admission/guard.js";
+import type { RateLimiter } from "../../admission/rate-limiter.js";
 import type { TurnShare } from "../../admission/turn-share.js";
 import { errorEnding, errorMessage } from "../error-status.js";
 import { batchResult } from "../reply-translation.js";
 import { keyField, namespaceName } from "../request-fields.js";
 import { batchItem } from "../request-translation.js";
 import { answerBy, type CallContext, reported } from "../unary.js";
+import { SessionFastPath } from "./fast-path.js";
 import { isLoadInRange, plainLoad, RepeatedText } from "./frame-fields.js";
 import { HeldLeases } from "./held-leases.js";
 import { HeldSets } from "./held-sets.js";
 import { OutgoingFrames } from "./outgoing-frames.js";
-import { PlainOperations } from "./plain-operations.js";
 
 export type RequestStreamBackend = {
   readonly cache: ClientCache;
-  readonly plain: PlainRequests;
+  readonly plain: FastPath;
   /** Called once for each stream. */
   readonly connect: () => ClientConnection;
   readonly self: string;
@@ -77,13 +77,13 @@ export class RequestStream {
   readonly #reader = new FrameReader();
   readonly #operation = new OperationFrame();
   readonly #item = new ItemFrame();
-  readonly #plain: PlainOperations;
+  readonly #plain: SessionFastPath;
   readonly #namespaces = new RepeatedText(namespaceName);
   /** In no order. A Map leaves much garbage where operations come and go. */
   readonly #open: Open[] = [];
   readonly #held: HeldSets;
   readonly #leases: HeldLeases;
-  readonly #bound: ClientBound | undefined;
+  readonly #bound: RateLimiter | undefined;
   /** Whether a frame is being read. Its answers are sent together at its end. */
   #reading = false;
   #resting = false;
@@ -110,7 +110,7 @@ export class RequestStream {
       },
       failed: (tag, error, shard) => this.#refuse(tag, withShard(error, backend.map(), shard)),
     });
-    this.#plain = new PlainOperations({
+    this.#plain = new SessionFastPath({
       plain: backend.plain,
       reader: this.#reader,
       fields: this.#item,
@@ -281,7 +281,7 @@ export class RequestStream {
     return this.#plain.set(tag, namespace, this.#unanswered() < limits.sessionOperationsMax);
   }
 
-  #awaitCopies(tag: number, row: ShardRow, { sets }: PlainRoute): void {
+  #awaitCopies(tag: number, row: ShardFastPath, { sets }: FastPathRoute): void {
     const { item, now } = this.#backend.plain;
     const deadline = answerBy(this.#operation.deadlineMs || limits.defaultDeadlineMs, now);
     row.awaitCopies(item, deadline, this.#held, this.#held.add(tag, row, sets, now));

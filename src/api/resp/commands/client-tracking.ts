@@ -2,13 +2,13 @@
 
 import { emptyBytes } from "../../../base/bytes.js";
 import {
+  type Args,
   CommandError,
   integerOf,
   syntaxError,
   textOf,
   upper,
-  type Words,
-} from "../../../redis/types/words.js";
+} from "../../../redis/types/args.js";
 import { errorReply, ok, type Reply } from "../../../resp/reply.js";
 import type { Client } from "../client.js";
 import { mayControl } from "../client-visibility.js";
@@ -28,7 +28,7 @@ function recipientOf(client: Client, id: number): Client | undefined {
 }
 
 /** @throws {CommandError} when the options are malformed or exclude each other */
-function wishOf(client: Client, words: Words): Wish {
+function wishOf(client: Client, words: Args): Wish {
   const chosen = new Set<string>();
   const prefixes: string[] = [];
   let redirect = 0;
@@ -86,7 +86,7 @@ function demandApart(present: readonly string[], added: readonly string[]): void
   }
 }
 
-export function track(client: Client, words: Words): Reply | Promise<Reply> {
+export function track(client: Client, words: Args): Reply | Promise<Reply> {
   const { tracking } = client.services;
   const state = upper(words[2]);
   const wish = wishOf(client, words);

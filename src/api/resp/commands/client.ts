@@ -2,13 +2,13 @@
 
 import { emptyBytes } from "../../../base/bytes.js";
 import {
+  type Args,
   CommandError,
   integerOf,
   syntaxError,
   textOf,
   upper,
-  type Words,
-} from "../../../redis/types/words.js";
+} from "../../../redis/types/args.js";
 import { errorReply, ok, type Reply } from "../../../resp/reply.js";
 import { type Client, clientCommands } from "../client.js";
 import { isVisible, mayControl, viewerOf } from "../client-visibility.js";
@@ -81,7 +81,7 @@ export function lineOf(client: Client): string {
     .join(" ");
 }
 
-function setInfo({ library }: Client, words: Words): Reply {
+function setInfo({ library }: Client, words: Args): Reply {
   const value = textOf(words[3] ?? none);
   const option = upper(words[2]);
   if (/[\s]/.test(value)) return errorReply(`ERR ${option} cannot contain spaces or newlines`);
@@ -122,7 +122,7 @@ function filterFor(self: Client, option: string, value: string): Filter {
   }
 }
 
-function kill(self: Client, words: Words): Reply {
+function kill(self: Client, words: Args): Reply {
   const clients = [...self.services.clients.values()];
   if (words.length === 3) {
     const address = textOf(words[2] ?? none);
@@ -149,7 +149,7 @@ function kill(self: Client, words: Words): Reply {
 }
 
 /** Lists the clients of all nodes; over the cluster port, and by their ids, those of this node. */
-async function list(self: Client, words: Words): Promise<Reply> {
+async function list(self: Client, words: Args): Promise<Reply> {
   const option = upper(words[2]);
   const values = words.slice(3).map(textOf);
   if (words.length > 2 && (values.length === 0 || !["ID", "TYPE"].includes(option))) {
@@ -179,7 +179,7 @@ async function list(self: Client, words: Words): Promise<Reply> {
 const wishes = { ON: "yes", OFF: "no", SKIP: "not the next" } as const;
 
 /** CLIENT REPLY: from now on, or once, the client does without replies. */
-function reply(self: Client, words: Words): Reply | undefined {
+function reply(self: Client, words: Args): Reply | undefined {
   const wish = upper(words[2]);
   if (wish !== "ON" && wish !== "OFF" && wish !== "SKIP") return errorReply(syntaxError);
   if (wish !== "SKIP" || self.wantsReplies === "yes") self.wantsReplies = wishes[wish];
@@ -187,11 +187,11 @@ function reply(self: Client, words: Words): Reply | undefined {
 }
 
 /** Accepted, since no client is evicted, and reads by clients of Redis count as all others. */
-function onOrOff(words: Words): Reply {
+function onOrOff(words: Args): Reply {
   return ["ON", "OFF"].includes(upper(words[2])) ? ok : errorReply(syntaxError);
 }
 
-function client(self: Client, words: Words): Reply | undefined | Promise<Reply> {
+function client(self: Client, words: Args): Reply | undefined | Promise<Reply> {
   switch (upper(words[1])) {
     case "ID":
       return self.id;
@@ -227,7 +227,7 @@ function client(self: Client, words: Words): Reply | undefined | Promise<Reply> 
   }
 }
 
-function unblock(self: Client, [, , id, how]: Words): Reply {
+function unblock(self: Client, [, , id, how]: Args): Reply {
   if (!["", "TIMEOUT", "ERROR"].includes(upper(how))) {
     return errorReply("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
   }

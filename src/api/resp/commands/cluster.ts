@@ -2,11 +2,11 @@
 
 import { emptyBytes } from "../../../base/bytes.js";
 import { slotOf } from "../../../model/slot.js";
-import { textOf, upper, type Words } from "../../../redis/types/words.js";
+import { type Args, textOf, upper } from "../../../redis/types/args.js";
 import { errorReply, type Reply } from "../../../resp/reply.js";
 import { type Client, clientCommands } from "../client.js";
 
-function cluster(client: Client, words: Words): Reply | Promise<Reply> {
+function cluster(client: Client, words: Args): Reply | Promise<Reply> {
   const { cluster: view } = client.services;
   const name = upper(words[1]);
   if (name === "KEYSLOT" && words.length === 3) return slotOf(words[2] ?? emptyBytes);

@@ -1,14 +1,8 @@
 // Commands on the client's own connection.
 
 import { emptyBytes } from "../../../base/bytes.js";
+import { type Args, CommandError, syntaxError, textOf, upper } from "../../../redis/types/args.js";
 import { redisVersion } from "../../../redis/types/version.js";
-import {
-  CommandError,
-  syntaxError,
-  textOf,
-  upper,
-  type Words,
-} from "../../../redis/types/words.js";
 import { errorReply, ok, type Reply } from "../../../resp/reply.js";
 import { type Client, clientCommands } from "../client.js";
 import { clientCommand, nameOf } from "./client.js";
@@ -16,7 +10,7 @@ import { clientCommand, nameOf } from "./client.js";
 const none = emptyBytes;
 const pong: Reply = { kind: "status", text: "PONG" };
 
-function ping(client: Client, words: Words): Reply | Promise<Reply> {
+function ping(client: Client, words: Args): Reply | Promise<Reply> {
   if (words.length > 2) throw new CommandError("ERR wrong number of arguments for 'ping' command");
   const { followed, version, isImporter, services } = client;
   // As with Redis, an importer has heard of all earlier changes when it gets the reply.
@@ -28,14 +22,14 @@ function ping(client: Client, words: Words): Reply | Promise<Reply> {
   return words[1] ?? pong;
 }
 
-function select(client: Client, [, number]: Words): Reply {
+function select(client: Client, [, number]: Args): Reply {
   const { database, namespace } = client.services.databases.named(number, client.kind);
   client.database = database;
   client.namespace = namespace;
   return ok;
 }
 
-function hello(client: Client, words: Words): Reply {
+function hello(client: Client, words: Args): Reply {
   const asked = words.length > 1 ? Number(textOf(words[1] ?? none)) : client.version;
   if (!Number.isSafeInteger(asked)) {
     return errorReply("ERR Protocol version is not an integer or out of range");

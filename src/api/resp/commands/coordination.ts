@@ -9,7 +9,7 @@ import {
   lockQuestion,
 } from "../../../model/coordination/coordinate.js";
 import { parseDuration } from "../../../model/quantity.js";
-import { CommandError, integerOf, textOf, upper, type Words } from "../../../redis/types/words.js";
+import { type Args, CommandError, integerOf, textOf, upper } from "../../../redis/types/args.js";
 import type { Reply } from "../../../resp/reply.js";
 import { type Client, clientCommands } from "../client.js";
 import { errorOf } from "../data.js";
@@ -47,7 +47,7 @@ async function ask(
   }
 }
 
-function limit(client: Client, [, key, max, period, cost]: Words): Promise<Reply> {
+function limit(client: Client, [, key, max, period, cost]: Args): Promise<Reply> {
   return ask(client, key, () =>
     limitQuestion({
       max: integerOf(max),
@@ -57,7 +57,7 @@ function limit(client: Client, [, key, max, period, cost]: Words): Promise<Reply
   );
 }
 
-function lock(client: Client, [, want, key, owner, ttl]: Words): Promise<Reply> {
+function lock(client: Client, [, want, key, owner, ttl]: Args): Promise<Reply> {
   return ask(client, key, () =>
     lockQuestion({
       owner: textOf(owner ?? new Uint8Array(0)),

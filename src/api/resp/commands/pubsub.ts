@@ -2,7 +2,7 @@
 
 import { emptyBytes } from "../../../base/bytes.js";
 import { matchesGlob } from "../../../model/glob.js";
-import { bytesOf, textOf, upper, type Words } from "../../../redis/types/words.js";
+import { type Args, bytesOf, textOf, upper } from "../../../redis/types/args.js";
 import type { Reply } from "../../../resp/reply.js";
 import { type Client, type ClientCommand, clientCommands } from "../client.js";
 import { viewerOf } from "../client-visibility.js";
@@ -57,11 +57,11 @@ function telling(tells: Tells): Pick<ClientCommand, "serve" | "tells" | "isForSu
 
 const publish =
   (isSharded: boolean) =>
-  ({ services, namespace }: Client, [, channel = none, message = none]: Words) =>
+  ({ services, namespace }: Client, [, channel = none, message = none]: Args) =>
     services.pubsub.publish([{ namespace, channel, message, isSharded }]);
 
 /** Clients of a cluster ask each node; all others expect the answer for everybody. */
-async function pubsub(client: Client, words: Words): Promise<Reply> {
+async function pubsub(client: Client, words: Args): Promise<Reply> {
   const name = upper(words[1]);
   const kind = name === "NUMPAT" ? "pattern" : name.startsWith("SHARD") ? "shard" : "channel";
   const isCount = name.endsWith("NUMSUB");

@@ -5,14 +5,14 @@ import { limits } from "../../../model/limits.js";
 import type { Described, SlotOf } from "../../../redis/commands/command.js";
 import { isForUpstash } from "../../../redis/lua/shebang.js";
 import {
+  type Args,
   CommandError,
   crossSlot,
   integerOf,
   textOf,
   unsupported,
   upper,
-  type Words,
-} from "../../../redis/types/words.js";
+} from "../../../redis/types/args.js";
 import { type ErrorReply, errorReply, ok, type Reply } from "../../../resp/reply.js";
 import { type Client, clientCommands } from "../client.js";
 
@@ -27,8 +27,8 @@ export const noScript = "NOSCRIPT No matching script. Please use EVAL.";
 export type ScriptCall = {
   readonly source: Uint8Array;
   readonly sha: string;
-  readonly keys: Words;
-  readonly args: Words;
+  readonly keys: Args;
+  readonly args: Args;
   readonly isRead: boolean;
 };
 
@@ -42,7 +42,7 @@ function sourceIn(word: Uint8Array = none): Uint8Array {
  * Reads EVAL or one of its variants; undefined = this node does not know the script.
  * @throws {CommandError} when the number of keys is wrong
  */
-export function scriptCallOf(client: Client, words: Words): ScriptCall | undefined {
+export function scriptCallOf(client: Client, words: Args): ScriptCall | undefined {
   const { scripts } = client.services;
   const [first, word = none] = words;
   const name = upper(first);
@@ -59,17 +59,17 @@ export function scriptCallOf(client: Client, words: Words): ScriptCall | undefin
   return { source, sha, keys, args, isRead: name.endsWith("_RO") };
 }
 
-function keysElsewhere(keys: Words, slotOf: SlotOf): Words {
+function keysElsewhere(keys: Args, slotOf: SlotOf): Args {
   const home = slotOf(keys[0] ?? none);
   return keys.filter((key) => slotOf(key) !== home);
 }
 
-function mayBorrow({ kind }: Client, source: Uint8Array, keys: Words): boolean {
+function mayBorrow({ kind }: Client, source: Uint8Array, keys: Args): boolean {
   return kind === "proxy" && keys.length <= borrowedMax && isForUpstash(source);
 }
 
 /** Whether a request to run a script is not rejected for the slots of its keys. */
-export function mayUseSeveralSlots(client: Client, words: Words, slotOf: SlotOf): boolean {
+export function mayUseSeveralSlots(client: Client, words: Args, slotOf: SlotOf): boolean {
   const [name, word = none, count] = words;
   const isHash = upper(name).startsWith("EVALSHA");
   const source = isHash ? client.services.scripts.get(textOf(word).toLowerCase()) : word;
@@ -78,7 +78,7 @@ export function mayUseSeveralSlots(client: Client, words: Words, slotOf: SlotOf)
   return mayBorrow(client, source, keysElsewhere(keys, slotOf));
 }
 
-async function run(client: Client, words: Words): Promise<Reply> {
+async function run(client: Client, words: Args): Promise<Reply> {
   const call = scriptCallOf(client, words);
   if (call === undefined) return errorReply(noScript);
   const { data } = client.services;
@@ -100,7 +100,7 @@ async function run(client: Client, words: Words): Promise<Reply> {
 async function borrow(
   client: Client,
   source: Uint8Array,
-  keys: Words,
+  keys: Args,
 ): Promise<{ key: Uint8Array; value: Uint8Array | undefined }[] | ErrorReply | undefined> {
   if (!mayBorrow(client, source, keys)) return undefined;
   const { data } = client.services;
@@ -123,7 +123,7 @@ export function isScript({ group, keys }: Described): boolean {
   return group === "scripting" && keys !== undefined;
 }
 
-async function script(client: Client, words: Words): Promise<Reply> {
+async function script(client: Client, words: Args): Promise<Reply> {
   const { scripts } = client.services;
   const [, , ...rest] = words;
   switch (upper(words[1])) {
@@ -145,7 +145,7 @@ async function script(client: Client, words: Words): Promise<Reply> {
 
 const parts = { load: 3, exists: -3, flush: -2, kill: 2 };
 const byHash = { keys: { count: 2 }, serve: run } as const;
-const bySource = { ...byHash, precheck: ([, source]: Words) => void sourceIn(source) };
+const bySource = { ...byHash, precheck: ([, source]: Args) => void sourceIn(source) };
 
 export const scriptingCommands = clientCommands("scripting", {
   eval: [-3, "Runs a script.", { ...bySource, writes: true }],

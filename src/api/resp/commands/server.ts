@@ -4,17 +4,17 @@ import { emptyBytes } from "../../../base/bytes.js";
 import { CacheError } from "../../../model/cache-error.js";
 import { literalPrefix, matchesGlob } from "../../../model/glob.js";
 import { keyIndexesOf } from "../../../redis/commands/command.js";
-import type { ValueKind } from "../../../redis/types/collections.js";
 import {
+  type Args,
   bytesOf,
   CommandError,
   integerOf,
   syntaxError,
   textOf,
   upper,
-  type Words,
   wrongArity,
-} from "../../../redis/types/words.js";
+} from "../../../redis/types/args.js";
+import type { ValueKind } from "../../../redis/types/collections.js";
 import { errorReply, ok, type Reply } from "../../../resp/reply.js";
 import { cursorAt } from "../../../service/key-scan.js";
 import { type Client, type Command, clientCommands, isClientCommand } from "../client.js";
@@ -23,7 +23,7 @@ import { everyKeyOf, type KeyFilter } from "../keyspace.js";
 
 const none = emptyBytes;
 
-function scanFilter(words: Words): { readonly filter: KeyFilter; readonly count: number } {
+function scanFilter(words: Args): { readonly filter: KeyFilter; readonly count: number } {
   let { pattern, kind }: { pattern: Uint8Array; kind: ValueKind | undefined } = everyKeyOf;
   let count = 10;
   for (let at = 2; at < words.length; at += 2) {
@@ -39,7 +39,7 @@ function scanFilter(words: Words): { readonly filter: KeyFilter; readonly count:
   return { filter: { pattern, kind, prefix: literalPrefix(pattern) }, count };
 }
 
-async function scan(client: Client, words: Words): Promise<Reply> {
+async function scan(client: Client, words: Args): Promise<Reply> {
   const text = textOf(words[1] ?? none);
   const cursor = Number(text);
   if (!/^\d{1,16}$/.test(text) || !Number.isSafeInteger(cursor)) {
@@ -50,7 +50,7 @@ async function scan(client: Client, words: Words): Promise<Reply> {
   return page instanceof CacheError ? errorOf(page) : [String(page.cursor), page.keys];
 }
 
-async function flush(client: Client, words: Words, all: readonly string[]): Promise<Reply> {
+async function flush(client: Client, words: Args, all: readonly string[]): Promise<Reply> {
   const how = upper(words[1]);
   if (words.length > 2 || !["", "SYNC", "ASYNC"].includes(how)) return errorReply(syntaxError);
   for (const namespace of all) {
@@ -67,7 +67,7 @@ async function flush(client: Client, words: Words, all: readonly string[]): Prom
   return ok;
 }
 
-async function config(client: Client, words: Words): Promise<Reply> {
+async function config(client: Client, words: Args): Promise<Reply> {
   const { settings, info } = client.services;
   const rest = words.slice(2).map(textOf);
   switch (upper(words[1])) {
@@ -91,7 +91,7 @@ async function config(client: Client, words: Words): Promise<Reply> {
 const keysInOptions = new Set(["sort", "sort_ro", "georadius", "georadiusbymember"]);
 
 /** COMMAND LIST: commands and their subcommands. A category is a group here. */
-function listed(commands: readonly Command[], words: Words): Reply {
+function listed(commands: readonly Command[], words: Args): Reply {
   const [, , option, by, wanted = none] = words;
   const filter = upper(by);
   const isValid = upper(option) === "FILTERBY" && ["MODULE", "ACLCAT", "PATTERN"].includes(filter);
@@ -133,7 +133,7 @@ function documented({ name, summary, group }: Command): readonly [Reply, Reply] 
   return [name, { kind: "map", entries }];
 }
 
-function command(client: Client, words: Words): Reply {
+function command(client: Client, words: Args): Reply {
   const { commands } = client.services;
   const names = words.slice(2).map((word) => textOf(word).toLowerCase());
   const named = (name: string) => commands.find((one) => one.name === name);

@@ -1,6 +1,6 @@
 // SLOWLOG: the latest slow commands of this node's clients (../command-stats.ts).
 
-import { bigintOf, upper, type Words } from "../../../redis/types/words.js";
+import { type Args, bigintOf, upper } from "../../../redis/types/args.js";
 import { errorReply, ok, type Reply } from "../../../resp/reply.js";
 import { type Client, clientCommands } from "../client.js";
 
@@ -8,7 +8,7 @@ import { type Client, clientCommands } from "../client.js";
 const usualCount = 10;
 const noCount = "ERR count should be greater than or equal to -1";
 
-function slowlog(client: Client, words: Words): Reply {
+function slowlog(client: Client, words: Args): Reply {
   const { stats } = client.services;
   const action = upper(words[1]);
   if (action === "RESET") {

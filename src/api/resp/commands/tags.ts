@@ -4,16 +4,16 @@ import { tagsProblem } from "../../../model/argument-check.js";
 import { CacheError } from "../../../model/cache-error.js";
 import { limits } from "../../../model/limits.js";
 import { demand } from "../../../redis/commands/command.js";
-import { syntaxError, upper, type Words } from "../../../redis/types/words.js";
+import { type Args, syntaxError, upper } from "../../../redis/types/args.js";
 import { errorReply, ok, type Reply } from "../../../resp/reply.js";
 import { type Client, clientCommands } from "../client.js";
 import { errorOf } from "../data.js";
 
-function tagsIn(words: Words): string[] {
+function tagsIn(words: Args): string[] {
   return words.slice(2).map((word) => Buffer.from(word).toString("utf8"));
 }
 
-async function invalidate(client: Client, words: Words): Promise<Reply> {
+async function invalidate(client: Client, words: Args): Promise<Reply> {
   if (upper(words[1]) !== "TAG" || words.length < 3) return errorReply(syntaxError);
   const done = await client.services.keyspace.invalidate(client.namespace, tagsIn(words));
   if (done instanceof CacheError) return errorOf(done);

@@ -2,7 +2,7 @@
 
 import { emptyBytes } from "../../../base/bytes.js";
 import type { Slot } from "../../../model/ids.js";
-import { textOf, type Words } from "../../../redis/types/words.js";
+import { type Args, textOf } from "../../../redis/types/args.js";
 import { errorReply, ok, type Reply } from "../../../resp/reply.js";
 import { type Client, clientCommands, type WatchedKey } from "../client.js";
 import { encodedText } from "../data.js";
@@ -29,7 +29,7 @@ function exec(client: Client): Reply | Promise<Reply> {
   });
 }
 
-async function watch(client: Client, [, ...keys]: Words): Promise<Reply> {
+async function watch(client: Client, [, ...keys]: Args): Promise<Reply> {
   if (client.transaction !== undefined) return errorReply("ERR WATCH inside MULTI is not allowed");
   const { watched, namespace, services } = client;
   const watchedKeys = new Set(

@@ -2,7 +2,7 @@
 
 import { needsVersion } from "../../../model/cluster-version.js";
 import { limits } from "../../../model/limits.js";
-import { bigintOf, CommandError, integerOf, type Words } from "../../../redis/types/words.js";
+import { type Args, bigintOf, CommandError, integerOf } from "../../../redis/types/args.js";
 import type { Reply } from "../../../resp/reply.js";
 import { type Client, clientCommands } from "../client.js";
 
@@ -10,7 +10,7 @@ const versionNeeded = 3;
 /** The longest time of a timer. */
 const timerMsMax = 2 ** 31 - 1;
 
-async function wait(client: Client, [, count, timeout]: Words): Promise<Reply> {
+async function wait(client: Client, [, count, timeout]: Args): Promise<Reply> {
   const wanted = integerOf(count);
   const ms = Number(bigintOf(timeout, "ERR timeout is not an integer or out of range"));
   if (ms < 0) throw new CommandError("ERR timeout is negative");

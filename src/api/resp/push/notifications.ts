@@ -4,7 +4,7 @@
 import { concatBytes } from "../../../base/bytes.js";
 import type { RemovalCause, RemovalListener } from "../../../model/shard-store.js";
 import { announces, type KeyEvent } from "../../../redis/key-events.js";
-import { bytesOf } from "../../../redis/types/words.js";
+import { bytesOf } from "../../../redis/types/args.js";
 import type { OneSlots } from "../../../service/one-slots.js";
 import type { Databases } from "../databases.js";
 import type { Published } from "../peers.js";

@@ -2,9 +2,9 @@
 // that nobody hears is gone.
 
 import { matchesGlob } from "../../../model/glob.js";
-import { bytesOf, textOf } from "../../../redis/types/words.js";
+import { bytesOf, textOf } from "../../../redis/types/args.js";
 import type { Reply } from "../../../resp/reply.js";
-import type { DoorRows, Peers, Published, Viewer } from "../peers.js";
+import type { PeerRows, Peers, Published, Viewer } from "../peers.js";
 
 /** Channels, patterns and sharded channels are apart from each other. */
 export type ChannelKind = "channel" | "pattern" | "shard";
@@ -109,7 +109,7 @@ export class PubSub {
    * The names that subscribers here follow, or these names, with their numbers of subscribers.
    * Only subscribers that the viewer may see count.
    */
-  rows(kind: ChannelKind, names: readonly Uint8Array[], viewer: Viewer | undefined): DoorRows {
+  rows(kind: ChannelKind, names: readonly Uint8Array[], viewer: Viewer | undefined): PeerRows {
     const followers = this.#followers[kind];
     const countOf = (name: string): number => {
       const all = followers.get(name) ?? new Set();
@@ -127,12 +127,12 @@ export class PubSub {
     kind: ChannelKind,
     names: readonly Uint8Array[],
     viewer: Viewer | undefined,
-  ): Promise<DoorRows> {
+  ): Promise<PeerRows> {
     return this.#peers.rows({ of: kind, names, viewer });
   }
 
   /** A line for each client of all nodes that the viewer may see. */
-  clients(viewer: Viewer | undefined): Promise<DoorRows> {
+  clients(viewer: Viewer | undefined): Promise<PeerRows> {
     return this.#peers.rows({ of: "client", names: [], viewer });
   }
 }

@@ -3,8 +3,8 @@
 
 import type { Sequence, ShardId } from "../../../model/ids.js";
 import type { ShardMap } from "../../../model/shard-map.js";
+import { bytesOf, textOf } from "../../../redis/types/args.js";
 import type { SeenKey } from "../../../redis/types/items.js";
-import { bytesOf, textOf } from "../../../redis/types/words.js";
 import type { Reply } from "../../../resp/reply.js";
 import type { SentNews } from "../../../service/invalidation/news-since.js";
 import type { OneSlots } from "../../../service/one-slots.js";

@@ -26,7 +26,7 @@ import {
 } from "../../state/operation.js";
 import { primaryCounts } from "../candidates.js";
 import type { ProposalBook } from "../proposals.js";
-import { Homecoming } from "../regions/homecoming.js";
+import { Failback } from "../regions/failback.js";
 import type { LeaderView, RosterEntry } from "../roster.js";
 import { groupOf } from "./departures.js";
 
@@ -63,7 +63,7 @@ type Beginning = {
 
 /** The hand-overs of one leadership. */
 export class HandOvers {
-  readonly #homecoming = new Homecoming();
+  readonly #homecoming = new Failback();
   readonly #firstSeen = new Map<number, Instant>();
   readonly #askedAt = new Map<number, Instant>();
   readonly #pausedUntil = new Map<ShardId, Instant>();

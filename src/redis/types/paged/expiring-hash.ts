@@ -3,7 +3,7 @@
 // every write removes some of them.
 
 import { emptyBytes } from "../../../base/bytes.js";
-import { bytesOf, textOf } from "../words.js";
+import { bytesOf, textOf } from "../args.js";
 import type { PageTree } from "./page-tree.js";
 import { PagedHash } from "./paged-collections.js";
 import { bytesOfScore, scoreIn, scoreOrder, scoreOrderBytes } from "./score-bytes.js";

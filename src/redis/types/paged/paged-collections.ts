@@ -2,8 +2,8 @@
 // pages; nothing reads a whole collection.
 
 import { emptyBytes } from "../../../base/bytes.js";
+import { bytesOf, textOf } from "../args.js";
 import type { End, Hash, List, Members, ScanPart, Scored, Scores } from "../collection-access.js";
-import { bytesOf, textOf } from "../words.js";
 import type { PageTree, PathSpot } from "./page-tree.js";
 import { bytesOfScore, scoreIn, scoreOrder, scoreOrderBytes } from "./score-bytes.js";
 import type { Trees } from "./trees.js";

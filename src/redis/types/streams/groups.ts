@@ -3,8 +3,8 @@
 // few of them.
 
 import { Reader, Writer } from "../../../base/binary.js";
+import { bytesOf, textOf } from "../args.js";
 import type { EntryTree } from "../paged/entry-tree.js";
-import { bytesOf, textOf } from "../words.js";
 import { type Stream, treeOf } from "./stream.js";
 import { idBytes, idIn, lowestId, type StreamId } from "./stream-id.js";
 

@@ -1,7 +1,7 @@
 // The ids of a stream's entries: milliseconds and a number, each of 64 bits. Here they are one
 // number, so that they compare and count as such.
 
-import { bigintOf, CommandError, textOf } from "../words.js";
+import { bigintOf, CommandError, textOf } from "../args.js";
 
 export type StreamId = bigint;
 

@@ -2,9 +2,9 @@
 // groups are in groups.ts.
 
 import { Reader, Writer } from "../../../base/binary.js";
+import { bytesOf, CommandError } from "../args.js";
 import type { Range } from "../collection-access.js";
 import type { EntryTree } from "../paged/entry-tree.js";
-import { bytesOf, CommandError } from "../words.js";
 import type { Work } from "../work.js";
 import {
   highestId,

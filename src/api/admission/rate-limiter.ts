@@ -1,0 +1,110 @@
+// How many requests a second one client may send to this node, and one user with all its clients.
+// So a runaway process cannot take the node from the others. Requests above the bound are refused
+// before they cost anything, with the time after which to come back.
+
+import { RateBucket } from "../../base/rate-bucket.js";
+import type { Instant } from "../../base/time.js";
+import { CacheError } from "../../model/cache-error.js";
+import { limits } from "../../model/limits.js";
+import type { Clock } from "../../ports/clock.js";
+
+export type ClientRates = {
+  /** Requests a second; undefined = no bound. */
+  readonly perClient: number | undefined;
+  readonly perUser: number | undefined;
+};
+
+/** The `details` of the refusal. */
+export type RetryAfter = { readonly retryAfterMs: number };
+
+/** The bounds of one client. */
+export class RateLimiter {
+  readonly #clock: Clock;
+  readonly #buckets: readonly RateBucket[];
+
+  constructor(clock: Clock, buckets: readonly RateBucket[]) {
+    this.#clock = clock;
+    this.#buckets = buckets;
+  }
+
+  /** @throws {CacheError} OVERLOADED when so many requests are more than the client may send now */
+  take(requests = 1): void {
+    const now = this.#clock.now();
+    const waitMs = this.waitMs(now);
+    if (waitMs > 0) {
+      const details: RetryAfter = { retryAfterMs: Math.ceil(waitMs) };
+      const what = "this client or its user sends more requests than the node allows";
+      const text = `${what}; come back in ${details.retryAfterMs} ms`;
+      throw new CacheError("OVERLOADED", text, { details });
+    }
+    this.charge(now, requests);
+  }
+
+  /** For how long the client may send nothing; 0 = it may now. */
+  waitMs(now: Instant): number {
+    let waitMs = 0;
+    for (const bucket of this.#buckets) waitMs = Math.max(waitMs, bucket.waitMs(now));
+    return waitMs;
+  }
+
+  /** Counts requests. They may be more than what is left: the next ones wait for that. */
+  charge(now: Instant, requests: number): void {
+    for (const bucket of this.#buckets) bucket.take(now, requests);
+  }
+}
+
+export class RateLimiters {
+  readonly #rates: ClientRates;
+  readonly #clock: Clock;
+  readonly #users = new Map<string, RateBucket>();
+  /** Clients of unary calls, by address. Those that called last stand last. */
+  readonly #callers = new Map<string, RateLimiter>();
+
+  constructor(rates: ClientRates, clock: Clock) {
+    this.#rates = rates;
+    this.#clock = clock;
+  }
+
+  /** The bounds of a new client; undefined = it has none. */
+  open(user: string | undefined): RateLimiter | undefined {
+    const { perClient, perUser } = this.#rates;
+    const buckets: RateBucket[] = [];
+    if (perClient !== undefined) buckets.push(this.#bucket(perClient));
+    if (perUser !== undefined && user !== undefined) buckets.push(this.#ofUser(user, perUser));
+    return buckets.length === 0 ? undefined : new RateLimiter(this.#clock, buckets);
+  }
+
+  /** The bounds of the client that makes unary calls from this address. */
+  caller(address: string, user: string | undefined): RateLimiter | undefined {
+    const name = `${address} ${user ?? ""}`;
+    const bound = this.#callers.get(name) ?? this.open(user);
+    if (bound === undefined) return undefined;
+    this.#callers.delete(name);
+    this.#callers.set(name, bound);
+    forgetOldest(this.#callers);
+    return bound;
+  }
+
+  #ofUser(user: string, perSecond: number): RateBucket {
+    const bucket = this.#users.get(user) ?? this.#bucket(perSecond);
+    this.#users.delete(user);
+    this.#users.set(user, bucket);
+    forgetOldest(this.#users);
+    return bucket;
+  }
+
+  /** A second's requests may come at once. */
+  #bucket(perSecond: number): RateBucket {
+    const bucket = new RateBucket();
+    bucket.change(perSecond, perSecond, this.#clock.now());
+    return bucket;
+  }
+}
+
+function forgetOldest(map: Map<string, unknown>): void {
+  if (map.size <= limits.boundedCallersMax) return;
+  for (const oldest of map.keys()) {
+    map.delete(oldest);
+    return;
+  }
+}

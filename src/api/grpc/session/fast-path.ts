@@ -1,0 +1,129 @@
+// Answers the plain gets and sets in a frame of a request stream, straight from its bytes and into
+// the frame of answers. Hot path: bench:sdk.
+
+import type { ShardFastPath } from "../../../driver/shard/fast-path.js";
+import { lapsed, lapsedRead } from "../../../driver/shard/refusals.js";
+import type { CacheError } from "../../../model/cache-error.js";
+import type { ClientId } from "../../../model/ids.js";
+import { limits } from "../../../model/limits.js";
+import type { ClientConnection } from "../../../service/client-connection.js";
+import type { FastPath, FastPathRoute } from "../../../service/fast-path.js";
+import type { FrameReader } from "../../../wire/frame-reader.js";
+import { resultStatus, writeHit, writeMiss, writeStored } from "../../../wire/reply-frames.js";
+import type { ItemFrame } from "../../../wire/request-frames.js";
+import { writeConcerns } from "../request-fields.js";
+import { RepeatedText } from "./frame-fields.js";
+import type { OutgoingFrames } from "./outgoing-frames.js";
+
+export type SessionFastPathParts = {
+  readonly plain: FastPath;
+  readonly reader: FrameReader;
+  /** The fields of the present operation. */
+  readonly fields: ItemFrame;
+  readonly out: OutgoingFrames;
+  readonly connection: ClientConnection;
+  readonly refuse: (tag: number, error: CacheError) => void;
+  /** Answers the set that was just logged, once the shard's copies have it. */
+  readonly awaitCopies: (tag: number, row: ShardFastPath, route: FastPathRoute) => void;
+};
+
+export class SessionFastPath {
+  /** Whether the client understands hints about hot keys. */
+  takesHints = false;
+  readonly #parts: SessionFastPathParts;
+  readonly #plain: FastPath;
+  readonly #clientIds = new RepeatedText();
+  /** Where the answers of the batch begin; −1 = there is no batch. */
+  #from = -1;
+  /** The tags that it has answered; those of sets as their complements. */
+  readonly #tags: number[] = [];
+  #answered = 0;
+
+  constructor(parts: SessionFastPathParts) {
+    this.#parts = parts;
+    this.#plain = parts.plain;
+  }
+
+  /** Answers the present get with what is here. False = it needs the general path. */
+  get(tag: number, namespace: string, mayLoad: boolean): boolean {
+    const { fields, reader, out, connection } = this.#parts;
+    const { item, result } = this.#plain;
+    const route = this.#routeOf(namespace);
+    item.point(reader.view, fields.keyAt, fields.keyEnd);
+    // The primary's answer suits every mode.
+    const row = route && this.#plain.read(route, fields.epoch, mayLoad);
+    if (row === undefined) return false;
+    this.#tags[this.#answered++] = tag;
+    if (!result.isHit) {
+      writeMiss(out.results, tag, row.replica.last());
+      return true;
+    }
+    const { expiresAt } = result;
+    const ttlMs = expiresAt === 0 ? -1 : Math.max(1, Math.ceil(expiresAt - item.time));
+    const ageMs = Math.max(0, item.time - row.store.writtenAt(item, result.version));
+    const near = fields.near === 0 ? undefined : connection.nearTerms(namespace, item.key);
+    const hot = this.takesHints ? row.uses.hint(item) : undefined;
+    writeHit(out.results, tag, result, ttlMs, ageMs, near, hot);
+    return true;
+  }
+
+  /**
+   * Carries out the present set. False = it needs the general path, which also finds its faults.
+   * @param mayWait whether another operation may stay unanswered
+   */
+  set(tag: number, namespace: string, mayWait: boolean): boolean {
+    const { fields, reader, out } = this.#parts;
+    const { ttlMs, requestSeq, ackedUpTo, writeConcern, clientIdAt, clientIdEnd } = fields;
+    const idBytes = clientIdEnd - clientIdAt;
+    // Without an identity, a set whose outcome is in doubt could not be repeated.
+    if (idBytes === 0 || idBytes > limits.clientIdMax || requestSeq <= ackedUpTo) return false;
+    if (fields.loadStamp !== 0 || ttlMs > limits.ttlMsMax) return false;
+    if (fields.epoch === 0 || writeConcern >= writeConcerns.length) return false;
+    const client = this.#clientIds.read(reader, clientIdAt, clientIdEnd);
+    const route = this.#routeOf(namespace);
+    if (route === undefined) return false;
+    const { item } = this.#plain;
+    item.point(reader.view, fields.keyAt, fields.keyEnd);
+    item.valueAt = fields.valueAt;
+    item.valueEnd = fields.valueEnd;
+    item.ttl = ttlMs > 0 ? ttlMs : ttlMs < 0 ? "none" : "default";
+    item.writeConcern = writeConcerns[writeConcern];
+    item.clientId = client as ClientId;
+    item.clientAt = clientIdAt;
+    item.clientEnd = clientIdEnd;
+    item.requestSeq = requestSeq;
+    item.ackedUpTo = ackedUpTo;
+    const row = this.#plain.write(route, fields.epoch, mayWait);
+    if (row === undefined) return false;
+    if (item.insync) this.#parts.awaitCopies(tag, row, route);
+    else {
+      this.#tags[this.#answered++] = -1 - tag;
+      writeStored(out.results, tag, resultStatus.stored, item.sequence, 1);
+    }
+    return true;
+  }
+
+  /** Ends the batch. Call it before any other answer is written, and before the frame leaves. */
+  end(): void {
+    const from = this.#from;
+    if (from < 0) return;
+    const answered = this.#answered;
+    this.#from = -1;
+    this.#answered = 0;
+    if (this.#plain.end()) return;
+    this.#parts.out.results.cut(from);
+    for (const tag of this.#tags.slice(0, answered)) {
+      if (tag >= 0) this.#parts.refuse(tag, lapsedRead());
+      else this.#parts.refuse(-1 - tag, lapsed());
+    }
+  }
+
+  /** Begins a batch if there is none. undefined = that is not possible, or the name is unknown. */
+  #routeOf(namespace: string): FastPathRoute | undefined {
+    if (this.#from < 0) {
+      if (!this.#plain.begin()) return undefined;
+      this.#from = this.#parts.out.results.length;
+    }
+    return this.#plain.routeOf(namespace);
+  }
+}

@@ -1,0 +1,108 @@
+// Accepts streams of frames on sockets. They stand for calls of gRPC methods: the same rules say
+// who may open one, and the same handlers serve it.
+
+import type { Socket } from "node:net";
+import { status } from "@grpc/grpc-js";
+import { writeAllAtOnce } from "../../../stream/descriptor.js";
+import type { FrameStream } from "../../../stream/frame-stream.js";
+import { decodeOpening } from "../../../stream/packets.js";
+import { takeOver } from "../../../stream/read-buffer.js";
+import { type Patience, SocketStream } from "../../../stream/socket-stream.js";
+import type { AccessGuard, Caller } from "../../admission/guard.js";
+import { certificateOf, shownBy } from "../../admission/shown-credentials.js";
+import { asCacheError, errorEnding } from "../error-status.js";
+import { admit } from "../guarded.js";
+
+/** Serves a stream whose caller the guard has let through. */
+export type StreamHandler = (stream: FrameStream, caller: Caller) => void;
+
+export type FrameListenerOptions = {
+  readonly guard: AccessGuard;
+  /** By the paths of their methods. */
+  readonly handlers: ReadonlyMap<string, StreamHandler>;
+  /** The longest frame of a caller that was let through. */
+  readonly frameBytesMax: number;
+};
+
+/** What an unknown caller may make this node hold, and for how many milliseconds. */
+const openingBytesMax = 8 * 1024;
+const openingMsMax = 10_000;
+
+/** An application may block its event loop for seconds, and pings first when it is idle. */
+const patience: Patience = { pingTicks: 5, silentTicksMax: 8 };
+
+export class FrameListener {
+  readonly #options: FrameListenerOptions;
+  /** All streams, and whether each has been given to a handler. */
+  readonly #streams = new Map<SocketStream, boolean>();
+  #onEmpty: (() => void) | undefined;
+
+  constructor(options: FrameListenerOptions) {
+    this.#options = options;
+  }
+
+  accept(socket: Socket): void {
+    // Node.js is not done with the socket before the read of its first bytes has returned.
+    process.nextTick(() => this.#serve(takeOver(socket) ?? socket));
+  }
+
+  #serve(socket: Socket): void {
+    const stream = new SocketStream(socket, patience, openingBytesMax, writeAllAtOnce);
+    const late = setTimeout(() => stream.destroy(), openingMsMax);
+    this.#streams.set(stream, false);
+    socket.once("close", () => {
+      clearTimeout(late);
+      this.#streams.delete(stream);
+      if (this.#streams.size === 0) this.#onEmpty?.();
+    });
+    stream.listen({
+      frame: (bytes) => {
+        clearTimeout(late);
+        this.#open(stream, socket, bytes);
+      },
+      closed: () => undefined,
+    });
+  }
+
+  /** Drops the streams that have not opened yet. Resolves when all others have ended, too. */
+  drain(): Promise<void> {
+    for (const [stream, isOpen] of this.#streams) if (!isOpen) stream.destroy();
+    return new Promise((resolve) => {
+      this.#onEmpty = resolve;
+      if (this.#streams.size === 0) resolve();
+    });
+  }
+
+  /** Drops all streams at once. */
+  destroy(): void {
+    for (const stream of this.#streams.keys()) stream.destroy();
+  }
+
+  #open(stream: SocketStream, socket: Socket, bytes: Buffer): void {
+    const { guard, handlers, frameBytesMax } = this.#options;
+    const opening = decodeOpening(bytes);
+    if (opening === undefined) {
+      stream.end({ code: status.INVALID_ARGUMENT, details: "the opening does not decode" });
+      return;
+    }
+    const handle = handlers.get(opening.path);
+    if (handle === undefined) {
+      stream.end({ code: status.UNIMPLEMENTED, details: "this method is served only by gRPC" });
+      return;
+    }
+    let caller: Caller;
+    try {
+      caller = admit(guard, opening.path, () => {
+        const address = socket.remoteAddress ?? "";
+        return shownBy(address, opening.authorization, () => certificateOf(socket));
+      });
+    } catch (error) {
+      stream.end(errorEnding(asCacheError(error)));
+      return;
+    }
+    this.#streams.set(stream, true);
+    stream.frameBytesMax = frameBytesMax;
+    stream.write(Buffer.alloc(0), () => undefined);
+    handle(stream, caller);
+  }
+}

@@ -1,0 +1,223 @@
+// Commands of Redis over HTTP, as Upstash's REST API takes them. A connection of the Redis door
+// runs them, so users, roles, limits and slots are the same at both doors.
+
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { setTimeout as delay } from "node:timers/promises";
+import { CacheError } from "../../model/cache-error.js";
+import { limits } from "../../model/limits.js";
+import { CommandError } from "../../redis/types/args.js";
+import { callerOfRequest } from "../admission/caller.js";
+import type { AccessGuard, Caller } from "../admission/guard.js";
+import type { RateLimiters } from "../admission/rate-limiter.js";
+import { connectionOf, type Reached, strangerOf } from "../console/site.js";
+import type { ApiCalls } from "../grpc/api-calls.js";
+import { errorOf } from "../resp/data.js";
+import type { RedisListener } from "../resp/listener.js";
+import { CommandAnswer } from "./command-answer.js";
+import {
+  type Asked,
+  encodeCommands,
+  RequestError,
+  readCommands,
+  readUrl,
+  type Url,
+} from "./command-request.js";
+
+export type RestApiOptions = {
+  readonly redis: Pick<RedisListener, "open" | "database" | "memory" | "serves" | "isReadNearby">;
+  readonly guard: AccessGuard;
+  readonly bounds: RateLimiters;
+  readonly calls: Pick<ApiCalls, "serves" | "answer">;
+  /** The nodes of the cluster, whose pages and names are no strangers'. */
+  readonly nodes: () => readonly Reached[];
+};
+
+/** JSON may need six characters for one byte of a word. */
+const bodyBytesMax = 2 * limits.respRequestBytesMax;
+/** Milliseconds that running requests have when the node stops. */
+const drainMs = 500;
+const lookMs = 10;
+const methods: readonly (string | undefined)[] = ["GET", "HEAD", "POST", "PUT"];
+const usual = { "cache-control": "no-store", "x-content-type-options": "nosniff" };
+
+export class RestApi {
+  readonly #options: RestApiOptions;
+  #running = 0;
+
+  constructor(options: RestApiOptions) {
+    this.#options = options;
+  }
+
+  /** Whether a request is for this door, and not for a page that does not exist. */
+  isFor({ method, headers, url = "" }: IncomingMessage): boolean {
+    if (method !== "GET" && method !== "HEAD") return true;
+    const [, first = "", , third = ""] = url.split(/[/?]/);
+    if (headers.authorization !== undefined) return first !== "";
+    return this.#options.redis.serves(first === "db" ? third : first);
+  }
+
+  async answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    this.#running++;
+    response.once("close", () => {
+      this.#running--;
+    });
+    try {
+      if (!methods.includes(request.method)) {
+        refuse(response, 405, "ERR only GET, HEAD, POST and PUT are allowed", {
+          allow: "GET, POST",
+        });
+        return;
+      }
+      const url = readUrl(request.url ?? "/");
+      const caller = this.#callerOf(request, url);
+      const hasBody = request.method === "POST" || request.method === "PUT";
+      const body = hasBody ? await this.#read(request) : undefined;
+      const [path = ""] = (request.url ?? "").split("?", 1);
+      if (body !== undefined && this.#options.calls.serves(path)) {
+        this.#options.calls.answer(request, response, path, body);
+        return;
+      }
+      const isStream = /\btext\/event-stream\b/.test(request.headers.accept ?? "");
+      this.#run(request, response, caller, readCommands(url, body, isStream));
+    } catch (error) {
+      if (response.headersSent || response.destroyed) return;
+      if (error instanceof RequestError || error instanceof CommandError)
+        refuse(response, 400, error.message);
+      else if (error instanceof CacheError) refuseCaller(response, error);
+      else throw error;
+    }
+  }
+
+  /** Waits until the running requests are answered, but not long. */
+  async close(): Promise<void> {
+    const until = performance.now() + drainMs;
+    while (this.#running > 0 && performance.now() < until) await delay(lookMs);
+  }
+
+  /**
+   * Who asks. Only a token proves that the caller itself wants this: a browser has its address, and
+   * perhaps a certificate, and uses them for any page that it shows.
+   * @throws {CacheError} UNAUTHENTICATED, or PERMISSION_DENIED for pages of other sites
+   */
+  #callerOf(request: IncomingMessage, { token }: Url): Caller {
+    const { guard, nodes } = this.#options;
+    const { headers, socket } = request;
+    const isInAddress = token !== undefined && headers.authorization === undefined;
+    const caller =
+      isInAddress && !guard.isOpen
+        ? guard.authenticate({ address: socket.remoteAddress ?? "", token })
+        : callerOfRequest(request, guard);
+    if (caller.shown?.kind === "token") return caller;
+    const refusal = strangerOf({ headers, ...connectionOf(socket), nodes: nodes() }, false);
+    if (refusal !== undefined) throw new CacheError("PERMISSION_DENIED", refusal);
+    // A browser sends neither to another site without asking it first, and here nobody says yes.
+    const isMeant =
+      headers.authorization !== undefined ||
+      /^application\/json\b/i.test(headers["content-type"] ?? "");
+    if (isMeant) return caller;
+    const how = "any word will do where the cluster has no users";
+    throw new CacheError("UNAUTHENTICATED", `send "Authorization: Bearer TOKEN"; ${how}`);
+  }
+
+  /** @throws {RequestError} when it is too long */
+  async #read(request: IncomingMessage): Promise<Buffer> {
+    const { memory } = this.#options.redis;
+    const holder = { heldBytes: 0, cut: () => request.destroy() };
+    const parts: Buffer[] = [];
+    let length = 0;
+    try {
+      for await (const part of request as AsyncIterable<Buffer>) {
+        length += part.length;
+        if (length > bodyBytesMax) {
+          throw new RequestError(`ERR a request has at most ${limits.respRequestBytesMax} bytes`);
+        }
+        parts.push(part);
+        memory.note(holder, length);
+      }
+    } finally {
+      memory.note(holder, 0);
+    }
+    return parts.length === 1 ? (parts[0] as Buffer) : Buffer.concat(parts);
+  }
+
+  /** @throws {CommandError | CacheError} before any command runs, if the database cannot be used */
+  #run(
+    request: IncomingMessage,
+    response: ServerResponse,
+    caller: Caller,
+    { form, commands, database }: Asked,
+  ): void {
+    const { redis, bounds, guard } = this.#options;
+    const selected = database === undefined ? undefined : redis.database(database);
+    const denied = selected && guard.mayDo(caller, "read", selected.namespace);
+    if (denied !== undefined) throw denied;
+    if (commands.length === 0) {
+      send(response, 200, "[]");
+      return;
+    }
+    const { headers, socket } = request;
+    const isRaw = isRawWanted(request, form);
+    const { remoteAddress = "" } = socket;
+    let connection: ReturnType<typeof redis.open>;
+    const answer = new CommandAnswer({
+      response,
+      form,
+      count: commands.length,
+      isBase64: headers["upstash-encoding"] === "base64",
+      isRaw,
+      headers: () => {
+        const isNearby = connection !== undefined && redis.isReadNearby(connection.namespace);
+        const past = isNearby ? Buffer.from(connection?.past.token() ?? []) : Buffer.alloc(0);
+        if (past.length === 0) return usual;
+        return { ...usual, "upstash-sync-token": past.toString("base64url") };
+      },
+    });
+    const bound = bounds.caller(remoteAddress, caller.name);
+    const visitor = { caller, bound, isBrief: form !== "stream", ...selected };
+    connection = redis.open(answer, `${socket.localAddress}:${socket.localPort}`, visitor);
+    if (connection === undefined) {
+      refuse(response, 503, "ERR max number of clients reached");
+      return;
+    }
+    const seen = headers["upstash-sync-token"];
+    if (typeof seen === "string" && seen !== "")
+      connection.past.remember(Buffer.from(seen, "base64url"));
+    const all = form === "multi-exec" ? [["MULTI"], ...commands, ["EXEC"]] : commands;
+    answer.emit("data", encodeCommands(all));
+  }
+}
+
+/** @throws {RequestError} when the wanted format is none, or does not go with the rest */
+function isRawWanted({ headers }: IncomingMessage, form: Asked["form"]): boolean {
+  const format = headers["upstash-response-format"] ?? "json";
+  if (format === "json" || form === "multi-exec" || form === "stream") return false;
+  if (format !== "resp2") throw new RequestError("ERR Upstash-Response-Format is json or resp2");
+  if (headers["upstash-encoding"] !== "base64") return true;
+  throw new RequestError("ERR Upstash-Encoding does not go with Upstash-Response-Format: resp2");
+}
+
+function refuseCaller(response: ServerResponse, error: CacheError): void {
+  const isUnknown = error.code === "UNAUTHENTICATED";
+  const headers = isUnknown ? { "www-authenticate": "Bearer" } : {};
+  refuse(response, isUnknown ? 401 : 403, errorOf(error).text, headers);
+}
+
+function refuse(
+  response: ServerResponse,
+  status: number,
+  error: string,
+  headers: Readonly<Record<string, string>> = {},
+): void {
+  send(response, status, JSON.stringify({ error }), headers);
+}
+
+function send(
+  response: ServerResponse,
+  status: number,
+  body: string,
+  headers: Readonly<Record<string, string>> = {},
+): void {
+  const type = { "content-type": "application/json", "content-length": Buffer.byteLength(body) };
+  response.writeHead(status, { ...type, ...usual, ...headers });
+  response.end(body);
+}

@@ -1,0 +1,372 @@
+// The Redis doors of a node. Both speak the same protocol: over the cluster port, clients find the
+// right node themselves; over the proxy port, this node finds it for them.
+
+import { randomInt } from "node:crypto";
+import { createServer, type Server, type Socket } from "node:net";
+import { setTimeout as delay } from "node:timers/promises";
+import type { NodeDriver } from "../../driver/node.js";
+import { limits } from "../../model/limits.js";
+import { openFilesMax } from "../../platform/descriptor-watch.js";
+import type { OnSocket } from "../../platform/tls-listener.js";
+import type { Clock } from "../../ports/clock.js";
+import type { Logger } from "../../ports/logger.js";
+import { bytesOf, textOf } from "../../redis/types/args.js";
+import { ReplyWriter } from "../../resp/reply-writer.js";
+import type { AdminService } from "../../service/admin/admin-service.js";
+import {
+  countedByRole,
+  type NamespaceStatistics,
+} from "../../service/admin/namespace-statistics.js";
+import type { ClientCache } from "../../service/client-cache.js";
+import type { FastPath } from "../../service/fast-path.js";
+import type { InvalidationService } from "../../service/invalidation/invalidation.js";
+import type { KeyScan } from "../../service/key-scan.js";
+import type { OneSlots } from "../../service/one-slots.js";
+import type { AccessGuard } from "../admission/guard.js";
+import type { RateLimiters } from "../admission/rate-limiter.js";
+import { TurnShare } from "../admission/turn-share.js";
+import type { ImportGate } from "../import/import-gate.js";
+import { allCommands } from "./all-commands.js";
+import type { Client, Services } from "./client.js";
+import { ClientMemory } from "./client-memory.js";
+import { isVisible } from "./client-visibility.js";
+import { ClusterView } from "./cluster-view.js";
+import { CommandIndex } from "./command-index.js";
+import { CommandStats } from "./command-stats.js";
+import { lineOf } from "./commands/client.js";
+import { Connection, type SharedParts } from "./connection.js";
+import { Data } from "./data.js";
+import { type Database, Databases } from "./databases.js";
+import { direct } from "./direct-socket.js";
+import { RespFastPath } from "./fast-path.js";
+import { Keyspace } from "./keyspace.js";
+import { awaitedKeys, NodeInfo } from "./node-info.js";
+import { type PeerRequest, Peers, type PeersOptions, type Published } from "./peers.js";
+import { ChangeFeed } from "./push/change-feed.js";
+import { Notifications } from "./push/notifications.js";
+import { PubSub } from "./push/pubsub.js";
+import { Tracking } from "./push/tracking.js";
+import { ScriptStore } from "./script-store.js";
+import { liveSettings, Settings } from "./settings.js";
+import type { Visitor, Wire } from "./wire.js";
+
+export type RedisListenerOptions = {
+  readonly node: NodeDriver;
+  readonly cache: ClientCache;
+  readonly plain: FastPath;
+  readonly invalidations: Pick<InvalidationService, "invalidate" | "subscriptions">;
+  readonly keys: Pick<KeyScan, "scan">;
+  readonly imports: ImportGate;
+  readonly slots: OneSlots;
+  readonly statistics: Pick<NamespaceStatistics, "ask">;
+  readonly admin: Pick<AdminService, "change">;
+  readonly guard: AccessGuard;
+  readonly bounds: RateLimiters;
+  /** Makes connections secure. Absent = they stay as they are. */
+  readonly secured?: ((onSocket: OnSocket) => OnSocket) | undefined;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** The version of this release. */
+  readonly version: string;
+  /** Where others reach the cluster port, "host:port"; empty = there is none. */
+  readonly advertised: string;
+  readonly isReady: () => boolean;
+};
+
+type Kind = "cluster" | "proxy";
+
+/** Milliseconds after which a silent client is asked whether it is still there. */
+const keepAliveMs = 60_000;
+/** Open files that are left to the node and to its other doors. */
+const otherFiles = 2048;
+
+export class RedisListener {
+  readonly #options: RedisListenerOptions;
+  readonly #services: Services;
+  readonly #clients = new Map<number, Connection>();
+  readonly #clientsMax: number;
+  readonly #servers: Server[] = [];
+  readonly #open = new Set<Kind>();
+  readonly #shared: SharedParts;
+  readonly #connections = { accepted: 0, rejected: 0 };
+  /** Another beginning for each node: over the proxy port, clients of all nodes are in one list. */
+  #lastId = randomInt(1, 4096) * 2 ** 28;
+
+  constructor(options: RedisListenerOptions) {
+    const { bounds, plain, guard, logger } = options;
+    const writer = new ReplyWriter();
+    this.#options = options;
+    this.#shared = {
+      bounds,
+      guard,
+      logger,
+      writer,
+      quick: new RespFastPath({ plain, guard, writer }),
+      index: new CommandIndex(allCommands),
+      traffic: { bytesIn: 0, bytesOut: 0 },
+      share: new TurnShare(),
+      memory: new ClientMemory(),
+    };
+    const files = openFilesMax() ?? Number.POSITIVE_INFINITY;
+    const usable = Math.max(Math.floor(files / 2), files - otherFiles);
+    this.#clientsMax = Math.min(limits.respClientsMax, usable);
+    this.#services = this.#createServices();
+    guard.onAccessChange(() => {
+      for (const client of this.#clients.values()) client.recheckAccess();
+    });
+  }
+
+  /** Listens on "host:port". @throws {Error} when the address cannot be bound */
+  listen(kind: Kind, address: string): Promise<void> {
+    const colon = address.lastIndexOf(":");
+    const host = address.slice(0, colon).replace(/^\[|\]$/g, "");
+    const accept = (socket: Socket): void => this.#accept(socket, kind, address);
+    const secure = this.#options.secured?.(accept);
+    const alive = { keepAlive: true, keepAliveInitialDelay: keepAliveMs };
+    const options = {
+      noDelay: true,
+      allowHalfOpen: true,
+      pauseOnConnect: secure === undefined,
+      ...alive,
+    };
+    const server = createServer(options, secure ?? accept);
+    return new Promise((resolve, reject) => {
+      server.once("error", reject);
+      server.listen({ host, port: Number(address.slice(colon + 1)), backlog: 1024 }, () => {
+        server.off("error", reject);
+        this.#servers.push(server);
+        this.#open.add(kind);
+        resolve();
+      });
+    });
+  }
+
+  /**
+   * Ends all connections; what was answered still leaves. Busy clients have some time, in which
+   * they are sent to other nodes: an end in the middle would cost them a retry.
+   */
+  async close(): Promise<void> {
+    const closed = this.#servers.map(
+      (server) => new Promise<void>((resolve) => server.close(() => resolve())),
+    );
+    const until = performance.now() + drainMs;
+    const heard = new Map<Connection, number>();
+    while (this.#clients.size > 0 && performance.now() < until) {
+      for (const client of this.#clients.values()) {
+        if (heard.get(client) === client.arrivals) client.end();
+        heard.set(client, client.arrivals);
+      }
+      await delay(quietMs);
+    }
+    for (const client of this.#clients.values()) client.end();
+    const cut = setTimeout(() => {
+      for (const client of this.#clients.values()) client.destroy();
+    }, drainMs);
+    await Promise.all(closed);
+    // The servers do not know the connections that were taken over.
+    const cutAt = performance.now() + 2 * drainMs;
+    while (this.#clients.size > 0 && performance.now() < cutAt) await delay(quietMs);
+    clearTimeout(cut);
+  }
+
+  /** What all clients keep in memory. Other doors that read for them add to it. */
+  get memory(): ClientMemory {
+    return this.#shared.memory;
+  }
+
+  /** Whether there is a command of this name. */
+  serves(name: string): boolean {
+    const bytes = bytesOf(name);
+    return this.#shared.index.find(bytes, 0, bytes.length) !== undefined;
+  }
+
+  /** The database with this number. @throws {CommandError} when there is none */
+  database(number: string): Database {
+    return this.#services.databases.named(bytesOf(number), "proxy");
+  }
+
+  /** Whether copies may answer reads in the namespace. */
+  isReadNearby(namespace: string): boolean {
+    return this.#services.keyspace.isReadNearby(namespace);
+  }
+
+  /**
+   * Serves a client of another door, which brings requests of this protocol and takes the replies.
+   * Undefined = there are too many clients.
+   */
+  open(wire: Wire, door: string, visitor: Visitor): Connection | undefined {
+    if (this.#clients.size >= this.#clientsMax) return undefined;
+    const id = ++this.#lastId;
+    const options = { id, kind: "proxy", door, services: this.#services, visitor } as const;
+    return this.#keep(wire, new Connection(wire, options, this.#shared));
+  }
+
+  #accept(socket: Socket, kind: Kind, door: string): void {
+    // A client that goes away in the middle is no error of ours.
+    socket.on("error", () => undefined);
+    if (this.#clients.size >= this.#clientsMax) {
+      this.#connections.rejected++;
+      socket.end("-ERR max number of clients reached\r\n", () => socket.destroy());
+      return;
+    }
+    const id = ++this.#lastId;
+    const options = { id, kind, door, services: this.#services };
+    const wire = this.#options.secured === undefined ? direct(socket) : socket;
+    this.#keep(wire, new Connection(wire, options, this.#shared));
+  }
+
+  #keep(wire: Wire, connection: Connection): Connection {
+    this.#connections.accepted++;
+    this.#clients.set(connection.id, connection);
+    wire.once("close", () => {
+      this.#clients.delete(connection.id);
+      connection.closed();
+    });
+    return connection;
+  }
+
+  #createPeers(
+    shared: Pick<PeersOptions, "self" | "calls" | "clock" | "map" | "clusterVersion">,
+  ): Peers {
+    const { node, advertised } = this.#options;
+    return new Peers({
+      ...shared,
+      // A port that could not be bound is no place to send anyone to.
+      address: () => (this.#open.has("cluster") ? advertised : ""),
+      isConnected: (id) => node.options.ports.transport.factsOf(id) !== undefined,
+      receive: (question) => this.#receive(question),
+      rows: ({ of, names, viewer }) => {
+        if (of !== "client") return this.#services.pubsub.rows(of, names, viewer);
+        const visible = [...this.#clients.values()].filter((one) => isVisible(one, viewer));
+        return visible.map((one) => ({ name: bytesOf(lineOf(one)), count: 1 }));
+      },
+    });
+  }
+
+  #createServices(): Services {
+    const { node, cache, admin, invalidations, statistics, clock, slots } = this.#options;
+    const { advertised, version, imports, keys } = this.#options;
+    const { self, calls, bootId } = node;
+    const map = () => node.map();
+    const clusterVersion = () => node.state.clusterVersion;
+    const shared = { self, calls, clock, map, clusterVersion };
+    const peers = this.#createPeers(shared);
+    node.onTick((now) => peers.tick(now));
+    const isServed = (id: number): boolean => {
+      const shard = map().shards[id];
+      if (shard?.primary?.node === self) return node.shard(shard.id)?.mayServe() === true;
+      return shard?.primary !== undefined;
+    };
+    const { subscriptions } = invalidations;
+    const tracking = new Tracking(
+      { map, slots },
+      (hearing) => new ChangeFeed({ ...shared, subscriptions, ...hearing }),
+    );
+    const pubsub = new PubSub(peers);
+    const databases = new Databases({ node, admin, clock });
+    const notifications = new Notifications({ databases, slots, pubsub });
+    node.options.engine.listen(notifications);
+    const stats = new CommandStats();
+    const data = new Data({
+      notifications,
+      ...shared,
+      cache,
+      databases,
+      imports,
+      leaseMs: () => node.state.settings.leaseMs,
+      processName: `wait-${bootId}`,
+      slots,
+      tracking,
+      publish: (published) => pubsub.send([published]),
+      addressOf: (id) => peers.addressOf(id),
+      writesInWait: () => node.writesInWait,
+      servesHere: (slot) => {
+        const { shards, slotTable } = map();
+        const shard = shards[slotTable[slot] ?? -1];
+        return shard?.primary?.node === self && node.shard(shard.id)?.mayServe() === true;
+      },
+    });
+    const keyspace = new Keyspace({ node, keys, clock, databases, invalidations, statistics });
+    const port = Number(advertised.slice(advertised.lastIndexOf(":") + 1)) || 0;
+    const scripts = new ScriptStore(peers);
+    const parts = { databases, tracking, scripts, stats, pubsub };
+    const facts = () => this.#facts();
+    const info = new NodeInfo({ ...parts, version, port, notifications, runId: bootId, facts });
+    node.onTick((now) => info.tick(now));
+    return {
+      ...parts,
+      data,
+      keyspace,
+      cluster: new ClusterView({ self, map, peers, isServed }),
+      info,
+      settings: new Settings(liveSettings(stats, tracking)),
+      commands: allCommands,
+      clients: this.#clients as ReadonlyMap<number, Client>,
+    };
+  }
+
+  /** Carries out what another node's door asks for. */
+  #receive(question: PeerRequest): number {
+    const { pubsub, scripts } = this.#services;
+    switch (question.kind) {
+      case "address":
+        return 0;
+      case "messages":
+        return pubsub.deliver(question.messages);
+      case "publish":
+        return pubsub.deliver([this.#withNamespace(question)]);
+      case "publish-all":
+        return pubsub.deliver(
+          question.messages.map((one) => this.#withNamespace({ ...one, isSharded: false })),
+        );
+      case "script":
+        scripts.keep(question.source);
+        return 0;
+      case "forget-scripts":
+        scripts.forget();
+        return 0;
+    }
+  }
+
+  /** A message of cluster version 3 or lower. Only a keyspace notification names its database. */
+  #withNamespace(published: Omit<Published, "namespace">): Published {
+    const database = /^__key(?:space|event)@(\d+)__:/.exec(textOf(published.channel))?.[1];
+    const { databases } = this.#services;
+    const namespace = database === undefined ? undefined : databases.namespaceOf(Number(database));
+    return { ...published, namespace };
+  }
+
+  #facts(): ReturnType<ConstructorParameters<typeof NodeInfo>[0]["facts"]> {
+    const { node, isReady } = this.#options;
+    const items = new Map<string, number>();
+    const sums = { hits: 0, misses: 0, evicted: 0, expired: 0 };
+    for (const { leads, stats, times } of countedByRole(node)) {
+      sums.hits += stats.hits * times;
+      sums.misses += stats.misses * times;
+      sums.evicted += stats.evictedForBytes * times;
+      sums.expired += stats.expirations * times;
+      if (leads) items.set(stats.name, (items.get(stats.name) ?? 0) + stats.items * times);
+    }
+    return {
+      ...sums,
+      items,
+      ...this.#connections,
+      clients: this.#clients.size,
+      waiting: [...this.#clients.values()].filter((one) => one.waits.isWaiting).length,
+      clientsMax: this.#clientsMax,
+      clientBytes: this.#shared.memory.bytes,
+      subscribers: [...this.#clients.values()].filter((one) => one.isSubscriber).length,
+      ...awaitedKeys(this.#clients.values()),
+      watching: [...this.#clients.values()].filter((one) => one.watched.length > 0).length,
+      ...this.#shared.traffic,
+      memoryUsed: node.options.engine.bytesUsed(),
+      memoryMax: node.options.memoryBytes,
+      isReady: isReady(),
+    };
+  }
+}
+
+/** Milliseconds that busy clients have to go elsewhere, and to take their last replies. */
+const drainMs = 500;
+/** A client that has sent nothing for so many milliseconds is not busy. */
+const quietMs = 15;

@@ -1,0 +1,101 @@
+// The short cuts for plain gets and sets. They use key and value where these lie in a frame, and
+// create nothing unless they evict. Each does what the general way would do, or declines; the
+// fuzzer compares them. Hot path: bench:resp.
+
+import type { Sequence } from "../model/ids.js";
+import { limits } from "../model/limits.js";
+import { mayBePageKey } from "../model/page-key.js";
+import { noClient, type PlainItem } from "../model/plain-item.js";
+import type { Eviction } from "../model/shard-store.js";
+import { type Demand, evictionsFor, noEvictions, noItems } from "./budget/budget.js";
+import { nothing } from "./budget/shared-budget.js";
+import { type Handle, none } from "./eviction/item-access.js";
+import { plainFootprint } from "./footprint.js";
+import type { Namespace } from "./namespace.js";
+import type { ShardState } from "./shard-state.js";
+import { expiresAt } from "./write/ttl.js";
+
+/** The item's namespace, if {@link findPlain} can look its key up there. */
+export function namespaceOfPlain(state: ShardState, item: PlainItem): Namespace | undefined {
+  const length = item.keyEnd - item.keyAt;
+  if (length === 0 || length > limits.keyBytesMax) return undefined;
+  if (state.waitingItems !== undefined || mayBePageKey(item.view.getUint8(item.keyAt), length)) {
+    return undefined;
+  }
+  return state.namespaces.use(item.namespace);
+}
+
+/** As {@link ShardState.find}. */
+export function findPlain(state: ShardState, namespace: Namespace, item: PlainItem): Handle {
+  const { index, items } = state;
+  const { owner } = namespace;
+  namespace.hash(item);
+  let present = index.seek(item.hash);
+  while (present !== none && !items.holds(present, owner, item)) present = index.next();
+  return present;
+}
+
+/**
+ * Makes the set its record, at its `time` and `stamp`. Returns the evictions that must be logged
+ * before it; undefined = the set needs `evaluate`. The door has checked its identity and its time
+ * to live.
+ */
+export function decidePlain(state: ShardState, item: PlainItem): readonly Eviction[] | undefined {
+  const namespace = namespaceOfPlain(state, item);
+  if (namespace === undefined) return undefined;
+  const { config } = namespace;
+  const keyLength = item.keyEnd - item.keyAt;
+  const valueLength = item.valueEnd - item.valueAt;
+  if (config.ttlGraceMs > 0 || valueLength > limits.valueBytesMax) return undefined;
+  if (item.clientId !== noClient && !state.dedupe.isNew(item)) return undefined;
+  const present = findPlain(state, namespace, item);
+  // Something of the present item must stay: a source's version, or a dirty value.
+  if (present !== none && (state.items.hasExtras(present) || state.isDirty(namespace, present))) {
+    return undefined;
+  }
+  const bytes = plainFootprint(keyLength + valueLength);
+  if (namespace.budget.wanted !== nothing || !namespace.admits(bytes)) return undefined;
+  const evictions = namespace.hasSpare(bytes)
+    ? noEvictions
+    : evictionsFor(state, namespace, demandOf(state, item, bytes, present));
+  if (typeof evictions === "string" || namespace.ownWanted > 0) return undefined;
+  const { ttl, ttlJitterPct: jitterPct, time: now, stamp: last } = item;
+  const concern = item.writeConcern ?? config.writeConcern;
+  item.insync =
+    concern === "insync" ||
+    (concern === "coherent" && present !== none && state.isLive(namespace, present, now));
+  item.expiresAt = expiresAt({ ttl, jitterPct, config, now, hash: item.hash, last });
+  let sequence = last + 1;
+  for (let i = 0; i < evictions.length; i++) if (evictions[i]?.shard === state.shard) sequence++;
+  item.sequence = sequence as Sequence;
+  const isSameSize = present !== none && state.items.isSameSize(present, item);
+  // Making room may move items, so only this handle stays valid.
+  item.replaces = isSameSize ? present : none;
+  const isRoom = isSameSize || state.memory.keepRoom(keyLength, item, item.sequence);
+  return isRoom ? evictions : undefined;
+}
+
+function demandOf(state: ShardState, item: PlainItem, bytes: number, present: Handle): Demand {
+  const now = item.time;
+  if (present === none) return { growth: { bytes, items: 1 }, replaced: noItems, now };
+  const growth = { bytes: bytes - state.items.bytes(present), items: 0 };
+  return { growth, replaced: [present], now };
+}
+
+/**
+ * Applies a record that replaces a value by one of the same size. Returns false, and changes
+ * nothing, for any other.
+ */
+export function applyInPlace(state: ShardState, item: PlainItem): boolean {
+  const namespace = namespaceOfPlain(state, item);
+  if (namespace === undefined || state.leases.size > 0) return false;
+  let present = item.replaces;
+  item.replaces = none;
+  if (present === none) {
+    present = findPlain(state, namespace, item);
+    if (present === none || !state.items.isSameSize(present, item)) return false;
+  }
+  if (item.clientId !== noClient) state.dedupe.record(item, item.sequence, item.insync);
+  state.overwrite(namespace, present, item);
+  return true;
+}

@@ -1,0 +1,92 @@
+// What a database's catalogue says about the mapped tables: where their rows are, and what the log
+// tells of them. With another picture, the same log means something else (PROTOCOL §14).
+
+/** A table that stores rows of a mapped one: the same, a partition, or one that inherits. */
+export type StoredPart = {
+  /** The database's number of it. */
+  readonly oid: string;
+  /** As SQL writes it. */
+  readonly name: string;
+  /** PostgreSQL's letter: r = table, f = foreign table, v = view. */
+  readonly kind: string;
+  /** Whether the log has its changes at all: not those of UNLOGGED tables. */
+  readonly isLogged: boolean;
+  /** The table under whose number the log has its changes; null = they are not published. */
+  readonly loggedAs: string | null;
+  /** Whether the publication leaves out some rows. */
+  readonly isFiltered: boolean;
+  /** The columns whose old values the log has; null = all. */
+  readonly identity: readonly string[] | null;
+  /** Changes when all its rows are written anew, if the log may lack what happened meanwhile. */
+  readonly file: string | null;
+  /** Changes when it leaves the table that it is a part of, be it for a moment. */
+  readonly joined: string | null;
+};
+
+export type SchemaSnapshot = {
+  readonly schema: string;
+  readonly table: string;
+  /** null = there is no such table. */
+  readonly oid: string | null;
+  readonly columns: readonly string[];
+  /** The columns of the primary key, each with how its values are compared; undefined = unknown. */
+  readonly key: readonly { readonly name: string; readonly kind: string | null }[];
+  /** Changes with everything that can make all rows look different. */
+  readonly shape: string;
+  /** The labels of enumerations in its columns. */
+  readonly labels: readonly string[];
+  /** The publication, and which of its entries concern the table; null = there is no such one. */
+  readonly publication: string | null;
+  /** Whether the publication has all kinds of changes. */
+  readonly isComplete: boolean;
+  readonly parts: readonly StoredPart[];
+};
+
+export type Catalogue = {
+  /** Another text = another picture. */
+  readonly text: string;
+  /** In the order of the mapping. */
+  readonly tables: readonly SchemaSnapshot[];
+};
+
+/** Why the log lacks changes of a table; undefined = it has all. */
+export function gapOf(picture: SchemaSnapshot): string | undefined {
+  const { oid, isComplete, parts } = picture;
+  const name = nameOf(picture);
+  if (oid === null) return `there is no table ${name}`;
+  for (const part of parts) {
+    const of = part.oid === oid ? part.name : `${part.name}, which has rows of ${name},`;
+    if (part.kind === "v" || part.kind === "m") return `${of} is a view, and no log tells of it`;
+    if (part.kind !== "r" || !part.isLogged) return `${of} is not logged`;
+    if (part.loggedAs === null) return `${of} is not in the publication`;
+    if (part.isFiltered) return `${of} is in the publication with some of its rows only`;
+  }
+  return isComplete ? undefined : "the publication leaves out some kinds of changes";
+}
+
+/** How SQL names a table. */
+export function nameOf({ schema, table }: Pick<SchemaSnapshot, "schema" | "table">): string {
+  const [one, other] = [schema, table].map((name) => `"${name.replaceAll('"', '""')}"`);
+  return schema === "public" ? `${other}` : `${one}.${other}`;
+}
+
+/**
+ * Whether all rows are as they were, so that no item of the table is outdated.
+ * @param empty numbers of the parts that never had a row
+ */
+export function hasSameRows(
+  before: SchemaSnapshot,
+  after: SchemaSnapshot,
+  empty: ReadonlySet<string>,
+): boolean {
+  const [old, present] = [before, after].map(({ parts, labels, ...rest }) => JSON.stringify(rest));
+  if (old !== present || before.labels.some((label) => !after.labels.includes(label))) return false;
+  const left = new Map(before.parts.map((part) => [part.oid, JSON.stringify(part)]));
+  for (const part of after.parts) {
+    const previous = left.get(part.oid);
+    left.delete(part.oid);
+    if (previous === undefined ? !empty.has(part.oid) : previous !== JSON.stringify(part))
+      return false;
+  }
+  return left.size === 0;
+}

@@ -1,0 +1,103 @@
+// What other nodes hear (PROTOCOL §13). If only the leader's own link to a node is cut, the node
+// lives, and so does what it holds. So before the leader gives anything up, it asks the nodes that
+// it reaches whom they reach.
+
+import { after, type Duration, type Instant, longAgo } from "../../base/time.js";
+import type { NodeId, Term } from "../../model/ids.js";
+import { type Member, memberText } from "../../model/shard-map.js";
+import type { IndirectProbeQuery, IndirectProbeResponse } from "../lease/message.js";
+import type { LeaderView, RosterEntry } from "./roster.js";
+
+/** The first cluster version whose nodes know the question. */
+const version = 3;
+/** Rounds after which an answer is too old to prove anything. */
+const freshRounds = 3;
+
+export type Addressed = { readonly to: NodeId; readonly message: IndirectProbeQuery };
+
+type Answer = { readonly round: number; readonly heard: ReadonlySet<string> };
+
+/** Who hears whom, as one leadership knows it. */
+export class IndirectProbe {
+  readonly #term: Term;
+  #round = 0;
+  #askedAt: Instant = longAgo;
+  /** The last answer of each process, for as long as it proves anything. */
+  readonly #answers = new Map<string, Answer>();
+  /** The last round in which anybody heard a process. */
+  readonly #heardIn = new Map<string, number>();
+
+  constructor(term: Term) {
+    this.#term = term;
+  }
+
+  /** Whether the last round is over, so that the next one can begin. */
+  isOver({ state, time }: LeaderView): boolean {
+    if (state.clusterVersion < version) return false;
+    return time.hasCome(after(this.#askedAt, everyMs(state.settings.leaseMs)));
+  }
+
+  /** Begins a round: asks these nodes whom they hear. */
+  ask(asked: readonly RosterEntry[], { state, time }: LeaderView): readonly Addressed[] {
+    this.#askedAt = time.now;
+    this.#round++;
+    const since = this.#round - freshRounds;
+    for (const [name, round] of this.#heardIn) if (round < since) this.#heardIn.delete(name);
+    for (const [name, { round }] of this.#answers) if (round < since) this.#answers.delete(name);
+    const nodes = [...state.nodes.values()].flatMap((node) => {
+      return node.state === "GONE" ? [] : [node.id];
+    });
+    const message: IndirectProbeQuery = {
+      kind: "hearing-query",
+      term: this.#term,
+      round: this.#round,
+      // The answers must be here before the next round.
+      withinMs: Math.floor(everyMs(state.settings.leaseMs) / 2),
+      nodes,
+    };
+    return asked.map(({ record }) => ({ to: record.id, message }));
+  }
+
+  /** Returns false for an answer that came too late to count. */
+  answered(from: NodeId, { term, round, incarnation, heard }: IndirectProbeResponse): boolean {
+    if (term !== this.#term || round > this.#round || round <= this.#round - freshRounds) {
+      return false;
+    }
+    const name = memberText({ node: from, incarnation });
+    if ((this.#answers.get(name)?.round ?? 0) >= round) return false;
+    const names = heard.map(memberText);
+    this.#answers.set(name, { round, heard: new Set(names) });
+    for (const one of names) {
+      this.#heardIn.set(one, Math.max(round, this.#heardIn.get(one) ?? 0));
+    }
+    return true;
+  }
+
+  /** The processes that this one heard in the last round; undefined = it has not said. */
+  by(member: Member): ReadonlySet<string> | undefined {
+    const answer = this.#answers.get(memberText(member));
+    return answer?.round === this.#round ? answer.heard : undefined;
+  }
+
+  /**
+   * Whether no node that the leader reaches has heard any of these processes for some rounds.
+   * Before the cluster's nodes know the question, the leader's own silence has to do.
+   */
+  areSilent(members: readonly Member[], { state, roster }: LeaderView): boolean {
+    if (state.clusterVersion < version) return true;
+    const since = this.#round - freshRounds;
+    if (since < 0) return false;
+    const hasSaid = ({ member }: RosterEntry): boolean =>
+      (this.#answers.get(memberText(member))?.round ?? 0) > since;
+    const reached = roster.all.filter(({ live, returned }) => live || returned);
+    return (
+      reached.every(hasSaid) &&
+      members.every((one) => (this.#heardIn.get(memberText(one)) ?? 0) <= since)
+    );
+  }
+}
+
+/** Two rounds fit into a lease: who leads can change before any lease has ended. */
+function everyMs(leaseMs: Duration): Duration {
+  return leaseMs / 4;
+}

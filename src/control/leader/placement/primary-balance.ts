@@ -1,0 +1,101 @@
+// Primaries return by themselves (PROTOCOL §7): a node that was away for a moment keeps its copies,
+// but others lead its shards. Hand-overs even that out, unless somebody wanted it so.
+
+import { after, type Duration, type Instant, later } from "../../../base/time.js";
+import type { NodeId } from "../../../model/ids.js";
+import { expectationOf } from "../../../model/shard-map.js";
+import type { ControlState } from "../../state/control-state.js";
+import type { ProposalBook } from "../proposals.js";
+import type { LeaderView } from "../roster.js";
+import { Pace } from "./move-pace.js";
+import { type PlannedMove, planRoles } from "./rebalance.js";
+
+/** The first version in which a shard says that its primary was asked for. */
+const versionNeeded = 3;
+/**
+ * How long a node must have been there before it leads more. Doubled for each time that it was away
+ * within the window: whoever comes and goes would interrupt its clients each time.
+ */
+const restMs: { readonly first: Duration; readonly most: Duration } = {
+  first: 5000,
+  most: 80_000,
+};
+const windowMs: Duration = 600_000;
+
+const topic = "leveling";
+
+/** The evening out of one leadership. */
+export class PrimaryBalance {
+  readonly #returns = new Map<NodeId, readonly Instant[]>();
+  readonly #pace = new Pace();
+  /** No node leads more before this. */
+  readonly #quietUntil: Instant;
+  /** What was looked at when nothing had to be done. */
+  #level: readonly unknown[] = [];
+  /** Whether hand-overs have begun, which then go on until all nodes have their exact share. */
+  #isAtWork = false;
+
+  constructor(electedAt: Instant) {
+    this.#quietUntil = after(electedAt, restMs.first);
+  }
+
+  /** Notes the nodes that were replaced, fenced or unfenced. */
+  applied(before: ControlState, state: ControlState, now: Instant): void {
+    for (const { id, incarnation, state: standing } of state.nodes.values()) {
+      const was = before.nodes.get(id);
+      if (was === undefined) continue;
+      const isBack = was.state === "FENCED" && standing !== "FENCED";
+      if (!isBack && was.incarnation === incarnation) continue;
+      const recent = (this.#returns.get(id) ?? []).filter((at) => now < after(at, windowMs));
+      this.#returns.set(id, [...recent, now]);
+    }
+  }
+
+  /** @param isAwaited whether a node will be back soon: it changes everything once more */
+  plan(cluster: LeaderView, book: ProposalBook, isAwaited: boolean): void {
+    const { state, roster } = cluster;
+    if (state.clusterVersion < versionNeeded) return;
+    const handOvers = [...state.underWay.values()].filter(({ kind }) => kind === "hand-over");
+    // Moves bring primaries along.
+    const isBusy =
+      isAwaited ||
+      handOvers.length < state.underWay.size ||
+      !state.shards.every((shard) => roster.isServed(shard));
+    const room = this.#pace.room(
+      handOvers.map(({ id }) => id),
+      cluster,
+    );
+    if (isBusy || room <= 0 || book.isTopicBusy(topic)) return;
+    const items = this.#wanted(cluster).flatMap(({ shard: id, to }) => {
+      const shard = state.shards[id];
+      const isFree = shard?.pendingOp === undefined && !book.isShardBusy(id);
+      return isFree && shard !== undefined ? [{ expect: expectationOf(shard), to }] : [];
+    });
+    if (items.length === 0) return;
+    const begun = items.slice(0, room);
+    const shards = begun.map(({ expect }) => expect.shard);
+    const reason = "leadership is evened out";
+    book.propose({ kind: "begin-hand-over", items: begun, reason }, { shards, nodes: [], topic });
+  }
+
+  #wanted({ state, roster, time }: LeaderView): readonly PlannedMove[] {
+    const able = roster.active
+      .map(({ record }) => record.id)
+      .filter((node) => time.hasCome(this.#restsUntil(node)));
+    const seen = [state.shards, state.nodes, able.join()];
+    if (seen.every((one, at) => one === this.#level[at])) return [];
+    const mayLead = (node: NodeId): boolean => able.includes(node);
+    const moves = planRoles(state, { mayLead, isExact: this.#isAtWork });
+    this.#isAtWork = moves.length > 0;
+    this.#level = this.#isAtWork ? [] : seen;
+    return moves;
+  }
+
+  #restsUntil(node: NodeId): Instant {
+    const returns = this.#returns.get(node) ?? [];
+    const last = returns.at(-1);
+    if (last === undefined) return this.#quietUntil;
+    const rest = Math.min(restMs.first * 2 ** (returns.length - 1), restMs.most);
+    return later(this.#quietUntil, after(last, rest));
+  }
+}

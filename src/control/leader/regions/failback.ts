@@ -1,0 +1,33 @@
+// When primaries return to their home region (PROTOCOL §13): once its nodes have been there for a
+// while, so that a region that comes and goes does not move them each time.
+
+import { after, type Duration, type Instant } from "../../../base/time.js";
+import type { LeaderView } from "../roster.js";
+
+const restMs: Duration = 5000;
+/** The same while a node there is missing: it may never come back. */
+const incompleteRestMs: Duration = 60_000;
+
+/** The home region as one leadership sees it. */
+export class Failback {
+  /** Since when the same nodes of this region have been there. */
+  #present: { readonly names: string; readonly since: Instant } | undefined;
+
+  /** The home region if primaries may go there; undefined = not now, or there is none. */
+  region({ state, roster, time }: LeaderView): string | undefined {
+    const { home } = state.settings;
+    const nodes = roster.all.filter(
+      ({ record }) => record.region === home && record.state !== "GONE",
+    );
+    const live = nodes.filter((node) => node.live);
+    if (home === "" || live.length === 0) {
+      this.#present = undefined;
+      return undefined;
+    }
+    const names = live.map(({ record }) => record.id).join();
+    if (this.#present?.names !== names) this.#present = { names, since: time.now };
+    const waitMs = live.length === nodes.length ? restMs : incompleteRestMs;
+    // ⚑ home-rests-first
+    return time.hasCome(after(this.#present.since, waitMs)) ? home : undefined;
+  }
+}

@@ -1,0 +1,54 @@
+// Answers the leader that asks whom this node hears (PROTOCOL §13). It calls them all: a message
+// that came by itself would not show that the way there is open, too.
+
+import { counter, message, struct } from "../base/shape.js";
+import { after, type Instant } from "../base/time.js";
+import type { IndirectProbeQuery, LeaseMessage } from "../control/lease/message.js";
+import type { Incarnation, NodeId } from "../model/ids.js";
+import type { Member } from "../model/shard-map.js";
+import type { PeerCalls } from "./peer-calls.js";
+
+export type IndirectProbeDriverOptions = {
+  readonly self: Member;
+  readonly calls: PeerCalls;
+  readonly send: (to: NodeId, message: LeaseMessage) => void;
+};
+
+/** The process that answers. */
+const presence = message(struct({ incarnation: counter<Incarnation>() }));
+const nothing = new Uint8Array();
+
+export class IndirectProbeDriver {
+  readonly #options: IndirectProbeDriverOptions;
+
+  constructor(options: IndirectProbeDriverOptions) {
+    this.#options = options;
+  }
+
+  /** Says which process is here. */
+  present(reply: (payload: Uint8Array) => void): void {
+    reply(presence.encode({ incarnation: this.#options.self.incarnation }));
+  }
+
+  /** Tells the leader who answered, once all have or the time is over. */
+  answer(leader: NodeId, query: IndirectProbeQuery, now: Instant): void {
+    const { self, calls, send } = this.#options;
+    const { term, round, withinMs, nodes } = query;
+    const heard: Member[] = [self];
+    const others = nodes.filter((node) => node !== self.node);
+    let open = others.length;
+    const tell = (): void => {
+      const { incarnation } = self;
+      send(leader, { kind: "hearing-answer", term, round, incarnation, heard });
+    };
+    if (open === 0) tell();
+    const deadline = after(now, withinMs);
+    for (const to of others) {
+      const { decode } = presence;
+      calls.call({ to, method: "present", payload: nothing, deadline, decode }, (outcome) => {
+        if (outcome.kind === "answered") heard.push({ node: to, ...outcome.answer });
+        if (--open === 0) tell();
+      });
+    }
+  }
+}

@@ -1,0 +1,188 @@
+// Lets a node found a group with others, or join it if it exists (R10). It asks them repeatedly,
+// stores its agreement, and starts its Raft core. It also answers the others' questions.
+
+import { message } from "../../base/shape.js";
+import { after, type Duration, type Instant, longAgo } from "../../base/time.js";
+import type { ControlState } from "../../control/state/control-state.js";
+import type { NodeId } from "../../model/ids.js";
+import type { StoreBatch } from "../../ports/log-store.js";
+import {
+  type BootstrapStep,
+  ClusterBootstrap,
+  type FounderWord,
+  forEarlierRelease,
+  founderQuestion,
+  founderWord,
+  type GivenUp,
+} from "../../raft/bootstrap.js";
+import { decodeMessage } from "../../raft/codec.js";
+import type { GroupMember } from "../../raft/membership.js";
+import type { Raft } from "../../raft/raft.js";
+import type { NodeOptions } from "../node-options.js";
+import type { PeerCalls } from "../peer-calls.js";
+import { beginningBatch, firstBatch, promiseBatch, type RecoveredLog } from "./recover-log.js";
+
+export type BootstrapDriverOptions = {
+  readonly node: NodeOptions;
+  readonly raft: Raft;
+  readonly calls: PeerCalls;
+  readonly state: () => ControlState;
+  /** The state on the node's disk; undefined = it already belongs to a group. */
+  readonly recovered: RecoveredLog["founding"];
+  readonly onFatal: (reason: string) => void;
+};
+
+/** Milliseconds between two questions to each node, and for each answer. */
+const askEveryMs: Duration = 100;
+const answerMsMax: Duration = 400;
+
+const wordFormat = message(founderWord);
+const questionFormat = message(founderQuestion);
+
+export class BootstrapDriver {
+  readonly #options: BootstrapDriverOptions;
+  readonly #founding: ClusterBootstrap | undefined;
+  #isOpen: boolean;
+  #askAt: Instant = longAgo;
+  #storing = false;
+
+  constructor(options: BootstrapDriverOptions) {
+    this.#options = options;
+    const { node, calls, recovered } = options;
+    this.#isOpen = recovered !== undefined;
+    const addresses = [node.address, node.firstAddresses.get(node.self.id) ?? node.address];
+    this.#founding =
+      recovered && new ClusterBootstrap(node.self, node.founders, { ...recovered, addresses });
+    calls.serve("found", ({ from, payload, reply }) => {
+      const question = payload.length === 0 ? undefined : questionFormat.decode(payload);
+      this.#founding?.asked(from, question);
+      const word = this.#wordFor(from, question === undefined);
+      if (word !== undefined) reply(wordFormat.encode(word));
+    });
+  }
+
+  /** Whether the node does not belong to a group yet, so that its Raft core must not run. */
+  get isOpen(): boolean {
+    return this.#isOpen;
+  }
+
+  /** The reason why it waits, as text for operators; undefined once it belongs to a group. */
+  get waitsFor(): string | undefined {
+    return this.#isOpen ? this.#founding?.waitsFor() : undefined;
+  }
+
+  /** Asks the others, and takes the next step. */
+  tick(now: Instant): void {
+    this.#act();
+    if (!this.#isOpen || now < this.#askAt) return;
+    this.#askAt = after(now, askEveryMs);
+    const { calls } = this.#options;
+    if (this.#founding === undefined) return;
+    const { members } = this.#founding;
+    const payload = questionFormat.encode(this.#founding.question);
+    for (const to of this.#founding.others) {
+      const deadline = after(now, answerMsMax);
+      const question = { to, method: "found", payload, deadline } as const;
+      calls.call({ ...question, decode: wordFormat.decode }, (outcome) => {
+        if (outcome.kind === "answered") this.#founding?.hear(to, outcome.answer, members);
+        else this.#founding?.silent(to);
+        this.#act();
+      });
+    }
+  }
+
+  /**
+   * Whether a Raft message comes too early for this node. A message from a member of the agreed
+   * group proves that all have agreed, and starts this node's Raft core.
+   * @throws {DecodeError} when it is malformed
+   */
+  holdsBack(payload: Uint8Array): boolean {
+    if (!this.#isOpen) return false;
+    const { from: id, fromStoreId: storeId } = decodeMessage(payload);
+    const word = this.#founding?.word;
+    if (word?.kind === "agreed" && !this.#storing && this.#founding?.isWith({ id, storeId })) {
+      this.#begin(word.voters);
+    }
+    return this.#isOpen;
+  }
+
+  #wordFor(asker: NodeId, isOfEarlierRelease: boolean): FounderWord | undefined {
+    const { node, state, raft } = this.#options;
+    const { clusterId: id = "", nodes } = state();
+    const { voters } = raft.membership();
+    if (id === "") {
+      // With a log it belongs to a cluster, although nobody there has told it yet what is
+      // committed.
+      const hasLog = this.#founding === undefined && raft.status().lastIndex > 0;
+      if (!hasLog || isOfEarlierRelease) {
+        const hasBegun = !this.#isOpen && voters.some((one) => one.id === node.self.id);
+        const { self } = node;
+        const word = hasBegun ? ({ kind: "begun", self, voters } as const) : this.#founding?.word;
+        return isOfEarlierRelease && word ? forEarlierRelease(word) : word;
+      }
+    }
+    if (isOfEarlierRelease) return { kind: "member", voters };
+    const address = nodes.get(asker)?.address ?? node.firstAddresses.get(asker) ?? "";
+    return { kind: "cluster", id, voters, address };
+  }
+
+  #act(): void {
+    if (!this.#isOpen || this.#storing) return;
+    const step = this.#founding?.next();
+    if (step !== undefined) this.#carryOut(step);
+  }
+
+  #carryOut(step: BootstrapStep): void {
+    switch (step.kind) {
+      case "agree": {
+        const { voters: agreed } = step;
+        const promise = promiseBatch({ agreed, gone: this.#founding?.gone ?? [] });
+        this.#store(promise, () => this.#founding?.agreed(agreed));
+        return;
+      }
+      case "give-up":
+        this.#tellOfLoss(step);
+        this.#store(promiseBatch(step), () => this.#founding?.gaveUp(step));
+        return;
+      case "begin":
+        this.#begin(step.voters);
+        return;
+      case "follow":
+        this.#store(firstBatch(step.voters), () => this.#start(step.voters));
+        return;
+      case "refuse":
+        this.#isOpen = false;
+        this.#options.onFatal(step.reason);
+    }
+  }
+
+  #tellOfLoss({ gone }: GivenUp): void {
+    const nodes = [...new Set(gone.map(({ id }) => id))].join(",");
+    const { logger } = this.#options.node.ports;
+    logger.warn("a data directory was lost before the cluster began: founds it anew", { nodes });
+  }
+
+  #store(batch: StoreBatch, done: () => void): void {
+    const { node, onFatal } = this.#options;
+    this.#storing = true;
+    node.ports.logStore.write(batch, (error) => {
+      this.#storing = false;
+      if (error !== undefined) onFatal(`the log cannot be written: ${error.message}`);
+      else if (this.#isOpen) done();
+    });
+  }
+
+  /** From then on, the others can rely on it: a group that has begun is never given up. */
+  #begin(voters: readonly GroupMember[]): void {
+    // ⚑ beginning-is-durable
+    this.#store(beginningBatch(voters), () => this.#start(voters));
+  }
+
+  #start(voters: readonly GroupMember[]): void {
+    const { node, raft } = this.#options;
+    const { clock, logger } = node.ports;
+    this.#isOpen = false;
+    logger.info("the control plane begins", { voters: voters.map(({ id }) => id).join(",") });
+    raft.begin({ voters, learners: [] }, clock.now());
+  }
+}

@@ -1,0 +1,73 @@
+// Keeps the budgets that a node's shards have together (ADR 24): evicts a surplus in steps, lets
+// writes that wait for room try again, and ends overdrafts.
+
+import { after, type Instant } from "../../base/time.js";
+import type { ShardId } from "../../model/ids.js";
+import type { CacheEngine } from "../../model/shard-store.js";
+import { RoomWaits } from "./room-waits.js";
+import type { ShardDriver } from "./shard-driver.js";
+
+/** The most evictions for shrunk budgets in one tick, which take a few milliseconds. */
+const trimsPerTick = 2000;
+
+/** Milliseconds after the last change in which more shards may bring their shares. */
+const overdraftMs = 30_000;
+
+export class Evictor {
+  /** Evictions that all shards together may still log in this tick. */
+  readonly trims = { left: trimsPerTick };
+  readonly waits = new RoomWaits();
+  readonly #engine: CacheEngine;
+  readonly #drivers: ReadonlyMap<ShardId, ShardDriver>;
+  /** Whether writes that wait for room may try again: items have left, or some time has passed. */
+  #isRoomMade = false;
+  /** undefined = there is no overdraft. */
+  #overdraftsEnd: Instant | undefined;
+
+  constructor(engine: CacheEngine, drivers: ReadonlyMap<ShardId, ShardDriver>) {
+    this.#engine = engine;
+    this.#drivers = drivers;
+  }
+
+  /** Whether items have left since the last tick, or a write waits. */
+  get isBusy(): boolean {
+    return this.trims.left < trimsPerTick || this.waits.length > 0;
+  }
+
+  /** Runs a change by which copies may begin or cease to lead. */
+  reassign(change: () => void, now: Instant, areCopiesAwaited: boolean): void {
+    const isSet = this.#engine.reassign(change, areCopiesAwaited);
+    if (isSet) this.#overdraftsEnd = after(now, overdraftMs);
+  }
+
+  /** Ends overdrafts whose time is up. It does not run while copies are read from the disk. */
+  expireOverdrafts(now: Instant, areCopiesAwaited: boolean): void {
+    if (this.#overdraftsEnd === undefined) return;
+    if (areCopiesAwaited) this.#overdraftsEnd = after(now, overdraftMs);
+    if (now < this.#overdraftsEnd) return;
+    this.#overdraftsEnd = undefined;
+    this.#engine.endOverdrafts();
+  }
+
+  tick(now: Instant): void {
+    this.trims.left = trimsPerTick;
+    this.waits.expire(now);
+    this.#isRoomMade = this.waits.length > 0;
+  }
+
+  /** Call it at the end of a turn, when all shards have logged their configs. */
+  settle(now: Instant): void {
+    const engine = this.#engine;
+    if (!engine.isCrowded && this.waits.length === 0) return;
+    for (let hasLeft = true; hasLeft && engine.isCrowded && this.trims.left > 0; ) {
+      hasLeft = false;
+      for (const driver of this.#drivers.values()) if (driver.trim(now)) hasLeft = true;
+      this.#isRoomMade ||= hasLeft;
+    }
+    if (this.trims.left <= 0) return;
+    engine.endCrowding();
+    if (!this.#isRoomMade) return;
+    this.#isRoomMade = false;
+    this.waits.retry(now);
+  }
+}

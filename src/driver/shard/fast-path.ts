@@ -1,0 +1,141 @@
+// A shard as plain gets and sets see it: one number says whether it serves them, and at which
+// epoch. The node's lease is checked by the caller, after its batch. Hot path: bench:resp.
+
+import type { Instant } from "../../base/time.js";
+import type { Listable } from "../../base/work-list.js";
+import type { DataRecord } from "../../model/data-record.js";
+import type { Sequence, ShardId } from "../../model/ids.js";
+import type { PlainItem } from "../../model/plain-item.js";
+import type { Eviction, ReadResult, ShardStore } from "../../model/shard-store.js";
+import type { Replica } from "../../replication/replica.js";
+import type { KeySampler } from "../hot-keys/key-sampler.js";
+import type { KeyUses } from "../hot-keys/key-uses.js";
+import type { CopyDemands } from "./copy-demands.js";
+import type { Waiter, WritePromise } from "./held-replies.js";
+import type { ShardAnswers } from "./shard-answers.js";
+
+export type ShardFastPathParts = {
+  readonly store: ShardStore;
+  readonly replica: Replica;
+  readonly uses: KeyUses;
+  readonly sampler: KeySampler;
+  readonly answers: ShardAnswers;
+  readonly demands: CopyDemands;
+  /** Says whether the copy's effects will be carried out anyway. */
+  readonly driver: Listable;
+  readonly mayServe: () => boolean;
+  readonly append: (records: readonly DataRecord[], now: Instant) => Sequence;
+  readonly evict: (evictions: readonly Eviction[], now: Instant) => void;
+  /** Does for records that are logged what `append` does afterwards. */
+  readonly appended: (records: readonly DataRecord[], now: Instant) => void;
+};
+
+export class ShardFastPath {
+  /** The epoch at which it was found to serve; 0 = it has to be judged anew. */
+  #epoch = 0;
+  readonly store: ShardStore;
+  readonly replica: Replica;
+  readonly #sampler: KeySampler;
+  readonly #driver: Listable;
+  /** False = nobody waits for a load, or for a key to change. */
+  mayBeAwaited = false;
+  readonly shard: ShardId;
+  readonly uses: KeyUses;
+  readonly #parts: ShardFastPathParts;
+  /** That of the last `insync` set. */
+  #promise: WritePromise = { insync: true, minInSync: 1 };
+
+  constructor(parts: ShardFastPathParts) {
+    this.#parts = parts;
+    this.store = parts.store;
+    this.replica = parts.replica;
+    this.#sampler = parts.sampler;
+    this.#driver = parts.driver;
+    this.shard = parts.store.shard;
+    this.uses = parts.uses;
+  }
+
+  /** Whether it may serve as long as the node's lease lasts. @param epoch 0 = at any */
+  servesAt(epoch: number): boolean {
+    if (this.#epoch === 0) {
+      if (!this.#parts.mayServe()) return false;
+      this.#epoch = this.replica.epoch();
+    }
+    return epoch === 0 || epoch === this.#epoch;
+  }
+
+  /** Call it before anything but the lease may end its service. */
+  withdraw(): void {
+    this.#epoch = 0;
+  }
+
+  /**
+   * Reads as the primary that {@link servesAt}. False = it needs the general path.
+   * @param mayLoad whether somebody could load the value: only hits that need no load are possible
+   */
+  read(item: PlainItem, out: ReadResult, now: Instant, mayLoad: boolean): boolean {
+    const { store, replica } = this;
+    item.time = replica.shardTime(now);
+    if (!store.readPlain(item, out)) return false;
+    const { isHit, reveals } = out;
+    const isLoad =
+      mayLoad && (!isHit || store.mayBeRefreshed(item.namespace, item.time, out.expiresAt));
+    // ⚑ plain-read-waits-for-copies
+    const isEarly = reveals > 0 && reveals > replica.acked();
+    if (isLoad || isEarly) {
+      store.uncount(item.namespace, isHit);
+      return false;
+    }
+    if (this.#sampler.isNext()) this.uses.plain(item, "read", isHit ? out.length : 0);
+    return true;
+  }
+
+  /**
+   * Logs a set in the same way. False = it needs the general path, and nothing has changed.
+   * @param mayWait whether the caller answers by {@link awaitCopies} if the item is `insync`
+   */
+  set(item: PlainItem, now: Instant, mayWait: boolean): boolean {
+    const { store, replica } = this;
+    item.time = replica.shardTime(now);
+    item.stamp = replica.last();
+    const evictions = store.decidePlain(item);
+    if (evictions === undefined) return this.#evaluate(item, now);
+    if (item.insync && !(mayWait && this.#mayAwait(item))) return false;
+    if (evictions.length > 0) this.#parts.evict(evictions, now);
+    replica.appendPlain(item, now);
+    if (this.#sampler.isNext()) this.uses.plain(item, "write", item.valueEnd - item.valueAt);
+    if (this.mayBeAwaited || !this.#driver.isListed) this.#parts.appended([item], now);
+    return true;
+  }
+
+  /** Tells the waiter when the copies have the `insync` set that was just logged. */
+  awaitCopies({ sequence }: PlainItem, deadline: Instant, waiter: Waiter, ticket = 0): void {
+    // ⚑ plain-ack-needs-copies
+    const need = sequence;
+    this.#parts.answers.hold({ need, deadline, promise: this.#promise, waiter, ticket });
+  }
+
+  /** Also notes what {@link awaitCopies} is to promise. */
+  #mayAwait({ namespace }: PlainItem): boolean {
+    const { demands, answers } = this.#parts;
+    const minInSync = this.store.configOf(namespace)?.config.minInSync ?? 1;
+    if (this.#promise.minInSync !== minInSync) this.#promise = { insync: true, minInSync };
+    return demands.obstacle(minInSync, true) === undefined && !answers.full;
+  }
+
+  /** Logs a set whose record has rare fields, unless its answer must wait. */
+  #evaluate(item: PlainItem, now: Instant): boolean {
+    const { store } = this;
+    const namespace = store.configOf(item.namespace);
+    if (namespace === undefined) return false;
+    if ((item.writeConcern ?? namespace.config.writeConcern) !== "async") return false;
+    const request = item.request(namespace.name);
+    const evaluation = store.evaluate(request, { now: item.time, last: item.stamp });
+    if (evaluation.kind !== "apply" || evaluation.insync) return false;
+    this.uses.write(request);
+    this.#parts.evict(evaluation.elsewhere ?? [], now);
+    item.sequence = this.#parts.append(evaluation.records, now);
+    item.insync = false;
+    return true;
+  }
+}

@@ -1,0 +1,86 @@
+// TLS for every server of a node. A server gives its listener for connections to `secured`, and
+// gets one that hands over only connections which are ready to be read. Servers know nothing else
+// of TLS.
+
+import { constants } from "node:crypto";
+import type { Socket } from "node:net";
+import { createServer, type Server } from "node:tls";
+import type { Logger } from "../ports/logger.js";
+import type { TlsMaterial } from "./tls-material.js";
+
+export type OnSocket = (socket: Socket) => void;
+
+export type TlsListenerOptions = {
+  readonly material: TlsMaterial;
+  /** Whether connections without TLS are accepted, too. */
+  readonly plainToo: boolean;
+  readonly logger?: Logger;
+};
+
+/** Milliseconds that a client has for its handshake. */
+const handshakeMsMax = 5000;
+/** The first byte of every TLS connection. No plain protocol of ours begins with it. */
+const handshakeByte = 0x16;
+
+/** Makes the connections of servers secure. */
+export class TlsListener {
+  readonly #options: TlsListenerOptions;
+
+  constructor(options: TlsListenerOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Wraps a server's listener for connections, as of `net.createServer`. The listener gets sockets
+   * that encrypt, and that know the certificate of the other side if it showed one.
+   * @param protocols what to agree on by ALPN, for example `h2`. Default: nothing
+   */
+  secured(onSocket: OnSocket, protocols: readonly string[] = []): OnSocket {
+    const server = this.#server(onSocket, protocols);
+    const encrypt: OnSocket = (socket) => void server.emit("connection", socket);
+    if (!this.#options.plainToo) return encrypt;
+    return (socket) => {
+      socket.on("error", ignored);
+      socket.once("readable", () => {
+        socket.off("error", ignored);
+        const first = socket.read(1) as Buffer | null;
+        if (first === null) {
+          socket.destroy();
+          return;
+        }
+        socket.unshift(first);
+        if (first[0] === handshakeByte) encrypt(socket);
+        else onSocket(socket);
+      });
+    };
+  }
+
+  #server(onSocket: OnSocket, protocols: readonly string[]): Server {
+    const { material, logger } = this.#options;
+    const server = createServer({
+      ...material.options,
+      ...(protocols.length === 0 ? {} : { ALPNProtocols: [...protocols] }),
+      // A certificate is one way to say who one is. The guard decides whether that is enough.
+      requestCert: true,
+      rejectUnauthorized: false,
+      // A resumed session would keep a certificate that may no longer be accepted.
+      secureOptions: constants.SSL_OP_NO_TICKET,
+      handshakeTimeout: handshakeMsMax,
+    });
+    material.onChange((options) => {
+      server.setSecureContext({ ...options, secureOptions: constants.SSL_OP_NO_TICKET });
+    });
+    server.on("secureConnection", (socket) => {
+      socket.on("error", ignored);
+      onSocket(socket);
+    });
+    server.on("tlsClientError", (error, socket) => {
+      logger?.debug("a connection was not made secure", { why: error.message });
+      socket.destroy();
+    });
+    return server;
+  }
+}
+
+/** The reader of the socket hears that it has closed. */
+function ignored(): void {}

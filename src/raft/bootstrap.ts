@@ -1,0 +1,346 @@
+// Founds a group whose first voters know each other only by name (R10). They exchange the
+// identities of their stores, agree on one list of members, and begin once all have agreed. Pure:
+// it gets the others' answers, and says what to do next.
+
+import { list, struct, text, union, type ValueOf } from "../base/shape.js";
+import { type NodeId, nodeName } from "../model/ids.js";
+import { type GroupMember, groupMember } from "./membership.js";
+
+/** What a founder says with its question. Those of earlier releases say nothing. */
+export const founderQuestion = struct({
+  self: groupMember,
+  /** The other founders that have answered it, with their stores. */
+  met: list(groupMember),
+});
+export type FounderQuestion = ValueOf<typeof founderQuestion>;
+
+/** A node's answer to another that wants to found the group. */
+export const founderWord = union({
+  /** It knows of no group yet, and is configured to found one with these names. */
+  new: struct({ self: groupMember, names: list(nodeName) }),
+  /** It has agreed to begin with these voters. That is durable and never changes. */
+  agreed: struct({ voters: list(groupMember) }),
+  /** It belongs to a group with these voters. Only for those whose question says nothing. */
+  member: struct({ voters: list(groupMember) }),
+  /** It belongs to this cluster, which has the asker at that address; empty = nowhere. */
+  cluster: struct({ id: text(), voters: list(groupMember), address: text() }),
+  /** As `new`. It never begins with one of these, whose disks are gone. */
+  anew: struct({ self: groupMember, names: list(nodeName), gone: list(groupMember) }),
+  /** It has begun with these voters, and never gives that up. */
+  begun: struct({ self: groupMember, voters: list(groupMember) }),
+});
+export type FounderWord = ValueOf<typeof founderWord>;
+
+/** The answer for an asker of an earlier release, which knows fewer kinds. */
+export function forEarlierRelease(word: FounderWord): FounderWord {
+  if (word.kind === "begun") return { kind: "agreed", voters: word.voters };
+  return word.kind === "anew" ? { kind: "new", self: word.self, names: word.names } : word;
+}
+
+/** The next step. */
+export type BootstrapStep =
+  /** Store durably that the group begins with these voters, then call `agreed`. */
+  | { readonly kind: "agree"; readonly voters: readonly GroupMember[] }
+  /**
+   * Disks were lost before the group began: store durably that this node never begins with them,
+   * and what is left of its agreement. Then call `gaveUp`.
+   */
+  | ({ readonly kind: "give-up" } & GivenUp)
+  /** All have agreed, or one has begun, which never goes back: take part. */
+  | { readonly kind: "begin"; readonly voters: readonly GroupMember[] }
+  /** The group exists without this store: remember its voters, and follow. */
+  | { readonly kind: "follow"; readonly voters: readonly GroupMember[] }
+  /** This node must not take part with its present data. */
+  | { readonly kind: "refuse"; readonly reason: string };
+
+/** The most lost disks that are remembered, the latest ones. */
+const goneMax = 32;
+
+/** What a founder remembers after a restart. */
+export type GivenUp = {
+  /** The voters that it agreed to. */
+  readonly agreed: readonly GroupMember[] | undefined;
+  /** Founders whose disks are gone: it never begins with them. */
+  readonly gone: readonly GroupMember[];
+};
+
+/** The founding as one node sees it. */
+export class ClusterBootstrap {
+  readonly #self: GroupMember;
+  /** All founders, this node included, sorted by name. */
+  readonly #names: readonly NodeId[];
+  /** The last answer of each other founder. */
+  readonly #words = new Map<NodeId, FounderWord>();
+  /** What this node knew when it asked for that answer; see `known`. */
+  readonly #knew = new Map<NodeId, readonly GroupMember[]>();
+  /** Whom each other founder has met; undefined = its release does not say. */
+  readonly #meetings = new Map<NodeId, readonly GroupMember[] | undefined>();
+  /** The addresses by which this node is known. */
+  readonly #addresses: readonly string[];
+  #agreed: readonly GroupMember[] | undefined;
+  #gone: readonly GroupMember[];
+
+  constructor(
+    self: GroupMember,
+    names: readonly NodeId[],
+    {
+      agreed,
+      gone = [],
+      addresses = [],
+    }: Partial<GivenUp> & { readonly addresses?: readonly string[] } = {},
+  ) {
+    this.#self = self;
+    this.#names = names.toSorted();
+    this.#agreed = agreed;
+    this.#gone = gone;
+    this.#addresses = addresses;
+  }
+
+  /** The founders to ask, again and again. */
+  get others(): readonly NodeId[] {
+    return this.#names.filter((name) => name !== this.#self.id);
+  }
+
+  /** This node's answer to others. */
+  get word(): FounderWord {
+    if (this.#agreed !== undefined) return { kind: "agreed", voters: this.#agreed };
+    const word = { self: this.#self, names: this.#names };
+    return this.#gone.length === 0
+      ? { kind: "new", ...word }
+      : { kind: "anew", ...word, gone: this.#gone };
+  }
+
+  /** Founders whose disks are gone. */
+  get gone(): readonly GroupMember[] {
+    return this.#gone;
+  }
+
+  /** What this node says when it asks others. */
+  get question(): FounderQuestion {
+    const met = this.others.flatMap((name) => {
+      const word = freshOf(this.#words.get(name));
+      return word === undefined ? [] : [word.self];
+    });
+    return { self: this.#self, met };
+  }
+
+  /** The members of all lists that anybody agreed to, as far as this node has heard. */
+  get members(): readonly GroupMember[] {
+    const lists = [...this.#words.values()].map((word) =>
+      word.kind === "agreed" ? word.voters : [],
+    );
+    return [this.#agreed ?? [], ...lists].flat();
+  }
+
+  /** Records another founder's question; undefined = it said nothing. */
+  asked(from: NodeId, question: FounderQuestion | undefined): void {
+    this.#meetings.set(from, question?.met);
+  }
+
+  /**
+   * Records another node's answer, replacing its earlier one.
+   * @param knew what was `known` when it was asked: an answer may come late
+   */
+  hear(from: NodeId, word: FounderWord, knew: readonly GroupMember[] = []): void {
+    this.#words.set(from, word);
+    this.#knew.set(from, knew);
+  }
+
+  /** A node does not answer. Its store may have changed since, but an agreement stays valid. */
+  silent(from: NodeId): void {
+    if (freshOf(this.#words.get(from)) !== undefined) this.#words.delete(from);
+  }
+
+  /** The voters are durably stored. */
+  agreed(voters: readonly GroupMember[]): void {
+    this.#agreed = voters;
+  }
+
+  /** It is durably stored that this node never begins with these. */
+  gaveUp({ agreed, gone }: GivenUp): void {
+    this.#agreed = agreed;
+    this.#gone = gone;
+  }
+
+  /** Whether this node has agreed to begin with `other`. */
+  isWith(other: GroupMember): boolean {
+    return this.#agreed !== undefined && has(this.#agreed, other);
+  }
+
+  /** The next step, or undefined to wait. */
+  next(): BootstrapStep | undefined {
+    const words = this.others.map((name) => this.#words.get(name));
+    const existing = this.#existing(words);
+    if (existing !== undefined) return existing;
+    const begun = this.#begun(words);
+    if (begun !== undefined) {
+      return { kind: isSame(begun, this.#agreed ?? []) ? "begin" : "agree", voters: begun };
+    }
+    const lost = this.#newlyGone(words);
+    if (lost.length > 0) {
+      const gone = [...this.#gone, ...lost].slice(-goneMax);
+      // ⚑ lost-founder-is-given-up
+      const isDead = this.#agreed?.some((one) => has(gone, one)) === true;
+      return { kind: "give-up", agreed: isDead ? undefined : this.#agreed, gone };
+    }
+    if (this.#agreed === undefined) {
+      const voters = this.#proposal(words);
+      return voters && { kind: "agree", voters };
+    }
+    const voters = this.#agreed;
+    // ⚑ begins-when-all-agreed
+    const haveAgreed = words.every(
+      (word) => word?.kind === "agreed" && isSame(word.voters, voters),
+    );
+    return haveAgreed ? { kind: "begin", voters } : undefined;
+  }
+
+  /** The reason why it waits, as text for operators. */
+  waitsFor(): string {
+    const missing = this.others.flatMap((name) => this.#obstacle(name) ?? []);
+    return missing.length === 0 ? "the others to agree" : missing.join("; ");
+  }
+
+  /** The voters with which another has begun, and that are to include this node. */
+  #begun(words: readonly (FounderWord | undefined)[]): readonly GroupMember[] | undefined {
+    for (const word of words) {
+      if (word?.kind !== "begun" || !has(word.voters, this.#self)) continue;
+      // What a lost disk had begun may be given up already.
+      // ⚑ lost-beginning-counts-not
+      if (!has(this.#gone, word.self)) return word.voters;
+    }
+    return undefined;
+  }
+
+  /**
+   * Disks that were lost before their group began: their nodes answer with others. Whoever hears of
+   * them promises never to begin with them; all must have done so before another list is made.
+   */
+  #newlyGone(words: readonly (FounderWord | undefined)[]): readonly GroupMember[] {
+    const isLost = (member: GroupMember): boolean => {
+      const word = freshOf(this.#words.get(member.id));
+      if (word === undefined || word.self.storeId === member.storeId) return false;
+      // ⚑ late-answer-shows-no-loss
+      return has(this.#knew.get(member.id) ?? [], member);
+    };
+    const lost = this.members.filter(isLost);
+    const reportedGone = words.flatMap((word) => freshOf(word)?.gone ?? []);
+    const gathered: GroupMember[] = [];
+    for (const one of [...lost, ...reportedGone]) {
+      if (!has(this.#gone, one) && !has(gathered, one) && !has([this.#self], one))
+        gathered.push(one);
+    }
+    return gathered;
+  }
+
+  /** A group exists. Either this node agreed to it, or it was founded without this store. */
+  #existing(words: readonly (FounderWord | undefined)[]): BootstrapStep | undefined {
+    const members = words.filter((word) => word?.kind === "cluster" || word?.kind === "member");
+    const own = members.find(({ voters }) => has(voters, this.#self));
+    if (own !== undefined) return this.#return(own.voters);
+    for (const { voters, id } of members.map((word) => ({ id: "", ...word }))) {
+      const isOfIt = (word: (typeof members)[number]): boolean =>
+        word.kind === "member" || (word.id === id && this.#isExpectedAt(word.address));
+      const count = members.filter(isOfIt).length;
+      // One machine with an old data directory must not draw the others into its cluster.
+      // ⚑ follows-a-majority
+      if (2 * count > this.#names.length || count === this.others.length) {
+        return { kind: "follow", voters };
+      }
+    }
+    return undefined;
+  }
+
+  /** Whether a cluster has this node here, and not another machine under its name. */
+  #isExpectedAt(address: string): boolean {
+    // ⚑ follows-where-it-is-expected
+    return this.#addresses.includes(address);
+  }
+
+  #return(present: readonly GroupMember[]): BootstrapStep {
+    // It gave up what others had begun, and has not taken part in that yet.
+    const voters = this.#agreed ?? (this.#gone.length > 0 ? present : undefined);
+    // ⚑ forgotten-agreement
+    if (voters !== undefined) return { kind: "begin", voters };
+    const reason =
+      "the cluster counts on more than its data directory holds, an older copy perhaps";
+    return { kind: "refuse", reason: `${reason}; begin with an empty one` };
+  }
+
+  /**
+   * The voters that another node agreed to, if this one is among them. The first by name proposes.
+   */
+  #proposal(words: readonly (FounderWord | undefined)[]): readonly GroupMember[] | undefined {
+    const agreed = words.find((word) => word?.kind === "agreed");
+    if (agreed !== undefined) {
+      const isDead = agreed.voters.some((one) => has(this.#gone, one));
+      // ⚑ agrees-for-its-own-store
+      return has(agreed.voters, this.#self) && !isDead ? agreed.voters : undefined;
+    }
+    if (this.#names[0] !== this.#self.id) return undefined;
+    const voters = [this.#self];
+    for (const word of words.map(freshOf)) {
+      // ⚑ founds-when-all-are-there
+      if (word === undefined || !this.#isConfiguredWith(word.names)) return undefined;
+      // ⚑ given-up-by-all
+      if (!this.#gone.every((one) => has(word.gone, one))) return undefined;
+      if (has(word.gone, this.#self)) return undefined;
+      voters.push(word.self);
+    }
+    // ⚑ founders-have-met
+    return this.others.every((name) => this.#hasMet(name, voters)) ? voters : undefined;
+  }
+
+  /** Whether another founder has met all voters itself: it may have been told other addresses. */
+  #hasMet(name: NodeId, voters: readonly GroupMember[]): boolean {
+    if (!this.#meetings.has(name)) return false;
+    const met = this.#meetings.get(name);
+    return met === undefined || voters.every((one) => one.id === name || has(met, one));
+  }
+
+  #isConfiguredWith(names: readonly NodeId[]): boolean {
+    return names.join() === this.#names.join();
+  }
+
+  #obstacle(name: NodeId): string | undefined {
+    const word = this.#words.get(name);
+    if (word === undefined) return name;
+    if (word.kind === "cluster" && !has(word.voters, this.#self)) {
+      const { id } = this.#self;
+      const elsewhere = word.address === "" ? "" : `, where ${id} is the node at ${word.address}`;
+      const isHere = this.#isExpectedAt(word.address);
+      return isHere
+        ? `${name}, which belongs to a cluster: empty its data directory, too, or use --join`
+        : `${name}, which belongs to a cluster${elsewhere}: to add this node there, use --join`;
+    }
+    const fresh = freshOf(word);
+    if (fresh !== undefined && !this.#isConfiguredWith(fresh.names)) {
+      return `${name}, which was told other voters (${fresh.names.join(", ")})`;
+    }
+    if (fresh !== undefined && has(fresh.gone, this.#self)) {
+      return `${name}, which took this data directory for lost: begin with an empty one`;
+    }
+    if (word.kind === "begun" && !has(word.voters, this.#self)) {
+      return `${name}, which has begun without this data directory: empty its own, too`;
+    }
+    const freshMembers = this.others.flatMap(
+      (other) => freshOf(this.#words.get(other))?.self ?? [],
+    );
+    const isAlone = fresh !== undefined && !this.#hasMet(name, freshMembers);
+    return isAlone ? `${name}, which has not reached all others itself` : undefined;
+  }
+}
+
+/** The word of a founder that has agreed to nothing. */
+function freshOf(word: FounderWord | undefined) {
+  if (word?.kind === "anew") return word;
+  return word?.kind === "new" ? { ...word, gone: [] as readonly GroupMember[] } : undefined;
+}
+
+function has(voters: readonly GroupMember[], member: GroupMember): boolean {
+  return voters.some(({ id, storeId }) => id === member.id && storeId === member.storeId);
+}
+
+function isSame(a: readonly GroupMember[], b: readonly GroupMember[]): boolean {
+  return a.length === b.length && a.every((one) => has(b, one));
+}

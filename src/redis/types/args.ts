@@ -1,0 +1,106 @@
+// The words of a request: text, numbers, and the errors that clients know.
+
+import { byteText } from "../../base/bytes.js";
+import { CacheError } from "../../model/cache-error.js";
+import { limits } from "../../model/limits.js";
+
+/** The words of a request; the first is the command's name. */
+export type Args = readonly Uint8Array[];
+
+/** A command refuses: the client gets this text. */
+export class CommandError extends Error {
+  override readonly name = "CommandError";
+}
+
+/**
+ * Rejects what Redis would serve. Unlike a {@link CommandError} it undoes the whole step, since the
+ * other commands of a transaction or script rely on this one.
+ * @param text begins with the error's prefix
+ */
+export function unsupported(text: string): CacheError {
+  return new CacheError("INVALID_ARGUMENT", text);
+}
+
+/** The longest string of Redis. */
+const redisStringBytesMax = 512 * 1024 * 1024;
+
+/** @throws {CacheError | CommandError} when no string may be so long, here or in Redis, too */
+export function demandLength(bytes: number, text: string): void {
+  if (bytes <= limits.valueBytesMax) return;
+  throw bytes > redisStringBytesMax ? new CommandError(text) : unsupported(text);
+}
+
+/** The text of an error reply. Errors of commands have their prefix already. */
+export function withPrefix(message: string, prefix: string): string {
+  return /^-?[A-Z][A-Z0-9_]+ /.test(message) ? message : `${prefix} ${message}`;
+}
+
+export const wrongType = "WRONGTYPE Operation against a key holding the wrong kind of value";
+export const syntaxError = "ERR syntax error";
+export const crossSlot =
+  "CROSSSLOT Keys in request don't hash to the same slot; give them a common {tag}";
+
+/** V8 keeps longer texts in pieces when they are joined. */
+const shortMax = 12;
+
+/** The bytes as text with one character for each, so that different bytes stay different. */
+export function textOf(word: Uint8Array): string {
+  // Names of commands and numbers are done before a Buffer would be made.
+  if (word.length <= shortMax) return byteText(word);
+  return Buffer.from(word.buffer, word.byteOffset, word.length).toString("latin1");
+}
+
+export function bytesOf(text: string): Uint8Array {
+  return Buffer.from(text, "latin1");
+}
+
+/** The name of an option or command, in capitals. */
+export function upper(word: Uint8Array | undefined): string {
+  return word === undefined ? "" : textOf(word).toUpperCase();
+}
+
+const integerMax = 2n ** 63n - 1n;
+
+const noInteger = "ERR value is not an integer or out of range";
+
+/** @throws {CommandError} with `failure` when the word is no integer of 64 bits */
+export function bigintOf(word: Uint8Array | undefined, failure: string = noInteger): bigint {
+  const text = word === undefined || word.length > 20 ? "" : textOf(word);
+  const value = /^(?:0|-?[1-9]\d*)$/.test(text) ? BigInt(text) : integerMax + 1n;
+  if (value > integerMax || value < -integerMax - 1n) throw new CommandError(failure);
+  return value;
+}
+
+/** A time as a client gives it: of which unit, and whether it is a date. */
+export type GivenTime = {
+  readonly unitMs: 1 | 1000;
+  readonly isDate: boolean;
+  /** For the error. */
+  readonly command: string;
+  /** Milliseconds since 1970. */
+  readonly wall: number;
+};
+
+/**
+ * Milliseconds from now; below 0 = that was before.
+ * @throws {CommandError} when it is no number, or too far away for 64 bits
+ */
+export function lifetimeOf(word: Uint8Array | undefined, given: GivenTime): number {
+  const { unitMs, isDate, command, wall } = given;
+  const ms = bigintOf(word) * BigInt(unitMs);
+  const from = isDate ? 0n : BigInt(wall);
+  if (ms < -integerMax - 1n || ms > integerMax - from) {
+    throw new CommandError(`ERR invalid expire time in '${command}' command`);
+  }
+  return Number(ms) - (isDate ? wall : 0);
+}
+
+/** The same as a number. Large ones are rounded. */
+export function integerOf(word: Uint8Array | undefined): number {
+  return Number(bigintOf(word));
+}
+
+/** Redis' words for a request that is too short or too long. */
+export function wrongArity(name: string): string {
+  return `ERR wrong number of arguments for '${name}' command`;
+}

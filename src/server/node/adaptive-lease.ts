@@ -1,0 +1,74 @@
+// Lengthens the cluster's leases while the leader's machine is slow. Only a real process can tell,
+// so this is no part of the simulated node.
+
+import { after, type Duration, type Instant, longAgo } from "../../base/time.js";
+import { Slowness } from "../../control/lease/slowness.js";
+import type { NodeDriver } from "../../driver/node.js";
+import { isLease } from "../../model/cluster-settings.js";
+import type { Clock } from "../../ports/clock.js";
+import type { AdminService } from "../../service/admin/admin-service.js";
+
+/**
+ * The ticks of a node at rest are too far apart to measure delays. Once one is `suspectMs` late, a
+ * timer looks every `lookMs`, until nothing has been that late for `watchMs`.
+ */
+const suspectMs = 25;
+const lookMs = 50;
+const watchMs = 10_000;
+/** Milliseconds for a change of the settings. */
+const changeMs = 5000;
+
+/** The cluster version from which on the usual lease is remembered. */
+const since = 3;
+
+/** Watches this process until the returned function is called. */
+export function adaptLeases(
+  node: Pick<NodeDriver, "leader" | "onTick" | "self" | "state">,
+  admin: Pick<AdminService, "change">,
+  clock: Clock,
+): () => void {
+  const slowness = new Slowness();
+  let timer: NodeJS.Timeout | undefined;
+  let dueAt: Instant = longAgo;
+  let watchUntil: Instant = longAgo;
+  let isChanging = false;
+  let isEnded = false;
+  const note = (lateMs: Duration, now: Instant): void => {
+    slowness.note(lateMs, now);
+    if (lateMs >= suspectMs) watchUntil = after(now, watchMs);
+  };
+  const planLook = (now: Instant): void => {
+    dueAt = after(now, lookMs);
+    timer = now < watchUntil ? setTimeout(look, lookMs).unref() : undefined;
+  };
+  const look = (): void => {
+    const now = clock.now();
+    note(Math.max(0, now - dueAt), now);
+    planLook(now);
+    adjust(now);
+  };
+  const adjust = (now: Instant): void => {
+    const { settings, clusterVersion } = node.state;
+    if (isChanging || node.leader !== node.self || clusterVersion < since) return;
+    // Nothing was late, and there is no usual lease to return to.
+    if (now >= watchUntil && settings.leaseUsualMs === undefined) return;
+    const wanted = slowness.wanted(settings, now);
+    if (wanted === undefined || !isLease(wanted.leaseMs)) return;
+    isChanging = true;
+    const change = { ...wanted, copies: undefined, autoUpgrade: undefined };
+    const terms = { requestId: "", basisIndex: 0, deadline: after(now, changeMs) };
+    admin.change({ kind: "change-settings", change }, terms, () => {
+      isChanging = false;
+    });
+  };
+  node.onTick((now, lateMs) => {
+    if (isEnded || timer !== undefined) return;
+    note(lateMs, now);
+    planLook(now);
+    adjust(now);
+  });
+  return () => {
+    isEnded = true;
+    clearTimeout(timer);
+  };
+}

@@ -1,0 +1,38 @@
+// Opens the ports for Redis clients. A taken port costs only that door, and only while it is taken:
+// often the Redis that the node replaces still runs.
+
+import type { RedisListener } from "../../api/resp/listener.js";
+import type { Logger } from "../../ports/logger.js";
+import type { NodeConfig } from "../config/node-config.js";
+
+/** Milliseconds between two tries, and tries between two warnings. */
+const retryMs = 2000;
+const triesPerWarning = 1800;
+
+/** Resolves after the first try, with a function that ends the tries. */
+export async function openRedisListeners(
+  doors: Pick<RedisListener, "listen">,
+  { redis, redisProxy }: Pick<NodeConfig, "redis" | "redisProxy">,
+  logger: Logger,
+): Promise<() => void> {
+  const timers = new Map<string, NodeJS.Timeout>();
+  let isEnded = false;
+  const open = async (kind: "cluster" | "proxy", address: string, tries = 0): Promise<void> => {
+    try {
+      await doors.listen(kind, address);
+      if (tries > 0) logger.info("the Redis door is open now", { kind, address });
+    } catch (error) {
+      const reason = error instanceof Error ? error.message : String(error);
+      const isDue = tries % triesPerWarning === 0;
+      if (isDue) logger.warn("no Redis door there", { kind, address, reason });
+      const again = (): void => void open(kind, address, tries + 1);
+      if (!isEnded) timers.set(kind, setTimeout(again, retryMs).unref());
+    }
+  };
+  if (redis !== "") await open("cluster", redis);
+  if (redisProxy !== "") await open("proxy", redisProxy);
+  return () => {
+    isEnded = true;
+    for (const timer of timers.values()) clearTimeout(timer);
+  };
+}

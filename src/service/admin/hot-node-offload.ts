@@ -1,0 +1,180 @@
+// Relieves a node whose hot key cannot be answered elsewhere, because its readers want the latest
+// value. The leader hands the node's other shards to less busy nodes that have a copy, one after
+// the other, and hands them back once the key has cooled.
+
+import { after, type Instant, longAgo } from "../../base/time.js";
+import type { ControlState } from "../../control/state/control-state.js";
+import type { NodeDriver } from "../../driver/node.js";
+import { CacheError } from "../../model/cache-error.js";
+import type { Epoch, NodeId, ShardId } from "../../model/ids.js";
+import type { AdminService } from "./admin-service.js";
+import type { HotKeyReports, HotKeysOfAll } from "./hot-key-reports.js";
+import type { Resharding } from "./resharding.js";
+
+/** The load of a node. */
+export type NodeWork = {
+  /** The part of the last second in which it was working. */
+  readonly busy: number;
+  /** The part of its ability that hot keys take, and their shards. */
+  readonly hot: number;
+  readonly hotShards: ReadonlySet<ShardId>;
+};
+
+/** A planned hand-over. */
+export type Offload = { readonly shard: ShardId; readonly from: NodeId; readonly to: NodeId };
+
+export type HotNodeOffloadOptions = {
+  readonly node: NodeDriver;
+  readonly admin: Pick<AdminService, "failoverShard">;
+  readonly resharding: Pick<Resharding, "reports">;
+  readonly hotKeys: Pick<HotKeyReports, "ask">;
+};
+
+const everyMs = 2000;
+/** The same after a look at which no node was busier than this. */
+const idleMs = 6000;
+const idleBelow = 0.03;
+/** A node is relieved after so many looks in a row at which it needed it. */
+const looksNeeded = 4;
+/** A node needs relief when it is this busy, and hot keys take this part of its ability. */
+const busyFrom = 0.6;
+const hotFrom = 0.25;
+/** A node that helps is at most this busy, compared with the one it helps. */
+const helperShare = 0.5;
+/** Below this part of its ability for hot keys, a node gets its shards back. */
+const cooledBelow = 0.05;
+
+export function needsOffload({ busy, hot }: NodeWork): boolean {
+  return busy >= busyFrom && hot >= hotFrom;
+}
+
+/**
+ * The best hand-over that relieves a node, if any.
+ * @param requests how many requests each shard has had
+ */
+export function offloadOf(
+  from: NodeId,
+  state: Pick<ControlState, "shards" | "nodes">,
+  work: ReadonlyMap<NodeId, NodeWork>,
+  requests: ReadonlyMap<ShardId, number>,
+): Offload | undefined {
+  const own = work.get(from);
+  if (own === undefined) return undefined;
+  let best: (Offload & { readonly requests: number }) | undefined;
+  for (const { id: shard, primary, inSync } of state.shards) {
+    if (primary?.node !== from || own.hotShards.has(shard)) continue;
+    const helpers = inSync
+      .filter(({ node }) => node !== from && state.nodes.get(node)?.state === "ACTIVE")
+      .map(({ node }) => ({ node, busy: work.get(node)?.busy ?? 1 }))
+      .filter(({ busy }) => busy <= own.busy * helperShare)
+      .sort((a, b) => a.busy - b.busy);
+    const [helper] = helpers;
+    const count = requests.get(shard) ?? 0;
+    if (helper === undefined || count <= (best?.requests ?? 0)) continue;
+    best = { shard, from, to: helper.node, requests: count };
+  }
+  return best && { shard: best.shard, from, to: best.to };
+}
+
+/** Runs on every node, but acts only on the leader. */
+export class HotNodeOffload {
+  readonly #options: HotNodeOffloadOptions;
+  #nextAt: Instant = longAgo;
+  /** At how many looks in a row each node needed relief. */
+  readonly #looks = new Map<NodeId, number>();
+  /** Shards that were handed over, the epoch since then, and where they belong. */
+  readonly #lent = new Map<ShardId, { readonly home: NodeId; readonly epoch: Epoch }>();
+
+  constructor(options: HotNodeOffloadOptions) {
+    this.#options = options;
+    options.node.onTick((now) => this.#tick(now));
+  }
+
+  #tick(now: Instant): void {
+    const { node, hotKeys } = this.#options;
+    if (now < this.#nextAt) return;
+    this.#nextAt = after(now, everyMs);
+    if (node.leader !== node.self) {
+      this.#looks.clear();
+      this.#lent.clear();
+      return;
+    }
+    hotKeys.ask(after(now, everyMs), (answer) => {
+      if (node.leader !== node.self || answer instanceof CacheError) return;
+      const isIdle = [...answer.busy.values()].every((busy) => busy < idleBelow);
+      if (isIdle && answer.keys.length + this.#lent.size === 0) this.#nextAt = after(now, idleMs);
+      this.#judge(answer, now);
+    });
+  }
+
+  #judge(answer: HotKeysOfAll, now: Instant): void {
+    const work = workOf(answer);
+    let inNeed: NodeId | undefined;
+    for (const [id, one] of work) {
+      const looks = needsOffload(one) ? (this.#looks.get(id) ?? 0) + 1 : 0;
+      this.#looks.set(id, looks);
+      if (looks >= looksNeeded) inNeed ??= id;
+    }
+    const { state } = this.#options.node;
+    if (state.underWay.size > 0) return;
+    this.#adopt(state);
+    const back = this.#backHome(state, work);
+    if (back !== undefined) this.#handOver(back, true, now);
+    else if (inNeed !== undefined) this.#relieve(inNeed, work, now);
+  }
+
+  #relieve(from: NodeId, work: ReadonlyMap<NodeId, NodeWork>, now: Instant): void {
+    this.#options.resharding.reports(after(now, everyMs), (state, reports) => {
+      const requests = new Map([...reports].map(([shard, one]) => [shard, one.requests]));
+      const relief = offloadOf(from, state, work, requests);
+      if (relief !== undefined) this.#handOver(relief, false, now);
+    });
+  }
+
+  /** Takes over what an earlier leader had lent. */
+  #adopt({ shards }: ControlState): void {
+    for (const { id, epoch, chosen } of shards) {
+      if (chosen?.why === "hot key") this.#lent.set(id, { home: chosen.over, epoch });
+    }
+  }
+
+  /** A lent shard whose home has cooled. Shards that something else has moved are forgotten. */
+  #backHome(state: ControlState, work: ReadonlyMap<NodeId, NodeWork>): Offload | undefined {
+    for (const [id, { home, epoch }] of this.#lent) {
+      const shard = state.shards[id];
+      const isOurs = shard?.epoch === epoch && state.nodes.get(home)?.state === "ACTIVE";
+      if (!isOurs || shard.primary === undefined) {
+        this.#lent.delete(id);
+        continue;
+      }
+      const isReady = shard.inSync.some(({ node }) => node === home);
+      const own = work.get(home);
+      if (!isReady || own === undefined || own.hot >= cooledBelow) continue;
+      this.#lent.delete(id);
+      return { shard: id, from: shard.primary.node, to: home };
+    }
+    return undefined;
+  }
+
+  #handOver({ shard, from, to }: Offload, isBack: boolean, now: Instant): void {
+    const { node, admin } = this.#options;
+    const reason = isBack ? `the hot key of ${to} has cooled` : `${from} has a hot key`;
+    const options = { requestId: "", basisIndex: 0, deadline: after(now, 2 * everyMs) };
+    admin.failoverShard({ shard, to, reason, relieves: true }, options, ({ ok }) => {
+      node.options.ports.logger.info("handed a shard over", { shard, from, to, reason, done: ok });
+      const record = node.state.shards[shard];
+      if (!ok || isBack || record?.primary?.node !== to) return;
+      this.#lent.set(shard, { home: from, epoch: record.epoch });
+    });
+  }
+}
+
+function workOf({ keys, busy }: HotKeysOfAll): ReadonlyMap<NodeId, NodeWork> {
+  return new Map(
+    [...busy].map(([node, share]) => {
+      const own = keys.filter((key) => key.node === node);
+      const hot = own.reduce((sum, { loadPermille }) => sum + loadPermille / 1000, 0);
+      return [node, { busy: share, hot, hotShards: new Set(own.map(({ shard }) => shard)) }];
+    }),
+  );
+}

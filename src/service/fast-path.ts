@@ -1,0 +1,198 @@
+// Answers the plain gets and sets that a door has read at once, for keys that this node leads. What
+// is the same for all of them happens once: the clock is read before the batch, and the lease is
+// checked after it. Whatever this declines goes to `execute`. Hot path: bench:resp.
+
+import { type Instant, longAgo } from "../base/time.js";
+import { type NamespaceRecord, readModeOf } from "../control/state/control-state.js";
+import type { ShardFastPath } from "../driver/shard/fast-path.js";
+import type { ShardTable } from "../driver/shard/shard-table.js";
+import type { MapVersion, NamespaceId, Slot } from "../model/ids.js";
+import type { ReadMode } from "../model/namespace-config.js";
+import { PlainItem } from "../model/plain-item.js";
+import type { ShardMap } from "../model/shard-map.js";
+import { ReadResult } from "../model/shard-store.js";
+import { slotIn } from "../model/slot.js";
+import type { DataNode } from "./data-node.js";
+import type { ListenerMeter, MeteredRequests } from "./traffic/request-meter.js";
+
+/**
+ * A batch begins only with so many milliseconds of lease left. Its callers get errors if the lease
+ * ends meanwhile, where they would otherwise wait for the next one.
+ */
+const leaseLeftMsMin = 5;
+
+/** What plain requests need to know of a namespace. It is replaced when any namespace changes. */
+export class FastPathRoute {
+  readonly record: NamespaceRecord;
+  readonly name: string;
+  readonly id: NamespaceId;
+  readonly readMode: ReadMode;
+  /** Whether its items are in the shards of their keys, and not with the Redis of an import. */
+  readonly isRead: boolean;
+  /** Whether, besides, no origin must hear of writes. */
+  readonly isWritten: boolean;
+  /** Whether every read may begin a load. */
+  readonly isLoaded: boolean;
+  /** Where its requests are counted, once there were some. */
+  gets: MeteredRequests | undefined = undefined;
+  loads: MeteredRequests | undefined = undefined;
+  sets: MeteredRequests | undefined = undefined;
+
+  constructor(record: NamespaceRecord) {
+    const { config } = record;
+    this.record = record;
+    this.name = record.name;
+    this.id = record.id;
+    this.readMode = readModeOf(record);
+    this.isRead = !config.oneSlot && config.import !== "following" && config.import !== "returning";
+    this.isWritten = this.isRead && config.writePolicy === "cache";
+    this.isLoaded = config.origin === "read_through";
+  }
+}
+
+type FastPathNode = Pick<DataNode, "clock" | "leased" | "map" | "state">;
+
+/** The plain requests of one door. */
+export class FastPath {
+  /** The request that `read` or `write` runs. The door fills it. */
+  readonly item = new PlainItem();
+  /** What the last `read` has found. */
+  readonly result = new ReadResult();
+  /** The slot of the last request. */
+  slot = 0 as Slot;
+  /** When the batch began. */
+  now: Instant = longAgo;
+  readonly #node: FastPathNode;
+  readonly #meter: ListenerMeter;
+  readonly #routes = new Map<string, FastPathRoute>();
+  #namespaces: unknown;
+  #lastRoute: FastPathRoute | undefined;
+  #state: unknown;
+  #map: ShardMap;
+  #slotTable: ShardMap["slotTable"];
+  /** undefined = there is no batch. */
+  #shards: ShardTable | undefined;
+  /** Requests of the batch, and the last of them that are of one kind and not counted yet. */
+  #answered = 0;
+  #row: MeteredRequests | undefined;
+  #uncounted = 0;
+  /** What a request of the last batch took. */
+  #eachMs = 0;
+
+  constructor(node: FastPathNode, meter: ListenerMeter) {
+    this.#node = node;
+    this.#meter = meter;
+    this.#map = node.map();
+    this.#slotTable = this.#map.slotTable;
+  }
+
+  get mapVersion(): MapVersion {
+    return this.#map.mapVersion;
+  }
+
+  /**
+   * Begins a batch; nothing else may use the node before its `end`. False = that is not possible.
+   */
+  begin(): boolean {
+    const node = this.#node;
+    const now = node.clock.now();
+    this.now = now;
+    this.#shards = node.leased(now, leaseLeftMsMin);
+    if (node.state !== this.#state) this.#followState();
+    return this.#shards !== undefined;
+  }
+
+  /** undefined = this node knows no such namespace. Call it during a batch. */
+  routeOf(namespace: string): FastPathRoute | undefined {
+    if (this.#lastRoute?.name === namespace) return this.#lastRoute;
+    let route = this.#routes.get(namespace);
+    if (route === undefined) {
+      const record = this.#node.state.namespaces.get(namespace);
+      if (record === undefined) return undefined;
+      route = new FastPathRoute(record);
+      this.#routes.set(namespace, route);
+    }
+    this.#lastRoute = route;
+    return route;
+  }
+
+  /**
+   * Reads the item's key into `result`. Returns the copy that has answered; undefined = declined.
+   * @param epoch at which the caller knows the shard; 0 = any
+   * @param mayLoad whether the caller could load the value: only hits that need no load are
+   * answered
+   */
+  read(route: FastPathRoute, epoch: number, mayLoad: boolean): ShardFastPath | undefined {
+    const shard = route.isRead ? this.#primary(route, epoch) : undefined;
+    if (!shard?.read(this.item, this.result, this.now, mayLoad || route.isLoaded)) {
+      return undefined;
+    }
+    if (mayLoad) {
+      route.loads ??= this.#meter.of("load", route.name);
+      this.#count(route.loads);
+    } else {
+      route.gets ??= this.#meter.of("get", route.name);
+      this.#count(route.gets);
+    }
+    return shard;
+  }
+
+  /**
+   * Sets the item, which then has its record's sequence. Returns the copy that has logged it;
+   * undefined = declined, and nothing has changed.
+   * @param mayWait whether the caller uses {@link ShardFastPath.awaitCopies} for an `insync` item
+   */
+  write(route: FastPathRoute, epoch: number, mayWait: boolean): ShardFastPath | undefined {
+    const shard = route.isWritten ? this.#primary(route, epoch) : undefined;
+    if (!shard?.set(this.item, this.now, mayWait)) return undefined;
+    route.sets ??= this.#meter.of("set", route.name);
+    if (!this.item.insync) this.#count(route.sets);
+    return shard;
+  }
+
+  /** Ends the batch. False = the lease has ended, so none of its answers may leave. */
+  end(): boolean {
+    const shards = this.#shards;
+    this.#shards = undefined;
+    if (this.#answered === 0) return true;
+    const now = this.#node.clock.now();
+    this.#eachMs = (now - this.now) / this.#answered;
+    this.#answered = 0;
+    this.#tellMeter();
+    // ⚑ batch-ends-under-its-lease
+    return this.#node.leased(now, 0) === shards;
+  }
+
+  #primary({ id }: FastPathRoute, epoch: number): ShardFastPath | undefined {
+    const { item } = this;
+    item.namespace = id;
+    this.slot = slotIn(item.view, item.keyAt, item.keyEnd);
+    const shard = this.#shards?.row(this.#slotTable[this.slot] ?? 0);
+    return shard?.servesAt(epoch) ? shard : undefined;
+  }
+
+  #followState(): void {
+    const { state } = this.#node;
+    this.#state = state;
+    this.#map = this.#node.map();
+    this.#slotTable = this.#map.slotTable;
+    if (state.namespaces === this.#namespaces) return;
+    this.#namespaces = state.namespaces;
+    this.#routes.clear();
+    this.#lastRoute = undefined;
+  }
+
+  #count(row: MeteredRequests): void {
+    if (row !== this.#row) {
+      this.#tellMeter();
+      this.#row = row;
+    }
+    this.#uncounted++;
+    this.#answered++;
+  }
+
+  #tellMeter(): void {
+    if (this.#uncounted > 0) this.#row?.latencies.add(this.#eachMs, this.#uncounted);
+    this.#uncounted = 0;
+  }
+}

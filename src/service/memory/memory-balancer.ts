@@ -1,0 +1,71 @@
+// Lets the leading node move memory between the namespaces with `balance=auto`. Without two such
+// namespaces it asks nobody anything.
+
+import { after, type Instant, longAgo } from "../../base/time.js";
+import type { ControlState } from "../../control/state/control-state.js";
+import type { NodeDriver } from "../../driver/node.js";
+import { savedPartOf } from "../../model/memory-report.js";
+import type { AdminService } from "../admin/admin-service.js";
+import type { Contender } from "./advice.js";
+import { Balancer } from "./balancer.js";
+import type { MemoryReports } from "./memory-reports.js";
+
+export type MemoryBalancerParts = {
+  readonly node: NodeDriver;
+  readonly admin: Pick<AdminService, "change">;
+  readonly memory: Pick<MemoryReports, "contenders">;
+  /** Milliseconds between two looks, and for which curves must have been counted. */
+  readonly lookMs?: number;
+  readonly settledMs?: number;
+};
+
+/** Milliseconds between two looks, and for each question or change. */
+const usualLookMs = 60_000;
+const answerMs = 10_000;
+
+export class MemoryBalancer {
+  readonly #parts: MemoryBalancerParts;
+  readonly #balancer: Balancer;
+  #lookAt: Instant = longAgo;
+
+  constructor(parts: MemoryBalancerParts) {
+    this.#parts = parts;
+    this.#balancer = new Balancer(parts.settledMs);
+    parts.node.onTick((now) => this.#tick(now));
+  }
+
+  #tick(now: Instant): void {
+    const { node, memory, lookMs = usualLookMs } = this.#parts;
+    if (now < this.#lookAt) return;
+    this.#lookAt = after(now, lookMs);
+    const balanced = [...node.state.namespaces.values()].filter(
+      ({ config }) => config.balance === "auto",
+    );
+    // While shards move, their requests are counted at two nodes or at none.
+    if (node.leader !== node.self || balanced.length < 2 || node.state.underWay.size > 0) return;
+    memory.contenders(after(now, answerMs), (contenders, state) => {
+      if (node.leader === node.self) this.#step(contenders, state);
+    });
+  }
+
+  #step(contenders: readonly Contender[], { namespaces }: ControlState): void {
+    const { node, admin } = this.#parts;
+    const { clock, logger } = node.options.ports;
+    const balanced = contenders.flatMap((one) => {
+      const config = namespaces.get(one.name)?.config;
+      if (config?.balance !== "auto") return [];
+      return { ...one, keptBytes: Math.max(one.keptBytes, config.balanceMinBytes) };
+    });
+    const step = this.#balancer.look(balanced, clock.now());
+    if (step === undefined) return;
+    const { from, to, bytes } = step;
+    const reason = `balance=auto, towards ${Math.round(100 * savedPartOf(step))} % fewer loads`;
+    const expectVersions = [from, to].map((name) => namespaces.get(name)?.version ?? 0);
+    const command = { kind: "move-memory", from, to, bytes, expectVersions, reason } as const;
+    const terms = { requestId: "", basisIndex: 0, deadline: after(clock.now(), answerMs) };
+    admin.change(command, terms, (changed) => {
+      if (changed.ok) this.#balancer.moved(step, clock.now());
+      logger.info("moved memory automatically", { from, to, bytes, done: changed.ok });
+    });
+  }
+}

@@ -1,0 +1,112 @@
+// One data request while this node handles it, and the options of its caller.
+
+import { after, type Instant } from "../base/time.js";
+import type { Respond } from "../driver/shard/shard-call.js";
+import type { CacheError } from "../model/cache-error.js";
+import { type DataRequest, waitMsOf } from "../model/data-request.js";
+import type { NodeId, ShardId } from "../model/ids.js";
+import { limits } from "../model/limits.js";
+import type { TraceContext } from "../model/trace-context.js";
+import type { ReadYourWrites } from "./read-your-writes.js";
+
+/** A caller that may leave while its request waits. */
+export class Caller {
+  hasLeft = false;
+  /** Set by whoever has to know at once. */
+  onLeave: () => void = () => undefined;
+
+  leave(): void {
+    this.hasLeft = true;
+    this.onLeave();
+  }
+}
+
+export type ExecuteOptions = {
+  readonly deadline: Instant;
+  /** False for a forwarded request. It is never forwarded twice, but refused with WRONG_OWNER. */
+  readonly mayForward: boolean;
+  /** The epoch that the caller routed by; 0 = none. */
+  readonly epoch: number;
+  /** Whether an earlier attempt may have taken effect. A refusal must then not claim otherwise. */
+  readonly isRepeated?: boolean;
+  /**
+   * Milliseconds to wait for an owner. Default: `limits.ownerWaitMs`, after which most callers try
+   * another node.
+   */
+  readonly ownerWaitMs?: number;
+  /** Of a step that may wait. */
+  readonly caller?: Caller | undefined;
+  /** Whether the caller still waits. Default: until the deadline. */
+  readonly isWanted?: () => boolean;
+  /**
+   * What the caller's connection has written and read. With it, reads that name no mode follow that
+   * of their namespace. Clients that know the namespaces name a mode themselves.
+   */
+  readonly past?: ReadYourWrites | undefined;
+  /** The trace of the caller, for the log. */
+  readonly trace?: TraceContext | undefined;
+};
+
+export type RequestContext = {
+  request: DataRequest;
+  readonly options: ExecuteOptions;
+  readonly respond: Respond;
+  /** When this node stops waiting for an owner. */
+  readonly ownerDeadline: Instant;
+  readonly begun: Instant;
+  /** Counts the attempts. Answers to earlier ones are ignored. */
+  attempt: number;
+  /** Whether an earlier attempt may have taken effect. */
+  maybeDone: boolean;
+  /** The error of the last owner that was asked. */
+  lastError: CacheError | undefined;
+  /** A running forward: the shard and its epoch, and who was asked. */
+  forwarded: { readonly shard: ShardId; readonly epoch: number; readonly to: NodeId } | undefined;
+  /** Whether another node of the region was asked for what its copy has. */
+  hasAskedNearby: boolean;
+  /** Whether this node was up to date when it did not find the namespace. */
+  isCurrent: boolean;
+  done: boolean;
+};
+
+/**
+ * The share of a forwarder's remaining time that this node waits until it can serve. Its refusal
+ * must arrive before the forwarder gives up, since the request would otherwise be indeterminate.
+ */
+const forwardedWaitShare = 0.5;
+
+export function requestContextOf(
+  request: DataRequest,
+  options: ExecuteOptions,
+  respond: Respond,
+  now: Instant,
+): RequestContext {
+  return {
+    request,
+    options,
+    respond,
+    begun: now,
+    ownerDeadline: after(now, ownerWaitMs(request, options, now)),
+    attempt: 0,
+    maybeDone: options.isRepeated === true,
+    lastError: undefined,
+    forwarded: undefined,
+    hasAskedNearby: false,
+    isCurrent: false,
+    done: false,
+  };
+}
+
+/** How long this node waits for an owner. */
+function ownerWaitMs(
+  request: DataRequest,
+  { deadline, mayForward, ownerWaitMs: wished = limits.ownerWaitMs }: ExecuteOptions,
+  now: Instant,
+): number {
+  const left = Math.max(0, deadline - now);
+  const waitMs = waitMsOf(request);
+  // Whoever waits for something to do can as well wait for an owner.
+  if (request.kind === "step" && waitMs > 0) return mayForward ? left : left * forwardedWaitShare;
+  const most = Math.max(wished, Math.min(waitMs, limits.ownerWaitOfLoadsMs));
+  return Math.min(most, mayForward ? left : left * forwardedWaitShare);
+}

@@ -1,0 +1,213 @@
+// Two processes of one name: how a node receives the second, and when the leader lets it register.
+import { expect, it } from "vitest";
+import { instant } from "../../src/base/time.js";
+import type { Register } from "../../src/control/commands/command.js";
+import {
+  DuplicateNodeIds,
+  type DuplicateNodeIdsOptions,
+} from "../../src/driver/duplicate-node-id.js";
+import type { CallOutcome } from "../../src/driver/peer-calls.js";
+import { nodeId, type StoreId } from "../../src/model/ids.js";
+import type { Guest, PeerFacts, Reception } from "../../src/ports/peer-transport.js";
+import { registerOf, threeNodes } from "../control/machine.js";
+
+const [n1, n2] = [nodeId("n1"), nodeId("n2")];
+const guest = (process: string, address = "elsewn2:7401"): Guest => ({
+  node: n2,
+  process,
+  address,
+});
+const first = guest("first", "n2:7401");
+const second = guest("second");
+
+type Says = { process: string; address: string; holdsLease: boolean };
+
+/** Node n1 of a cluster in which a process "first" is n2, at n2:7401 on "disk-n2". */
+function nodeOne({ mayLive = true } = {}) {
+  const cluster = threeNodes();
+  const sighting = { bootId: "first", address: "n2:7401", storeId: "disk-n2" as StoreId };
+  cluster.must(registerOf("n2", sighting));
+  let now = 0;
+  let receive: (guest: Guest, others: readonly Guest[]) => Reception = () => "welcome";
+  let hear: (by: typeof n1, reception: Reception) => void = () => undefined;
+  let answer: ((outcome: CallOutcome<Says>) => void) | undefined;
+  const reached = new Map<string, PeerFacts>();
+  const [arrivals, reasons]: string[][] = [[], []];
+  const transport = {
+    onMeeting: (host: typeof receive) => {
+      receive = host;
+    },
+    onReception: (listener: typeof hear) => {
+      hear = listener;
+    },
+    factsOf: (node: string) => reached.get(node),
+  };
+  let asked: (call: { reply: (answer: Uint8Array) => void }) => void = () => undefined;
+  const calls = {
+    serve: (_method: string, serve: typeof asked) => {
+      asked = serve;
+    },
+    call: (_question: unknown, done: typeof answer) => {
+      answer = done;
+    },
+  };
+  const node = { self: { id: n1 }, process: "own", address: "one:1", listen: "0.0.0.0:1" };
+  let [holdsLease, isLeaving] = [false, false];
+  const namesakes = new DuplicateNodeIds({
+    node: { ...node, ports: { transport, clock: { now: () => instant(now) } } },
+    calls,
+    state: () => cluster.state,
+    isFounding: () => false,
+    holdsLease: () => holdsLease,
+    isLeaving: () => isLeaving,
+    mayLive: () => mayLive,
+    onArrival: (who: string, address: string) => arrivals?.push(`${who} ${address}`),
+    onFatal: (reason: string) => reasons?.push(reason),
+  } as unknown as DuplicateNodeIdsOptions);
+  return {
+    cluster,
+    namesakes,
+    arrivals,
+    reasons,
+    receives: (one: Guest, ...others: Guest[]) => receive(one, others),
+    isReceived: (by: typeof n1, reception: Reception) => hear(by, reception),
+    answers: (says: Says) => answer?.({ kind: "answered", answer: says }),
+    hasLease: () => {
+      holdsLease = true;
+    },
+    leaves: () => {
+      isLeaving = true;
+    },
+    /** What n1 says when it is asked whether it is the node. */
+    says: () => {
+      const said: Uint8Array[] = [];
+      asked({ reply: (answer) => said.push(answer) });
+      return said[0]?.at(-1);
+    },
+    pass: (ms: number) => {
+      now += ms;
+    },
+    /** n1's connection to n2 leads to this process at this address. */
+    reaches: (process: string, address: string) => {
+      reached.set(n2, {
+        versions: { oldest: 1, newest: 2 },
+        holdsVersion: false,
+        process,
+        address,
+      });
+      hear(n2, "welcome");
+    },
+    register: (more: Partial<Register>) =>
+      namesakes.refusal(
+        registerOf("n2", { bootId: "second", storeId: "disk-n2" as StoreId, ...more }),
+      ),
+  };
+}
+
+it("receives every process whose name nobody else has, and learns where it is", () => {
+  const node = nodeOne();
+  expect(node.receives(second)).toBe("welcome");
+  expect(node.arrivals).toEqual(["n2 elsewn2:7401"]);
+});
+
+it("refuses a second process once the first has answered that it has a lease", () => {
+  const node = nodeOne();
+  expect(node.receives(second, first)).toBe("later");
+  node.answers({ process: "first", address: "n2:7401", holdsLease: true });
+  const refusal = "another process is n2 already, at n2:7401";
+  expect(node.receives(second, first)).toEqual({ refusal });
+  expect(node.arrivals).toEqual([]);
+});
+
+it("refuses nobody for a process that lives but may not be the node", () => {
+  const node = nodeOne();
+  for (let i = 0; i < 20; i++) {
+    expect(node.receives(second, first)).toBe("later");
+    node.pass(300);
+    node.answers({ process: "first", address: "n2:7401", holdsLease: false });
+  }
+});
+
+it("gives the name away once the other process has been silent for a lease, not before", () => {
+  const node = nodeOne();
+  expect(node.receives(second, first)).toBe("later");
+  node.pass(1000);
+  expect(node.receives(second, first)).toBe("later");
+  // The newcomer itself answers where the other one stood: that is no sign of life.
+  node.answers({ process: "second", address: "n2:7401", holdsLease: false });
+  node.pass(100);
+  expect(node.receives(second, first)).toBe("welcome");
+});
+
+it("takes nobody for dead whom it has not asked", () => {
+  const node = nodeOne();
+  const living = { process: "first", address: "n2:7401", holdsLease: false };
+  expect(node.receives(second, first)).toBe("later");
+  node.answers(living);
+  node.pass(60_000);
+  expect(node.receives(second, first)).toBe("later");
+  node.answers(living);
+  // One answer may be lost just before the newcomer goes away for a while.
+  expect(node.receives(second, first)).toBe("later");
+  node.pass(60_000);
+  expect(node.receives(second, first)).toBe("later");
+});
+
+it("claims its name while it has a lease, and leaves it to its successor once it stops", () => {
+  const node = nodeOne();
+  const without = node.says();
+  node.hasLease();
+  expect(node.says()).not.toEqual(without);
+  node.leaves();
+  expect(node.says()).toEqual(without);
+});
+
+it("receives the registered process at once, whoever came before it", () => {
+  expect(nodeOne().receives(first, second)).toBe("welcome");
+});
+
+it("ends with both addresses when another process is the node, but not while it has a lease", () => {
+  const node = nodeOne();
+  node.isReceived(n2, { refusal: "another process is n1 already, at tn2:7401" });
+  expect(node.reasons).toEqual([
+    "another process is n1 already, at tn2:7401; this one, at one:1, listening on 0.0.0.0:1, " +
+      "ends: give it another --id, or end the other one",
+  ]);
+  node.hasLease();
+  node.isReceived(n2, { refusal: "another process is n1 already, at tn2:7401" });
+  expect(node.reasons).toHaveLength(1);
+});
+
+it("takes no part in Raft while a peer looks for another process of its name", () => {
+  const node = nodeOne();
+  expect(node.namesakes.isDoubted).toBe(false);
+  node.isReceived(n2, "later");
+  expect(node.namesakes.isDoubted).toBe(true);
+  node.isReceived(n2, "welcome");
+  expect(node.namesakes.isDoubted).toBe(false);
+});
+
+it("lets nobody register in the place of a process that may live", () => {
+  const node = nodeOne();
+  expect(node.register({})).toMatchObject({ ok: false, code: "CONFLICT" });
+  expect(node.register({ bootId: "first/1" })).toBeUndefined();
+  const { incarnation } = node.cluster.member("n2");
+  expect(node.register({ sealed: { incarnation, copies: [] } })).toBeUndefined();
+  expect(nodeOne({ mayLive: false }).register({})).toBeUndefined();
+});
+
+it("waits for no lease when the new process answers where this node had reached the old one", () => {
+  const node = nodeOne();
+  node.reaches("first", "n2:7401");
+  expect(node.register({})).toMatchObject({ code: "CONFLICT" });
+  node.reaches("second", "n2:7401");
+  expect(node.register({})).toBeUndefined();
+  expect(node.register({ storeId: "another" as StoreId })).toMatchObject({ code: "CONFLICT" });
+});
+
+it("waits where a copied file names the new one's address: the old one was reached elsewhere", () => {
+  const node = nodeOne();
+  node.reaches("first", "by-its-voters:1");
+  node.reaches("second", "n2:7401");
+  expect(node.register({})).toMatchObject({ code: "CONFLICT" });
+});

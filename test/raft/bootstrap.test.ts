@@ -1,0 +1,309 @@
+// How a group is founded by names (R10): once, by all of them, whatever crashes, is lost or comes
+// late; and never again while a disk is left that took part.
+import { describe, expect, it } from "vitest";
+import { Random } from "../../src/base/random.js";
+import { type NodeId, nodeId } from "../../src/model/ids.js";
+import { ClusterBootstrap, type FounderWord, type GivenUp } from "../../src/raft/bootstrap.js";
+import type { GroupMember } from "../../src/raft/membership.js";
+import { member } from "./sim-node.js";
+
+const names = ["n1", "n2", "n3"].map(nodeId);
+const isSame = (a: GroupMember, b: GroupMember) => a.id === b.id && a.storeId === b.storeId;
+const addresses = ["here:1"];
+const textOf = (voters: readonly GroupMember[]) =>
+  voters
+    .map(({ id, storeId }) => `${id}=${storeId}`)
+    .sort()
+    .join();
+
+type Disk = {
+  readonly self: GroupMember;
+  promise: GivenUp;
+  /** The group that began here. */
+  begun: readonly GroupMember[] | undefined;
+};
+type Process = { readonly founding: ClusterBootstrap; began: readonly GroupMember[] | undefined };
+
+/** Founders whose disks are lost, processes die, and answers are late or lost, by seed. */
+class World {
+  readonly #random: Random;
+  readonly #disks = new Map<NodeId, Disk>();
+  readonly #processes = new Map<NodeId, Process>();
+  readonly #answers: {
+    to: NodeId;
+    by: Process;
+    from: NodeId;
+    word: FounderWord;
+    knew: readonly GroupMember[];
+  }[] = [];
+  /** The groups that began, by their voters. */
+  readonly founded = new Map<string, readonly GroupMember[]>();
+  readonly #everAgreed = new Set<string>();
+  #stores = 0;
+
+  constructor(seed: number) {
+    this.#random = new Random(seed);
+    for (const id of names) this.loseDisk(id);
+  }
+
+  loseDisk(id: NodeId): void {
+    this.#processes.delete(id);
+    const self = member(id, `${id}-${++this.#stores}`);
+    this.#disks.set(id, { self, promise: { agreed: undefined, gone: [] }, begun: undefined });
+  }
+
+  step(chances: { readonly crash: number; readonly disk: number; readonly loss: number }): void {
+    const random = this.#random;
+    const id = random.pick(names);
+    if (random.chance(chances.disk)) this.loseDisk(id);
+    if (random.chance(chances.crash)) this.#processes.delete(id);
+    const process = this.#processes.get(id) ?? this.#start(id);
+    const other = random.pick(names.filter((name) => name !== id));
+    const word = this.#wordOf(other);
+    this.#processes.get(other)?.founding.asked(id, process.founding.question);
+    if (word === undefined) process.founding.silent(other);
+    else if (!random.chance(chances.loss)) {
+      const { members: knew } = process.founding;
+      this.#answers.push({ to: id, by: process, from: other, word, knew });
+    }
+    const [late] = this.#answers.splice(random.between(0, this.#answers.length), 1);
+    // An answer is for the process that asked.
+    if (late !== undefined && this.#processes.get(late.to) === late.by) {
+      late.by.founding.hear(late.from, late.word, late.knew);
+    }
+    this.#act(id, process, random.chance(chances.crash));
+  }
+
+  /** Whether a group began, and then lost the disks of a majority: only an operator can help. */
+  get isLost(): boolean {
+    return [...this.#disks.values()].some(({ begun = [] }) => {
+      return begun.length > 0 && 2 * this.#left(begun).length <= begun.length;
+    });
+  }
+
+  /** The members whose disks are still there. */
+  #left(voters: readonly GroupMember[]): GroupMember[] {
+    return voters.filter((one) => isSame(this.#disk(one.id).self, one));
+  }
+
+  begun(): (readonly GroupMember[] | undefined)[] {
+    return names.map((id) => this.#processes.get(id)?.began);
+  }
+
+  #start(id: NodeId): Process {
+    const { self, promise, begun: began } = this.#disk(id);
+    const process = {
+      founding: new ClusterBootstrap(self, names, { ...promise, addresses }),
+      began,
+    };
+    this.#processes.set(id, process);
+    return process;
+  }
+
+  #disk(id: NodeId): Disk {
+    const disk = this.#disks.get(id);
+    if (disk === undefined) throw new Error(`${id} has a disk`);
+    return disk;
+  }
+
+  #wordOf(id: NodeId): FounderWord | undefined {
+    const process = this.#processes.get(id);
+    if (process?.began === undefined) return process?.founding.word;
+    const { began: voters } = process;
+    const taking = this.#left(voters).filter((one) => this.#disk(one.id).begun !== undefined);
+    if (2 * taking.length <= voters.length)
+      return { kind: "begun", self: this.#disk(id).self, voters };
+    return { kind: "cluster", id: "ours", voters, address: "here:1" };
+  }
+
+  #act(id: NodeId, process: Process, diesMeanwhile: boolean): void {
+    if (process.began !== undefined || this.#processes.get(id) !== process) return;
+    const step = process.founding.next();
+    const disk = this.#disk(id);
+    if (step === undefined) return;
+    if (step.kind === "refuse") throw new Error(step.reason);
+    if (step.kind === "agree") {
+      disk.promise = { agreed: step.voters, gone: process.founding.gone };
+      this.#everAgreed.add(textOf([disk.self]) + textOf(step.voters));
+      if (diesMeanwhile) this.#processes.delete(id);
+      else process.founding.agreed(step.voters);
+      return;
+    }
+    if (step.kind === "give-up") {
+      disk.promise = step;
+      if (diesMeanwhile) this.#processes.delete(id);
+      else process.founding.gaveUp(step);
+      return;
+    }
+    disk.begun = this.founded.get(textOf(step.voters)) ?? step.voters;
+    if (step.kind === "begin") this.#begins(disk.begun);
+    if (diesMeanwhile) this.#processes.delete(id);
+    else process.began = step.voters;
+  }
+
+  #begins(voters: readonly GroupMember[]): void {
+    expect(voters).toHaveLength(names.length);
+    for (const one of voters) {
+      const hasAgreed = this.#everAgreed.has(textOf([one]) + textOf(voters));
+      expect(hasAgreed, `${textOf([one])} agreed to ${textOf(voters)}`).toBe(true);
+    }
+    for (const [text, earlier] of this.founded) {
+      if (text === textOf(voters)) continue;
+      const left = this.#left(earlier).filter((one) => this.#disk(one.id).begun === earlier);
+      expect(left, `disks of ${text} while ${textOf(voters)} begins`).toEqual([]);
+    }
+    this.founded.set(textOf(voters), voters);
+  }
+}
+
+describe("R10", () => {
+  it("R10 a group begins with what all agreed to, and no other while a disk of it is left", () => {
+    let foundings = 0;
+    for (let seed = 1; seed <= 600; seed++) {
+      const world = new World(seed);
+      for (let i = 0; i < 150; i++) world.step({ crash: 0.05, disk: 0.02, loss: 0.2 });
+      foundings += world.founded.size;
+    }
+    expect(foundings).toBeGreaterThan(300);
+  });
+
+  it("R10 all take part in one group once they find each other, whoever died meanwhile", () => {
+    for (let seed = 1; seed <= 200; seed++) {
+      const world = new World(seed);
+      for (let i = 0; i < 60; i++) world.step({ crash: 0.2, disk: 0, loss: 0.5 });
+      for (let i = 0; i < 200; i++) world.step({ crash: 0, disk: 0, loss: 0 });
+      expect(world.founded.size, `seed ${seed}`).toBe(1);
+      expect(new Set(world.begun().map((voters) => textOf(voters ?? []))).size).toBe(1);
+    }
+  });
+
+  it("R10 a disk that is lost on the way makes nobody wait, unless a group lost its majority", () => {
+    let others = 0;
+    for (let seed = 1; seed <= 600; seed++) {
+      const world = new World(seed);
+      for (let i = 0; i < 60; i++) world.step({ crash: 0.1, disk: 0.04, loss: 0.3 });
+      for (let i = 0; i < 400; i++) world.step({ crash: 0, disk: 0, loss: 0 });
+      if (world.isLost) continue;
+      others++;
+      const groups = new Set(world.begun().map((voters) => textOf(voters ?? [])));
+      expect([...groups], `seed ${seed}`).toHaveLength(1);
+      expect(groups.has(""), `seed ${seed} founds nothing`).toBe(false);
+    }
+    expect(others).toBeGreaterThan(300);
+  });
+
+  const [n1, n2] = [member("n1"), member("n2")];
+  const pair = [n1.id, n2.id];
+
+  it("R10 nodes that were told different voters found nothing, and say so", () => {
+    const founding = new ClusterBootstrap(n1, pair);
+    expect(founding.waitsFor()).toBe("n2");
+    founding.hear(n2.id, { kind: "new", self: n2, names });
+    expect(founding.next()).toBeUndefined();
+    expect(founding.waitsFor()).toBe("n2, which was told other voters (n1, n2, n3)");
+    founding.hear(n2.id, { kind: "new", self: n2, names: pair });
+    founding.asked(n2.id, undefined);
+    expect(founding.next()).toEqual({ kind: "agree", voters: [n1, n2] });
+  });
+
+  it("R10 founds nothing until every founder has met all others itself", () => {
+    const [n3, other] = [member("n3"), member("n3", "of another cluster")];
+    const founding = new ClusterBootstrap(n1, names);
+    for (const self of [n2, n3]) founding.hear(self.id, { kind: "new", self, names });
+    founding.asked(n3.id, { self: n3, met: [n1, n2] });
+    expect(founding.next()).toBeUndefined();
+    founding.asked(n2.id, { self: n2, met: [n1, other] });
+    expect(founding.next()).toBeUndefined();
+    expect(founding.waitsFor()).toBe("n2, which has not reached all others itself");
+    founding.asked(n2.id, { self: n2, met: [n1, n3] });
+    expect(founding.next()).toEqual({ kind: "agree", voters: [n1, n2, n3] });
+  });
+
+  const voters = [n1, n2, member("n3")];
+  const ofCluster = (id: string, address = "here:1"): FounderWord => {
+    return { kind: "cluster", id, voters, address };
+  };
+  const empty = () => new ClusterBootstrap(member("n1", "empty"), names, { addresses });
+
+  it("R10 who lost its disk follows the group of most founders, without a vote", () => {
+    const founding = empty();
+    founding.hear(n2.id, ofCluster("old"));
+    expect(founding.next()).toBeUndefined();
+    founding.hear(nodeId("n3"), ofCluster("another"));
+    expect(founding.next()).toBeUndefined();
+    founding.hear(nodeId("n3"), ofCluster("old"));
+    expect(founding.next()).toEqual({ kind: "follow", voters });
+  });
+
+  it("R10 one machine that was not emptied draws nobody into its old cluster, and is named", () => {
+    const founding = empty();
+    const n3 = member("n3", "empty");
+    founding.hear(n2.id, ofCluster("old"));
+    founding.hear(n3.id, { kind: "new", self: n3, names });
+    expect(founding.next()).toBeUndefined();
+    expect(founding.waitsFor()).toMatch(
+      /^n2, which belongs to a cluster: empty its data directory, too, or/,
+    );
+  });
+
+  it("R10 one of two founders follows the only other one", () => {
+    const founding = new ClusterBootstrap(member("n1", "empty"), pair, { addresses });
+    founding.hear(n2.id, ofCluster("old"));
+    expect(founding.next()).toEqual({ kind: "follow", voters });
+  });
+
+  it("R10 nobody takes the place of another machine of its name", () => {
+    const founding = empty();
+    for (const id of ["n2", "n3"]) founding.hear(nodeId(id), ofCluster("old", "there:1"));
+    expect(founding.next()).toBeUndefined();
+    expect(founding.waitsFor()).toMatch(/^n2, .* where n1 is the node at there:1: .* use --join/);
+  });
+
+  it("R10 a disk that forgot what it had agreed to takes no part", () => {
+    const founding = new ClusterBootstrap(n1, pair);
+    founding.hear(n2.id, { kind: "member", voters: [n1, n2] });
+    expect(founding.next()).toMatchObject({ kind: "refuse" });
+  });
+
+  it("R10 the others give up what they had agreed to when a disk of it is lost", () => {
+    const n3 = member("n3");
+    const gone = [n1];
+    const founding = new ClusterBootstrap(n2, names, { agreed: [n1, n2, n3] });
+    const fresh = member("n1", "empty");
+    founding.hear(n1.id, { kind: "new", self: fresh, names });
+    expect(founding.next(), "an answer from before").toBeUndefined();
+    founding.hear(n1.id, { kind: "new", self: fresh, names }, founding.members);
+    expect(founding.next()).toEqual({ kind: "give-up", agreed: undefined, gone });
+    founding.gaveUp({ agreed: undefined, gone });
+    // n3 may still begin with the lost one.
+    const proposer = new ClusterBootstrap(fresh, names, { gone });
+    const { self, names: named } = { self: n2, names };
+    proposer.hear(n2.id, { kind: "anew", self, names: named, gone });
+    proposer.hear(n3.id, { kind: "new", self: n3, names });
+    for (const id of [n2.id, n3.id]) proposer.asked(id, undefined);
+    expect(proposer.next()).toBeUndefined();
+    proposer.hear(n3.id, { kind: "anew", self: n3, names, gone });
+    expect(proposer.next()).toEqual({ kind: "agree", voters: [fresh, n2, n3] });
+  });
+
+  it("R10 does not go back to what only a lost disk had begun, whose answer comes late", () => {
+    const founding = new ClusterBootstrap(n2, names, { gone: [n1] });
+    founding.hear(n1.id, { kind: "begun", self: n1, voters });
+    expect(founding.next()).toBeUndefined();
+  });
+
+  it("R10 goes back to what it gave up if somebody had begun that, who never gives up", () => {
+    const n3 = member("n3");
+    const voters = [n1, n2, n3];
+    const founding = new ClusterBootstrap(n2, names, { gone: [n1] });
+    founding.hear(n3.id, { kind: "begun", self: n3, voters });
+    expect(founding.next()).toEqual({ kind: "agree", voters });
+    founding.agreed(voters);
+    expect(founding.next()).toEqual({ kind: "begin", voters });
+    // The lost one waits, and can say for whom.
+    const lost = new ClusterBootstrap(member("n1", "empty"), names);
+    lost.hear(n3.id, { kind: "begun", self: n3, voters });
+    expect(lost.next()).toBeUndefined();
+    expect(lost.waitsFor()).toContain("n3, which has begun without this data directory");
+  });
+});

@@ -1,0 +1,32 @@
+// The bounds on the requests of one client, as a client of the Redis door meets them.
+import type { Redis } from "ioredis";
+import { expect, it } from "vitest";
+import { startRedisNode } from "./redis-node.js";
+
+const flags = { "client-rate": "20" };
+
+/** The errors of so many requests in one pipeline. */
+async function flood(client: Redis, requests: number): Promise<string[]> {
+  const pipeline = client.pipeline();
+  for (let request = 0; request < requests; request++) pipeline.get("k");
+  const replies = (await pipeline.exec()) ?? [];
+  return replies.flatMap(([error]) => (error === null ? [] : [error.message]));
+}
+
+it("refuses what one client sends above its bound, and serves the others", async () => {
+  await using door = await startRedisNode(flags);
+  const options = { enableReadyCheck: false, disableClientInfo: true };
+  const [greedy, modest] = [door.client(options), door.client(options)];
+  const refused = await flood(greedy, 2000);
+  expect(refused.length).toBeGreaterThan(0);
+  expect(new Set(refused.map((text) => text.replace(/\d+/, "N")))).toEqual(
+    new Set([
+      "BUSY this client or its user sends more requests than the node allows; come back in N ms",
+    ]),
+  );
+  expect(await modest.set("k", "v")).toBe("OK");
+  // One request with many keys counts like as many requests.
+  const keys = Array.from({ length: 2000 }, (_, at) => `${at}`);
+  expect(await modest.mget(keys)).toHaveLength(keys.length);
+  await expect(modest.get("k")).rejects.toThrow("BUSY");
+});

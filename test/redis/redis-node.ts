@@ -1,0 +1,87 @@
+// A real node with both Redis doors in this process, and clients as applications use them.
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Redis, type RedisOptions } from "ioredis";
+import { spokenVersions } from "../../src/model/cluster-version.js";
+import { readNodeConfig } from "../../src/server/config/node-config.js";
+import { joined } from "../../src/server/node/join-cluster.js";
+import { type RunningNode, startNode } from "../../src/server/node/start-node.js";
+import { eventually } from "../eventually.js";
+import { freePort } from "../server/one-node.js";
+
+/**
+ * The options that the tests set; the type of the one left out disagrees with the constructor's.
+ */
+type ClientOptions = Omit<RedisOptions, "replyMapping">;
+
+export type RedisNode = AsyncDisposable & {
+  readonly running: RunningNode;
+  /** Where the SDK connects, "host:port". */
+  readonly endpoint: string;
+  readonly cluster: number;
+  readonly proxy: number;
+  /** The HTTP port, as a URL. */
+  readonly url: string;
+  /** A client of the proxy port; it is closed with the node. */
+  client(options?: ClientOptions): Redis;
+};
+
+/**
+ * Starts the node and waits until it serves all shards and knows the newest formats.
+ * @param more flags beside those that every such node has
+ */
+export async function startRedisNode(
+  more: Readonly<Record<string, string>> = {},
+): Promise<RedisNode> {
+  const data = mkdtempSync(join(tmpdir(), "holdfast-redis-"));
+  const [listen, http, cluster, proxy] = [
+    await freePort(),
+    await freePort(),
+    await freePort(),
+    await freePort(),
+  ];
+  const isFounder = more["join"] === undefined;
+  const flags = {
+    id: "n1",
+    data,
+    listen: `127.0.0.1:${listen}`,
+    http: `127.0.0.1:${http}`,
+    redis: `127.0.0.1:${cluster}`,
+    "redis-proxy": `127.0.0.1:${proxy}`,
+    log: join(data, "node.log"),
+    // The lease is so long that a busy machine cannot end it: the node shares this process with its
+    // clients.
+    ...(isFounder ? { shards: "8", "lease-ms": "10000" } : {}),
+    ...more,
+  };
+  const config = await joined(readNodeConfig(new Map(Object.entries(flags)), "/"));
+  const running = await startNode(config, (reason) => {
+    throw new Error(reason);
+  });
+  await eventually(() => {
+    if (isFounder && running.node.servingShards().length < 8)
+      throw new Error("not every shard serves");
+    if (running.node.state.clusterVersion < spokenVersions.newest) {
+      throw new Error("the cluster is not upgraded yet");
+    }
+  });
+  const clients: Redis[] = [];
+  return {
+    running,
+    endpoint: flags.listen,
+    cluster,
+    proxy,
+    url: `http://127.0.0.1:${http}`,
+    client: (options = {}) => {
+      const client = new Redis(proxy, "127.0.0.1", options);
+      clients.push(client);
+      return client;
+    },
+    [Symbol.asyncDispose]: async () => {
+      for (const client of clients) client.disconnect();
+      await running.stop();
+      rmSync(data, { recursive: true, force: true });
+    },
+  };
+}

@@ -1,0 +1,45 @@
+// The short cut for plain requests at a lone primary, with a lease that the test ends.
+
+import { viewOf } from "../../src/base/byte-ranges.js";
+import { fromUtf8, utf8 } from "../../src/base/bytes.js";
+import type { NamespaceConfig } from "../../src/model/namespace-config.js";
+import { FastPath, type FastPathRoute } from "../../src/service/fast-path.js";
+import { RequestMeter } from "../../src/service/traffic/request-meter.js";
+import { primary, state } from "../driver/lone-primary.js";
+
+export function door() {
+  const { driver } = primary();
+  const shards = { row: () => driver.row };
+  const node = {
+    now: 10,
+    leaseEnd: 1000,
+    state,
+    clock: { now: () => node.now },
+    map: () => ({ mapVersion: 5, slotTable: new Uint16Array(16_384) }),
+    leased: (now: number, forMs: number) => (now + forMs < node.leaseEnd ? shards : undefined),
+  };
+  const meter = new RequestMeter(() => true);
+  const plain = new FastPath(node as never, meter.door("redis"));
+  const { item, result } = plain;
+  const about = (namespace: string, value = "") => {
+    item.point(viewOf(utf8(`k${value}`)), 0, 1);
+    Object.assign(item, { valueAt: 1, valueEnd: 1 + value.length });
+    return plain.routeOf(namespace) as FastPathRoute;
+  };
+  return {
+    node,
+    driver,
+    plain,
+    meter,
+    get: (namespace = "loose", at = 0) =>
+      plain.read(about(namespace), at, false) && (result.isHit ? fromUtf8(result.value) : "miss"),
+    set: (value: string, namespace = "loose", mayWait = false) =>
+      plain.write(about(namespace, value), 0, mayWait) !== undefined,
+    configure: (config: Partial<NamespaceConfig>) => {
+      const namespaces = [...state.namespaces].map(
+        ([name, one]) => [name, { ...one, config: { ...one.config, ...config } }] as const,
+      );
+      node.state = { ...state, namespaces: new Map(namespaces) };
+    },
+  };
+}

@@ -1,0 +1,93 @@
+// The short cut for plain gets and sets: what it answers, what it declines, and when the lease
+// counts.
+import { expect, it } from "vitest";
+import { instant } from "../../src/base/time.js";
+import { epoch } from "../../src/model/ids.js";
+import { backup, self, shard, state } from "../driver/lone-primary.js";
+import { door } from "./fast-path-client.js";
+
+it("answers a batch in order, and counts it", () => {
+  const { plain, get, set, meter } = door();
+  expect(plain.begin()).toBe(true);
+  expect([get(), set("a"), get(), set("b"), set("long"), get()].join()).toBe(
+    "miss,true,a,true,true,long",
+  );
+  expect(plain.end()).toBe(true);
+  const counts = [...meter.rows()].map(({ operation, latencies }) => {
+    return [operation, latencies.counts.reduce((sum, count) => sum + count)];
+  });
+  expect(Object.fromEntries(counts)).toEqual({ get: 3, set: 3 });
+});
+
+it("lets no answer leave when the lease has ended during the batch", () => {
+  const { plain, node, get } = door();
+  plain.begin();
+  expect(get()).toBe("miss");
+  node.now = 1000;
+  expect(plain.end()).toBe(false);
+});
+
+it("begins no batch at the very end of a lease", () => {
+  const { plain, node } = door();
+  node.now = 998;
+  expect(plain.begin()).toBe(false);
+});
+
+it("declines a caller who knows another epoch", () => {
+  const { plain, get } = door();
+  plain.begin();
+  expect([4, 5, 6].map((at) => get("loose", at))).toEqual([undefined, "miss", undefined]);
+});
+
+it.each(["release", "new primary", "seal"])("serves no more after a %s", (change) => {
+  const { plain, driver, get, set } = door();
+  plain.begin();
+  expect(set("a")).toBe(true);
+  const next = shard(9, [backup], { epoch: epoch(9), ordinal: 2, primary: backup });
+  if (change === "release") driver.beginRelease(1, instant(10));
+  else if (change === "seal") driver.seal(instant(10));
+  else driver.configure({ ...next, backups: [self] }, state, instant(10));
+  expect([get(), set("b")]).toEqual([undefined, false]);
+});
+
+it("neither answers nor shows an insync set before the copies have it", () => {
+  const { plain, driver, get, set } = door();
+  const answers: object[] = [];
+  plain.begin();
+  const before = driver.replica.last();
+  expect([set("a", "strict"), driver.replica.last()]).toEqual([false, before]);
+  expect(set("a", "strict", true)).toBe(true);
+  driver.row.awaitCopies(plain.item, instant(99), {
+    release: (version) => answers.push({ version }),
+    fail: (error) => answers.push({ error }),
+  });
+  driver.settleReplies();
+  expect([get("strict"), answers]).toEqual([undefined, []]);
+  driver.configure(shard(6, [self]), state, instant(20));
+  driver.settleReplies();
+  expect(answers).toMatchObject([{ error: { message: "too few copies are in sync" } }]);
+  expect(set("b", "strict", true)).toBe(false);
+});
+
+it.each([
+  [{ oneSlot: true }, undefined, false],
+  [{ import: "following" }, undefined, false],
+  [{ import: "returning" }, undefined, false],
+  [{ writePolicy: "write_through" }, "a", false],
+  [{ origin: "read_through" }, "a", true],
+] as const)("follows a namespace that becomes %j", (config, read, isWritten) => {
+  const { plain, configure, get, set } = door();
+  plain.begin();
+  set("a");
+  plain.end();
+  configure(config);
+  plain.begin();
+  expect([get(), set("b")]).toEqual([read, isWritten]);
+});
+
+it("leaves a miss to the origin", () => {
+  const { plain, configure, get } = door();
+  configure({ origin: "read_through" });
+  plain.begin();
+  expect(get()).toBeUndefined();
+});
