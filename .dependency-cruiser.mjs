@@ -54,7 +54,7 @@ const worldly = {
     "src/wire",
     "src/gen",
   ],
-  "src/redis": ["src/platform/thread-time", "src/resp", "src/model", "src/base"],
+  "src/redis": ["src/resp", "src/model", "src/base"],
   "src/server": [
     "src/api",
     "src/redis",
@@ -125,7 +125,7 @@ const worldly = {
 
 /** Subfolders that are layers of their folder, the highest first. Each imports only later ones. */
 const stacks = {
-  api: ["http", "console", "grpc", "resp", "import", "admission"],
+  api: ["http", "console", "grpc", "resp", "admission"],
   // The files of the folder itself execute commands and scripts.
   redis: ["[^/]+[.]ts", "commands", "lua", "types"],
 };

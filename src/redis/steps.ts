@@ -1,6 +1,7 @@
 // The steps that the Redis door asks of a shard's primary, and the program that runs them there.
 
 import { emptyBytes } from "../base/bytes.js";
+import type { Random } from "../base/random.js";
 import {
   bytes,
   counter,
@@ -19,6 +20,7 @@ import {
   within,
 } from "../base/shape.js";
 import type { ClusterVersion } from "../model/cluster-version.js";
+import { coordinate, isCoordination } from "../model/coordination/coordinate.js";
 import { behind } from "../model/one-slot.js";
 import type { StepItem, StepItems, StepProgram } from "../model/step.js";
 import { errorReply, type Reply } from "../resp/reply.js";
@@ -26,7 +28,7 @@ import { encodeReplies, type RespVersion } from "../resp/reply-writer.js";
 import { keysOf, malformed } from "./commands/command.js";
 import { itemCommand } from "./commands/item-commands.js";
 import { eventsOf, type KeyEvent } from "./key-events.js";
-import { ScriptBudget } from "./lua/budget.js";
+import { ScriptBudget, type ScriptClock } from "./lua/budget.js";
 import { runPipeline } from "./pipeline-step.js";
 import {
   ElsewhereError,
@@ -135,22 +137,28 @@ export function decodeResult(payload: Uint8Array): StepResult {
   return (payload[0] === newestFormat ? announcedResult : result).decode(payload);
 }
 
-/**
- * The program of all nodes.
- * @param wall milliseconds since 1970, for times that clients give as dates
- */
-export function redisSteps(wall: () => number, refusal: Refusal): StepProgram {
+/** Everything from outside that steps depend on, so that a simulation can repeat them. */
+export type StepWorld = {
+  /** `wall` is for times that clients give as dates. */
+  readonly clock: ScriptClock & { wall(): number };
+  readonly random: Random;
+  readonly refusal: Refusal;
+};
+
+/** The program of all nodes: Redis commands and scripts, locks and rate limits. */
+export function createStepProgram({ clock, random, refusal }: StepWorld): StepProgram {
   return (payload, stepItems) => {
+    if (isCoordination(payload)) return coordinate(payload, stepItems);
     const { version, watched: marks, work, isKept, ...later } = decodeCall(payload);
     const { tag = emptyBytes, longMs, elementsMax = 0, isAnnounced = false } = later;
     const isTogether = tag.length > 0;
     if (isTogether) stepItems.allowManyKeys();
     const view = isTogether ? behindTag(stepItems, tag) : stepItems;
-    const options = { isWatched: isKept, isTogether, isAnnounced, elementsMax };
-    const now = wall();
+    const options = { isWatched: isKept, isTogether, isAnnounced, elementsMax, random };
+    const now = clock.wall();
     const failures = new Map<number, Reply>();
     let budget: ScriptBudget | undefined;
-    const scripts = { failures, budget: () => (budget ??= new ScriptBudget(longMs)) };
+    const scripts = { failures, budget: () => (budget ??= new ScriptBudget(clock, longMs)) };
     for (;;) {
       const items = new Items(view, now, options);
       const isAborted = marks.some(({ key, mark }) => markOf(items.item(key)) !== mark);

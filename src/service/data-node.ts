@@ -4,6 +4,7 @@ import type { Instant } from "../base/time.js";
 import type { Origin } from "../control/origin/origin.js";
 import type { ControlState } from "../control/state/control-state.js";
 import type { AgeDriver } from "../driver/age-driver.js";
+import type { NodeDriver } from "../driver/node.js";
 import type { PeerCalls } from "../driver/peer-calls.js";
 import type { ShardDriver } from "../driver/shard/shard-driver.js";
 import type { ShardTable } from "../driver/shard/shard-table.js";
@@ -11,7 +12,7 @@ import type { NodeId, ShardId } from "../model/ids.js";
 import type { ShardMap } from "../model/shard-map.js";
 import type { Clock } from "../ports/clock.js";
 import type { Metrics } from "../ports/metrics.js";
-import type { TracedRequests } from "./traced-requests.js";
+import { TracedRequests } from "./traced-requests.js";
 
 export type DataNode = {
   readonly self: NodeId;
@@ -45,3 +46,40 @@ export type DataNode = {
   onTick(listener: (now: Instant) => unknown, isWaiting?: () => boolean): void;
   onStop(listener: () => void): void;
 };
+
+export function dataNodeOf(node: NodeDriver): DataNode {
+  const { clock, metrics, logger, transport } = node.options.ports;
+  return {
+    self: node.self,
+    clock,
+    metrics,
+    traced: new TracedRequests(logger, clock),
+    calls: node.calls,
+    bootId: node.bootId,
+    get state() {
+      return node.state;
+    },
+    map: () => node.map(),
+    shard: (id) => node.shard(id),
+    leased: (now, forMs) => node.leased(now, forMs),
+    get ages() {
+      return node.ages;
+    },
+    isCutOff: () => node.isCutOff(),
+    isCutOffFrom: (other) => node.isCutOffFrom(other),
+    processOf: (other) => {
+      const facts = transport.factsOf(other);
+      return facts && (facts.process ?? "");
+    },
+    origin: (namespace) => node.origin(namespace),
+    get copyReads() {
+      return node.copyReads;
+    },
+    set copyReads(reads: number) {
+      node.copyReads = reads;
+    },
+    onProgress: (listener) => node.onProgress(listener),
+    onTick: (listener, isWaiting) => node.onTick(listener, isWaiting),
+    onStop: (listener) => node.onStop(listener),
+  };
+}

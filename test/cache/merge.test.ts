@@ -3,7 +3,6 @@
 import fc from "fast-check";
 import "../model/fixed-seed.js";
 import { expect, it } from "vitest";
-import { simSteps } from "../../jepsen-like/world/sim/sim-steps.js";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import { createCacheEngine } from "../../src/cache/cache-engine.js";
 import { coordinationStep, decodeAnswer } from "../../src/model/coordination/coordinate.js";
@@ -22,6 +21,7 @@ import {
   invalidateRequest,
   setRequest,
 } from "./requests.js";
+import { textSteps } from "./text-steps.js";
 
 const id = namespaceId(7);
 const middle = 8192;
@@ -34,7 +34,7 @@ type Line = { readonly store: ShardStore; last: number; now: number };
 
 /** Two neighbours, of which the upper one's clock is behind, and after `merge` the one shard. */
 class Neighbours {
-  readonly engine = createCacheEngine({ steps: simSteps });
+  readonly engine = createCacheEngine({ steps: textSteps });
   lines: readonly Line[];
 
   constructor(config: ConfigOptions = {}) {

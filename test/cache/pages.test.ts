@@ -1,7 +1,6 @@
 // Pages: the rest of a large value, which lives and dies with its item.
 
 import { describe, expect, it } from "vitest";
-import { simSteps } from "../../jepsen-like/world/sim/sim-steps.js";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import type { StepRequest } from "../../src/model/data-request.js";
 import { namespaceId, sequence, shardId, shardTime, slot } from "../../src/model/ids.js";
@@ -12,13 +11,14 @@ import { slotOfText } from "../../src/model/slot.js";
 import type { StepProgram } from "../../src/model/step.js";
 import { type LoneOptions, LoneShard } from "./lone-shard.js";
 import { deleteRequest, emptyResult, setRequest } from "./requests.js";
+import { textSteps } from "./text-steps.js";
 
 function step(words: string): StepRequest {
   const rest = { isRead: false, writeConcern: undefined, identity: undefined };
   return { kind: "step", namespace: "n", key: utf8("{k}"), call: utf8(words), ...rest };
 }
 
-const shardWith = (options: LoneOptions = {}) => new LoneShard({ steps: simSteps, ...options });
+const shardWith = (options: LoneOptions = {}) => new LoneShard({ steps: textSteps, ...options });
 
 /** The result of a step, or its refusal. */
 function run(shard: LoneShard, words: string): string {

@@ -1,6 +1,5 @@
 // Steps: several changes of one slot's items as one record, decided by a program.
 import { describe, expect, it } from "vitest";
-import { simSteps } from "../../jepsen-like/world/sim/sim-steps.js";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import type { DataRecord } from "../../src/model/data-record.js";
 import type { StepRequest } from "../../src/model/data-request.js";
@@ -9,13 +8,14 @@ import type { Evaluation } from "../../src/model/shard-store.js";
 import type { StepProgram } from "../../src/model/step.js";
 import { type LoneOptions, LoneShard } from "./lone-shard.js";
 import { identityOf, setRequest } from "./requests.js";
+import { textSteps } from "./text-steps.js";
 
 function step(words: string, more: Partial<StepRequest> = {}): StepRequest {
   const rest = { isRead: false, writeConcern: undefined, identity: undefined, ...more };
   return { kind: "step", namespace: "n", key: utf8("{k}"), call: utf8(words), ...rest };
 }
 
-const shardWith = (options: LoneOptions = {}) => new LoneShard({ steps: simSteps, ...options });
+const shardWith = (options: LoneOptions = {}) => new LoneShard({ steps: textSteps, ...options });
 
 /** The result of a step, or the code of its refusal. */
 function outcomeOf(evaluation: Evaluation): string {

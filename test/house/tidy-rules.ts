@@ -40,7 +40,7 @@ export const floors = {
 } as const;
 
 /** Floors 1–3: no promise. */
-const promiseFree = ["base", "wire", ...floors.cores];
+const promiseFree = ["base", "wire", ...floors.cores, ...floors.engines];
 
 /** Floors 1–5 without the platform: the same input gives the same output, on every machine. */
 const deterministic = [...promiseFree, ...floors.drivers];

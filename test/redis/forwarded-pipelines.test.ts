@@ -7,11 +7,12 @@ import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import { Random } from "../../src/base/random.js";
 import { limits } from "../../src/model/limits.js";
 import { slotOf } from "../../src/model/slot.js";
-import { decodeResult, encodeCall, redisSteps } from "../../src/redis/steps.js";
+import { createStepProgram, decodeResult, encodeCall } from "../../src/redis/steps.js";
 import { type CacheClient, connect } from "../../src/sdk/index.js";
 import { LoneShard } from "../cache/lone-shard.js";
 import { eventually } from "../eventually.js";
 import { type RedisNode, startRedisNode } from "./redis-node.js";
+import { stillWorld } from "./step-world.js";
 
 type Line = readonly string[];
 
@@ -193,10 +194,7 @@ describe("at a node that forwards", () => {
 });
 
 describe("a pipeline's step", () => {
-  const steps = redisSteps(
-    () => 0,
-    (name) => `ERR ${name}`,
-  );
+  const steps = createStepProgram(stillWorld());
 
   function run(shard: LoneShard, ...lines: readonly string[]) {
     const commands = lines.map((line) => line.split(" ").map(utf8));

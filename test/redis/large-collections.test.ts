@@ -4,14 +4,12 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import { sequence, shardTime } from "../../src/model/ids.js";
 import { isPageKey } from "../../src/model/page-key.js";
-import { decodeResult, encodeCall, redisSteps } from "../../src/redis/steps.js";
+import { createStepProgram, decodeResult, encodeCall } from "../../src/redis/steps.js";
 import { LoneShard } from "../cache/lone-shard.js";
 import { type RedisNode, startRedisNode } from "./redis-node.js";
+import { stillWorld } from "./step-world.js";
 
-const steps = redisSteps(
-  () => 0,
-  (name) => `ERR ${name}`,
-);
+const steps = createStepProgram(stillWorld());
 
 /** Runs one command as a shard's primary does; returns the reply as the client gets it. */
 function run(shard: LoneShard, ...words: readonly string[]): string {

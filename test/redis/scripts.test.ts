@@ -7,11 +7,12 @@ import { checkScript, runScript } from "../../src/redis/lua/run-script.js";
 import { someOf } from "../../src/redis/types/random-elements.js";
 import { SmallMembers } from "../../src/redis/types/small-collections.js";
 import { Work } from "../../src/redis/types/work.js";
+import { stillWorld } from "./step-world.js";
 
 let last = 0;
 const run = (text: string) => {
   const source = Buffer.from(text);
-  const world = { call: () => null, budget: new ScriptBudget() };
+  const world = { call: () => null, budget: new ScriptBudget(stillWorld().clock) };
   return runScript({ source, sha: `${++last}`, keys: [], args: [] }, world);
 };
 
@@ -68,7 +69,7 @@ describe("a script", () => {
     const text = (at: number) => Buffer.from(`return ${at} -- ${"x".repeat(10_000)}`);
     for (let at = 0; at < 300; at++) checkScript(text(at), `kept-${at}`);
     for (const at of [0, 150, 299]) {
-      const world = { call: () => null, budget: new ScriptBudget() };
+      const world = { call: () => null, budget: new ScriptBudget(stillWorld().clock) };
       const script = { source: text(at), sha: `kept-${at}`, keys: [], args: [] };
       expect(runScript(script, world)).toBe(at);
     }
@@ -77,13 +78,16 @@ describe("a script", () => {
 
 it("chooses different names at random, each as often as any other", () => {
   const names = Array.from({ length: 10 }, (_, at) => `${at}`);
+  const { random } = stillWorld();
   const times = new Map(names.map((name) => [name, 0]));
   for (let round = 0; round < 10_000; round++) {
-    const chosen = someOf(new SmallMembers(names), 3, new Work(1000));
+    const chosen = someOf(new SmallMembers(names), 3, { work: new Work(1000), random });
     expect(new Set(chosen).size).toBe(3);
     for (const name of chosen) times.set(name, (times.get(name) ?? 0) + 1);
   }
   // Ten standard deviations.
   for (const count of times.values()) expect(Math.abs(count - 3000)).toBeLessThan(460);
-  expect(someOf(new SmallMembers(names), 20, new Work(1000)).sort()).toEqual(names);
+  expect(someOf(new SmallMembers(names), 20, { work: new Work(1000), random }).sort()).toEqual(
+    names,
+  );
 });

@@ -1,7 +1,6 @@
 // Subscribers to a node's invalidations: slow subscribers, changes of hands, proofs that need a
 // lease. The shard is a real copy on a real engine; only the node around it is the test's.
 import { beforeEach, expect, it } from "vitest";
-import { simSteps } from "../../jepsen-like/world/sim/sim-steps.js";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import { type Instant, instant } from "../../src/base/time.js";
 import { createCacheEngine } from "../../src/cache/cache-engine.js";
@@ -24,6 +23,7 @@ import type { DataNode } from "../../src/service/data-node.js";
 import type { ShardNews } from "../../src/service/invalidation/shard-news.js";
 import type { Telling } from "../../src/service/invalidation/subscription.js";
 import { Subscriptions } from "../../src/service/invalidation/subscriptions.js";
+import { textSteps } from "../cache/text-steps.js";
 import { loneDriver } from "../driver/lone-primary.js";
 
 const self: Member = { node: nodeId("n1"), incarnation: incarnation(1) };
@@ -73,7 +73,7 @@ beforeEach(() => {
   now = instant(0);
   clockReads = 0;
   hasLease = true;
-  const store = createCacheEngine({ steps: simSteps }).open(id);
+  const store = createCacheEngine({ steps: textSteps }).open(id);
   driver = loneDriver({ store, hasLease: () => hasLease });
   driver.configure(record(5, 1), state, now);
   const node = {

@@ -5,9 +5,6 @@ import { fromUtf8 } from "../../../src/base/bytes.js";
 import { after } from "../../../src/base/time.js";
 import type { Executed } from "../../../src/driver/shard/shard-call.js";
 import type { DataRequest, GetReply, SetRequest } from "../../../src/model/data-request.js";
-import { defaultNamespaceConfig } from "../../../src/model/namespace-config.js";
-import { OriginCache } from "../../../src/service/origin/origin-cache.js";
-import { OriginWorkers } from "../../../src/service/origin/origin-workers.js";
 import { SimDatabase } from "../../world/sim/sim-database.js";
 import type { RunningNode, SimNode } from "../../world/sim/sim-node.js";
 import { SimOrigin, type SimOriginOptions } from "../../world/sim/sim-origin.js";
@@ -29,6 +26,19 @@ class Town {
   constructor(stage: Stage) {
     this.#stage = stage;
     this.database = new SimDatabase(stage.cluster.scheduler);
+  }
+
+  /** Lets writes of the namespace go through to the database. */
+  writeThrough(): this {
+    const stage = this.#stage;
+    stage.until("version 2", () => stage.cluster.control.newest.clusterVersion >= 2);
+    const config = { write_policy: "write_through" };
+    const isSet = stage.admin(stage.leader(), "write_through", (admin, options, done) => {
+      admin.setNamespace({ name: namespace, config, expectVersion: 0 }, options, done);
+    });
+    stage.assume(isSet, "the namespace writes through");
+    settle(stage);
+    return this;
   }
 
   worker(more: Partial<SimOriginOptions> = {}): SimOrigin {
@@ -84,6 +94,7 @@ class Town {
       const nodes = this.#stage.others().filter(({ running }) => running !== undefined);
       const node = nodes[tries % nodes.length] ?? this.#stage.leader();
       const answer = call(this.#stage, node, request);
+      this.#stage.demand(tries < 10_000, "I22", `${key} cannot be read`);
       if (answer.kind !== "reply" || answer.reply.kind !== "get") continue;
       return answer.reply.status === "HIT" ? fromUtf8(answer.reply.value) : undefined;
     }
@@ -118,7 +129,8 @@ class WriteDoor {
   readonly #stage: Stage;
   readonly #node: SimNode;
   readonly #process: RunningNode["process"];
-  readonly #front: OriginCache;
+  /** Disconnects its worker. */
+  readonly close: () => void;
 
   /** @param lateMs how long each commit waits until readers see it, and its writer is answered */
   constructor(
@@ -130,10 +142,9 @@ class WriteDoor {
     this.#stage = stage;
     this.#node = node;
     const { scheduler } = stage.cluster;
-    const { cache, clock, driver, process } = stage.running(node);
+    const { services, process } = stage.running(node);
     this.#process = process;
-    const workers = new OriginWorkers(clock, (hear) => driver.onTick(hear));
-    const worker = workers.join(({ id, task }) => {
+    const worker = services.origins.workers.join(({ id, task }) => {
       if (task.kind !== "write" || task.value === undefined) return;
       const isCommitted = fate !== "dies before the commit";
       if (isCommitted) database.commit(fromUtf8(task.key), fromUtf8(task.value), lateMs);
@@ -143,9 +154,7 @@ class WriteDoor {
       scheduler.after(afterMs, () => process.run("client", over));
     });
     worker.show({ name: "sim", loadsFor: [], writesFor: [namespace], flushesFor: [] });
-    const config = { ...defaultNamespaceConfig, writePolicy: "write_through" } as const;
-    const namespaces = new Map([[namespace, { config }]]);
-    this.#front = new OriginCache({ cache, clock, workers }, () => namespaces);
+    this.close = () => process.run("client", () => worker.gone());
   }
 
   /** Whether the node's process has ended, and with it all writes. */
@@ -156,10 +165,10 @@ class WriteDoor {
   /** Begins a write; the result has its answer once there is one. */
   begin(request: SetRequest): { answer: Executed | undefined } {
     const asked: { answer: Executed | undefined } = { answer: undefined };
-    const { clock, process } = this.#stage.running(this.#node);
+    const { cache, clock, process } = this.#stage.running(this.#node);
     process.run("client", () => {
       const options = { deadline: after(clock.now(), 20_000), mayForward: true, epoch: 0 };
-      this.#front.execute(request, options, (executed) => {
+      cache.execute(request, options, (executed) => {
         asked.answer = executed;
       });
     });
@@ -177,7 +186,7 @@ const overtakenWrite: Directed = {
   name: "write-through-overtaken",
   rule: "PROTOCOL §14 if the written item cannot be stored, its key is killed before the answer",
   script(stage) {
-    const town = new Town(stage);
+    const town = new Town(stage).writeThrough();
     const { shard, primary, backups } = castOf(stage);
     const key = stage.keyIn(shard);
     town.database.commit(key, "old");
@@ -203,7 +212,7 @@ const throughStorm: Directed = {
   name: "write-through-storm",
   rule: "I25 after an acknowledged write_through, no reader gets an older row",
   script(stage) {
-    const town = new Town(stage);
+    const town = new Town(stage).writeThrough();
     const { random } = stage.cluster;
     const worker = town.follow(town.worker());
     const keys = ["a", "b", "c"];
@@ -233,6 +242,7 @@ const throughStorm: Directed = {
         stage.demand(isRight, "I25", `${cached} is cached after ${value} was acknowledged`);
       }
       stage.until("a quiet database", () => town.database.isQuiet);
+      if (!door.isGone) door.close();
     }
     town.stopReading();
     town.judge(worker, keys);
@@ -244,7 +254,7 @@ const repeatedWrite: Directed = {
   name: "write-through-repeated",
   rule: "PROTOCOL §14 a repeated write does not reach the origin a second time",
   script(stage) {
-    const town = new Town(stage);
+    const town = new Town(stage).writeThrough();
     const { shard, backups } = castOf(stage);
     const key = stage.keyIn(shard);
     const door = new WriteDoor(stage, town.database, backups[0], { lateMs: 1 });

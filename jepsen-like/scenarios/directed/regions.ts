@@ -1,12 +1,13 @@
 // Scripts about clusters that span regions (PROTOCOL §13): who is waited for, what survives the
 // loss of a region, and what happens to data that only a lost region had.
 
-import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
+import { utf8 } from "../../../src/base/bytes.js";
 import { instant } from "../../../src/base/time.js";
 import type { DataReply, DataRequest } from "../../../src/model/data-request.js";
 import { settingsForLease } from "../../../src/model/settings.js";
 import { slotOf } from "../../../src/model/slot.js";
 import { ReadYourWrites } from "../../../src/service/read-your-writes.js";
+import { redisRequest, repliesText } from "../../world/sim/redis-requests.js";
 import type { Question } from "../../world/sim/sim-listener.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { RegionKnobs } from "../../world/sim/sim-regions.js";
@@ -288,11 +289,10 @@ const namedWithoutHome: Directed = {
 /** Reads of every kind that copies may answer. They name no mode. */
 function readsOf(key: string): readonly DataRequest[] {
   const [namespace, name] = ["strict", utf8(key)];
-  const step = { call: utf8(`read ${key}`), isRead: true };
   const page = { cursor: 0, prefix: name, pattern: utf8(""), looks: 1000, headBytes: 0 };
   return [
     { kind: "get", namespace, key: name, readMode: undefined },
-    { kind: "step", namespace, key: name, ...step, writeConcern: undefined, identity: undefined },
+    redisRequest(namespace, [`GET ${key}`]),
     { kind: "scan", namespace, slot: slotOf(name), ...page },
   ];
 }
@@ -301,7 +301,7 @@ function readsOf(key: string): readonly DataRequest[] {
 function foundBy(reply: DataReply): string {
   const isFound =
     (reply.kind === "get" && reply.status === "HIT") ||
-    (reply.kind === "step" && fromUtf8(reply.result) !== "-") ||
+    (reply.kind === "step" && repliesText(reply.result) !== "-") ||
     (reply.kind === "scan" && reply.entries.length > 0);
   return isFound ? "HIT" : "MISS";
 }

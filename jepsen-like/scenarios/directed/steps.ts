@@ -1,10 +1,11 @@
 // Scripts about steps (PROTOCOL §16): several changes are all there or none, whoever is the
 // primary.
 
-import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
+import { utf8 } from "../../../src/base/bytes.js";
 import type { DataRequest, RequestIdentity, StepRequest } from "../../../src/model/data-request.js";
 import { walkEnd } from "../../../src/model/shard-store.js";
 import { slotOf } from "../../../src/model/slot.js";
+import { redisRequest, repliesText } from "../../world/sim/redis-requests.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import {
@@ -29,21 +30,19 @@ function pairIn(stage: Stage, shard: number): readonly [string, string] {
   return [`{${tag}}a`, `{${tag}}b`];
 }
 
-function step(words: string, key: string, more: Partial<StepRequest> = {}): StepRequest {
-  const isRead = words.startsWith("read");
-  const rest = { isRead, writeConcern: undefined, identity: undefined, ...more };
-  return { kind: "step", namespace: "strict", key: utf8(key), call: utf8(words), ...rest };
+/** A transaction, with semicolons between its commands. */
+function step(commands: string, more: Partial<StepRequest> = {}): StepRequest {
+  return redisRequest("strict", commands.split("; "), more);
 }
 
-/** Runs a step to its end; returns its result, or the error's code. */
-function run(stage: Stage, node: SimNode, words: string, identity?: RequestIdentity): string {
-  const key = words.split(" ").at(-1) ?? "";
-  return resultOf({ answer: call(stage, node, step(words, key, { identity })) });
+/** Runs a step to its end; returns its replies, or the error's code. */
+function run(stage: Stage, node: SimNode, commands: string, identity?: RequestIdentity): string {
+  return resultOf({ answer: call(stage, node, step(commands, { identity })) });
 }
 
 function resultOf({ answer }: Asking): string {
   const reply = answer?.kind === "reply" ? answer.reply : undefined;
-  return reply?.kind === "step" ? fromUtf8(reply.result) : answerText(answer);
+  return reply?.kind === "step" ? repliesText(reply.result) : answerText(answer);
 }
 
 const whole: Directed = {
@@ -56,24 +55,24 @@ const whole: Directed = {
       const [one, other] = seen.split(" ");
       stage.demand(one === other, "I29", `a step wrote both, and a reader saw ${seen}`);
     };
-    run(stage, primary, `put 0 ${a} ${b}`);
+    run(stage, primary, `SET ${a} 0; SET ${b} 0`);
     settle(stage);
     for (let round = 1; round < 4; round++) {
       const from = stage.primary(shard);
       for (let at = 0; at < 10; at++) {
-        const request = step(`put ${round}.${at} ${a} ${b}`, a);
+        const request = step(`SET ${a} ${round}.${at}; SET ${b} ${round}.${at}`);
         send(stage, from, { kind: "data", request, epoch: 0 });
         stage.runFor(0.3);
       }
-      demandEqual(run(stage, from, `read ${a} ${b}`));
+      demandEqual(run(stage, from, `MGET ${a} ${b}`));
       stage.kill(from);
-      demandEqual(run(stage, successor(stage, shard, from), `read ${a} ${b}`));
+      demandEqual(run(stage, successor(stage, shard, from), `MGET ${a} ${b}`));
       from.boot();
       settle(stage);
     }
-    const failed = run(stage, stage.primary(shard), `fail ${a} ${b}`);
+    const failed = run(stage, stage.primary(shard), `SET ${a} half; SETRANGE ${b} 9000000 x`);
     stage.demand(failed === "INVALID_ARGUMENT", "I29", `a step that fails is told ${failed}`);
-    demandEqual(run(stage, stage.primary(shard), `read ${a} ${b}`));
+    demandEqual(run(stage, stage.primary(shard), `MGET ${a} ${b}`));
   },
 };
 
@@ -85,12 +84,12 @@ const repeated: Directed = {
     const [a, b] = pairIn(stage, shard);
     settle(stage);
     const identity = identityOf("steps", 1);
-    const first = run(stage, primary, `add ${a} ${b}`, identity);
+    const first = run(stage, primary, `INCR ${a}; INCR ${b}`, identity);
     stage.kill(primary);
     const next = successor(stage, shard, primary);
-    const again = run(stage, next, `add ${a} ${b}`, identity);
+    const again = run(stage, next, `INCR ${a}; INCR ${b}`, identity);
     stage.demand(first === "1 1" && again === first, "I16", `told ${first}, then ${again}`);
-    const answer = run(stage, next, `read ${a} ${b}`);
+    const answer = run(stage, next, `MGET ${a} ${b}`);
     stage.demand(answer === first, "I16", `one step ran, and ${answer} is there`);
   },
 };
@@ -102,21 +101,21 @@ const rewound: Directed = {
     const cast = castOf(stage);
     const { shard, primary } = cast;
     const [a, b] = pairIn(stage, shard);
-    run(stage, primary, `put old ${a} ${b}`);
+    run(stage, primary, `SET ${a} old; SET ${b} old`);
     stage.runFor(50);
     const next = depose(stage, cast, () => {
-      const request = step(`put lost ${a} ${b}`, a);
+      const request = step(`SET ${a} lost; SET ${b} lost`);
       send(stage, primary, { kind: "data", request, epoch: 0 }, 300);
     });
     comeBack(stage, cast, next);
     stage.cluster.checkWhole();
-    const answer = run(stage, next, `read ${a} ${b}`);
+    const answer = run(stage, next, `MGET ${a} ${b}`);
     stage.demand(answer === "old old", "I29", `only a deposed primary wrote ${answer}`);
   },
 };
 
 /** A deposed primary changes what is kept in pages, and must give that up when it returns. */
-function pagesReturn(name: string, rule: string, lostStep: string): Directed {
+function pagesReturn(name: string, rule: string, lostStep: (key: string) => string): Directed {
   return {
     name,
     rule,
@@ -124,16 +123,20 @@ function pagesReturn(name: string, rule: string, lostStep: string): Directed {
       const cast = castOf(stage);
       const { shard, primary } = cast;
       const key = stage.keyIn(shard, "notes");
-      for (let note = 0; note < 8; note++) run(stage, primary, `note ${note} ${key}`);
+      // So many that the list is kept in pages.
+      const notes = Array.from({ length: 600 }, (_, at) => `note-${at}`.padEnd(20, "."));
+      run(stage, primary, `RPUSH ${key} ${notes.join(" ")}`);
+      run(stage, primary, `LSET ${key} 0 ${notes[0]}`);
       settle(stage);
       const next = depose(stage, cast, () => {
-        const request = step(`${lostStep} ${key}`, key);
+        const request = step(lostStep(key));
         send(stage, primary, { kind: "data", request, epoch: 0 }, 300);
       });
       comeBack(stage, cast, next);
       stage.cluster.checkWhole();
-      const answer = run(stage, next, `notes ${key}`);
-      stage.demand(answer === "0,1,2,3,4,5,6,7", "I29", `eight notes were kept, now ${answer}`);
+      const answer = run(stage, next, `LRANGE ${key} 0 -1`);
+      const text = `the list was kept, and now ends with ${answer.slice(-100)}`;
+      stage.demand(answer === notes.join(" "), "I29", text);
     },
   };
 }
@@ -141,13 +144,13 @@ function pagesReturn(name: string, rule: string, lostStep: string): Directed {
 const pagesRewound = pagesReturn(
   "pages-rewound",
   "§18 a copy that gives up a step asks for all pages that it changed",
-  "note lost",
+  (key) => `RPUSH ${key} lost`,
 );
 
 const pagesKept = pagesReturn(
   "pages-kept-for-return",
   "§18 pages are freed only when nobody can take back the record that removed their item",
-  "put lost",
+  (key) => `SET ${key} lost`,
 );
 
 /** Reads what only the primary has; no answer may reveal it. */
@@ -173,7 +176,7 @@ const reads: Directed = {
   name: "step-reads-unacked",
   rule: "§16 a step is answered when what it read is acknowledged, too",
   script(stage) {
-    readUnacked(stage, (a, b) => step(`add ${a} ${b}`, a, { writeConcern: "async" }));
+    readUnacked(stage, (a, b) => step(`INCR ${a}; INCR ${b}`, { writeConcern: "async" }));
   },
 };
 
@@ -197,7 +200,7 @@ const waits: Directed = {
     const key = stage.keyIn(shard, "awaited");
     settle(stage);
     const ask = (node: SimNode, client: string): Asking => {
-      const request = step(`take ${key}`, key, { identity: identityOf(client, 1), waitMs: 20_000 });
+      const request = step(`BLPOP ${key} 0`, { identity: identityOf(client, 1), waitMs: 20_000 });
       return send(stage, node, { kind: "data", request, epoch: 0 }, 25_000);
     };
     const first = ask(primary, "first");
@@ -206,15 +209,23 @@ const waits: Directed = {
     stage.runFor(20);
     const [next] = backups;
     handTo(stage, shard, next);
-    run(stage, next, `put one ${key}`);
+    run(stage, next, `RPUSH ${key} one`);
     stage.runFor(200);
     const served = [first, second].map(resultOf);
-    stage.demand(served[0] === "one", "I16", `after a hand-over the first was told ${served[0]}`);
+    stage.demand(
+      served[0] === `${key} one`,
+      "I16",
+      `after a hand-over the first was told ${served[0]}`,
+    );
     stage.demand(second.answer === undefined, "I16", `one item, and the second got ${served[1]}`);
-    run(stage, next, `put two ${key}`);
+    run(stage, next, `RPUSH ${key} two`);
     stage.runFor(200);
-    stage.demand(resultOf(second) === "two", "I16", `the second was told ${resultOf(second)}`);
-    const left = run(stage, next, `read ${key}`);
+    stage.demand(
+      resultOf(second) === `${key} two`,
+      "I16",
+      `the second was told ${resultOf(second)}`,
+    );
+    const left = run(stage, next, `LPOP ${key}`);
     stage.demand(left === "-", "I16", `both were taken, and ${left} is there`);
   },
 };

@@ -5,9 +5,7 @@ import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
 import { after } from "../../../src/base/time.js";
 import type { Executed } from "../../../src/driver/shard/shard-call.js";
 import type { DataRequest } from "../../../src/model/data-request.js";
-import { Flushes } from "../../../src/service/origin/flushes.js";
-import { OriginCache } from "../../../src/service/origin/origin-cache.js";
-import { type GivenTask, OriginWorkers } from "../../../src/service/origin/origin-workers.js";
+import type { GivenTask, OriginWorkers } from "../../../src/service/origin/origin-workers.js";
 import type { RunningNode, SimNode } from "../../world/sim/sim-node.js";
 import { SimTable } from "../../world/sim/sim-table.js";
 import type { Directed } from "./directed.js";
@@ -28,7 +26,7 @@ class Shop {
   /** How often an answer of a worker is lost with its connection. */
   lossChance = 0;
   readonly #stage: Stage;
-  readonly #doors = new Map<RunningNode["process"], OriginCache>();
+  readonly #connected = new Set<RunningNode["process"]>();
 
   constructor(stage: Stage) {
     this.#stage = stage;
@@ -46,18 +44,18 @@ class Shop {
   /** Connects a worker to every process that has none. */
   connect(): void {
     for (const { running } of this.#stage.cluster.nodes.values()) {
-      if (running !== undefined && !this.#doors.has(running.process)) this.#connect(running);
+      if (running !== undefined && !this.#connected.has(running.process)) this.#connect(running);
     }
   }
 
   /** Begins a request at a node; the result has its answer once there is one. */
   begin(request: DataRequest, at: SimNode): { answer: Executed | undefined } {
     const asked: { answer: Executed | undefined } = { answer: undefined };
-    const { clock, process } = this.#stage.running(at);
+    const { cache, clock, process } = this.#stage.running(at);
     this.connect();
     process.run("client", () => {
       const options = { deadline: after(clock.now(), writeMs), mayForward: true, epoch: 0 };
-      this.#doors.get(process)?.execute(request, options, (executed) => {
+      cache.execute(request, options, (executed) => {
         asked.answer = executed;
       });
     });
@@ -125,16 +123,9 @@ class Shop {
     });
   }
 
-  #connect({ cache, clock, driver, process }: RunningNode): void {
-    const namespaces = () => driver.state.namespaces;
-    const onTick = (hear: Parameters<typeof driver.onTick>[0]) => driver.onTick(hear);
-    const workers = new OriginWorkers(clock, onTick);
-    const door = new OriginCache({ cache, clock, workers }, namespaces);
-    driver.onTick(() => door.tick());
-    const [copies, areCopiesAtRest] = [() => driver.copies(), () => driver.areCopiesAtRest];
-    new Flushes({ workers, clock, namespaces, onTick, copies, areCopiesAtRest });
-    this.#doors.set(process, door);
-    this.#join(workers, process);
+  #connect({ services, process }: RunningNode): void {
+    this.#connected.add(process);
+    this.#join(services.origins.workers, process);
   }
 
   /** A worker connects. When an answer is lost, it has died, and another one comes. */

@@ -82,7 +82,7 @@ export class SimCaller {
   /** The node's reply names the pace, as in its request streams. */
   #learn(node: NodeId): void {
     const { nodes, namespace, scheduler } = this.#options;
-    const rate = nodes.get(node)?.running?.cache.loadRate(this, namespace);
+    const rate = nodes.get(node)?.running?.services.shards.loadRate(this, namespace);
     this.pace.learn(node, rate ?? 0, scheduler.now);
   }
 

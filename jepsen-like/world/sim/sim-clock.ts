@@ -8,7 +8,7 @@ import type { Scheduler } from "./scheduler.js";
 import type { SimProcess } from "./sim-process.js";
 
 /** Wall time at which every world begins. */
-const epochWallMs = 1_700_000_000_000;
+export const epochWallMs = 1_700_000_000_000;
 
 /** A clock port on virtual time. */
 export class SimClock implements Clock {

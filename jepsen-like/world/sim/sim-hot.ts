@@ -61,8 +61,8 @@ export class SimHot {
         const { namespace, key, reads: count } = NearReads.decode(NearReads.encode(reads).finish());
         const question: Question = {
           kind: "admin",
-          ask: ({ cache: service }, _deadline, respond) => {
-            service.noteNearReads(namespace, key, count);
+          ask: ({ services }, _deadline, respond) => {
+            services.shards.noteNearReads(namespace, key, count);
             respond({ kind: "flushed" });
           },
         };

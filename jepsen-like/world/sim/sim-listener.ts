@@ -51,6 +51,8 @@ export type Question =
   | {
       readonly kind: "invalidate";
       readonly namespace: string;
+      /** Default: none. */
+      readonly keys?: readonly Uint8Array[];
       readonly tags: readonly string[];
       readonly wholeNamespace: boolean;
       /** Default: IN_SYNC. */
@@ -174,14 +176,14 @@ export class SimDoor {
         flush(running, question.namespace, deadline, respond);
         return;
       case "invalidate":
-        invalidate(running, question, this.#isSoft(question.namespace), { deadline, respond });
+        invalidate(running, question, this.#isSoft(question), { deadline, respond });
         return;
     }
   }
 
   /** One invalidation in three is soft if no reader takes stale values: it makes no difference. */
-  #isSoft(namespace: string): boolean {
-    return namespace !== "loaded" && this.#invalidations++ % 3 === 2;
+  #isSoft({ namespace, keys }: Extract<Question, { kind: "invalidate" }>): boolean {
+    return namespace !== "loaded" && keys === undefined && this.#invalidations++ % 3 === 2;
   }
 
   #breakAll(node: NodeId): void {
@@ -202,8 +204,8 @@ function invalidate(
   soft: boolean,
   { deadline, respond }: { deadline: Instant; respond: (attempt: Attempt) => void },
 ): void {
-  const { namespace, tags, wholeNamespace, wait = "IN_SYNC", region = "" } = question;
-  const request = { namespace, keys: [], tags, wholeNamespace, soft, wait, region, deadline };
+  const { namespace, keys = [], tags, wholeNamespace, wait = "IN_SYNC", region = "" } = question;
+  const request = { namespace, keys, tags, wholeNamespace, soft, wait, region, deadline };
   invalidation.invalidate(request, (result) => {
     if (result.ok) respond({ kind: "receipt", ...result.receipt });
     else respond({ kind: "error", error: result.error });

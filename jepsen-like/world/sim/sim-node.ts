@@ -1,7 +1,8 @@
 // One machine of the simulated cluster: a disk that lasts, and one process after another on it,
 // each with the unchanged node driver and services.
 
-import type { Random } from "../../../src/base/random.js";
+import { refusedInScripts } from "../../../src/api/resp/all-commands.js";
+import { Random } from "../../../src/base/random.js";
 import { after } from "../../../src/base/time.js";
 import { createCacheEngine } from "../../../src/cache/cache-engine.js";
 import { NodeDriver } from "../../../src/driver/node.js";
@@ -13,26 +14,25 @@ import type { CacheEngine } from "../../../src/model/shard-store.js";
 import type { PeerFacts } from "../../../src/ports/peer-transport.js";
 import type { GroupMember } from "../../../src/raft/membership.js";
 import { decodeSnapshot } from "../../../src/raft/record-codec.js";
-import { AdminService } from "../../../src/service/admin/admin-service.js";
-import { ClusterAdmin } from "../../../src/service/admin/cluster-admin.js";
-import { Resharding } from "../../../src/service/admin/resharding.js";
-import { CacheService } from "../../../src/service/cache-service.js";
-import { FastPath } from "../../../src/service/fast-path.js";
-import { InvalidationService } from "../../../src/service/invalidation/invalidation.js";
-import { RequestMeter } from "../../../src/service/traffic/request-meter.js";
+import { createStepProgram } from "../../../src/redis/steps.js";
+import type { AdminService } from "../../../src/service/admin/admin-service.js";
+import type { ClusterAdmin } from "../../../src/service/admin/cluster-admin.js";
+import type { Resharding } from "../../../src/service/admin/resharding.js";
+import type { ClientCache } from "../../../src/service/client-cache.js";
+import type { FastPath } from "../../../src/service/fast-path.js";
+import { createNodeServices, type NodeServices } from "../../../src/service/node-services.js";
 import { demand } from "../../invariants/violation.js";
 import type { Facts } from "./facts.js";
 import { KeptTime } from "./kept-time.js";
 import type { TappedDriver } from "./record-tap.js";
 import type { Scheduler } from "./scheduler.js";
-import { SimClock } from "./sim-clock.js";
+import { epochWallMs, SimClock } from "./sim-clock.js";
 import { type CrashFate, type DiskConfig, SimDisk } from "./sim-disk.js";
 import { SimIdentity } from "./sim-identity.js";
 import { SimLogger } from "./sim-logger.js";
 import type { SimMetrics } from "./sim-metrics.js";
 import { type SimNetwork, thisRelease } from "./sim-network.js";
 import { type ProcessObserver, SimProcess } from "./sim-process.js";
-import { simSteps } from "./sim-steps.js";
 import { SimTimers } from "./sim-timers.js";
 
 /** The parts that all nodes of a cluster share. */
@@ -54,9 +54,11 @@ export type RunningNode = {
   readonly process: SimProcess;
   readonly clock: SimClock;
   readonly driver: NodeDriver;
-  readonly cache: CacheService;
+  readonly services: NodeServices;
+  /** The services that scenarios use most. */
+  readonly cache: ClientCache;
   readonly plain: FastPath;
-  readonly invalidation: InvalidationService;
+  readonly invalidation: NodeServices["data"]["invalidations"];
   readonly admin: AdminService;
   readonly resharding: Resharding;
   readonly cluster: ClusterAdmin;
@@ -235,22 +237,24 @@ export class SimNode {
       const driver = this.#startDriver(process, { ...own, ...this.#effort(served) }, machine.disk);
       if (driver === undefined) return;
       if (this.#options.isWatched) driver.onTick(() => "again");
-      const { ports } = driver.options;
-      const { metrics } = ports;
-      const traced = { tell: () => undefined };
-      const processOf = (id: NodeId) => {
-        const facts = ports.transport.factsOf(id);
-        return facts && (facts.process ?? "");
+      const services = createNodeServices(driver, { pid: this.#boots });
+      const { admin, resharding, cluster } = services.backend;
+      const forClients = {
+        cache: services.cacheFor("session"),
+        plain: services.fastPathFor("session"),
+        invalidation: services.data.invalidations,
       };
-      const node = Object.assign(driver, { clock: ports.clock, metrics, traced, processOf });
-      const admin = new AdminService({ node: driver, pid: this.#boots });
-      const cache = new CacheService(node, admin);
-      const invalidation = new InvalidationService(node, cache);
-      const resharding = new Resharding({ node: driver, admin });
-      const plain = new FastPath(node, new RequestMeter(() => true).door("session"));
-      const services = { plain, cache, invalidation, admin, resharding };
-      const operators = new ClusterAdmin({ node: driver, admin });
-      running = { process, clock, driver, ...services, cluster: operators, served };
+      running = {
+        process,
+        clock,
+        driver,
+        services,
+        ...forClients,
+        admin,
+        resharding,
+        cluster,
+        served,
+      };
       begun(running);
       driver.start();
     });
@@ -545,6 +549,13 @@ export class SimNode {
       random: random.fork(),
       lateMsMax: timerLateMsMax,
     });
+    const seed = random.u32();
+    const steps = createStepProgram({
+      // Scripts take no simulated time, and a process never pauses inside a step.
+      clock: { now: () => 0, cpuMs: () => 0, wall: () => Math.floor(epochWallMs + scheduler.now) },
+      random: new Random(seed + 1),
+      refusal: refusedInScripts,
+    });
     return {
       ...this.#options.setting(),
       self: { id, storeId: disk.storeId },
@@ -555,8 +566,8 @@ export class SimNode {
       zone: id,
       memoryBytes: this.#options.isWitness ? 0 : memoryBytes,
       peers: new Map(),
-      seed: random.u32(),
-      engine: tap(createCacheEngine({ limits: engineLimits, memory, steps: simSteps }), of),
+      seed,
+      engine: tap(createCacheEngine({ limits: engineLimits, memory, steps }), of),
       stored: disk.read(),
       ports: {
         clock,

@@ -229,8 +229,8 @@ export class SimOrigin {
       if (isWhole)
         questions.push({ kind: "invalidate", namespace, tags: [], wholeNamespace: true });
       for (const key of keys) {
-        const request = { kind: "delete", namespace, key: utf8(key) } as const;
-        questions.push({ kind: "data", request, epoch: 0 });
+        const target = { keys: [utf8(key)], tags: [], wholeNamespace: false };
+        questions.push({ kind: "invalidate", namespace, ...target });
       }
     }
     let open = questions.length;
@@ -248,8 +248,7 @@ export class SimOrigin {
     const connection = this.#connection;
     door.ask(random.pick(nodes), question, attemptMs, (attempt) => {
       if (connection !== this.#connection) return;
-      const isDone = attempt.kind === "reply" || (attempt.kind === "receipt" && attempt.complete);
-      if (isDone) done();
+      if (attempt.kind === "receipt" && attempt.complete) done();
       else this.#later(() => this.#insist(question, done));
     });
   }

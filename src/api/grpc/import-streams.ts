@@ -8,7 +8,7 @@ import { after } from "../../base/time.js";
 import type { cache } from "../../gen/messages.js";
 import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
-import type { ImportGate } from "../import/import-gate.js";
+import type { ImportGate } from "../../service/import/import-gate.js";
 import type { RedisListener } from "../resp/listener.js";
 import { errorStatus } from "./error-status.js";
 import { callerOf } from "./guarded.js";
@@ -67,7 +67,10 @@ export class ImportStreams {
     this.#fence(opening);
     this.#calls.set(call, opening);
     const deadline = after(clock.now(), limits.defaultDeadlineMs);
-    if (!(await this.#backend.gate.settled(namespace, opening.configVersion, deadline))) {
+    const isSettled = await new Promise<boolean>((resolve) => {
+      this.#backend.gate.awaitSettled(opening, deadline, resolve);
+    });
+    if (!isSettled) {
       const text = `this node lacks the settings of ${namespace}, or still runs earlier writes`;
       throw new CacheError("DEADLINE_EXCEEDED", text);
     }

@@ -29,16 +29,16 @@ import { type Args, crossSlot, integerOf, textOf, withPrefix } from "../../redis
 import { type ErrorReply, errorReply, type Reply } from "../../resp/reply.js";
 import type { RespVersion } from "../../resp/reply-writer.js";
 import type { CacheService } from "../../service/cache-service.js";
+import type { ImportGate } from "../../service/import/import-gate.js";
 import type { OneSlots } from "../../service/one-slots.js";
 import type { ReadYourWrites } from "../../service/read-your-writes.js";
 import type { Caller } from "../../service/request-context.js";
-import type { ImportGate } from "../import/import-gate.js";
-import { relayStep } from "../import/relayed-steps.js";
 import type { Databases } from "./databases.js";
 import { readLong } from "./long-reads.js";
 import type { Published } from "./peers.js";
 import type { Notifications } from "./push/notifications.js";
 import { knowsOwnChanges, type Tracker, type Tracking } from "./push/tracking.js";
+import { relayStep } from "./relayed-steps.js";
 import { commandsOfShare, encodedBytes, joinShares, type Share, sharesOf } from "./spread.js";
 
 /** The parts of a client that matter here. */

@@ -19,13 +19,13 @@ import {
 } from "../../service/admin/namespace-statistics.js";
 import type { ClientCache } from "../../service/client-cache.js";
 import type { FastPath } from "../../service/fast-path.js";
+import type { ImportGate } from "../../service/import/import-gate.js";
 import type { InvalidationService } from "../../service/invalidation/invalidation.js";
 import type { KeyScan } from "../../service/key-scan.js";
 import type { OneSlots } from "../../service/one-slots.js";
 import type { AccessGuard } from "../admission/guard.js";
 import type { RateLimiters } from "../admission/rate-limiter.js";
 import { TurnShare } from "../admission/turn-share.js";
-import type { ImportGate } from "../import/import-gate.js";
 import { allCommands } from "./all-commands.js";
 import type { Client, Services } from "./client.js";
 import { ClientMemory } from "./client-memory.js";

@@ -61,12 +61,11 @@ function incrby(items: Items, words: Args): Reply {
 function randomFields(items: Items, words: Args): Reply {
   const [, key = none, count, option] = words;
   const hash = items.hash(key);
-  if (count === undefined)
-    return someOf(hash, 1, items.work).map(([name]) => bytesOf(name))[0] ?? null;
+  if (count === undefined) return someOf(hash, 1, items).map(([name]) => bytesOf(name))[0] ?? null;
   if (words.length > 4 || (option !== undefined && upper(option) !== "WITHVALUES")) {
     throw new CommandError(syntaxError);
   }
-  const chosen = someOf(hash, integerOf(count), items.work);
+  const chosen = someOf(hash, integerOf(count), items);
   if (option === undefined) return chosen.map(([name]) => bytesOf(name));
   const entries = chosen.map(([name, value]) => [bytesOf(name), value] as const);
   return { kind: "pairs", entries };

@@ -18,7 +18,7 @@ function pick(items: Items, words: Args, removes: boolean): Reply {
     count === undefined ? 1 : Number(bigintOf(count, removes ? notPositive : undefined));
   if (removes && wanted < 0) throw new CommandError(notPositive);
   const members = items.members(key);
-  const chosen = someOf(members, wanted, items.work);
+  const chosen = someOf(members, wanted, items);
   if (removes && chosen.length > 0) {
     for (const one of chosen) members.delete(one);
     items.putMembers(key, members);

@@ -250,7 +250,7 @@ function random(items: Items, words: Args): Reply {
   }
   const most = wanted === undefined ? 1 : integerOf(wanted);
   const scores = items.scores(key);
-  const chosen = someOf(scores, most, items.work);
+  const chosen = someOf(scores, most, items);
   if (wanted !== undefined) return entriesReply(chosen, option !== undefined);
   return chosen[0] === undefined ? null : bytesOf(chosen[0][0]);
 }

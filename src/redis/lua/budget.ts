@@ -1,6 +1,11 @@
 // What the scripts of one step may take. Their node does nothing else meanwhile.
 
-import { threadMs } from "../../platform/thread-time.js";
+/** Both count milliseconds since an arbitrary moment. */
+export type ScriptClock = {
+  now(): number;
+  /** The CPU time of this thread. It is expensive to read. */
+  cpuMs(): number;
+};
 
 /** A script has used up what it may. */
 export class ScriptLimitError extends Error {
@@ -21,7 +26,7 @@ export class ScriptBudget {
   readonly #msMax: number;
   #instructions = 0;
   #bytes = 0;
-  #nextLook = performance.now() + lookMs;
+  #nextLook: number;
   #threadMsAtFirst: number | undefined;
   /** Once it is set, it stays: a script may catch errors. */
   exceeded: ScriptLimitError | undefined;
@@ -30,10 +35,14 @@ export class ScriptBudget {
   /** The part of one script's instructions or bytes that earlier scripts have used. */
   #usedEarlier = 0;
   #earlierMs = 0;
-  readonly #begunAt = performance.now();
+  readonly #clock: ScriptClock;
+  readonly #begunAt: number;
 
   /** @param longMs the time of scripts that may run long; 0 = these may not */
-  constructor(longMs = 0) {
+  constructor(clock: ScriptClock, longMs = 0) {
+    this.#clock = clock;
+    this.#begunAt = clock.now();
+    this.#nextLook = this.#begunAt + lookMs;
     this.#msMax = Math.max(usual.ms, longMs);
     this.#instructionsMax = longMs > 0 ? this.#msMax * instructionsPerMs : usual.instructions;
   }
@@ -48,7 +57,7 @@ export class ScriptBudget {
     this.#usedEarlier += Math.max(instructions, this.#bytes / bytesMax);
     this.#instructions = 0;
     this.#bytes = 0;
-    this.#earlierMs = performance.now() - this.#begunAt;
+    this.#earlierMs = this.#clock.now() - this.#begunAt;
     if (this.#usedEarlier <= 1) return;
     this.isShared = true;
     this.#exceed("exceeds the limits that the scripts of a transaction share");
@@ -70,10 +79,10 @@ export class ScriptBudget {
 
   /** Only processor time counts, since others may have the processor. @throws {ScriptLimitError} */
   checkTime(): void {
-    const now = performance.now();
+    const now = this.#clock.now();
     if (now < this.#nextLook) return;
     this.#nextLook = now + lookMs;
-    const used = threadMs();
+    const used = this.#clock.cpuMs();
     this.#threadMsAtFirst ??= used;
     if (used - this.#threadMsAtFirst + lookMs <= this.#msMax) return;
     this.isShared = this.#earlierMs > this.#msMax / 10;

@@ -1,6 +1,7 @@
 // The items of one slot as commands see them: strings and collections with a time to live.
 
 import { DecodeError } from "../../base/binary.js";
+import type { Random } from "../../base/random.js";
 import { limits } from "../../model/limits.js";
 import { slotOf } from "../../model/slot.js";
 import type { StepItem, StepItems, StepWrite } from "../../model/step.js";
@@ -33,7 +34,7 @@ import {
   type ValueKind,
 } from "./collections.js";
 import { ExpiringHash } from "./paged/expiring-hash.js";
-import { Trees } from "./paged/trees.js";
+import { firstState, Trees } from "./paged/trees.js";
 import type { SmallHash } from "./small-collections.js";
 import { type StreamTrees, streamTrees, WholeTrees } from "./streams/trees.js";
 import { Work } from "./work.js";
@@ -67,6 +68,7 @@ export type ChangedKey = {
 };
 
 type ItemsOptions = {
+  readonly random: Random;
   /** Whether {@link Items.seen} will be asked. */
   readonly isWatched?: boolean;
   /** Whether {@link Items.ran} must return the keys that a command has changed. */
@@ -100,11 +102,13 @@ export class Items {
   /** Whether all keys of the database are in one slot. */
   readonly isTogether: boolean;
   readonly work: Work;
+  readonly random: Random;
 
-  constructor(items: StepItems, wall: number, options: ItemsOptions = {}) {
+  constructor(items: StepItems, wall: number, options: ItemsOptions) {
     const { isWatched, isAnnounced, isTogether = false, elementsMax } = options;
     this.#items = items;
     this.wall = wall;
+    this.random = options.random;
     this.isTogether = isTogether;
     this.work = new Work(elementsMax ?? Number.POSITIVE_INFINITY);
     this.#read = isWatched ? new Map() : undefined;
@@ -262,7 +266,7 @@ export class Items {
   }
 
   #newTrees(): Trees {
-    return new Trees(this.#items.newPages(), this.work);
+    return new Trees(this.#items.newPages(), this.work, firstState(this.random));
   }
 
   #open<Any extends Elements<unknown>, Whole extends Any>(

@@ -1,5 +1,6 @@
 // Elements chosen at random, in a time that grows with their number and not with the collection.
 
+import type { Random } from "../../base/random.js";
 import { CommandError } from "./args.js";
 import { type Elements, lengthOf } from "./collection-access.js";
 import type { Work } from "./work.js";
@@ -10,25 +11,29 @@ const smallMax = 1000;
 const countMin = -(2 ** 62);
 
 /** All indexes below `size` in random order, without a list of them. */
-function* shuffled(size: number): Generator<number> {
+function* shuffled(size: number, random: Random): Generator<number> {
   // As if those that were chosen changed places with the first ones. Most are where they were.
   const moved = new Map<number, number>();
   for (let at = 0; at < size; at++) {
-    const chosen = at + Math.floor(Math.random() * (size - at));
+    const chosen = random.between(at, size - 1);
     yield moved.get(chosen) ?? chosen;
     moved.set(chosen, moved.get(at) ?? at);
   }
 }
 
-function* repeating(size: number): Generator<number> {
-  for (;;) yield Math.floor(Math.random() * size);
+function* repeating(size: number, random: Random): Generator<number> {
+  for (;;) yield random.between(0, size - 1);
 }
 
 /**
  * With a negative count, an element may come several times.
  * @throws {CacheError} when they are too many for one step
  */
-export function someOf<E>(elements: Elements<E>, count: number, work: Work): E[] {
+export function someOf<E>(
+  elements: Elements<E>,
+  count: number,
+  { work, random }: { readonly work: Work; readonly random: Random },
+): E[] {
   if (count <= countMin) throw new CommandError("ERR value is out of range");
   const instead = "ask for fewer at a time";
   const wanted = count < 0 && elements.size > 0 ? -count : Math.min(Math.abs(count), elements.size);
@@ -37,7 +42,7 @@ export function someOf<E>(elements: Elements<E>, count: number, work: Work): E[]
   const length = lengthOf(elements);
   const all = wanted > 1 && length <= smallMax ? [...elements.from(0, length)] : undefined;
   const chosen: E[] = [];
-  for (const index of (count < 0 ? repeating : shuffled)(all?.length ?? length)) {
+  for (const index of (count < 0 ? repeating : shuffled)(all?.length ?? length, random)) {
     const [element] = all === undefined ? elements.from(index, 1) : [all[index]];
     if (element === undefined) work.spend(1, instead);
     else if (chosen.push(element) === wanted) break;

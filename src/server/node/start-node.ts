@@ -6,18 +6,11 @@ import type { AccessGuard } from "../../api/admission/guard.js";
 import { RateLimiters } from "../../api/admission/rate-limiter.js";
 import type { Console } from "../../api/console/console.js";
 import { consoleOf } from "../../api/console/console-of.js";
-import type { AdminBackend } from "../../api/grpc/admin/admin-handlers.js";
 import { ApiCalls } from "../../api/grpc/api-calls.js";
 import type { RelayBackend } from "../../api/grpc/node-relay.js";
 import { GrpcServer } from "../../api/grpc/server.js";
 import { RestApi } from "../../api/http/rest-api.js";
 import { HttpServer } from "../../api/http/server.js";
-import { ImportGate } from "../../api/import/import-gate.js";
-import {
-  ImportedCache,
-  importedInvalidations,
-  importedKeys,
-} from "../../api/import/imported-cache.js";
 import { refusedInScripts } from "../../api/resp/all-commands.js";
 import { RedisListener, type RedisListenerOptions } from "../../api/resp/listener.js";
 import { Latencies } from "../../base/latencies.js";
@@ -29,7 +22,6 @@ import { NodeDriver } from "../../driver/node.js";
 import type { NodeOptions } from "../../driver/node-options.js";
 import type { cache as messages } from "../../gen/messages.js";
 import { spokenVersions } from "../../model/cluster-version.js";
-import { coordinate, isCoordination } from "../../model/coordination/coordinate.js";
 import { settingsForLease } from "../../model/settings.js";
 import { busyShare } from "../../platform/busy-share.js";
 import { openCheckpoints } from "../../platform/checkpoint-file.js";
@@ -44,34 +36,14 @@ import { randomIdentity } from "../../platform/random-identity.js";
 import { releaseVersion } from "../../platform/release.js";
 import { Reload } from "../../platform/reload.js";
 import { systemClock } from "../../platform/system-clock.js";
+import { threadMs } from "../../platform/thread-time.js";
 import { timedLogStore } from "../../platform/timed-log-store.js";
 import { defaultRaftConfig, timingForLease } from "../../raft/config.js";
-import { redisSteps } from "../../redis/steps.js";
-import { AdminService } from "../../service/admin/admin-service.js";
-import { AutoSplit } from "../../service/admin/auto-split.js";
-import { ChangesEverywhere } from "../../service/admin/changes-everywhere.js";
-import { ClusterAdmin } from "../../service/admin/cluster-admin.js";
-import { HotKeyReports } from "../../service/admin/hot-key-reports.js";
-import { HotNodeOffload } from "../../service/admin/hot-node-offload.js";
-import { NamespaceStatistics } from "../../service/admin/namespace-statistics.js";
-import { RegionStatistics } from "../../service/admin/region-statistics.js";
-import { Resharding } from "../../service/admin/resharding.js";
-import { CacheService } from "../../service/cache-service.js";
-import { ClientConnection } from "../../service/client-connection.js";
-import type { DataNode } from "../../service/data-node.js";
-import { FastPath } from "../../service/fast-path.js";
-import { InvalidationService } from "../../service/invalidation/invalidation.js";
-import { hasKeys, KeyScan } from "../../service/key-scan.js";
-import { MemoryBalancer } from "../../service/memory/memory-balancer.js";
-import { MemoryReports } from "../../service/memory/memory-reports.js";
-import { OneSlotCache } from "../../service/one-slot-cache.js";
-import { OneSlots } from "../../service/one-slots.js";
-import { Flushes } from "../../service/origin/flushes.js";
-import { OriginCache } from "../../service/origin/origin-cache.js";
-import { OriginWorkers } from "../../service/origin/origin-workers.js";
-import { TracedRequests } from "../../service/traced-requests.js";
-import { MeteredCache } from "../../service/traffic/metered-cache.js";
-import { RequestMeter } from "../../service/traffic/request-meter.js";
+import { createStepProgram } from "../../redis/steps.js";
+import type { CacheService } from "../../service/cache-service.js";
+import { createNodeServices, type NodeServices } from "../../service/node-services.js";
+import type { Flushes } from "../../service/origin/flushes.js";
+import type { RequestMeter } from "../../service/traffic/request-meter.js";
 import { advertisedListener } from "../config/address.js";
 import type { NodeConfig } from "../config/node-config.js";
 import { guardOf, insecurityOf, openTls } from "../config/node-security.js";
@@ -164,18 +136,20 @@ async function compose(
   const disk = await diskOf(config, opened, syncs);
   const ports = { ...machinePorts, ...disk, transport, logger, metrics };
   const node = new NodeDriver({ ...nodeOptions(config, opened, ports, onFatal), process });
-  const { slots, admin, cache, origins, backend, data, connect } = servicesOf(node, config);
+  const services = createNodeServices<messages.v1.OriginWorker>(node, {
+    pid: ownPid,
+    splitAbove: config.splitAbove,
+  });
+  const { shards: cache, origins, backend, meter, data, connect } = services;
   const guard = guardOf(tls, node, { logger, metrics });
-  const meter = new RequestMeter((namespace) => node.state.namespaces.has(namespace));
   const bounds = new RateLimiters(config.rates, systemClock);
-  const forClients = { meter, guard, bounds, tls, logger };
-  const redis = redisListener(config, { ...data, ...forClients, slots, node, backend });
+  const redis = redisListener(config, services, { node, guard, bounds, tls, logger });
   const grpc = new GrpcServer({
     context: { clock: systemClock, logger, guard, bounds },
     transport,
     cache: { ...data, connect, region: config.region, map: () => node.map() },
     meter,
-    plain: new FastPath(dataNode(node), meter.door("session")),
+    plain: services.fastPathFor("session"),
     topology: topologyOf(node),
     admin: { ...backend, reload: () => reload.run() },
     origins,
@@ -194,7 +168,7 @@ async function compose(
   node.onTick(() => grpc.health.set(notReady(node) === undefined ? "SERVING" : "NOT_SERVING"));
   node.start();
   const unwatch = watchDescriptors(logger);
-  const endPatience = adaptLeases(node, admin, systemClock);
+  const endPatience = adaptLeases(node, backend.admin, systemClock);
   const insecurity = insecurityOf(config);
   if (insecurity !== undefined) logger.warn(insecurity);
   logger.info("node started", { listen: config.listen, http: config.http });
@@ -212,50 +186,6 @@ async function compose(
     logger.flush();
   };
   return { node, logger, leave: leaving(node, grpc), ...endings(node, stop) };
-}
-
-/** The data plane as clients see it, of which an old Redis may still answer a part. */
-function importsOf(
-  node: NodeDriver,
-  data: {
-    readonly cache: OriginCache;
-    readonly invalidations: InvalidationService;
-    readonly keys: KeyScan;
-    readonly workers: Pick<OriginWorkers, "ask">;
-  },
-) {
-  const clock = systemClock;
-  const gate = new ImportGate({ ...data, clock, namespaces: () => node.state.namespaces });
-  const parts = { gate, clock, map: () => node.map() };
-  return {
-    imports: gate,
-    cache: new ImportedCache(data.cache, parts),
-    invalidations: importedInvalidations(data.invalidations, gate),
-    keys: importedKeys(data.keys, parts),
-  };
-}
-
-/** The use cases of a node, for all its doors. */
-function servicesOf(node: NodeDriver, config: NodeConfig) {
-  const slots = new OneSlots(() => node.state.namespaces);
-  const admin = new AdminService({
-    node,
-    pid: ownPid,
-    hasKeys: (...question) => hasKeys(keys, ...question),
-  });
-  const cache = new CacheService(dataNode(node), admin);
-  const invalidations = new InvalidationService(dataNode(node), cache);
-  const origins = originBackend(node, new OneSlotCache(cache, slots));
-  // Clients come this way. What other nodes forward has taken it already.
-  const front = new OriginCache({ ...origins, clock: systemClock }, () => node.state.namespaces);
-  node.onTick(() => front.tick());
-  const backend = adminBackend(node, admin, config.splitAbove);
-  const clusterVersion = () => node.state.clusterVersion;
-  const scans = { cache, slots, clock: systemClock, map: () => node.map(), clusterVersion };
-  const keys: KeyScan = new KeyScan(scans);
-  const data = importsOf(node, { cache: front, invalidations, keys, workers: origins.workers });
-  const connect = () => new ClientConnection(cache, slots);
-  return { slots, admin, cache, origins, backend, data, connect };
 }
 
 function restApiOf(
@@ -358,24 +288,22 @@ function httpServer(
   });
 }
 
-type RedisParts = Pick<
-  RedisListenerOptions,
-  "bounds" | "guard" | "imports" | "invalidations" | "keys" | "logger" | "node" | "slots"
-> & {
-  readonly tls: Awaited<ReturnType<typeof openTls>>;
-  readonly backend: AdminBackend;
-  readonly meter: RequestMeter;
-  readonly cache: ImportedCache;
-};
-
 function redisListener(
   config: NodeConfig,
-  { tls, backend, meter, ...parts }: RedisParts,
+  { data, slots, backend, cacheFor, fastPathFor }: NodeServices<messages.v1.OriginWorker>,
+  {
+    tls,
+    ...parts
+  }: Pick<RedisListenerOptions, "bounds" | "guard" | "logger" | "node"> & {
+    readonly tls: Awaited<ReturnType<typeof openTls>>;
+  },
 ): RedisListener {
   return new RedisListener({
     ...parts,
-    cache: new MeteredCache(parts.cache, meter.door("redis"), systemClock),
-    plain: new FastPath(dataNode(parts.node), meter.door("redis")),
+    ...data,
+    slots,
+    cache: cacheFor("redis"),
+    plain: fastPathFor("redis"),
     statistics: backend.statistics,
     admin: backend.admin,
     secured: tls && ((hear) => tls.doors.secured(hear)),
@@ -417,54 +345,6 @@ function endings(node: NodeDriver, stop: () => Promise<void>): Pick<RunningNode,
   };
 }
 
-function originBackend(node: NodeDriver, cache: OneSlotCache) {
-  const workers = new OriginWorkers<messages.v1.OriginWorker>(systemClock, (hear) =>
-    node.onTick(hear),
-  );
-  const random = new Random(randomBytes(4).readUInt32LE());
-  const flushes = new Flushes({
-    workers,
-    clock: systemClock,
-    copies: () => node.copies(),
-    areCopiesAtRest: () => node.areCopiesAtRest,
-    namespaces: () => node.state.namespaces,
-    onTick: (hear) => node.onTick(hear),
-    onTrouble: (namespace, trouble) => {
-      const { logger } = node.options.ports;
-      if (trouble === undefined) logger.info("the origin takes late writes again", { namespace });
-      else logger.warn("late writes wait for their origin", { namespace, reason: trouble });
-    },
-  });
-  const clusterVersion = () => node.state.clusterVersion;
-  return { workers, flushes, cache, random, clusterVersion, map: () => node.map() };
-}
-
-function adminBackend(
-  node: NodeDriver,
-  admin: AdminService,
-  splitAbove: number | undefined,
-): AdminBackend {
-  const resharding = new Resharding({ node, admin });
-  const hotKeys = new HotKeyReports({ node, admin });
-  const memory = new MemoryReports({ node, admin });
-  new MemoryBalancer({ node, admin, memory });
-  new HotNodeOffload({ node, admin, resharding, hotKeys });
-  new AutoSplit({ node, admin, resharding, hotKeys, above: splitAbove });
-  return {
-    admin,
-    resharding,
-    statistics: new NamespaceStatistics({ node, admin }),
-    regions: new RegionStatistics(node),
-    hotKeys,
-    memory,
-    cluster: new ClusterAdmin({ node, admin }),
-    users: new ChangesEverywhere({ node, admin }),
-    self: node.self,
-    raftStatus: () => node.raftStatus(),
-    state: () => node.state,
-  };
-}
-
 function nodeOptions(
   config: NodeConfig,
   opened: OpenLogStore,
@@ -498,15 +378,17 @@ function nodeOptions(
     busyShare: busyShare(),
     engine: createCacheEngine({
       memory: memoryFor(config.memoryBytes),
-      steps: (call, items) => (isCoordination(call) ? coordinate : redisStep)(call, items),
+      steps: createStepProgram({
+        clock: { ...systemClock, cpuMs: threadMs },
+        random: new Random(randomBytes(4).readUInt32LE()),
+        refusal: refusedInScripts,
+      }),
     }),
     stored: opened.stored,
     ports,
     onFatal,
   };
 }
-
-const redisStep = redisSteps(Date.now, refusedInScripts);
 
 /** Pages must be small: each size class may leave one half empty. */
 function memoryFor(bytesMax: number): ArenaOptions {
@@ -516,41 +398,5 @@ function memoryFor(bytesMax: number): ArenaOptions {
     pageBytes: Math.min(pageBytesMax, Math.max(pageBytesMin, pageBytes)),
     // Smaller regions may come from memory that the system's allocator has to clear.
     isStocked: pageBytes >= pageBytesMax,
-  };
-}
-
-function dataNode(node: NodeDriver): DataNode {
-  return {
-    self: node.self,
-    clock: systemClock,
-    metrics: node.options.ports.metrics,
-    traced: new TracedRequests(node.options.ports.logger, systemClock),
-    calls: node.calls,
-    bootId: node.bootId,
-    get state() {
-      return node.state;
-    },
-    map: () => node.map(),
-    shard: (id) => node.shard(id),
-    leased: (now, forMs) => node.leased(now, forMs),
-    get ages() {
-      return node.ages;
-    },
-    isCutOff: () => node.isCutOff(),
-    isCutOffFrom: (other) => node.isCutOffFrom(other),
-    processOf: (other) => {
-      const facts = node.options.ports.transport.factsOf(other);
-      return facts && (facts.process ?? "");
-    },
-    origin: (namespace) => node.origin(namespace),
-    get copyReads() {
-      return node.copyReads;
-    },
-    set copyReads(reads: number) {
-      node.copyReads = reads;
-    },
-    onProgress: (listener) => node.onProgress(listener),
-    onTick: (listener, isWaiting) => node.onTick(listener, isWaiting),
-    onStop: (listener) => node.onStop(listener),
   };
 }

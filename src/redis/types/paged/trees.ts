@@ -1,5 +1,6 @@
 // The trees of one collection, which share its pages.
 
+import type { Random } from "../../../base/random.js";
 import type { StepPages } from "../../../model/step.js";
 import type { Work } from "../work.js";
 import { PageTree, type TreeHost, type TreeState } from "./page-tree.js";
@@ -19,8 +20,8 @@ export type PagedState = {
  * New pages begin at a random number. The cursor of a scan names a page, and must not be taken for
  * another one after the collection was written anew.
  */
-function firstState(): PagedState {
-  return { nextPage: Math.floor(Math.random() * 2 ** 30), trees: [] };
+export function firstState(random: Random): PagedState {
+  return { nextPage: random.between(0, 2 ** 30 - 1), trees: [] };
 }
 
 export class Trees {
@@ -29,8 +30,7 @@ export class Trees {
   readonly #trees: PageTree[];
   readonly #host: TreeHost;
 
-  /** @param state absent = there is nothing in the pages yet */
-  constructor(pages: StepPages, work: Work, { nextPage, trees }: PagedState = firstState()) {
+  constructor(pages: StepPages, work: Work, { nextPage, trees }: PagedState) {
     this.#host = { newPage: () => this.#nextPage++, onRead: (bytes) => work.spendBytes(bytes) };
     this.pages = pages;
     this.#nextPage = nextPage;

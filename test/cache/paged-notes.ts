@@ -1,8 +1,8 @@
-// Notes that simulated nodes keep in pages (PROTOCOL §18): the item says which pages there are, and
+// Notes that text-steps.ts keeps in pages (PROTOCOL §18): the item says which pages there are, and
 // each page has some of the notes.
 
-import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
-import type { StepItems } from "../../../src/model/step.js";
+import { fromUtf8, utf8 } from "../../src/base/bytes.js";
+import type { StepItems } from "../../src/model/step.js";
 
 /** Notes in a page. */
 const notesMax = 3;

@@ -1,10 +1,10 @@
-// The program that simulated nodes run in steps. A call is words: what to do, then the keys.
+// A small program for tests of the step interface itself. A call is text: what to do, then keys.
 
-import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
-import { CacheError } from "../../../src/model/cache-error.js";
-import { coordinate, isCoordination } from "../../../src/model/coordination/coordinate.js";
-import type { StepProgram } from "../../../src/model/step.js";
-import { addNote, dropNotes, notesOf } from "./sim-notes.js";
+import { fromUtf8, utf8 } from "../../src/base/bytes.js";
+import { CacheError } from "../../src/model/cache-error.js";
+import { coordinate, isCoordination } from "../../src/model/coordination/coordinate.js";
+import type { StepProgram } from "../../src/model/step.js";
+import { addNote, dropNotes, notesOf } from "./paged-notes.js";
 
 /**
  * `read k…` returns the values. `put v k…` writes one value under all keys. `add k…` adds one to
@@ -12,7 +12,7 @@ import { addNote, dropNotes, notesOf } from "./sim-notes.js";
  * is kept in pages under each key, `drop k…` removes the oldest notes, and `notes k…` returns them.
  * `take k` removes an item, and waits until there is one.
  */
-export const simSteps: StepProgram = (call, items) => {
+export const textSteps: StepProgram = (call, items) => {
   if (isCoordination(call)) return coordinate(call, items);
   const [action = "", ...words] = fromUtf8(call).split(" ");
   const hasValue = action === "put" || action === "note";

@@ -2,29 +2,30 @@
 // decides, requests for items, scans and invalidations go to the importer. The Redis door relays
 // its steps itself, since only it knows their commands.
 
-import { setTimeout as delay } from "node:timers/promises";
 import { concatBytes, emptyBytes } from "../../base/bytes.js";
-import type { Instant } from "../../base/time.js";
 import type { Respond } from "../../driver/shard/shard-call.js";
 import { CacheError } from "../../model/cache-error.js";
 import { isCoordination } from "../../model/coordination/coordinate.js";
 import { type DataReply, type DataRequest, isRead, waitMsOf } from "../../model/data-request.js";
 import { matchesGlob } from "../../model/glob.js";
+import type { RelayQuestion } from "../../model/relay.js";
 import type { ShardMap } from "../../model/shard-map.js";
 import { slotOf } from "../../model/slot.js";
 import type { Clock } from "../../ports/clock.js";
-import type { ClientCache } from "../../service/client-cache.js";
-import type { InvalidationService } from "../../service/invalidation/invalidation.js";
-import { cursorEnd, type KeyScan, type KeyScanRequest } from "../../service/key-scan.js";
-import type { ExecuteOptions } from "../../service/request-context.js";
-import { shardOf } from "../../service/request-shard.js";
-import type { ImportGate } from "./import-gate.js";
+import type { Timers } from "../../ports/timers.js";
+import type { ClientCache } from "../client-cache.js";
+import type { InvalidationService } from "../invalidation/invalidation.js";
+import { cursorEnd, type KeyScan, type KeyScanRequest, type ScannedKeys } from "../key-scan.js";
+import type { ExecuteOptions } from "../request-context.js";
+import { shardOf } from "../request-shard.js";
+import type { ImportGate, Relayed } from "./import-gate.js";
 
 type Invalidations = Pick<InvalidationService, "invalidate" | "subscriptions" | "receipts">;
 
 export type ImportedParts = {
   readonly gate: ImportGate;
   readonly clock: Clock;
+  readonly timers: Timers;
   readonly map: () => ShardMap;
 };
 
@@ -49,7 +50,7 @@ export class ImportedCache implements ClientCache {
     if (gate.phaseOf(namespace) === undefined) {
       this.#cache.execute(request, options, respond);
     } else if (gate.relays(namespace) && relayedKinds.has(request.kind)) {
-      void this.#relay(request, options, respond);
+      this.#relay(request, options, respond);
     } else if (gate.relays(namespace) && request.kind === "step" && isCoordination(request.call)) {
       const text = `namespace ${namespace} takes locks and limits after its import has switched`;
       respond({ ok: false, error: new CacheError("INVALID_ARGUMENT", text) });
@@ -69,23 +70,24 @@ export class ImportedCache implements ClientCache {
     });
   }
 
-  async #relay(request: DataRequest, options: ExecuteOptions, respond: Respond): Promise<void> {
-    const { gate, clock } = this.#parts;
+  #relay(request: DataRequest, options: ExecuteOptions, respond: Respond): void {
+    const { gate, clock, timers } = this.#parts;
     const { deadline } = options;
     const terms = { namespace: request.namespace, deadline, isRead: isRead(request) };
     const waitUntil = Math.min(clock.now() + waitMsOf(request), deadline - 2 * loadPauseMs);
-    for (;;) {
-      const answer = await gate.relay({ kind: "item", request }, terms);
-      if (answer === undefined) return this.#runHere(request, options, respond);
-      if (answer instanceof CacheError) return respond({ ok: false, error: answer });
-      if (answer.kind !== "item") return respond({ ok: false, error: unexpected() });
-      const { reply } = answer;
-      const isLoading = reply.kind === "get" && reply.status === "LOADING";
-      if (!isLoading || clock.now() >= waitUntil || options.isWanted?.() === false) {
-        return respond({ ok: true, reply: this.#withShard(request, reply) });
-      }
-      await delay(loadPauseMs);
-    }
+    const attempt = (): void =>
+      gate.relay({ kind: "item", request }, terms, (answer) => {
+        if (answer === undefined) return this.#runHere(request, options, respond);
+        if (answer instanceof CacheError) return respond({ ok: false, error: answer });
+        if (answer.kind !== "item") return respond({ ok: false, error: unexpected() });
+        const { reply } = answer;
+        const isLoading = reply.kind === "get" && reply.status === "LOADING";
+        if (!isLoading || clock.now() >= waitUntil || options.isWanted?.() === false) {
+          return respond({ ok: true, reply: this.#withShard(request, reply) });
+        }
+        timers.after(loadPauseMs, attempt);
+      });
+    attempt();
   }
 
   /** The importer knows no shards. Its replies reveal no record of them. */
@@ -110,7 +112,7 @@ export function importedInvalidations(service: Invalidations, gate: ImportGate):
       // No item of the old server has tags.
       if (!isRelayed || !result.ok || tags.length > 0) return respond(result);
       const terms = { namespace, deadline, isRead: false };
-      void gate.relay({ kind: "delete", keys }, terms).then((answer) => {
+      gate.relay({ kind: "delete", keys }, terms, (answer) => {
         // The importer may have copied the items again before the switch.
         if (answer === undefined) invalidate(invalidation, respond);
         else respond(answer instanceof CacheError ? { ok: false, error: answer } : result);
@@ -134,23 +136,28 @@ export function importedKeys(keys: Pick<KeyScan, "scan">, parts: ImportedParts):
       if (request.isImporter === true || !parts.gate.relays(request.namespace)) {
         return here(request, deadline, respond);
       }
-      void scanOld(request, deadline, parts).then((answer) => {
+      const terms = { namespace: request.namespace, deadline, isRead: true };
+      parts.gate.relay(scanQuestion(request), terms, (answer) => {
         if (answer === undefined) here(request, deadline, respond);
-        else respond(answer);
+        else if (answer instanceof CacheError) respond(answer);
+        else respond(answer.kind === "keys" ? scanned(request, answer, parts.map()) : unexpected());
       });
     },
   };
 }
 
-async function scanOld(request: KeyScanRequest, deadline: Instant, { gate, map }: ImportedParts) {
-  const { namespace, count, prefix, includes, type = "" } = request;
+function scanQuestion(request: KeyScanRequest): RelayQuestion {
+  const { count, prefix, type = "" } = request;
   const cursor = Math.max(0, request.cursor - cursorEnd);
   const pattern = request.pattern.length > 0 ? request.pattern : globOf(prefix);
-  const question = { kind: "scan", cursor, count, pattern, type } as const;
-  const answer = await gate.relay(question, { namespace, deadline, isRead: true });
-  if (answer === undefined || answer instanceof CacheError) return answer;
-  if (answer.kind !== "keys") return unexpected();
-  const { shards, slotTable } = map();
+  return { kind: "scan", cursor, count, pattern, type };
+}
+
+function scanned(
+  { prefix, includes }: KeyScanRequest,
+  answer: Extract<Relayed, { kind: "keys" }>,
+  { shards, slotTable }: ShardMap,
+): ScannedKeys {
   const wanted = answer.keys.filter((key) => {
     const shard = shards[slotTable[slotOf(key)] ?? -1];
     const isIncluded = includes === undefined || (shard !== undefined && includes(shard.id));

@@ -2,7 +2,6 @@
 // answers (PROTOCOL §19). It also tells an importer when this node has no write left that began
 // under an earlier decision.
 
-import { setTimeout as delay } from "node:timers/promises";
 import type { Instant } from "../../base/time.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { ImportPhase, NamespaceConfig } from "../../model/namespace-config.js";
@@ -13,7 +12,8 @@ import {
   relayQuestion,
 } from "../../model/relay.js";
 import type { Clock } from "../../ports/clock.js";
-import type { OriginWorkers, TaskEnd } from "../../service/origin/origin-workers.js";
+import type { Timers } from "../../ports/timers.js";
+import type { OriginWorkers, TaskEnd } from "../origin/origin-workers.js";
 
 type Namespaces = ReadonlyMap<
   string,
@@ -25,6 +25,7 @@ export type ImportGateParts = {
   readonly namespaces: () => Namespaces;
   readonly workers: Pick<OriginWorkers, "ask">;
   readonly clock: Clock;
+  readonly timers: Timers;
 };
 
 export type RelayTerms = {
@@ -71,28 +72,34 @@ export class ImportGate {
 
   /**
    * Lets the old server answer. Waits until the deadline for an importer.
-   * @returns undefined if the cluster answers: run the request at once, without waiting in between
+   * @param respond gets undefined if the cluster answers: it must then run the request at once
    */
-  async relay(
+  relay(
     question: RelayQuestion,
     terms: RelayTerms,
-  ): Promise<Relayed | CacheError | undefined> {
-    const { namespace, deadline } = terms;
-    const encoded = relayQuestion.encode(question);
-    while (this.relays(namespace)) {
-      const answer = await this.#ask(encoded, terms);
-      if (answer.kind === "failed") return new CacheError(answer.code, answer.message);
-      if (answer.kind === "switched") {
-        // Otherwise the way back may have begun since the importer said so.
-        if (this.#versionOf(namespace) <= answer.configVersion) return undefined;
-      } else if (answer.kind !== "again") return answer;
-      else if (deadline - this.#parts.clock.now() < againMsMin) {
+    respond: (answer: Relayed | CacheError | undefined) => void,
+  ): void {
+    const { namespace, deadline, isRead } = terms;
+    const { workers, clock, timers } = this.#parts;
+    const task = { kind: "relay", question: relayQuestion.encode(question), isRead } as const;
+    const attempt = (): void => {
+      if (!this.relays(namespace)) respond(undefined);
+      else workers.ask(task, { namespace, deadline }, (end) => take(answerOf(end)));
+    };
+    const take = (answer: RelayAnswer): void => {
+      if (answer.kind === "failed") respond(new CacheError(answer.code, answer.message));
+      else if (answer.kind === "switched") {
+        if (this.#versionOf(namespace) <= answer.configVersion) respond(undefined);
+        // A rollback may have begun since the importer said so.
+        else timers.after(pauseMs, attempt);
+      } else if (answer.kind !== "again") respond(answer);
+      else if (deadline - clock.now() >= againMsMin) timers.after(pauseMs, attempt);
+      else {
         const what = `namespace ${namespace} is being imported, and ${answer.reason}`;
-        return new CacheError("ORIGIN_FAILED", `${what}; see cachectl import status`);
+        respond(new CacheError("ORIGIN_FAILED", `${what}; see cachectl import status`));
       }
-      await delay(pauseMs);
-    }
-    return undefined;
+    };
+    attempt();
   }
 
   /** Notes a write that runs in the cluster. Call the result when it has ended. */
@@ -103,38 +110,44 @@ export class ImportGate {
   }
 
   /**
-   * Resolves once this node has a version of the namespace's settings, and every write has ended
+   * Responds once this node has a version of the namespace's settings, and every write has ended
    * that began before. False = the deadline came first.
    */
-  async settled(namespace: string, configVersion: number, deadline: Instant): Promise<boolean> {
-    const until = async (holds: () => boolean): Promise<boolean> => {
-      while (!holds() && this.#parts.clock.now() < deadline) await delay(pauseMs);
-      return holds();
+  awaitSettled(
+    { namespace, configVersion }: { readonly namespace: string; readonly configVersion: number },
+    deadline: Instant,
+    respond: (isSettled: boolean) => void,
+  ): void {
+    const { clock, timers } = this.#parts;
+    const until = (holds: () => boolean, then: () => void): void => {
+      if (holds()) then();
+      else if (clock.now() >= deadline) respond(false);
+      else timers.after(pauseMs, () => until(holds, then));
     };
-    if (!(await until(() => this.#versionOf(namespace) >= configVersion))) return false;
-    const earlier = [...this.#writes].filter((write) => write.namespace === namespace);
-    return until(() => !earlier.some((write) => this.#writes.has(write)));
+    const awaitWrites = (): void => {
+      const earlier = [...this.#writes].filter((write) => write.namespace === namespace);
+      const haveEnded = (): boolean => !earlier.some((write) => this.#writes.has(write));
+      until(haveEnded, () => respond(true));
+    };
+    until(() => this.#versionOf(namespace) >= configVersion, awaitWrites);
   }
 
   #versionOf(namespace: string): number {
     return this.#parts.namespaces().get(namespace)?.version ?? 0;
   }
+}
 
-  async #ask(question: Uint8Array, { isRead, ...terms }: RelayTerms): Promise<RelayAnswer> {
-    const end = await new Promise<TaskEnd>((done) => {
-      this.#parts.workers.ask({ kind: "relay", question, isRead }, terms, done);
-    });
-    if (end.kind === "failed") {
-      const { code, message } = end.error;
-      if (end.isUnused !== true) return { kind: "failed", code, message };
-      const reason = code === "OVERLOADED" ? message : "no importer is connected to this node";
-      return { kind: "again", reason };
-    }
-    try {
-      if (end.kind === "item") return relayAnswer.decode(end.value);
-    } catch {
-      // The same as any other answer that does not fit.
-    }
-    return { kind: "failed", code: "INTERNAL", message: "the importer's answer is malformed" };
+function answerOf(end: TaskEnd): RelayAnswer {
+  if (end.kind === "failed") {
+    const { code, message } = end.error;
+    if (end.isUnused !== true) return { kind: "failed", code, message };
+    const reason = code === "OVERLOADED" ? message : "no importer is connected to this node";
+    return { kind: "again", reason };
   }
+  try {
+    if (end.kind === "item") return relayAnswer.decode(end.value);
+  } catch {
+    // The same as any other answer that does not fit.
+  }
+  return { kind: "failed", code: "INTERNAL", message: "the importer's answer is malformed" };
 }

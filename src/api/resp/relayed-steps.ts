@@ -7,7 +7,7 @@ import type { Instant } from "../../base/time.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { RelayQuestion } from "../../model/relay.js";
 import type { StepCall } from "../../redis/steps.js";
-import type { ImportGate } from "./import-gate.js";
+import type { ImportGate, Relayed } from "../../service/import/import-gate.js";
 
 export type RelayedStep = Pick<StepCall, "version" | "watched" | "work"> & {
   readonly namespace: string;
@@ -30,7 +30,9 @@ export async function relayStep(
   gate: ImportGate,
   step: RelayedStep,
 ): Promise<Replies | CacheError | undefined> {
-  const answer = await gate.relay(questionOf(step), step);
+  const answer = await new Promise<Relayed | CacheError | undefined>((resolve) => {
+    gate.relay(questionOf(step), step, resolve);
+  });
   if (answer === undefined || answer instanceof CacheError) return answer;
   if (answer.kind !== "replies") return new CacheError("INTERNAL", "unexpected answer");
   const [reply] = answer.replies;

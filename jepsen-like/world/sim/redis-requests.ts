@@ -1,0 +1,39 @@
+// Redis commands as the requests that a node sends to a shard's primary, and their replies.
+
+import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
+import { spokenVersions } from "../../../src/model/cluster-version.js";
+import type { StepRequest } from "../../../src/model/data-request.js";
+import { itemCommand } from "../../../src/redis/commands/item-commands.js";
+import { decodeResult, encodeCall } from "../../../src/redis/steps.js";
+import { type ParsedReply, parseReply, ServerError } from "../../../src/resp/reply-parser.js";
+
+/**
+ * A transaction on one slot.
+ * @param lines its commands, with spaces between their arguments; the first names a key first
+ */
+export function redisRequest(
+  namespace: string,
+  lines: readonly string[],
+  more: Partial<StepRequest> = {},
+): StepRequest {
+  const commands = lines.map((line) => line.split(" "));
+  const isRead = commands.every(([name = ""]) => !itemCommand(name.toLowerCase())?.writes);
+  const work = { kind: "commands", commands: commands.map((args) => args.map(utf8)) } as const;
+  const call = encodeCall({ version: 2, watched: [], isKept: false, work }, spokenVersions.newest);
+  const key = utf8(commands[0]?.[1] ?? "");
+  const rest = { writeConcern: undefined, identity: undefined, ...more };
+  return { kind: "step", namespace, key, call, isRead, ...rest };
+}
+
+/** All replies of a step in one line, with "-" for null. */
+export function repliesText(result: Uint8Array): string {
+  return textOf(decodeResult(result).replies.map(parseReply));
+}
+
+function textOf(reply: ParsedReply): string {
+  if (reply instanceof ServerError) return reply.message;
+  if (reply instanceof Uint8Array) return fromUtf8(reply);
+  return typeof reply === "number" || reply === null
+    ? `${reply ?? "-"}`
+    : reply.map(textOf).join(" ");
+}

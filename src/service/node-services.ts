@@ -1,0 +1,138 @@
+// Assembles the services of one node on top of its driver. Production and the simulator both call
+// this, so the fault suite tests the stack that ships.
+
+import { Random } from "../base/random.js";
+import type { NodeDriver } from "../driver/node.js";
+import { AdminService } from "./admin/admin-service.js";
+import { AutoSplit } from "./admin/auto-split.js";
+import { ChangesEverywhere } from "./admin/changes-everywhere.js";
+import { ClusterAdmin } from "./admin/cluster-admin.js";
+import { HotKeyReports } from "./admin/hot-key-reports.js";
+import { HotNodeOffload } from "./admin/hot-node-offload.js";
+import { NamespaceStatistics } from "./admin/namespace-statistics.js";
+import { RegionStatistics } from "./admin/region-statistics.js";
+import { Resharding } from "./admin/resharding.js";
+import { CacheService } from "./cache-service.js";
+import type { ClientCache } from "./client-cache.js";
+import { ClientConnection } from "./client-connection.js";
+import { dataNodeOf } from "./data-node.js";
+import { FastPath } from "./fast-path.js";
+import { ImportGate } from "./import/import-gate.js";
+import { ImportedCache, importedInvalidations, importedKeys } from "./import/imported-cache.js";
+import { InvalidationService } from "./invalidation/invalidation.js";
+import { hasKeys, KeyScan } from "./key-scan.js";
+import { MemoryBalancer } from "./memory/memory-balancer.js";
+import { MemoryReports } from "./memory/memory-reports.js";
+import { OneSlotCache } from "./one-slot-cache.js";
+import { OneSlots } from "./one-slots.js";
+import { Flushes } from "./origin/flushes.js";
+import { OriginCache } from "./origin/origin-cache.js";
+import { OriginWorkers, type WorkerView } from "./origin/origin-workers.js";
+import { MeteredCache } from "./traffic/metered-cache.js";
+import { RequestMeter } from "./traffic/request-meter.js";
+
+export type NodeServicesOptions = {
+  /** The process id that status reports show. */
+  readonly pid: number;
+  /** Splits shards that are this many times above the mean, even without `auto_split`. */
+  readonly splitAbove?: number | undefined;
+};
+
+/** @template Worker what origin workers report about themselves */
+export type NodeServices<Worker extends WorkerView = WorkerView> = ReturnType<
+  typeof createNodeServices<Worker>
+>;
+
+/**
+ * A client's request passes the meter, an import's relay, the origin and the hash tag of a
+ * single-slot namespace before it reaches the shards. Requests that other nodes forward have passed
+ * these already, and go straight to `shards`.
+ */
+export function createNodeServices<Worker extends WorkerView>(
+  node: NodeDriver,
+  { pid, splitAbove }: NodeServicesOptions,
+) {
+  const { clock, timers } = node.options.ports;
+  const dataNode = dataNodeOf(node);
+  const namespaces = () => node.state.namespaces;
+  const map = () => node.map();
+  const clusterVersion = () => node.state.clusterVersion;
+  const slots = new OneSlots(namespaces);
+  const admin = new AdminService({
+    node,
+    pid,
+    hasKeys: (...question) => hasKeys(keys, ...question),
+  });
+  const shards = new CacheService(dataNode, admin);
+  const invalidations = new InvalidationService(dataNode, shards);
+  const origins = createOriginServices<Worker>(node, new OneSlotCache(shards, slots));
+  const withOrigins = new OriginCache({ ...origins, clock }, namespaces);
+  node.onTick(() => withOrigins.tick());
+  const backend = createAdminServices(node, admin, splitAbove);
+  const keys: KeyScan = new KeyScan({ cache: shards, slots, clock, map, clusterVersion });
+  const gate = new ImportGate({ workers: origins.workers, clock, timers, namespaces });
+  const imported = { gate, clock, timers, map };
+  const cache = new ImportedCache(withOrigins, imported);
+  const meter = new RequestMeter((namespace) => namespaces().has(namespace));
+  return {
+    slots,
+    shards,
+    origins,
+    backend,
+    meter,
+    data: {
+      cache,
+      imports: gate,
+      invalidations: importedInvalidations(invalidations, gate),
+      keys: importedKeys(keys, imported),
+    },
+    connect: (): ClientConnection => new ClientConnection(shards, slots),
+    /** `data.cache` and its fast path, with requests counted under the name of a listener. */
+    cacheFor: (listener: string): ClientCache =>
+      new MeteredCache(cache, meter.door(listener), clock),
+    fastPathFor: (listener: string): FastPath => new FastPath(dataNode, meter.door(listener)),
+  };
+}
+
+function createOriginServices<Worker extends WorkerView>(node: NodeDriver, cache: ClientCache) {
+  const { clock, logger } = node.options.ports;
+  const workers = new OriginWorkers<Worker>(clock, (listener) => node.onTick(listener));
+  const flushes = new Flushes({
+    workers,
+    clock,
+    copies: () => node.copies(),
+    areCopiesAtRest: () => node.areCopiesAtRest,
+    namespaces: () => node.state.namespaces,
+    onTick: (listener) => node.onTick(listener),
+    onTrouble: (namespace, trouble) => {
+      if (trouble === undefined) logger.info("the origin takes late writes again", { namespace });
+      else logger.warn("late writes wait for their origin", { namespace, reason: trouble });
+    },
+  });
+  // The driver's own numbers come from the seed itself.
+  const random = new Random(~node.options.seed);
+  const clusterVersion = () => node.state.clusterVersion;
+  return { workers, flushes, cache, random, clusterVersion, map: () => node.map() };
+}
+
+function createAdminServices(node: NodeDriver, admin: AdminService, above: number | undefined) {
+  const resharding = new Resharding({ node, admin });
+  const hotKeys = new HotKeyReports({ node, admin });
+  const memory = new MemoryReports({ node, admin });
+  new MemoryBalancer({ node, admin, memory });
+  new HotNodeOffload({ node, admin, resharding, hotKeys });
+  new AutoSplit({ node, admin, resharding, hotKeys, above });
+  return {
+    admin,
+    resharding,
+    statistics: new NamespaceStatistics({ node, admin }),
+    regions: new RegionStatistics(node),
+    hotKeys,
+    memory,
+    cluster: new ClusterAdmin({ node, admin }),
+    users: new ChangesEverywhere({ node, admin }),
+    self: node.self,
+    raftStatus: () => node.raftStatus(),
+    state: () => node.state,
+  };
+}
