@@ -5,10 +5,10 @@ import { emptyBytes } from "../base/bytes.js";
 import { CacheError } from "../model/cache-error.js";
 import type { Slot } from "../model/ids.js";
 import { slotOf } from "../model/slot.js";
-import { errorReply, type Reply } from "../resp/reply.js";
+import { errorReply, isError, type Reply } from "../resp/reply.js";
 import { keysOf, malformed } from "./commands/command.js";
 import { itemCommand } from "./commands/item-commands.js";
-import { type ScriptBudget, ScriptLimitError } from "./lua/budget.js";
+import type { ScriptBudget } from "./lua/budget.js";
 import { runScript } from "./lua/run-script.js";
 import { headOf } from "./lua/shebang.js";
 import {
@@ -85,15 +85,17 @@ export function runScriptAt(step: ScriptHost, work: ScriptWork, at: number): Rep
   const budget = step.scripts.budget();
   const calls = new ScriptCalls(step, work);
   try {
-    budget.beginScript();
-    return runScript(work, { budget, call: (one) => calls.call(one) });
+    const reply = runScript(work, { budget, call: (one) => calls.call(one) });
+    // It has caught the rejection with redis.pcall, only to return it.
+    if (calls.isUnsupported && isError(reply)) throw unsupported(withPrefix(reply.text, "ERR"));
+    return reply;
   } catch (error) {
-    if (!(error instanceof CommandError || error instanceof ScriptLimitError)) throw error;
+    if (!(error instanceof CommandError)) throw error;
     const text = withPrefix(error.message, "ERR");
-    // This code lets the transaction be divided, so that each script has the limits to itself.
-    if (budget.isShared) throw new CacheError("ITEM_TOO_LARGE", text);
-    if (budget.exceeded !== undefined || calls.isUnsupported) throw unsupported(text);
-    if (failures.size === scriptFailuresMax) throw new CacheError("ITEM_TOO_LARGE", text);
+    // With this code the transaction may be divided, so that each script has the limits to itself.
+    const isTooMuch = budget.exceeded !== undefined || failures.size === scriptFailuresMax;
+    if (isTooMuch) throw new CacheError("ITEM_TOO_LARGE", text);
+    if (calls.isUnsupported) throw unsupported(text);
     failures.set(at, errorReply(text));
     throw new ScriptFailure();
   }

@@ -90,19 +90,25 @@ const stepCall = struct({
   isAnnounced: lackable(since(3, flag, false), false),
   /** Milliseconds that its scripts have, if they may run long; see {@link ScriptBudget}. */
   longMs: lackable(since(3, counter(), 0), 0),
+  /** Whether it only finds out if it would be rejected. */
+  isDryRun: lackable(since(4, flag, false), false),
 });
 export type StepCall = ValueOf<typeof stepCall>;
 const call = message(stepCall);
 /** Earlier ones begin with the version of Redis' protocol, which is lower. */
 const newestFormat = 16;
 const newestCall = message(stepCall, { what: "a step", format: newestFormat }, 3);
+const dryRunFormat = 17;
+const dryRunCall = message(stepCall, { what: "a step", format: dryRunFormat }, 4);
 
 /** @param clusterVersion says what all nodes can read */
 export function encodeCall(step: StepCall, clusterVersion: ClusterVersion): Uint8Array {
+  if (step.isDryRun === true) return dryRunCall.encode(step);
   return (clusterVersion < 3 ? call : newestCall).encode(step);
 }
 
 function decodeCall(payload: Uint8Array): StepCall {
+  if (payload[0] === dryRunFormat) return dryRunCall.decode(payload);
   return (payload[0] === newestFormat ? newestCall : call).decode(payload);
 }
 
@@ -153,6 +159,7 @@ export function createStepProgram({ clock, random, refusal }: StepWorld): StepPr
     const { tag = emptyBytes, longMs, elementsMax = 0, isAnnounced = false } = later;
     const isTogether = tag.length > 0;
     if (isTogether) stepItems.allowManyKeys();
+    if (later.isDryRun === true) stepItems.dryRun();
     const view = isTogether ? behindTag(stepItems, tag) : stepItems;
     const options = { isWatched: isKept, isTogether, isAnnounced, elementsMax, random };
     const now = clock.wall();
@@ -269,6 +276,7 @@ function behindTag(items: StepItems, tag: Uint8Array): StepItems {
     expire: (key, ttl) => items.expire(behind(tag, key), ttl),
     pages: (key) => items.pages(behind(tag, key)),
     newPages: () => items.newPages(),
+    dryRun: () => items.dryRun(),
     discard: () => items.discard(),
     allowManyKeys: () => items.allowManyKeys(),
     awaitCopies: () => items.awaitCopies(),

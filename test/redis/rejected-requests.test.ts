@@ -3,6 +3,7 @@
 import { connect as connectTo } from "node:net";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { connect } from "../../src/sdk/index.js";
+import { eventually } from "../eventually.js";
 import { PlainClient, type Request } from "./plain-client.js";
 import { type RedisNode, startRedisNode } from "./redis-node.js";
 
@@ -18,6 +19,8 @@ const script = (source: string, ...keys: string[]): Request => [
   keys.length,
   ...keys,
 ];
+const keysOf = (prefix: string, count: number) =>
+  Array.from({ length: count }, (_, at) => `${prefix}${at}`);
 const remove = "return redis.call('DEL', KEYS[1])";
 
 /** Each of them removes or changes `{a}data`. */
@@ -48,6 +51,7 @@ const knowable: Record<string, Request> = {
   "a script that is too long": script(`--${"x".repeat(1024 * 1024)}`),
   "too many tags": ["HOLDFAST.SET", "{b}page", 1, "TAGS", ...many],
   "an empty tag to invalidate": ["HOLDFAST.INVALIDATE", "TAG", ""],
+  "a string that is too long": ["SET", "{b}large", "x".repeat(70_000)],
   "an unknown command": ["JSON.SET", "{b}x", "$", 1],
 };
 
@@ -55,7 +59,9 @@ const knowable: Record<string, Request> = {
 const atRunTime: Record<string, Request> = {
   "too many elements": ["SUNIONSTORE", "{a}all", "{a}set"],
   "too many elements in a script": script("return redis.call('SORT', KEYS[1])", "{a}set"),
-  "an item that is too large": ["SET", "{a}large", "x".repeat(70_000)],
+  "an item that grows too large": ["SETRANGE", "{a}large", 70_000, "x"],
+  "too many keys": ["DEL", ...keysOf("{a}", 5000)],
+  "a script that returns its rejection": script("return redis.pcall('SET', '{b}x', 1)", "{a}x"),
   "a string that is too long": ["SETRANGE", "{a}long", 9_000_000, "x"],
   "a bitmap that is too long": ["SETBIT", "{a}bits", 100_000_000, 1],
   "a long script": script("while true do end", "{a}x"),
@@ -144,6 +150,47 @@ describe("a transaction", () => {
     expect(await client.transaction([busy, busy, busy, busy, busy])).toEqual([1, 2, 3, 4, 5]);
   });
 
+  it("runs parts one by one that only together have too many keys", async () => {
+    const [first, second] = [keysOf("{a}x", 3000), keysOf("{a}y", 3000)];
+    for (const requests of [
+      [["DEL", ...first], script("return 0", "{a}x"), ["DEL", ...second]],
+      [
+        ["DEL", ...first],
+        ["SELECT", 0],
+        ["DEL", ...second],
+      ],
+      [["DEL", ...first, "{b}x"], ["PING"], ["DEL", ...second, "{b}x"]],
+    ]) {
+      await client.pipeline([
+        ["MSET", "{a}x1", 1, "{a}y1", 1],
+        ["WATCH", "{a}data"],
+      ]);
+      const replies = await client.transaction([["GET", "{a}data"], ...requests]);
+      expect(replies).toEqual(["1", 1, expect.anything(), 1]);
+    }
+  });
+
+  it("never answers null once a part of it has taken effect", async () => {
+    await client.call("WATCH", "{a}data");
+    const own = script("return redis.call('INCR', '{a}data')");
+    const replies = await client.transaction([own, ["DEL", "{a}data"]]);
+    expect(replies).toEqual([2, expect.stringMatching(/^-ERR a watched key/)]);
+  });
+
+  it("keeps the order of its own messages and those of its scripts", async () => {
+    using subscriber = open(door.proxy);
+    await subscriber.call("SUBSCRIBE", "c");
+    const sending = (n: number, key: string) => script(`redis.call('PUBLISH', 'c', '${n}')`, key);
+    await client.transaction([
+      ["PUBLISH", "c", 1],
+      sending(2, "a"),
+      ["PUBLISH", "c", 3],
+      sending(4, "b"),
+    ]);
+    const wanted = ["1", "2", "3", "4"].map((text) => ["message", "c", text]);
+    await eventually(() => expect(subscriber.pushed).toEqual(wanted));
+  });
+
   it("is never separated from its database or its MULTI by the rate limit", async () => {
     await using limited = await startRedisNode({ "client-rate": "1" });
     using greedy = open(limited.proxy);
@@ -158,7 +205,8 @@ describe("a transaction", () => {
   });
 });
 
-it("runs no share of a command that has an invalid key", async () => {
+it("runs no share of a command that has an invalid key or value", async () => {
+  expect(await client.call("MSET", "{a}data", 2, "k", "v".repeat(70_000))).toMatch(/^-/);
   expect(await client.call("MSET", "{a}data", 2, "k".repeat(70_000), 2)).toMatch(/^-/);
   expect(await state()).toEqual(["1", "1"]);
 });
@@ -168,6 +216,7 @@ it.each([
   ["/db/00/flushdb", undefined],
   ["/db/99", ["FLUSHDB"]],
   ["/db/99/pipeline", [["PING"], ["FLUSHDB"]]],
+  ["/pipeline", [["SELECT", 99], ["FLUSHDB"]]],
   ["/db/99/multi-exec", [["FLUSHDB"]]],
   ["/multi-exec", [["SELECT", 99], ["FLUSHDB"]]],
   ["/multi-exec", [["FLUSHDB"], knowable["RENAME"]]],

@@ -2,7 +2,8 @@
 // and nothing once that user has lost its access, whichever way it was lost.
 import { afterAll, afterEach, beforeAll, expect, it, vi } from "vitest";
 import * as services from "../../src/gen/services.js";
-import { eventually } from "../eventually.js";
+import { connect } from "../../src/sdk/index.js";
+import { eventually, until } from "../eventually.js";
 import type { PlainClient, Request } from "../redis/plain-client.js";
 import { clientAs } from "./secure-node.js";
 import { databases, grantOf, type SharedCluster, startSharedCluster } from "./shared-cluster.js";
@@ -187,6 +188,57 @@ it("does not let a reader publish from a read-only script", async () => {
   expect(await reader.call("EVAL_RO", script, 0, "forged")).toMatch(/^-NOPERM/);
   await (await cluster.redis(cluster.root)).call("EVAL_RO", script, 0, "real");
   await eventually(() => expect(subscriber.pushed).toEqual([["message", "news", "real"]]));
+});
+
+it("makes a client drop its cache when only one of its two connections has changed its user", async () => {
+  const [before, after] = [
+    await cluster.user("blue", ["reader shop"]),
+    await cluster.user("green", ["reader shop"]),
+  ];
+  using source = await cluster.redis(before, databases.shop);
+  using target = await cluster.redis(before);
+  const [id] = await target.pipeline([
+    ["CLIENT", "ID"],
+    ["SUBSCRIBE", "__redis__:invalidate"],
+  ]);
+  await source.pipeline([
+    ["CLIENT", "TRACKING", "ON", "REDIRECT", `${id}`],
+    ["AUTH", after],
+    ["GET", "rotated"],
+  ]);
+  await (await cluster.redis(cluster.root, databases.shop)).call("SET", "rotated", 1);
+  const flush = ["message", "__redis__:invalidate", null];
+  await eventually(() => expect(target.pushed).toEqual([flush, flush]));
+});
+
+it("gives a waiting load nothing that is written after its user was deleted", async () => {
+  const { node, authority, admin } = cluster.first;
+  const token = await cluster.user("waiter", ["writer shop"]);
+  await using client = await connect({
+    endpoints: [node.address],
+    tls: { ca: authority.ca },
+    token,
+  });
+  let fill: ((value: Uint8Array) => void) | undefined;
+  const loaded = admin.namespace("shop").getOrLoad(
+    "awaited",
+    () =>
+      new Promise((resolve) => {
+        fill = resolve;
+      }),
+  );
+  await until("a load", () => fill !== undefined);
+  const waiting = client
+    .namespace("shop")
+    .getOrLoad("awaited", () => Buffer.from("own"))
+    .catch((error) => error.code);
+  // Requests of one client on one key arrive in order.
+  await client.namespace("shop").get("awaited");
+  await cluster.admin.users.delete("waiter");
+  await cluster.settled();
+  fill?.(Buffer.from("secret"));
+  await loaded;
+  expect(await waiting).toBe("UNAUTHENTICATED");
 });
 
 const hourMs = 3_600_000;

@@ -168,10 +168,12 @@ describe.each(["proxy", "cluster"] as const)("over the %s port", (port) => {
 });
 
 describe("over HTTP", () => {
-  /** Those that need a connection are rejected for that, whoever sends them. */
+  /** Those that need a connection are rejected for that, and SELECT rejects its whole pipeline. */
   const carried = cases.filter(({ name, command }) => {
     const needsConnection = isClientCommand(command) && (command.tells || command.isImmediate);
-    return !needsConnection && !["hello", "auth", "client|reply", "unwatch"].includes(name);
+    return (
+      !needsConnection && !["hello", "auth", "client|reply", "unwatch", "select"].includes(name)
+    );
   });
 
   it.each(everybody)("serves %s exactly the commands of its role", async (who) => {
@@ -260,6 +262,15 @@ it("shows and changes nothing of one team through any command of another", async
     ["SCRIPT", "LOAD", "return 1"],
     ["CLIENT", "ID"],
   ]);
+  // Their entries in the slow log belong to `shop`, although they begin or end in `default`.
+  await root.transaction([
+    ["SELECT", databases.shop],
+    ["GET", secret],
+  ]);
+  await root.pipeline([
+    ["PUBLISH", "news", secret],
+    ["SELECT", 0],
+  ]);
   const blocked = shop.call("BLPOP", `${secret}-jobs`, 0);
   const pointed = [
     ...[
@@ -292,7 +303,7 @@ it("shows and changes nothing of one team through any command of another", async
         ["PUBSUB", "NUMPAT"],
         ["CLIENT", "GETREDIR"],
       ]);
-      if (who !== "none") expect(counts).toEqual([[secret, 0], 0, -1]);
+      expect(counts).toEqual([[secret, 0], 0, -1]);
     }
   }
   const colleague = await cluster.redis(

@@ -14,3 +14,12 @@ export function dataRefusal(
   // A lease to load a value keeps all others from loading it, and its holder fills the value.
   return guard.mayDo(caller, kind === "get" || kind === "scan" ? "read" : "write", namespace);
 }
+
+/** The same check when the reply is there: a load may wait for a value that is written later. */
+export function lateRefusal(
+  guard: AccessGuard,
+  caller: Caller,
+  request: DataRequest,
+): CacheError | undefined {
+  return request.kind === "load" ? dataRefusal(guard, caller, request) : undefined;
+}

@@ -17,7 +17,7 @@ import type {
 } from "../../service/invalidation/invalidation.js";
 import { cursorEnd, type KeyScan } from "../../service/key-scan.js";
 import type { ReadYourWrites } from "../../service/read-your-writes.js";
-import { dataRefusal } from "../admission/data-access.js";
+import { dataRefusal, lateRefusal } from "../admission/data-access.js";
 import { ConnectionPasts } from "./connection-pasts.js";
 import { coordinationResult, limitRequest, lockRequest } from "./coordination-translation.js";
 import { asCacheError, errorMessage } from "./error-status.js";
@@ -73,24 +73,7 @@ export function cacheHandlers(
     giveBack: (lease) => giveBack(backend.cache, context.clock, lease),
   });
   const pasts = new ConnectionPasts();
-  /** The handler of one operation, from how its request is read and its reply written. */
-  function operation<Request extends { readonly epoch: number }, Response>(
-    read: (message: Request) => DataRequest,
-    write: (reply: DataReply, message: Request) => Response,
-  ): UntypedServiceImplementation[string] {
-    return unary<Request, Response>(context, (message, deadline, reply, _caller, trace) => {
-      const { isWanted } = reply;
-      const past = pasts.of(reply.peer, context.clock.now());
-      const options = { deadline, mayForward: true, epoch: message.epoch, trace, isWanted, past };
-      const request = read(message);
-      backend.cache.execute(request, options, (executed) => {
-        if (!isWanted()) leases.unheard(request, executed);
-        else if (executed.ok) reply.ok(write(executed.reply, message));
-        else reply.fail(executed.error);
-      });
-    });
-  }
-
+  const operation = operationsOf(context, backend, { leases, pasts });
   /** The session token after the reply. Reads have the caller's token, if it sent one. */
   const seen = (reply: DataReply, request: Parameters<typeof tokenAfter>[2]) => ({
     sessionToken: tokenAfter(reply.fence, backend.map(), request),
@@ -133,6 +116,33 @@ export function cacheHandlers(
       ...fillResponse(of("fill", reply)),
       ...seen(reply, { key }),
     })),
+  };
+}
+
+/** Makes the handler of one operation, from how its request is read and its reply written. */
+function operationsOf(
+  context: CallContext,
+  backend: CacheBackend,
+  { leases, pasts }: { readonly leases: HeldLeases; readonly pasts: ConnectionPasts },
+) {
+  return <Request extends { readonly epoch: number }, Response>(
+    read: (message: Request) => DataRequest,
+    write: (reply: DataReply, message: Request) => Response,
+  ): UntypedServiceImplementation[string] => {
+    return unary<Request, Response>(context, (message, deadline, reply, caller, trace) => {
+      const { isWanted } = reply;
+      const past = pasts.of(reply.peer, context.clock.now());
+      const options = { deadline, mayForward: true, epoch: message.epoch, trace, isWanted, past };
+      const request = read(message);
+      backend.cache.execute(request, options, (executed) => {
+        const revoked = lateRefusal(context.guard, caller, request);
+        if (!isWanted() || revoked !== undefined) leases.unheard(request, executed);
+        if (!isWanted()) return;
+        if (revoked !== undefined) reply.fail(revoked);
+        else if (executed.ok) reply.ok(write(executed.reply, message));
+        else reply.fail(executed.error);
+      });
+    });
   };
 }
 
@@ -222,6 +232,11 @@ function runBatch(
       const { trace, past } = backend;
       const options = { deadline, mayForward: true, epoch, trace, past };
       backend.cache.execute(one, options, (executed) => {
+        const revoked = one.kind === "load" ? backend.refusal(one) : undefined;
+        if (revoked !== undefined) {
+          backend.leases.unheard(one, executed);
+          return refuse(at, revoked);
+        }
         if (one.kind === "load") done.push({ request: one, executed });
         if (!executed.ok) return refuse(at, executed.error);
         const value = executed.reply.kind === "get" ? executed.reply.value.length : 0;

@@ -87,6 +87,14 @@ export function readCommands(
   return { form: "one", commands: [[...path, ...value, ...query]], database };
 }
 
+/** The databases that commands select before any of them changes the user. */
+export function selectsIn(commands: readonly (readonly Word[])[]): string[] {
+  const login = commands.findIndex(([first = ""]) => nameOf(first) === "auth");
+  return commands
+    .slice(0, login < 0 ? undefined : login)
+    .flatMap(([first = "", number = ""]) => (nameOf(first) === "select" ? [nameOf(number)] : []));
+}
+
 function demandPlain([first = ""]: readonly Word[]): void {
   const name = nameOf(first);
   if (!transactional.has(name)) return;

@@ -12,6 +12,7 @@ import type { RateLimiters } from "../admission/rate-limiter.js";
 import { connectionOf, type Reached, strangerOf } from "../console/site.js";
 import type { ApiCalls } from "../grpc/api-calls.js";
 import { errorOf } from "../resp/data.js";
+import type { Database } from "../resp/databases.js";
 import type { RedisListener } from "../resp/listener.js";
 import { CommandAnswer } from "./command-answer.js";
 import {
@@ -20,6 +21,7 @@ import {
   RequestError,
   readCommands,
   readUrl,
+  selectsIn,
   type Url,
 } from "./command-request.js";
 
@@ -140,6 +142,14 @@ export class RestApi {
     return parts.length === 1 ? (parts[0] as Buffer) : Buffer.concat(parts);
   }
 
+  /** @throws {CommandError | CacheError} when there is no such database for the caller */
+  #select(caller: Caller, number: string): Database {
+    const selected = this.#options.redis.database(number);
+    const denied = this.#options.guard.mayDo(caller, "read", selected.namespace);
+    if (denied !== undefined) throw denied;
+    return selected;
+  }
+
   /** @throws {CommandError | CacheError} before any command runs, if the database cannot be used */
   #run(
     request: IncomingMessage,
@@ -147,10 +157,10 @@ export class RestApi {
     caller: Caller,
     { form, commands, database }: Asked,
   ): void {
-    const { redis, bounds, guard } = this.#options;
-    const selected = database === undefined ? undefined : redis.database(database);
-    const denied = selected && guard.mayDo(caller, "read", selected.namespace);
-    if (denied !== undefined) throw denied;
+    const { redis, bounds } = this.#options;
+    const selected = database === undefined ? undefined : this.#select(caller, database);
+    // After a SELECT that failed, the rest of a pipeline would run in the wrong database.
+    if (form === "pipeline") for (const number of selectsIn(commands)) this.#select(caller, number);
     if (commands.length === 0) {
       send(response, 200, "[]");
       return;

@@ -22,7 +22,7 @@ export function isVisible(connection: Client, viewer: Viewer | undefined): boole
 
 /** Whether a client may close or unblock a connection, or redirect invalidations to it. */
 export function mayControl(client: Client, connection: Client): boolean {
-  if (client.may("operate")) return true;
+  if (connection === client || client.may("operate")) return true;
   const user = client.caller?.name;
   return user !== undefined && connection.caller?.name === user;
 }

@@ -15,9 +15,10 @@ export type Call = {
   readonly client: {
     readonly address: string;
     readonly name: string;
-    readonly namespace: string;
     may(action: "read", namespace: string): boolean;
   };
+  /** Of its database. The client may have selected another one by the time it ends. */
+  readonly namespace: string;
   /** As `performance.now` has it. */
   readonly begunAt: number;
 };
@@ -82,7 +83,7 @@ export class CommandStats {
   }
 
   /** @param reply undefined = the command has none */
-  ended({ command, words, client, begunAt }: Call, reply: Reply | undefined): void {
+  ended({ command, words, client, namespace: own, begunAt }: Call, reply: Reply | undefined): void {
     const counts = this.#count(callName(command, words));
     if (reply !== undefined && this.#noteError(reply)) counts.failed++;
     // Waiting for others is not being slow.
@@ -92,7 +93,7 @@ export class CommandStats {
     if (this.slowUs < 0 || us < this.slowUs || command.name === "exec") return;
     const { address, name } = client;
     // A client without a role in the selected database does not belong to that database's users.
-    const namespace = client.may("read", client.namespace) ? client.namespace : undefined;
+    const namespace = client.may("read", own) ? own : undefined;
     const entry = { id: this.#nextId++, time: Math.floor(Date.now() / 1000), us: Math.round(us) };
     this.slow.unshift({ ...entry, words: keptOf(command, words), address, name, namespace });
     this.slow.length = Math.min(this.slow.length, this.slowLength, entriesMax);

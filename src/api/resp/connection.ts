@@ -431,13 +431,14 @@ export class Connection implements Client, Holder {
     }
     const isClients = isClientCommand(command);
     const queue = isClients && command.isImmediate === true ? undefined : this.transaction;
-    const denied = denialOf(this, (queue?.selected ?? this).namespace, command, words);
+    const { namespace } = queue?.selected ?? this;
+    const denied = denialOf(this, namespace, command, words);
     if (denied !== undefined) {
       this.#refuse(command, denied.text);
       return true;
     }
     this.lastCommand = callName(command, words);
-    this.#call = { command, words, client: this, begunAt: performance.now() };
+    this.#call = { command, words, client: this, namespace, begunAt: performance.now() };
     if (queue !== undefined) {
       this.#answer(this.#queue(queue, command, words));
       return true;

@@ -22,7 +22,7 @@ import { noSequence } from "../../model/sequence.js";
 import type { ShardMap } from "../../model/shard-map.js";
 import { slotOf } from "../../model/slot.js";
 import type { Clock } from "../../ports/clock.js";
-import { demand, type ItemCommand, keysOf } from "../../redis/commands/command.js";
+import { type Described, demand, type ItemCommand, keysOf } from "../../redis/commands/command.js";
 import { itemCommand } from "../../redis/commands/item-commands.js";
 import { decodeResult, encodeCall, type StepCall, type Watched } from "../../redis/steps.js";
 import { type Args, crossSlot, integerOf, textOf, withPrefix } from "../../redis/types/args.js";
@@ -106,6 +106,8 @@ export type StepHow = {
   readonly keeps?: boolean;
   /** Whether copies may answer, in the client's read mode. */
   readonly isForCopies?: boolean;
+  /** Whether it only finds out if it would be rejected. Needs cluster version 4. */
+  readonly isDryRun?: boolean;
 };
 
 /** An error of the cluster, as opposed to an error reply that Redis would give, too. */
@@ -235,7 +237,7 @@ export class Data {
   async #stepHere(
     client: DataClient,
     key: Uint8Array,
-    { work, isRead, watched = [], keeps = false, isForCopies = false, turn }: StepHow,
+    { work, isRead, watched = [], keeps = false, isForCopies = false, turn, isDryRun }: StepHow,
   ): Promise<StepAnswer> {
     const { version, namespace, tracker } = client;
     const tag = this.options.slots.homeOf(namespace)?.tag;
@@ -247,14 +249,10 @@ export class Data {
     if (present < versionNeeded) {
       return errorOf(needsVersion("this command", { needed: versionNeeded, present }));
     }
-    const longMs = tag === undefined ? 0 : this.#longScriptMs();
-    const isKept = keeps || (!isRead && tracker !== undefined && knowsOwnChanges(tracker));
-    const { maxStepElements: elementsMax } = this.options.databases.configOf(namespace);
-    const isAnnounced = !isRead && this.options.databases.announcesCommands(namespace);
-    const call = encodeCall(
-      { version, watched, isKept, work, tag, longMs, elementsMax, isAnnounced },
-      present,
-    );
+    const knowsOwn = !isRead && tracker !== undefined && knowsOwnChanges(tracker);
+    const isKept = !isDryRun && (keeps || knowsOwn);
+    const terms = this.#termsOf(namespace, isRead);
+    const call = encodeCall({ version, watched, isKept, work, isDryRun, ...terms }, present);
     const readMode = isForCopies ? client.readMode : "linearizable";
     const { waitMs = 0, waitedMs = 0, identity, caller } = turn ?? {};
     // A read may be repeated without it, and need not be remembered.
@@ -277,6 +275,7 @@ export class Data {
       if (answer instanceof CacheError) return errorOf(answer);
       return errorReply("ERR unexpected answer");
     }
+    if (isDryRun) return { isAborted: false, replies: [] };
     const { isAborted, replies, isChanged, seen, elsewhere, messages, events } = decodeResult(
       answer.result,
     );
@@ -303,12 +302,19 @@ export class Data {
     return { isAborted, replies: replies.map((bytes) => ({ kind: "encoded", bytes })) };
   }
 
-  /**
-   * Job queues move a thousand jobs in one script, and are stuck for good if it is refused. So
-   * their databases get all the time that a node can stand still without losing its lease.
-   */
-  #longScriptMs(): number {
-    return Math.min(longScriptMsMax, Math.floor(this.options.leaseMs() / 2));
+  /** What the settings of a namespace mean for its steps. */
+  #termsOf(
+    namespace: string,
+    isRead: boolean,
+  ): Pick<StepCall, "tag" | "longMs" | "elementsMax" | "isAnnounced"> {
+    const { slots, databases, leaseMs } = this.options;
+    const tag = slots.homeOf(namespace)?.tag;
+    // Job queues move a thousand jobs in one script, and are stuck for good if it is refused. So
+    // their databases get all the time that a node can stand still without losing its lease.
+    const longMs = tag === undefined ? 0 : Math.min(longScriptMsMax, Math.floor(leaseMs() / 2));
+    const elementsMax = databases.configOf(namespace).maxStepElements;
+    const isAnnounced = !isRead && databases.announcesCommands(namespace);
+    return { tag, longMs, elementsMax, isAnnounced };
   }
 
   /** Sends a request to the shard that it belongs to. */
@@ -359,13 +365,24 @@ export class Data {
   }
 
   /**
-   * Checks keys before the first of several steps runs.
+   * Checks the keys and strings of a command before the first of several steps runs.
    * @throws {CacheError} when a primary would reject one of them
    */
-  checkKeys(namespace: string, keys: readonly Uint8Array[]): void {
-    const { slots, imports } = this.options;
+  checkArguments(namespace: string, command: Described, words: Args): void {
+    const { slots, imports, databases } = this.options;
     if (imports.relays(namespace)) return;
-    for (const key of keys) demand(keyProblem(slots.stored(namespace, key)));
+    for (const key of keysOf(command, words)) demand(keyProblem(slots.stored(namespace, key)));
+    if (
+      command.writes !== true ||
+      (command.group !== "string" && command.name !== "holdfast.set")
+    ) {
+      return;
+    }
+    const most = databases.configOf(namespace).maxItemBytes || limits.valueBytesMax;
+    const long = words.find(({ length }) => length > most);
+    if (long === undefined) return;
+    const text = `an argument has ${long.length} bytes; items of ${namespace} have at most ${most}`;
+    throw new CacheError("ITEM_TOO_LARGE", text);
   }
 
   /** Runs a command on keys of several slots: each slot is a step of its own. */
@@ -375,7 +392,7 @@ export class Data {
     words: Args,
     { how, shares }: { readonly how: Omit<StepHow, "work">; readonly shares: readonly Share[] },
   ): Promise<Reply> {
-    this.checkKeys(client.namespace, keysOf(command, words));
+    this.checkArguments(client.namespace, command, words);
     const ask = async (share: Share): Promise<readonly Reply[]> => {
       const work = commandsOf(commandsOfShare(command, words, share));
       const answer = await this.step(client, share.key, { work, ...how });

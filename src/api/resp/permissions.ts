@@ -50,13 +50,13 @@ const declared: readonly (readonly [CommandPermission, commands: string])[] = [
      slowlog|len slowlog|reset client|kill client|unblock`,
   ],
   [operateNode, "config|resetstat config|rewrite"],
-  [seeCluster, "cluster client|list"],
-  // Each message and invalidation is checked against the database that it comes from.
   [
-    readAny,
-    `subscribe psubscribe ssubscribe client|tracking script|load script|exists pubsub|channels
-     pubsub|shardchannels pubsub|numsub pubsub|shardnumsub pubsub|numpat`,
+    seeCluster,
+    `cluster client|list pubsub|channels pubsub|shardchannels pubsub|numsub pubsub|shardnumsub
+     pubsub|numpat`,
   ],
+  // Each message and invalidation is checked against the database that it comes from.
+  [readAny, "subscribe psubscribe ssubscribe client|tracking script|load script|exists"],
   [{ scope: "cluster", action: "write", databases: "every" }, "flushall"],
   [{ scope: "cluster", action: "operate" }, "script|flush"],
 ];

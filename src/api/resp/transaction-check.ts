@@ -43,7 +43,7 @@ function check(client: Client, namespace: string, command: Command, words: Args)
     if (!(error instanceof CommandError)) throw error;
   }
   // A script need not use the keys that it declares.
-  if (!isScript(command)) data.checkKeys(namespace, keys);
+  if (!isScript(command)) data.checkArguments(namespace, command, words);
   const maySpread = isClientCommand(command)
     ? isScript(command) && mayUseSeveralSlots(client, words, slotOf)
     : command.spread !== undefined && client.kind === "proxy";

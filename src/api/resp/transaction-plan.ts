@@ -3,6 +3,7 @@
 
 import { emptyBytes } from "../../base/bytes.js";
 import type { Slot } from "../../model/ids.js";
+import { keysOf } from "../../redis/commands/command.js";
 import { type Args, CommandError } from "../../redis/types/args.js";
 import { errorReply, ok, type Reply } from "../../resp/reply.js";
 import type { OneSlots } from "../../service/one-slots.js";
@@ -16,6 +17,11 @@ export type Piece = {
   readonly command: Command;
   readonly words: Args;
   readonly script?: ScriptCall;
+  /**
+   * Consecutive commands on one slot have the same number. Such a unit is always atomic; a step
+   * that is too large is divided only between units.
+   */
+  readonly unit: number;
   /** Receives its reply. The pieces of one share have the same list. */
   readonly replies: Reply[];
 };
@@ -38,17 +44,25 @@ export type TransactionPlan = {
   readonly replies: readonly (() => Reply)[];
 };
 
+const neverBetweenUnits: readonly string[] = ["pubsub", "cluster", "connection"];
 const withoutItems = new Set("time role command module function slowlog wait unwatch".split(" "));
 
 /** Whether a command reads and writes no items, so that it may run after those that follow it. */
 export function isIndependent(command: Command): boolean {
   const { name, group } = command;
   if (!isClientCommand(command)) return true;
-  return ["pubsub", "cluster", "connection"].includes(group) || withoutItems.has(name);
+  return neverBetweenUnits.includes(group) || withoutItems.has(name);
 }
 
 export function planTransaction(client: Client, queued: readonly Queued[]): TransactionPlan {
-  const planner = new Planner(client);
+  const { slots } = client.services.data.options;
+  const placesOf = ({ namespace, command, words }: Queued): string[] =>
+    keysOf(command, words).map((key) => `${namespace} ${slots.slotsOf(namespace)(key)}`);
+  let places: number | undefined;
+  const planner = new Planner(client, () => {
+    places ??= new Set(queued.flatMap(placesOf)).size;
+    return places > 1;
+  });
   const replies = queued.map((one) => planner.add(one));
   return { stages: planner.finish(), replies };
 }
@@ -63,8 +77,11 @@ class Planner {
   readonly #deferred: Stage[] = [];
   /** Whether a SCRIPT command will have changed the scripts that this node knows. */
   #areScriptsChanged = false;
+  #unit = 0;
+  readonly #hasSeveralSlots: () => boolean;
 
-  constructor(client: Client) {
+  constructor(client: Client, hasSeveralSlots: () => boolean) {
+    this.#hasSeveralSlots = hasSeveralSlots;
     this.#client = client;
     this.#slots = client.services.data.options.slots;
   }
@@ -73,7 +90,10 @@ class Planner {
   add(queued: Queued): () => Reply {
     const { command, words, namespace } = queued;
     // Every command carries its database.
-    if (command.name === "select") return () => ok;
+    if (command.name === "select") {
+      this.#ownUnit();
+      return () => ok;
+    }
     if (isScript(command)) return this.#addScript(queued);
     if (command.name === "script") this.#areScriptsChanged = true;
     if (isClientCommand(command)) return this.#addSingle(queued);
@@ -81,13 +101,15 @@ class Planner {
     const [only] = shares;
     // Such as OBJECT HELP.
     if (only === undefined) return this.#addSingle(queued);
-    if (shares.length === 1) return this.#addPiece(queued, only, { command, words, replies: [] });
+    if (shares.length === 1)
+      return this.#addPiece(queued, only, { command, words, unit: this.#unit, replies: [] });
     const started: SlotStep[] = [];
+    const unit = this.#ownUnit();
     const replies = shares.map((share) => {
       const { pieces } = this.#stepFor(queued, share, started);
       const own: Reply[] = [];
       for (const part of commandsOfShare(command, words, share)) {
-        pieces.push({ command, words: part, replies: own });
+        pieces.push({ command, words: part, unit, replies: own });
       }
       return own;
     });
@@ -95,9 +117,19 @@ class Planner {
   }
 
   finish(): Stage[] {
-    for (const stage of this.#deferred.splice(0)) this.#stages.push(stage);
+    this.#addDeferred();
     this.#open.clear();
     return this.#stages;
+  }
+
+  #addDeferred(): void {
+    for (const stage of this.#deferred.splice(0)) this.#stages.push(stage);
+  }
+
+  /** A unit that neither earlier nor later commands belong to. */
+  #ownUnit(): number {
+    this.#unit += 2;
+    return this.#unit - 1;
   }
 
   #addScript(queued: Queued): () => Reply {
@@ -118,7 +150,14 @@ class Planner {
     // It finds its slot while it runs, or reads keys of other slots first.
     if (slot === undefined || slots.size > 1) return this.#addSingle(queued);
     const [key = emptyBytes] = script.keys;
-    return this.#addPiece(queued, { slot, key }, { command, words, script, replies: [] });
+    // A script may publish, too, and messages keep their order. In one slot atomicity comes first.
+    const isFirst = !this.#open.has(`${namespace} ${slot}`);
+    if (isFirst && this.#deferred.length > 0 && this.#hasSeveralSlots()) this.#addDeferred();
+    return this.#addPiece(
+      queued,
+      { slot, key },
+      { command, words, script, unit: this.#ownUnit(), replies: [] },
+    );
   }
 
   #addPiece(queued: Queued, place: Pick<SlotStep, "slot" | "key">, piece: Piece): () => Reply {
@@ -143,6 +182,7 @@ class Planner {
 
   #addSingle(single: Queued): () => Reply {
     const replies: Reply[] = [];
+    if (!neverBetweenUnits.includes(single.command.group)) this.#ownUnit();
     if (isIndependent(single.command)) this.#deferred.push({ single, replies });
     // It must see the earlier commands, and none of the later ones.
     else this.finish().push({ single, replies });

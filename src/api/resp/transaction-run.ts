@@ -15,6 +15,7 @@ import {
   errorOf,
   type Rejection,
   type StepAnswer,
+  type StepHow,
   slotsAtOnce,
   tooLongForStep,
 } from "./data.js";
@@ -30,6 +31,9 @@ import {
 
 /** The reply of EXEC when a watched key has changed. */
 const watchFailed: Reply = { kind: "no-list" };
+const watchFailedLate = errorReply(
+  "ERR a watched key has changed after earlier commands of the transaction had run",
+);
 const watchedApart =
   "CROSSSLOT Watched keys and the transaction's must be in one slot; give them a common {tag}";
 
@@ -37,11 +41,11 @@ const watchedApart =
 const scriptsTogetherMax = 256;
 /** The cluster version from which on a step may have several scripts. */
 const mixedSince = 3;
-/** From this cluster version on, a script's own error is a reply, not a rejection of its step. */
-const scriptErrorsSince = 4;
+/** From this cluster version on there are dry runs, and a script's own error is a reply. */
+const dryRunsSince = 4;
 
-/** ITEM_TOO_LARGE also rejects a single item, which fits no better into a smaller step. */
-const ofOneItem = /^ERR (?:value has|the item's footprint)/;
+/** Of older primaries: the errors of scripts that Redis would have served. */
+const notInRedis = /^CROSSSLOT |has had no effect/;
 
 /** Commands that change the watched keys of their own transaction. */
 const invalidating = new Set(["flushdb", "flushall", "holdfast.invalidate"]);
@@ -87,9 +91,7 @@ function slotRejection(
   watched: readonly WatchedKey[],
 ): ErrorReply | undefined {
   const { data } = client.services;
-  for (const { pieces } of stepsOf(stages)) {
-    // With scripts it can still be divided.
-    if (pieces.some(({ script }) => script !== undefined)) continue;
+  for (const pieces of stepsOf(stages).flatMap((step) => unitsOf(step.pieces))) {
     const bytes = pieces.flatMap(({ words }) => words).reduce((sum, { length }) => sum + length, 0);
     const tooLong = tooLongForStep(bytes);
     if (tooLong !== undefined) return tooLong;
@@ -115,6 +117,8 @@ class TransactionRun {
   readonly #client: Client;
   readonly #watched: readonly WatchedKey[];
   readonly #keeps: boolean;
+  /** Whether any of its commands may have written by now. */
+  #hasWritten = false;
   /** By namespace and slot; by namespace alone where the slot is unknown. */
   readonly #rejected = new Map<string, Map<Slot | undefined, ErrorReply>>();
 
@@ -193,15 +197,15 @@ class TransactionRun {
   /** Runs a step and stores its replies. Returns why none of it has run, if so. */
   async #runStep(step: SlotStep, watched: readonly WatchedKey[]): Promise<Reply | undefined> {
     const { namespace, pieces } = step;
-    const scripts = pieces.filter(({ script }) => script !== undefined).length;
-    if (scripts === 0 || this.#mayMix(namespace, scripts)) {
-      const answer = await this.#send(step, pieces, watched);
-      const isDivided = "kind" in answer && watched.length === 0 && this.#divides(answer, scripts);
-      if (!isDivided) return this.#store(step, pieces, answer);
+    const units = unitsOf(pieces);
+    if (units.length > 1 && this.#mayJoin(namespace, pieces)) {
+      const answer = await this.#send(step, pieces, { watched });
+      const final = "kind" in answer ? await this.#finalRejection(step, units, answer) : answer;
+      if (final !== undefined) return this.#store(step, pieces, final);
     }
     let noneRan: Reply | undefined;
-    for (const [at, part] of divided(pieces).entries()) {
-      const answer = await this.#send(step, part, at === 0 ? watched : []);
+    for (const [at, part] of units.entries()) {
+      const answer = await this.#send(step, part, { watched: at === 0 ? watched : [] });
       const isOwnError = "kind" in answer && this.#isScriptError(part[0], answer);
       if (isOwnError) part[0]?.replies.push(answer);
       const ended = isOwnError ? undefined : this.#store(step, part, answer);
@@ -211,36 +215,56 @@ class TransactionRun {
     return noneRan;
   }
 
-  #mayMix(namespace: string, scripts: number): boolean {
+  #mayJoin(namespace: string, pieces: readonly Piece[]): boolean {
     const { clusterVersion, imports } = this.#client.services.data.options;
+    const scripts = pieces.filter(({ script }) => script !== undefined).length;
+    if (scripts === 0) return true;
     if (scripts > scriptsTogetherMax || clusterVersion() < mixedSince) return false;
     return !imports.relays(namespace);
   }
 
-  /** Whether the scripts of a rejected step may succeed one by one, with limits of their own. */
-  #divides({ code, text }: ErrorReply & Partial<Rejection>, scripts: number): boolean {
-    if (this.#client.services.data.options.clusterVersion() >= scriptErrorsSince) {
-      return scripts > 1 && code === "ITEM_TOO_LARGE" && !ofOneItem.test(text);
+  /**
+   * The rejection that stands for a step; undefined = its units are only too large together, and
+   * run one by one. Dry runs tell the two cases apart while nothing has been committed.
+   */
+  async #finalRejection(
+    step: SlotStep,
+    units: readonly (readonly Piece[])[],
+    rejection: ErrorReply & Partial<Rejection>,
+  ): Promise<ErrorReply | undefined> {
+    const { clusterVersion, imports } = this.#client.services.data.options;
+    const isOfContent = ({ code }: Partial<Rejection>): boolean =>
+      code === "ITEM_TOO_LARGE" || code === "INVALID_ARGUMENT";
+    if (clusterVersion() < dryRunsSince || imports.relays(step.namespace)) {
+      return isOfContent(rejection) ? undefined : rejection;
     }
-    return scripts > 0 && (code === "ITEM_TOO_LARGE" || code === "INVALID_ARGUMENT");
+    if (rejection.code !== "ITEM_TOO_LARGE") return rejection;
+    for (const unit of units) {
+      const answer = await this.#send(step, unit, { isDryRun: true });
+      if ("kind" in answer && isOfContent(answer)) return answer;
+      // Units that this node runs itself would otherwise all run in one turn.
+      await nextTurn();
+    }
+    return undefined;
   }
 
   /** Whether an older primary may have rejected a script for an error that Redis has, too. */
   #isScriptError(piece: Pick<Piece, "command"> | undefined, error: ErrorReply): boolean {
     if (piece === undefined || !isScript(piece.command)) return false;
     const version = this.#client.services.data.options.clusterVersion();
-    return version < scriptErrorsSince && "code" in error && error.code === "INVALID_ARGUMENT";
+    if (version >= dryRunsSince || notInRedis.test(error.text)) return false;
+    return "code" in error && error.code === "INVALID_ARGUMENT";
   }
 
   #send(
     step: SlotStep,
     pieces: readonly Piece[],
-    watched: readonly WatchedKey[],
+    more: Pick<StepHow, "watched" | "isDryRun">,
   ): Promise<StepAnswer> {
     const earlier = this.#rejectionOf(step.namespace, [step.slot]);
     if (earlier !== undefined) return Promise.resolve(earlier);
     const isRead = pieces.every(({ command }) => command.writes !== true);
-    const how = { work: workOf(pieces, step.key), isRead, keeps: this.#keeps, watched };
+    const how = { work: workOf(pieces, step.key), isRead, keeps: this.#keeps, ...more };
     select(this.#client, step);
     return this.#client.services.data.step(this.#client, step.key, how);
   }
@@ -251,7 +275,10 @@ class TransactionRun {
       for (const { replies } of pieces) replies.push(answer);
       return answer;
     }
+    // A null reply would make the client repeat what has already taken effect.
+    if (answer.isAborted && this.#hasWritten) return this.#store(step, pieces, watchFailedLate);
     if (answer.isAborted) return watchFailed;
+    this.#hasWritten ||= pieces.some(({ command }) => command.writes === true);
     for (const [at, { replies }] of pieces.entries()) replies.push(answer.replies[at] ?? null);
     return undefined;
   }
@@ -263,6 +290,7 @@ class TransactionRun {
     const slotOf = this.#client.services.data.options.slots.slotsOf(namespace);
     const slots = keysOf(command, words).map(slotOf);
     const earlier = command.writes === true ? this.#rejectionOf(namespace, slots) : undefined;
+    this.#hasWritten ||= command.writes === true;
     const reply = earlier ?? (await serve(this.#client, single));
     const isRejection = isError(reply) && "code" in reply && !this.#isScriptError(single, reply);
     if (isRejection && earlier === undefined) this.#reject(namespace, slots, reply);
@@ -289,16 +317,14 @@ function isBarrier(stage: Stage): boolean {
   return "single" in stage && !isIndependent(stage.single.command);
 }
 
-/** Each script by itself, and the commands between them together. */
-function divided(pieces: readonly Piece[]): Piece[][] {
-  const parts: Piece[][] = [];
+function unitsOf(pieces: readonly Piece[]): Piece[][] {
+  const units: Piece[][] = [];
   for (const piece of pieces) {
-    const last = parts.at(-1);
-    const joins = last !== undefined && last[0]?.script === undefined && piece.script === undefined;
-    if (joins) last.push(piece);
-    else parts.push([piece]);
+    const last = units.at(-1);
+    if (last?.[0]?.unit === piece.unit) last.push(piece);
+    else units.push([piece]);
   }
-  return parts;
+  return units;
 }
 
 function workOf(pieces: readonly Piece[], home: Uint8Array): StepCall["work"] {

@@ -20,7 +20,7 @@ import { FrameError, FrameReader } from "../../../wire/frame-reader.js";
 import { readModes } from "../../../wire/read-modes.js";
 import { resultStatus, writeHit, writeStored } from "../../../wire/reply-frames.js";
 import { ItemFrame, OperationFrame, operationField } from "../../../wire/request-frames.js";
-import { dataRefusal } from "../../admission/data-access.js";
+import { dataRefusal, lateRefusal } from "../../admission/data-access.js";
 import type { Caller } from "../../admission/guard.js";
 import type { RateLimiter } from "../../admission/rate-limiter.js";
 import type { TurnShare } from "../../admission/turn-share.js";
@@ -320,8 +320,14 @@ export class RequestStream {
         this.#leases.unheard(request, executed);
         return;
       }
-      this.#leases.note(request, executed);
       this.#close(open);
+      const revoked = lateRefusal(this.#context.guard, this.#caller, request);
+      if (revoked !== undefined) {
+        this.#leases.unheard(request, executed);
+        this.#answer(tag, { ok: false, error: revoked }, epoch, undefined);
+        return;
+      }
+      this.#leases.note(request, executed);
       const loads = request.kind === "load" ? request.namespace : undefined;
       this.#answer(tag, executed, epoch, loads);
     });

@@ -21,12 +21,6 @@ const forgetChannel = "__redis__:invalidate";
 
 type Wish = Pick<Tracker, "mode" | "prefixes" | "redirect" | "isNoLoop">;
 
-/** The connection that a client may redirect its invalidations to. Its user may have changed. */
-function recipientOf(client: Client, id: number): Client | undefined {
-  const recipient = client.services.clients.get(id);
-  return recipient !== undefined && mayControl(client, recipient) ? recipient : undefined;
-}
-
 /** @throws {CommandError} when the options are malformed or exclude each other */
 function wishOf(client: Client, words: Args): Wish {
   const chosen = new Set<string>();
@@ -39,7 +33,8 @@ function wishOf(client: Client, words: Args): Wish {
       prefixes.push(textOf(words[++at] ?? none));
     } else if (option === "REDIRECT" && at + 1 < words.length) {
       redirect = integerOf(words[++at]);
-      if (recipientOf(client, redirect) === undefined) {
+      const recipient = client.services.clients.get(redirect);
+      if (recipient === undefined || !mayControl(client, recipient)) {
         throw new CommandError("ERR The client ID you want redirect to does not exist");
       }
     } else throw new CommandError(syntaxError);
@@ -111,7 +106,7 @@ export function track(client: Client, words: Args): Reply | Promise<Reply> {
 }
 
 async function begin(client: Client, wish: Wish): Promise<Reply> {
-  const { tracking } = client.services;
+  const { tracking, clients } = client.services;
   let isBroken = false;
   const tracker: Tracker = {
     ...wish,
@@ -121,9 +116,11 @@ async function begin(client: Client, wish: Wish): Promise<Reply> {
     own: new OwnChanges(),
     changed: [],
     caching: undefined,
-    forget: (keys) => {
+    forget: (changed) => {
       const { redirect } = tracker;
-      const recipient = redirect === 0 ? client : recipientOf(client, redirect);
+      const recipient = redirect === 0 ? client : clients.get(redirect);
+      // If the two have different users by now, the recipient must drop everything, but see no key.
+      const keys = recipient !== undefined && mayControl(client, recipient) ? changed : null;
       if (recipient === undefined) {
         // The second version has no word for it.
         if (!isBroken && client.version === 3) {
@@ -157,16 +154,14 @@ export function caching({ tracker }: Client, answer: string): Reply {
   return ok;
 }
 
-export function trackingInfo(client: Client): Reply {
-  const { tracker } = client;
+export function trackingInfo({ tracker, services }: Client): Reply {
   const flags = [tracker === undefined ? "off" : "on"];
   if (tracker !== undefined) {
     const { mode, caching: answer, isNoLoop, redirect } = tracker;
     if (mode !== "default") flags.push(mode);
     if (answer !== undefined) flags.push(answer ? "caching-yes" : "caching-no");
     if (isNoLoop) flags.push("noloop");
-    if (redirect !== 0 && recipientOf(client, redirect) === undefined)
-      flags.push("broken_redirect");
+    if (redirect !== 0 && !services.clients.has(redirect)) flags.push("broken_redirect");
   }
   const followsAll = tracker?.mode === "bcast" && tracker.prefixes.length === 0;
   const entries: [Reply, Reply][] = [

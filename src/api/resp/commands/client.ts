@@ -145,7 +145,9 @@ function kill(self: Client, words: Args): Reply {
   );
   const own = matches.filter((one) => mayControl(self, one));
   for (const one of own) one.end();
-  return own.length === 0 && matches.length > 0 ? notOwn : own.length;
+  // An error for invisible connections would reveal them.
+  const viewer = viewerOf(self);
+  return own.length === 0 && matches.some((one) => isVisible(one, viewer)) ? notOwn : own.length;
 }
 
 /** Lists the clients of all nodes; over the cluster port, and by their ids, those of this node. */
