@@ -14,6 +14,7 @@ import { nearMutants } from "./catalogue-near.js";
 import { originMutants } from "./catalogue-origins.js";
 import { plainMutants } from "./catalogue-plain.js";
 import { raftMutants } from "./catalogue-raft.js";
+import { redisMutants } from "./catalogue-redis.js";
 import { regionMutants } from "./catalogue-regions.js";
 import { replicationMutants } from "./catalogue-replication.js";
 import { restartMutants } from "./catalogue-restarts.js";
@@ -48,6 +49,7 @@ export const catalogue: readonly Mutant[] = [
   ...upgradeMutants,
   ...restartMutants,
   ...stepMutants,
+  ...redisMutants,
   ...coordinationMutants,
   ...regionMutants,
 ];

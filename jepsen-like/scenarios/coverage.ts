@@ -64,6 +64,8 @@ export type Coverage = {
   /** Load leases granted, and fills that came too late. */
   readonly loadLease: number;
   readonly fillFenced: number;
+  /** Redis transactions whose replies were checked. */
+  readonly redisTransaction: number;
 };
 
 /** The coverage of a run in which nothing happened. */
@@ -112,6 +114,7 @@ export const noCoverage: Coverage = {
   nearInvalidated: 0,
   streamGap: 0,
   loadLease: 0,
+  redisTransaction: 0,
   fillFenced: 0,
 };
 
@@ -182,6 +185,7 @@ function ofFacts(facts: Facts) {
     nearInvalidated: facts.nearEvents,
     streamGap: facts.nearGaps,
     loadLease: facts.loadLeases,
+    redisTransaction: facts.redisTransactions,
     fillFenced: facts.fencedFills,
   };
 }

@@ -35,6 +35,8 @@ export type Plan = {
   readonly nearCaches?: number;
   /** Callers of getOrLoad; none when absent. */
   readonly loaders?: number;
+  /** Clients of the Redis workload, in clusters that begin with this release; none when absent. */
+  readonly redisClients?: number;
   /** How long the cluster waits for stopped nodes; the setting's default when absent. */
   readonly returnWaitMs?: number;
 };
@@ -87,6 +89,7 @@ export function planOf(seed: number, overrides: PlanOverrides = {}): Plan {
     watchers: random.pick([0, 0, 1, 2]),
     nearCaches: random.pick([0, 0, 1, 2]),
     loaders: random.pick([0, 0, 2, 3]),
+    redisClients: new Random(seed ^ 0x7ed15).pick([0, 0, 2, 3]),
   };
   const plan = overrides.only === undefined ? withMerges(drawn) : drawn;
   // Some clusters begin with the older release, and are upgraded if the seed says so.

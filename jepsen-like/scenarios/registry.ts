@@ -20,7 +20,7 @@ export const defaultScenario: Readonly<Record<World, string>> = {
 
 /** The plan of a seed in a random scenario. */
 export function planOfScenario(scenario: Scenario, seed: number): Plan {
-  const { namespaces, faults, loaders = 0, hasRegions = false } = scenario;
+  const { namespaces, faults, loaders = 0, redisClients = 0, hasRegions = false } = scenario;
   const only = faultNames.filter((name) => faults?.test(name) ?? true);
   const drawn = planOf(seed, faults === undefined ? {} : { only });
   const plan = hasRegions ? spreadOut(drawn) : drawn;
@@ -28,7 +28,7 @@ export function planOfScenario(scenario: Scenario, seed: number): Plan {
   const weights = workloadNamespaces.map(({ name }, index) =>
     namespaces.includes(name) ? (plan.workload.weights[index] ?? 1) : 0,
   );
-  return { ...plan, loaders, workload: { ...plan.workload, weights } };
+  return { ...plan, loaders, redisClients, workload: { ...plan.workload, weights } };
 }
 
 /** The scenarios of the simulated world with their summaries: random ones, then directed ones. */

@@ -21,6 +21,7 @@ import { type Coverage, coverageOf } from "./coverage.js";
 import { faults } from "./faults.js";
 import { Load } from "./load.js";
 import type { Plan } from "./plan.js";
+import { RedisLoad, redisNamespace, redisVersionNeeded } from "./redis-workload.js";
 import { configOf, isInsync, MixedWorkload, workloadNamespaces } from "./workload.js";
 
 /** The result of a run. */
@@ -85,6 +86,7 @@ class Run {
   readonly #cluster: SimCluster;
   readonly #workload: MixedWorkload;
   readonly #load: Load;
+  readonly #redis: RedisLoad | undefined;
   readonly #counts: Record<string, number> = {};
   readonly #spans: FaultSpan[] = [];
   readonly #undo = new Set<() => void>();
@@ -111,6 +113,8 @@ class Run {
     const { operators = 0, watchers = 0, nearCaches = 0, loaders = 0 } = plan;
     const asking = { clients, thinkMsMax, operators, watchers, nearCaches, loaders };
     this.#load = new Load({ cluster: this.#cluster, workload: this.#workload, ...asking });
+    const hasRedis = (plan.redisClients ?? 0) > 0 && knobs.release === undefined;
+    this.#redis = hasRedis ? new RedisLoad(this.#cluster, new Random(seed ^ 0x7ed16)) : undefined;
   }
 
   go(): void {
@@ -121,7 +125,9 @@ class Run {
     this.#spreadOut();
     const { returnWaitMs } = this.#plan;
     if (returnWaitMs !== undefined) this.#changeSettings({ returnWaitMs }, 3);
+    if (this.#redis !== undefined) this.#awaitVersion(redisVersionNeeded);
     this.#load.start();
+    this.#redis?.start(this.#plan.redisClients ?? 0, this.#plan.thinkMsMax + 300);
     this.#planFaults();
     cluster.runFor(this.#plan.faultsMs);
     this.#heal();
@@ -129,11 +135,14 @@ class Run {
     // A process that stood still learns only now that its disk was full, and stops.
     cluster.bootAll();
     this.#load.stop();
-    this.#until("clients", 10_000, () => this.#load.busy());
+    this.#redis?.stop();
+    this.#until("clients", 10_000, () => this.#load.busy() ?? this.#redis?.busy());
     const limitMs = this.#plan.knobs.regions === undefined ? healMsMax : regionsHealMsMax;
     this.#until("heal", limitMs, () => missingForLiveness(cluster));
     this.#freshWrites();
     this.#finalReads();
+    this.#redis?.readAll();
+    this.#until("Redis reads", 10_000, () => this.#redis?.busy());
     this.#until("quiet", limitMs, () => missingForLiveness(cluster) ?? this.#load.behind());
     cluster.checkAtEnd();
     checkAdminHistory(cluster.adminHistory, {
@@ -141,6 +150,7 @@ class Run {
       handOvers: handOversOf(cluster.control.newest.operations),
     });
     checkLoads(cluster.loadHistory);
+    this.#redis?.check();
     checkHistory(cluster.history, workloadNamespaces, {
       coldStarts: (_namespace, key) => cluster.coldStartsOf(slotOf(utf8(key))),
       clockSlackMs: this.#stoodStillMs,
@@ -184,6 +194,7 @@ class Run {
     const cluster = this.#cluster;
     const namespaces = workloadNamespaces.map((one) => ({ name: one.name, config: configOf(one) }));
     if ((this.#plan.loaders ?? 0) > 0) namespaces.push(this.#loadedNamespace());
+    if (this.#redis !== undefined) namespaces.push(redisNamespace);
     for (const { name, config } of namespaces) {
       let created = false;
       const running = [...cluster.nodes.values()][0]?.running;
@@ -208,11 +219,15 @@ class Run {
     this.#until("home", regionsHealMsMax, () => missingForLiveness(cluster));
   }
 
+  #awaitVersion(version: number): void {
+    const isOld = (): boolean => this.#cluster.control.newest.clusterVersion < version;
+    this.#until(`version ${version}`, bootMsMax, () => (isOld() ? "the older one" : undefined));
+  }
+
   /** An operator changes settings, once the cluster has the version that knows them. */
   #changeSettings(settings: Partial<SettingsChange>, version: number): void {
     const cluster = this.#cluster;
-    const isOld = (): boolean => cluster.control.newest.clusterVersion < version;
-    this.#until(`version ${version}`, bootMsMax, () => (isOld() ? "the older one" : undefined));
+    this.#awaitVersion(version);
     const unchanged = { leaseMs: undefined, copies: undefined, autoUpgrade: undefined };
     const change = { ...unchanged, ...settings };
     let isDone = false;

@@ -13,6 +13,8 @@ export type Scenario = {
   readonly hasRegions?: boolean;
   /** Callers of getOrLoad in the simulated world; if all namespaces are used, the seed decides. */
   readonly loaders?: number;
+  /** The same for clients of the Redis workload. */
+  readonly redisClients?: number;
   /**
    * Nodes and shards of a live cluster; default three and twelve. The seed decides simulated ones.
    */
@@ -54,6 +56,12 @@ export const scenarios: readonly Scenario[] = [
     summary: "getOrLoad by many callers; one load at a time, and none stored that was overtaken",
     namespaces: ["strict"],
     loaders: 4,
+  },
+  {
+    name: "redis",
+    summary: "simulated Redis transactions, scripts, waits and stream groups; linearizable",
+    namespaces: ["strict"],
+    redisClients: 3,
   },
   { name: "expiry", summary: "items die by their TTL and not before", namespaces: ["mortal"] },
   {

@@ -177,6 +177,7 @@ export function createStepProgram({ clock, random, refusal }: StepWorld): StepPr
         if (!isAborted) replies = repliesOf(step, work);
       } catch (error) {
         if (error instanceof ScriptFailure) {
+          // ⚑ failed-script-is-undone
           stepItems.discard();
           continue;
         }

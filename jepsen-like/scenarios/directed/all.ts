@@ -27,6 +27,7 @@ import { originScenarios } from "./origins.js";
 import { levelingScenarios } from "./primary-balance.js";
 import { raftScenarios } from "./raft-scenarios.js";
 import { recoveryScenarios } from "./recoveries.js";
+import { redisScenarios } from "./redis.js";
 import { regionScenarios } from "./regions.js";
 import { removalScenarios } from "./removals.js";
 import { copyScenarios } from "./replication-copies.js";
@@ -84,6 +85,7 @@ export const directedScenarios: readonly Directed[] = [
   ...homeMoveScenarios,
   ...whatFailsScenarios,
   ...stepScenarios,
+  ...redisScenarios,
   ...coordinationScenarios,
   ...originScenarios,
   ...writeBehindScenarios,

@@ -40,6 +40,8 @@ export type Facts = {
   /** Load leases granted, and fills that came too late. */
   loadLeases: number;
   fencedFills: number;
+  /** Redis transactions whose replies were checked. */
+  redisTransactions: number;
   /** Copies that processes wrote down when they ended. */
   copiesKept: number;
 };
@@ -66,6 +68,7 @@ export function noFacts(): Facts {
     nearGaps: 0,
     loadLeases: 0,
     fencedFills: 0,
+    redisTransactions: 0,
     copiesKept: 0,
   };
 }

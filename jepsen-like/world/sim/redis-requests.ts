@@ -10,15 +10,22 @@ import { type ParsedReply, parseReply, ServerError } from "../../../src/resp/rep
 /**
  * A transaction on one slot.
  * @param lines its commands, with spaces between their arguments; the first names a key first
+ * @param scripts those that its EVALSHA commands name
  */
 export function redisRequest(
   namespace: string,
   lines: readonly string[],
   more: Partial<StepRequest> = {},
+  scripts: readonly { readonly sha: string; readonly source: Uint8Array }[] = [],
 ): StepRequest {
   const commands = lines.map((line) => line.split(" "));
-  const isRead = commands.every(([name = ""]) => !itemCommand(name.toLowerCase())?.writes);
-  const work = { kind: "commands", commands: commands.map((args) => args.map(utf8)) } as const;
+  const isRead = commands.every(([name = ""]) => {
+    return name !== "EVALSHA" && !itemCommand(name.toLowerCase())?.writes;
+  });
+  const encoded = commands.map((args) => args.map(utf8));
+  const work = commands.some(([name]) => name === "EVALSHA")
+    ? ({ kind: "mixed", commands: encoded, scripts } as const)
+    : ({ kind: "commands", commands: encoded } as const);
   const call = encodeCall({ version: 2, watched: [], isKept: false, work }, spokenVersions.newest);
   const key = utf8(commands[0]?.[1] ?? "");
   const rest = { writeConcern: undefined, identity: undefined, ...more };

@@ -35,6 +35,7 @@ function secondsOf(word: Uint8Array = none): number {
 }
 
 function nothingIn(items: Items, keys: Args, kind: Kind): Reply {
+  // ⚑ blocking-pop-waits
   items.wait(keys, kind);
   return { kind: "no-list" };
 }

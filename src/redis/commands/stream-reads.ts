@@ -154,6 +154,7 @@ function readNew({ stream, groups, group, wanted, wall }: Reader): Reply[] {
   for (const { id } of entries) {
     const isCounted = group.entriesRead !== undefined && !stream.hasGapFrom(id);
     group.entriesRead = isCounted ? (group.entriesRead ?? 0) + 1 : stream.countTo(id);
+    // ⚑ group-delivers-once
     group.lastId = id;
     if (isAcknowledged) continue;
     groups.settle(group.name, id);

@@ -27,6 +27,7 @@ const redisStringBytesMax = 512 * 1024 * 1024;
 /** @throws {CacheError | CommandError} when no string may be so long, here or in Redis, too */
 export function demandLength(bytes: number, text: string): void {
   if (bytes <= limits.valueBytesMax) return;
+  // ⚑ own-limit-undoes-step
   throw bytes > redisStringBytesMax ? new CommandError(text) : unsupported(text);
 }
 

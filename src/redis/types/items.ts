@@ -355,6 +355,7 @@ export class Items {
     }
     const value = encodePaged(kind, trees.state);
     this.#note(key);
+    // ⚑ pages-are-written-with-their-item
     this.#items.set(key, value, { ttl: "keep", tags: [], pages: trees.pages });
   }
 
