@@ -27,6 +27,12 @@ const failuresOf = (file) =>
 
 const passesOf = (file) => file.assertionResults.filter(({ status }) => status === "passed").length;
 
+/** A checker has found lost or stale data. That it does not happen every time makes it worse. */
+const hasViolation = (file) =>
+  file.assertionResults.some(({ failureMessages = [] }) =>
+    failureMessages.some((message) => /\bViolation\b|\bI\d+: |\blinearizability: /.test(message)),
+  );
+
 const sumOf = (files, count) => files.reduce((sum, file) => sum + count(file), 0);
 
 /** The files of NAME.json, corrected by those of NAME-again.json; undefined without results. */
@@ -41,7 +47,7 @@ function filesOfRun(name) {
 
 if (process.argv[2] === "--failed") {
   const failed = (readFiles(process.argv[3]) ?? []).filter((file) => failuresOf(file) > 0);
-  if (failed.length <= maxFilesAgain) {
+  if (failed.length <= maxFilesAgain && !failed.some(hasViolation)) {
     for (const { name } of failed) console.log(relative(process.cwd(), name));
   }
 } else {

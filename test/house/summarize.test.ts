@@ -36,6 +36,18 @@ it("forgives a file that passes at its second run, and names it", () => {
   );
 });
 
+it("offers no second run after a violated invariant", () => {
+  const again = (message: string): string => {
+    using tree = makeScratch();
+    const assertionResults = [{ status: "failed", failureMessages: [message] }];
+    const testResults = [{ name: "b", status: "failed", assertionResults }];
+    tree.write({ "long.json": JSON.stringify({ testResults }) });
+    return tree.node("scripts/summarize.mjs", "--failed", "long.json").stdout;
+  };
+  expect(again("Error: listen EADDRINUSE")).toBe("b\n");
+  expect(again("Violation: I10: an acknowledged write is gone")).toBe("");
+});
+
 it("counts a test that fails twice once, and other failed steps beside it", () => {
   expect(summary(1, { short, long, "long-again": long })).toBe("3 passed, 1 failed, exit 1");
   expect(summary(2, { short, long, "long-again": long })).toBe("3 passed, 2 failed, exit 1");
