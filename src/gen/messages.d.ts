@@ -8648,6 +8648,12 @@ export namespace cache {
             /** SetRequest epoch. */
             epoch: number;
 
+            /**
+             * With load_stamp: deletes after the stamp do not refuse the value, only invalidations of its
+             * tags or namespace do. May be ignored below cluster version 4.
+             */
+            ignoreDeletes: boolean;
+
             /** Neither = the namespace's default. */
             ttl?: ("ttlMs"|"noTtl")|undefined;
 
@@ -8732,6 +8738,12 @@ export namespace cache {
                 /** SetRequest epoch */
                 epoch?: (number|null)|undefined;
 
+                /**
+                 * With load_stamp: deletes after the stamp do not refuse the value, only invalidations of its
+                 * tags or namespace do. May be ignored below cluster version 4.
+                 */
+                ignoreDeletes?: (boolean|null)|undefined;
+
                 /** Neither = the namespace's default. */
                 ttl?: ("ttlMs"|"noTtl")|undefined;
 
@@ -8756,6 +8768,7 @@ export namespace cache {
               requestSeq?: number|null|undefined;
               ackedUpTo?: number|null|undefined;
               epoch?: number|null|undefined;
+              ignoreDeletes?: boolean|null|undefined;
               $unknowns?: Uint8Array[];
             } & (
               ({ ttl?: undefined; ttlMs?: null; noTtl?: null }|{ ttl?: "ttlMs"; ttlMs: number; noTtl?: null }|{ ttl?: "noTtl"; ttlMs?: null; noTtl: boolean })

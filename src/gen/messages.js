@@ -12754,6 +12754,7 @@ export const cache = $root.cache = (() => {
             SetRequest.prototype.requestSeq = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             SetRequest.prototype.ackedUpTo = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             SetRequest.prototype.epoch = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            SetRequest.prototype.ignoreDeletes = false;
 
             let $oneOfFields;
 
@@ -12816,6 +12817,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(112).uint64(message.ackedUpTo);
                 if (message.epoch != null && $Object.hasOwnProperty.call(message, "epoch") && (typeof message.epoch === "object" ? message.epoch.low || message.epoch.high : message.epoch !== 0))
                     writer.uint32(120).uint64(message.epoch);
+                if (message.ignoreDeletes != null && $Object.hasOwnProperty.call(message, "ignoreDeletes") && message.ignoreDeletes !== false)
+                    writer.uint32(128).bool(message.ignoreDeletes);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -12970,6 +12973,15 @@ export const cache = $root.cache = (() => {
                                 message.epoch = value;
                             else
                                 delete message.epoch;
+                            continue;
+                        }
+                    case 16: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.ignoreDeletes = value;
+                            else
+                                delete message.ignoreDeletes;
                             continue;
                         }
                     }

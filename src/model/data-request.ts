@@ -155,6 +155,8 @@ export const dataRequest = union({
     /** The sequence when the load of this value began, from a MISS reply; undefined = now. */
     loadStamp: optional(counter()),
     identity: optional(identity),
+    /** Whether deletes after `loadStamp` do not count. Dropping it only refuses more values. */
+    ignoreDeletes: lackable(since(4, optional(flag), undefined), undefined),
   }),
   delete: struct({
     ...item,

@@ -34,6 +34,12 @@ export type SetOptions = WriteOptions & {
   /** The `loadStamp` of the miss that made the caller load this value. */
   readonly loadStamp?: number | undefined;
   /**
+   * With `loadStamp`: only invalidations of the tags or the namespace refuse the value. By default
+   * a later delete of the key does too, and so may deletes of other keys, which matters for old
+   * stamps. May be ignored below cluster version 4.
+   */
+  readonly ignoreDeletes?: boolean | undefined;
+  /**
    * Removes the old value if this one can never be stored, for example because it is too large. The
    * call rejects all the same. Without effect where the cache may have the only copy of an item: in
    * namespaces with `eviction=none` or `write_policy=write_behind`. Not together with a condition.
@@ -53,6 +59,7 @@ export const setNames: Names<SetOptions> = {
   graceMs: true,
   ttlJitterPct: true,
   loadStamp: true,
+  ignoreDeletes: true,
   orDelete: true,
 };
 
@@ -66,9 +73,10 @@ export function rareFields(options: SetOptions): Encoded {
   const tags = options.tags ?? noTags;
   const condition = conditionOf(options);
   const numbers = itemNumbersOf(options);
-  const isPlain = tags.length === 0 && numbers === noItemNumbers;
+  const ignoreDeletes = options.ignoreDeletes ? true : undefined;
+  const isPlain = tags.length === 0 && numbers === noItemNumbers && !ignoreDeletes;
   if (isPlain && condition === undefined) return noFields;
-  const fields = { ...numbers, tags: tagList(tags), condition };
+  const fields = { ...numbers, tags: tagList(tags), condition, ignoreDeletes };
   return encodedOf(cache.v1.SetRequest.encode(fields).finish());
 }
 

@@ -35,7 +35,8 @@ const day = 86_400;
 type Visit = {
   readonly state: "fresh" | "stale" | "miss";
   readonly body: string | undefined;
-  store(body: string, tags: readonly string[]): Promise<void>;
+  /** @param key another one than was read, as for a nested `unstable_cache` */
+  store(body: string, tags: readonly string[], key?: string): Promise<void>;
 };
 type Instance = {
   visit(key: string, softTags?: string[]): Promise<Visit>;
@@ -53,10 +54,10 @@ function routes(cache: Cache, serverDistDir: string, kind: string): Instance {
       return {
         state: entry === null ? "miss" : isStale ? "stale" : "fresh",
         body: entry?.value.html,
-        store: (html, tags) =>
+        store: (html, tags, written = key) =>
           kind === "FETCH"
-            ? request.set(key, { kind, html, revalidate: day }, { tags })
-            : request.set(key, { kind, html, headers: { "x-next-cache-tags": tags.join() } }),
+            ? request.set(written, { kind, html, revalidate: day }, { tags })
+            : request.set(written, { kind, html, headers: { "x-next-cache-tags": tags.join() } }),
       };
     },
     revalidate: (tags, durations) => new Handler({ serverDistDir }).revalidateTag(tags, durations),
@@ -72,8 +73,11 @@ function functions(cache: Cache): Instance {
       return {
         state: entry === undefined ? "miss" : entry.revalidate < 0 ? "stale" : "fresh",
         body: entry && (await new Response(entry.value).text()),
-        store: (body, [...tags]) =>
-          handler.set(key, Promise.resolve({ value: new Blob([body]).stream(), tags, ...times })),
+        store: (body, [...tags], written = key) =>
+          handler.set(
+            written,
+            Promise.resolve({ value: new Blob([body]).stream(), tags, ...times }),
+          ),
       };
     },
     revalidate: (tags, durations) => handler.updateTags(tags, durations),
@@ -141,6 +145,55 @@ describe.each(handlers)("the handler of %s", (_name, create) => {
     expect(await stateOf(one)).toBe("miss");
   });
 
+  it.each([
+    ["has passed", "61s", "0s", 1],
+    ["passes later", "30s", "31s", 1],
+    ["passes after many further calls", "30s", "31s", 20],
+  ] as const)("does not extend an `expire` that %s", async (_case, before, after, calls) => {
+    const { cache, one, two } = start();
+    await (await one.visit("old")).store("old", ["posts"]);
+    await two.revalidate(["posts"], { expire: 60 });
+    cache.advance("10s");
+    await (await one.visit("newer")).store("newer", ["posts"]);
+    cache.advance(before);
+    for (let call = 0; call < calls; call++) {
+      await two.revalidate(["posts"], { expire: day });
+      cache.advance(10);
+    }
+    if (after !== "0s") cache.advance(after);
+    expect([await stateOf(one, "old"), await stateOf(one, "newer")]).toEqual(["miss", "stale"]);
+  });
+
+  it.each<[string, (cache: Cache, other: Instance) => Promise<unknown>, Visit["state"]]>([
+    ["another tag", (cache) => cache.invalidateTags(["other"]), "fresh"],
+    ["its tag", (cache) => cache.invalidateTags(["tag-39"]), "miss"],
+    ["a reader's tag", (cache) => cache.invalidateTags(["_N_T_/blog"]), "miss"],
+    ["its tag, softly", (_cache, other) => other.revalidate(["tag-39"], { expire: day }), "stale"],
+    ["the namespace", (cache) => itemsOf(cache).invalidateAll(), "miss"],
+  ])("follows the invalidation of %s during a render without a read", async (_case, run, state) => {
+    for (const isFirstRequest of [true, false]) {
+      const { cache, one, two } = start();
+      await (await two.visit("key")).store("previous", []);
+      if (!isFirstRequest) await one.visit("earlier");
+      const outer = await one.visit("outer");
+      await run(cache, two);
+      for (let read = 0; read < 50; read++) await one.visit(`later-${read}`);
+      await outer.store("old", many, "key");
+      const next = await two.visit("key", ["_N_T_/blog"]);
+      expect([next.state, next.body]).toEqual([state, state === "miss" ? undefined : "old"]);
+    }
+  });
+
+  it("stores no render without a read if the instance has no stamp from before it", async () => {
+    const cache = new FakeCache();
+    cache.refuse("NO_PRIMARY");
+    const one = create(cache, newBuild());
+    const outer = await one.visit("outer");
+    cache.refuse(undefined);
+    await outer.store("unverified", ["posts"], "key");
+    expect(await stateOf(one)).toBe("miss");
+  });
+
   it("delivers the strictest revalidation of an outage, and stores no render from it", async () => {
     vi.useFakeTimers({ toFake: ["setTimeout"] });
     onTestFinished(() => void vi.useRealTimers());
@@ -177,6 +230,24 @@ describe.each(handlers)("the handler of %s", (_name, create) => {
     afterAll(async () => {
       await real?.close();
       await node?.[Symbol.asyncDispose]();
+    });
+
+    it("keeps an entry for new readers after deletes of keys", async () => {
+      const instance = create(real, newBuild());
+      const keys = async () => {
+        const all = [];
+        for await (const key of itemsOf(real).keys()) all.push(`${key}`);
+        return all;
+      };
+      await (await instance.visit("shared")).store("menu", ["menu"]);
+      await instance.visit("shared", ["_N_T_/new"]);
+      // A delete of a guard's own key is certain to be in the guard's bucket.
+      const guards = (await keys()).filter((key) => key.includes(":guard:"));
+      expect(guards.length).toBeGreaterThan(0);
+      await itemsOf(real).invalidateKeys(guards);
+      expect(await stateOf(instance, "shared", ["_N_T_/new"])).toBe("fresh");
+      await real.invalidateTags(["_N_T_/new"]);
+      expect(await stateOf(instance, "shared", ["_N_T_/new"])).toBe("miss");
     });
 
     it.each([
@@ -305,6 +376,18 @@ describe("a page from the build", () => {
     expect((await instance().visit("/post")).body).toBe("new");
     await cache.invalidateTags(["other"]);
     expect(await stateOf(instance(), "/post")).toBe("miss");
+  });
+
+  it("does not return when a new instance replaces the lost stamp", async () => {
+    const { cache, instance } = start();
+    const running = instance();
+    expect(await stateOf(running, "/post")).toBe("fresh");
+    await running.revalidate(["tag-1"]);
+    await itemsOf(cache).invalidateAll();
+    const started = instance();
+    await started.visit("/post");
+    expect(await stateOf(running, "/post")).toBe("miss");
+    expect(await stateOf(started, "/post")).toBe("miss");
   });
 
   it("is not served once the cluster has lost the build's stamp", async () => {

@@ -28,7 +28,8 @@ export class BuiltPages {
   readonly #entries: NextItems;
   readonly #files: BuildFiles;
   readonly #prefix: string;
-  #hadStamp = false;
+  /** The first stamp that this process has read. */
+  #stamp: unknown;
   #registration: Promise<void> | undefined;
 
   constructor(entries: NextItems, id: string, serverDistDir: string) {
@@ -106,14 +107,18 @@ export class BuiltPages {
   async #baseline(items: Items): Promise<Baseline | undefined> {
     const prefix = this.#prefix;
     const key = `${prefix}build:${this.id}`;
-    const hadStamp = this.#hadStamp;
+    const options = { ttl: buildMs, ...deadline };
     let stamp = await items.get(key, deadline);
-    if (stamp === undefined) {
-      const first = hadStamp ? lost : await currentStamp(items, prefix);
-      await items.set(key, first, { ifAbsent: true, ttl: buildMs, ...deadline });
-      stamp = await items.get(key, { readMode: "linearizable", ...deadline });
+    if (stamp === undefined && this.#stamp === undefined) {
+      await items.set(key, await currentStamp(items, prefix), { ifAbsent: true, ...options });
     }
-    this.#hadStamp = true;
+    stamp ??= await items.get(key, { readMode: "linearizable", ...deadline });
+    this.#stamp ??= stamp;
+    // A new instance stores a new stamp if it finds none, without knowing that one was lost.
+    if (stamp !== this.#stamp && stamp !== lost) {
+      await items.set(key, lost, options);
+      return undefined;
+    }
     return typeof stamp === "number" ? { prefix, stamp, ttlMs: buildMs } : undefined;
   }
 }

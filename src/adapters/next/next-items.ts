@@ -3,6 +3,7 @@
 
 import { anyValue } from "../any-value.js";
 import { type CacheSource, ItemSource, isAway } from "../item-source.js";
+import { RecentStamps } from "./recent-stamps.js";
 import { RevalidationQueue } from "./revalidation-queue.js";
 import {
   applyLegacyRecords,
@@ -11,6 +12,7 @@ import {
   entryMsMax,
   type Freshness,
   freshnessByAge,
+  hasExpiredEarlier,
   isOverdue,
   readRecords,
 } from "./revalidation-records.js";
@@ -19,6 +21,7 @@ import {
   type Baseline,
   currentStamp,
   deadline,
+  digest,
   expiryTag,
   type Items,
   slotPrefix,
@@ -39,8 +42,7 @@ type Stored<Content> = {
   readonly tags: readonly string[];
   /** Milliseconds from the beginning of the render until it was stored. */
   readonly renderMs: number;
-  readonly stamp: number;
-  readonly ttlMs: number;
+  readonly baseline: Baseline;
 };
 
 /** An entry that may be served. */
@@ -66,7 +68,9 @@ export type Read<Content> = {
 };
 
 /** The entry that {@link NextItems.write} stores. */
-export type Written<Content> = Pick<Stored<Content>, "content" | "tags" | "renderMs"> & {
+export type Written<Content> = Pick<Stored<Content>, "content" | "tags"> & {
+  /** The earliest time at which its render can have begun, by {@link clock}. */
+  readonly beganAt: number;
   /** Seconds after which it may no longer be served. Default: never. */
   readonly expire?: number | undefined;
 };
@@ -84,11 +88,20 @@ export type Candidate = {
 
 /** Begins the tags that Next.js derives from paths. */
 const pathTag = "_N_T_";
+/** Nobody invalidates it, so its guard is refused only for the whole namespace. */
+const namespaceTag = "next:namespace";
+/** {@link NextItems.refreshStamp} does nothing while the newest stamp is younger. */
+const refreshMs = 1000;
+/** The cluster remembers invalidations no longer, and may have been replaced since. */
+const stampMsMax = 10 * 60_000;
 
 export class NextItems {
   readonly #source: ItemSource<unknown>;
   readonly #queue: RevalidationQueue;
   readonly #warned = new Set<string>();
+  readonly #stamps = new RecentStamps();
+  #refresh: Promise<unknown> | undefined;
+  #hasFailed = false;
 
   constructor(cache: CacheSource, { namespace = "default" }: NextOptions) {
     this.#source = new ItemSource(cache, { namespace, codec: anyValue });
@@ -99,7 +112,34 @@ export class NextItems {
         this.#warn("revalidate tags", error);
         throw error;
       }
+      // All stamps so far would reject the renders that the revalidation causes.
+      await this.#takeAnyStamp();
     });
+  }
+
+  /** Takes a stamp for renders that begin without a read, unless there is a recent one. */
+  async refreshStamp(): Promise<void> {
+    const now = clock();
+    if (now - (this.#stamps.before(now)?.at ?? 0) < refreshMs) return;
+    this.#refresh ??= this.#takeAnyStamp().finally(() => {
+      this.#refresh = undefined;
+    });
+    await this.#refresh;
+  }
+
+  /** Reads and writes report the errors. */
+  async #takeAnyStamp(): Promise<void> {
+    try {
+      await this.#takeStamp(await this.#source.items(), slotPrefix(`${clock()}`));
+    } catch {
+      this.#hasFailed = true;
+    }
+  }
+
+  async #takeStamp(items: Items, prefix: string): Promise<number> {
+    const stamp = await currentStamp(items, prefix);
+    this.#stamps.add({ prefix, stamp, at: clock() });
+    return stamp;
   }
 
   /**
@@ -115,14 +155,13 @@ export class NextItems {
     const result = await this.attempt(`read ${name}`, async (items) => {
       const [lookup, stamp] = await Promise.all([
         items.lookup(keyOf(prefix, name), deadline),
-        currentStamp(items, prefix),
+        this.#takeStamp(items, prefix),
       ]);
       let item: ServableItem<Content> | undefined;
       if (lookup.status === "HIT") {
-        const stored = lookup.value as Stored<Content>;
-        const { content, tags, renderMs, ttlMs } = stored;
+        const { content, tags, renderMs, baseline } = lookup.value as Stored<Content>;
         const freshness = await this.freshness(items, {
-          baseline: { prefix, stamp: stored.stamp, ttlMs },
+          baseline,
           tagLists: [tags, readerTags],
           ageMs: lookup.ageMs + renderMs,
         });
@@ -132,8 +171,9 @@ export class NextItems {
       } else item = await otherwise?.(items);
       // The invalidation that was just found, or applied, may be later than the first stamp.
       const isOutdated = item === undefined ? lookup.status === "HIT" : item.isStale;
-      return { item, stamp: isOutdated ? await currentStamp(items, prefix) : stamp };
+      return { item, stamp: isOutdated ? await this.#takeStamp(items, prefix) : stamp };
     });
+    this.#hasFailed ||= result === undefined;
     return { item: result?.item, start: { stamp: result?.stamp, readerTags, at: clock() } };
   }
 
@@ -143,26 +183,55 @@ export class NextItems {
    */
   async write<Content>(
     name: string,
-    { expire, content, tags, renderMs }: Written<Content>,
+    written: Written<Content>,
     start: RenderStart | undefined,
   ): Promise<void> {
     if (start !== undefined && start.stamp === undefined) return;
+    const { expire, content, tags, beganAt } = written;
     const prefix = slotPrefix(name);
+    const key = keyOf(prefix, name);
     const ttlMs = Math.min(entryMsMax, Math.ceil((expire ?? Number.POSITIVE_INFINITY) * 1000));
     await this.attempt(`store ${name}`, async (items) => {
-      const stamp = start?.stamp ?? (await currentStamp(items, prefix));
-      if (start === undefined && renderMs > 0) {
-        if (freshnessByAge(await readRecords(items, tags, true), renderMs) !== "fresh") return;
+      const stamp = start?.stamp ?? (await this.#takeStamp(items, prefix));
+      const baseline =
+        start === undefined
+          ? await this.#borrowBaseline(items, name, written, ttlMs)
+          : { prefix, stamp, ttlMs };
+      if (baseline === undefined) {
+        await items.delete(key, deadline);
+        return;
       }
-      const stored: Stored<Content> = { content, tags, renderMs, stamp, ttlMs };
+      const renderMs = Math.max(0, Math.ceil(clock() - beganAt));
+      const stored: Stored<Content> = { content, tags, renderMs, baseline };
       const guards = guardedTags([tags, start?.readerTags ?? []]).map((list) =>
-        writeGuards(items, { prefix, stamp, ttlMs }, list),
+        writeGuards(items, baseline, list),
       );
+      const stamped = { tags: itemTags(tags), loadStamp: stamp, ignoreDeletes: true };
       // Without `orDelete`, the old page would be served while each request renders a new one.
-      const options = { ttl: ttlMs, tags: itemTags(tags), loadStamp: stamp, orDelete: true };
-      const entry = items.set(keyOf(prefix, name), stored, { ...options, ...deadline });
+      const entry = items.set(key, stored, { ttl: ttlMs, orDelete: true, ...stamped, ...deadline });
       await Promise.all([...guards, entry]);
     });
+  }
+
+  /** The baseline of a render that followed no read; undefined = its result may be outdated. */
+  async #borrowBaseline(
+    items: Items,
+    name: string,
+    { tags, beganAt }: Written<unknown>,
+    ttlMs: number,
+  ): Promise<Baseline | undefined> {
+    await this.#refresh;
+    // Next.js waits for a read or for `refreshTags` before it renders anything. So unless that has
+    // failed, the first stamp of the process is early enough for its first request.
+    const first = this.#hasFailed ? undefined : this.#stamps.first;
+    const taken = this.#stamps.before(beganAt) ?? first;
+    if (taken === undefined || beganAt - taken.at > stampMsMax) return undefined;
+    if (taken.at > beganAt) {
+      const records = await readRecords(items, tags, true);
+      if (freshnessByAge(records, clock() - beganAt) !== "fresh") return undefined;
+    }
+    const baseline = { prefix: `${taken.prefix}${digest(name)}:`, stamp: taken.stamp, ttlMs };
+    return (await areUnchanged(items, baseline, [namespaceTag])) ? baseline : undefined;
   }
 
   /**
@@ -195,6 +264,7 @@ export class NextItems {
     // Without a record, it is not known for how long the entry may be served.
     const soft = records.filter(({ kind }) => kind === "stale");
     if (soft.every(isOverdue)) return "expired";
+    if (soft.some((record) => hasExpiredEarlier(record, ageMs))) return "expired";
     const overdue = soft.filter(isOverdue).map(({ tag }) => [tag]);
     return (await holds(staleTag, overdue)) ? "stale" : "expired";
   }

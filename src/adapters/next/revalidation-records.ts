@@ -17,7 +17,12 @@ type Kind = Exclude<Freshness, "fresh">;
 type Stored = Durations & {
   /** Whether the cluster's tag was invalidated too. Earlier releases did not always do that. */
   readonly isApplied?: boolean;
+  /** Earlier calls that expire entries sooner than this one, oldest first. */
+  readonly earlier?: readonly Call[];
 };
+
+/** A revalidation. In a record, its age is that at the time when the record was written. */
+type Call = Durations & { readonly ageMs: number };
 
 export type RevalidationRecord = Stored & {
   readonly kind: Kind;
@@ -36,6 +41,7 @@ const keyedLengthMax = 16_384;
 const ageTolerance = 0.97;
 /** Allows for time that an entry's age does not include, such as that of its write. */
 const ageMarginMs = 60_000;
+const earlierCallsMax = 8;
 
 /** Invalidates the tags in the cluster, and records it. */
 export async function applyRevalidation(
@@ -44,9 +50,36 @@ export async function applyRevalidation(
   durations: Durations | undefined,
 ): Promise<void> {
   const kind = durations === undefined || durations.expire === 0 ? "expired" : "stale";
-  const stored: Stored = { expire: durations?.expire, isApplied: true };
-  await Promise.all(tags.map((tag) => items.set(keyOf(kind, tag), stored, { ttl: recordMs })));
+  const expire = durations?.expire;
+  const write = async (tag: string): Promise<void> => {
+    const [last] = kind === "stale" ? await readRecord(items, kind, tag) : [];
+    const earlier = last === undefined ? [] : callsToKeep(last, { expire, ageMs: 0 });
+    const stored: Stored = { expire, isApplied: true, earlier };
+    await items.set(keyOf(kind, tag), stored, { ttl: recordMs });
+  };
+  await Promise.all(tags.map(write));
   await invalidate(items, kind, tags);
+}
+
+/** The calls of a record whose `expire` the next call must not extend. */
+function callsToKeep(record: RevalidationRecord, next: Call): Call[] {
+  const all = callsOf(record).filter((call) => remainingMs(call) < remainingMs(next));
+  // The last overdue call covers all entries of the calls before it.
+  const lastOverdue = all.findLastIndex((call) => remainingMs(call) <= 0);
+  const calls = all.slice(Math.max(0, lastOverdue));
+  if (calls.length <= earlierCallsMax) return calls;
+  // Two calls become one, with the later time and the sooner expiry.
+  const [older, newer] = calls.splice(-2) as [Call, Call];
+  const expire = (newer.ageMs + Math.min(remainingMs(older), remainingMs(newer))) / 1000;
+  return [...calls, { ageMs: newer.ageMs, expire }];
+}
+
+function callsOf({ earlier = [], expire, ageMs }: RevalidationRecord): Call[] {
+  return [...earlier.map((call) => ({ ...call, ageMs: call.ageMs + ageMs })), { expire, ageMs }];
+}
+
+function remainingMs({ expire = Number.POSITIVE_INFINITY, ageMs }: Call): number {
+  return expire * 1000 - ageMs;
 }
 
 /**
@@ -65,19 +98,19 @@ export async function readRecords(
   tags: readonly string[],
   expiredToo: boolean,
 ): Promise<RevalidationRecord[]> {
-  const read = async (kind: Kind, tag: string): Promise<RevalidationRecord[]> => {
-    const lookup = await items.lookup(keyOf(kind, tag), deadline);
-    if (lookup.status !== "HIT") return [];
-    return [
-      { ...(lookup.value as Stored), kind, tag, ageMs: lookup.ageMs, version: lookup.version },
-    ];
-  };
+  const read = (kind: Kind, tag: string) => readRecord(items, kind, tag);
   const reads = [...new Set(tags)].flatMap((tag) =>
     expiredToo || !isValidTag(tag)
       ? [read("stale", tag), read("expired", tag)]
       : [read("stale", tag)],
   );
   return (await Promise.all(reads)).flat();
+}
+
+async function readRecord(items: Items, kind: Kind, tag: string): Promise<RevalidationRecord[]> {
+  const lookup = await items.lookup(keyOf(kind, tag), deadline);
+  if (lookup.status !== "HIT") return [];
+  return [{ ...(lookup.value as Stored), kind, tag, ageMs: lookup.ageMs, version: lookup.version }];
 }
 
 /**
@@ -104,14 +137,22 @@ export async function applyLegacyRecords(
 }
 
 /** Whether entries from before the revalidation may no longer be served, even as stale. */
-export function isOverdue({ kind, expire, ageMs }: RevalidationRecord): boolean {
-  return kind === "expired" || (expire !== undefined && ageMs >= expire * 1000);
+export function isOverdue(record: RevalidationRecord): boolean {
+  return record.kind === "expired" || remainingMs(record) <= 0;
+}
+
+/** Whether a call before the record's own has expired entries of this age. In doubt, it has. */
+export function hasExpiredEarlier(record: RevalidationRecord, ageMs: number): boolean {
+  return callsOf(record)
+    .slice(0, -1)
+    .some((call) => remainingMs(call) <= 0 && call.ageMs * ageTolerance <= ageMs);
 }
 
 /** The freshness of content without a load stamp. In doubt, a revalidation counts. */
 export function freshnessByAge(records: readonly RevalidationRecord[], ageMs: number): Freshness {
   const later = records.filter((record) => record.ageMs * ageTolerance <= ageMs);
-  if (later.some(isOverdue)) return "expired";
+  if (later.some((record) => isOverdue(record) || hasExpiredEarlier(record, ageMs)))
+    return "expired";
   return later.length > 0 ? "stale" : "fresh";
 }
 

@@ -86,12 +86,13 @@ class RequestHandler implements RouteCacheHandler {
   readonly #items: NextItems;
   readonly #build: BuiltPages | undefined;
   readonly #renders = new Map<string, Renders>();
-  /** When this request read its page. On-demand revalidation then fetches data without a read. */
-  #pageReadAt: number | undefined;
+  /** No render of this request begins earlier. */
+  readonly #createdAt = clock();
 
   constructor(items: NextItems, build: BuiltPages | undefined) {
     this.#items = items;
     this.#build = build;
+    void items.refreshStamp();
     build?.register();
   }
 
@@ -106,7 +107,6 @@ class RequestHandler implements RouteCacheHandler {
       tags,
       build && ((items) => build.read(items, key, context)),
     );
-    if (!isData) this.#pageReadAt = start.at;
     this.#begin(name, start, item === undefined || isDue(item, context));
     if (item === undefined) return null;
     if (item.isStale) return staleEntry(item, context);
@@ -120,12 +120,11 @@ class RequestHandler implements RouteCacheHandler {
     const name = this.#nameOf(key, isData);
     if (name === undefined) return;
     const start = this.#end(name);
-    const now = clock();
     const { cacheControl } = context;
     const written = {
       content: { value, cacheControl },
       tags: [...new Set([...(context.tags ?? []), ...tagsOf(value)])],
-      renderMs: Math.ceil(now - (start?.at ?? (isData ? this.#pageReadAt : undefined) ?? now)),
+      beganAt: start?.at ?? this.#createdAt,
       expire: cacheControl?.expire,
     };
     await this.#items.write<RouteContent>(name, written, start);
@@ -136,9 +135,6 @@ class RequestHandler implements RouteCacheHandler {
 
   async revalidateTag(tags: string | string[], durations?: Durations): Promise<void> {
     await this.#items.revalidate(typeof tags === "string" ? [tags] : tags, durations);
-    // What this request has only read so far, it renders after the revalidation, if at all.
-    this.#pageReadAt = undefined;
-    for (const [name, { pending }] of this.#renders) if (pending === 0) this.#renders.delete(name);
   }
 
   resetRequestCache(): void {}

@@ -60,7 +60,8 @@ export function staleTag(tag: string): string {
 
 /**
  * Whether none of the cluster's tags was invalidated after the baseline. The answer may also be
- * false when the cluster no longer remembers that far back and there is no guard.
+ * false when the cluster no longer remembers that far back and there is no guard, or, below cluster
+ * version 4, after deletes of other keys.
  */
 export async function areUnchanged(
   items: Items,
@@ -86,7 +87,8 @@ export async function writeGuards(
 
 async function writeGuard(items: Items, baseline: Baseline, tags: string[]): Promise<boolean> {
   const { stamp, ttlMs: ttl } = baseline;
-  const options = { tags, loadStamp: stamp, ttl, ...deadline };
+  // The cluster tracks deletes in buckets that all keys share: they would soon refuse every stamp.
+  const options = { tags, loadStamp: stamp, ignoreDeletes: true, ttl, ...deadline };
   return (await items.set(keyOf(baseline, tags), stamp, options)).stored;
 }
 

@@ -44,6 +44,8 @@ export function createUseCacheHandler(
   options: NextOptions = {},
 ): UseCacheHandler {
   const items = new NextItems(cache, options);
+  // A function connects at the first use only.
+  if (typeof cache !== "function") void items.refreshStamp();
   /** Results that this process is about to store. */
   const pending = new Map<string, Promise<void>>();
   const starts = new RenderStarts();
@@ -55,9 +57,8 @@ export function createUseCacheHandler(
     if (expire === 0) return;
     const start = starts.before(key, timestamp);
     const bytes = Buffer.from(await new Response(value).arrayBuffer());
-    const renderMs = Math.max(0, Math.ceil(clock() - timestamp));
     const content = { bytes, stale, expire, revalidate };
-    await items.write<Kept>(nameOf(key), { content, tags, renderMs, expire }, start);
+    await items.write<Kept>(nameOf(key), { content, tags, beganAt: timestamp, expire }, start);
   };
 
   return {
@@ -86,7 +87,8 @@ export function createUseCacheHandler(
       if (pending.get(key) === stored) pending.delete(key);
     },
 
-    async refreshTags() {},
+    /** Next.js waits for it before the first render of a request, also if it skips `get`. */
+    refreshTags: () => items.refreshStamp(),
 
     /** Infinity: `get` itself looks at the tags of the page. */
     getExpiration: () => Promise.resolve(Number.POSITIVE_INFINITY),

@@ -71,6 +71,7 @@ export function setRequest(message: cache.v1.SetRequest): SetRequest {
     writeConcern: writeConcernOf(message.writeConcern),
     loadStamp: message.loadStamp === 0 ? undefined : message.loadStamp,
     identity: identityOf(message),
+    ignoreDeletes: message.ignoreDeletes || undefined,
   };
 }
 

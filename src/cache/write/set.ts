@@ -42,8 +42,9 @@ export function decideSet(
   const { namespace, last } = decision;
   const tags = request.tags.length < 2 ? request.tags : [...new Set(request.tags)];
   const insync = decision.isInsync(target.live !== none);
-  const { loadStamp, condition } = request;
-  const lateBy = loadStamp === undefined ? 0 : outdatedBy(decision, target, loadStamp, tags);
+  const { loadStamp, condition, ignoreDeletes } = request;
+  const lateBy =
+    loadStamp === undefined ? 0 : outdatedBy(decision, target, loadStamp, tags, ignoreDeletes);
   if (lateBy > 0 || !decision.holds(condition, target)) {
     return decision.notMet(target, insync, lateBy);
   }
@@ -71,8 +72,10 @@ export function outdatedBy(
   { hash }: Target,
   loadStamp: number,
   tags: readonly string[],
+  ignoreDeletes = false,
 ): number {
-  const deleted = state.deletedAt(hash);
+  // A stamp from before a merge may be the other shard's, so it is refused in either case.
+  const deleted = ignoreDeletes ? state.past.tables.through : state.deletedAt(hash);
   const softened = soft.of(loadStamp, tags)?.sequence ?? 0;
   return Math.max(loadStamp < deleted ? deleted : 0, stamps.tooLateFor(loadStamp, tags), softened);
 }

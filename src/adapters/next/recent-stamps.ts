@@ -1,0 +1,32 @@
+// The load stamps that this process has taken. Next.js renders some entries without reading them
+// first: nested `unstable_cache`, "use cache" with root params, on-demand revalidation. Every
+// invalidation reaches all shards, so a stamp of any slot from before such a render can guard it.
+
+/** A load stamp of the slot of `prefix`, and the time by which it was taken. */
+export type TakenStamp = { readonly prefix: string; readonly stamp: number; readonly at: number };
+
+const stampsMax = 32;
+
+export class RecentStamps {
+  /** Oldest first. The first one that was ever taken stays. */
+  readonly #stamps: TakenStamp[] = [];
+
+  get first(): TakenStamp | undefined {
+    return this.#stamps[0];
+  }
+
+  add(taken: TakenStamp): void {
+    const stamps = this.#stamps;
+    if (stamps.push(taken) <= stampsMax) return;
+    // Drops the one that leaves the smallest gap for its age, so that recent stamps stay dense.
+    const gaps = stamps
+      .slice(2)
+      .map(({ at }, before) => (at - (stamps[before]?.at ?? 0)) / (taken.at - at + 1));
+    stamps.splice(1 + gaps.indexOf(Math.min(...gaps)), 1);
+  }
+
+  /** The newest one that was taken by this time. */
+  before(time: number): TakenStamp | undefined {
+    return this.#stamps.findLast(({ at }) => at <= time);
+  }
+}
