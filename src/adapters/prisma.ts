@@ -4,7 +4,12 @@
 import { createHash } from "node:crypto";
 import { type Cache, CacheError } from "../sdk/index.js";
 import type { CacheSource } from "./item-source.js";
-import { isRead, type PrismaModels, PrismaTables } from "./query/prisma-models.js";
+import {
+  type ComputedFields,
+  isRead,
+  type PrismaModels,
+  PrismaTables,
+} from "./query/prisma-models.js";
 import { QueryCache } from "./query/query-cache.js";
 import type { QueryCacheOptions } from "./query/query-types.js";
 import type { ValueClass } from "./query/result-codec.js";
@@ -26,7 +31,10 @@ type Client = {
   };
   readonly _originalClient?: Executor;
 };
-type Executor = { _executeRequest(request: Request): Promise<unknown> };
+type Executor = {
+  _executeRequest(request: Request): Promise<unknown>;
+  readonly _extensions?: { readonly getAllComputedFields?: ComputedFields };
+};
 /** An operation on its way through the extensions. */
 type Request = {
   readonly model?: string;
@@ -83,7 +91,8 @@ function wrap(executor: Executor): void {
   const execute = executor._executeRequest;
   executor._executeRequest = function (request) {
     const run = () => execute.call(this, request);
-    return request[cachedBy]?.run(request, run) ?? run();
+    const computedOf: ComputedFields = (model) => this._extensions?.getAllComputedFields?.(model);
+    return request[cachedBy]?.run(request, computedOf, run) ?? run();
   };
 }
 
@@ -133,15 +142,16 @@ class CachedClient {
     });
   }
 
-  run(request: Request, run: () => Promise<unknown>): Promise<unknown> {
-    const { model, action, args, dataPath } = request;
+  run(request: Request, computedOf: ComputedFields, run: () => Promise<unknown>): Promise<unknown> {
+    const { model, action, dataPath } = request;
     const isInside = request.transaction !== undefined;
     if (model === undefined) return this.#raw(request, isInside, run);
+    const args = this.#tables.withNeeds(model, request.args, computedOf);
     const tables = this.#tables.of(model, action, args);
     if (!isRead(action)) return run().finally(() => this.#cache.wrote(tables, isInside));
     if (isInside) return run();
     const parts = [model, action, args, dataPath, this.#client._globalOmit];
-    const name = `${model}.${action}(${inShort(args)})`;
+    const name = `${model}.${action}(${inShort(request.args)})`;
     const bypass = this.#tables.unknownIn(model, args);
     return this.#cache.read({ name, parts, reads: tables, bypass }, run);
   }

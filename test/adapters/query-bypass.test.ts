@@ -1,7 +1,7 @@
 // Queries that must never be cached: those on a pinned connection, and those with a node that the
 // adapter does not understand.
 import { createRequire } from "node:module";
-import { eq, type SQL, sql } from "drizzle-orm";
+import { eq, type SQL, type SQLChunk, sql } from "drizzle-orm";
 import { drizzle } from "drizzle-orm/node-postgres";
 import { customType, integer, PgDialect, pgTable, QueryBuilder } from "drizzle-orm/pg-core";
 import { Kysely, PostgresDialect, sql as raw } from "kysely";
@@ -26,7 +26,7 @@ const items = pgTable("items", { id: integer() });
 const others = pgTable("others", { id: integer() });
 type Tables = Record<"items" | "others", { id: number }>;
 
-describe.skipIf(isMissing)("a pinned connection", () => {
+describe.skipIf(isMissing)("a connection", () => {
   let scene: QueryScene;
   let pool: pg.Pool;
   const untilHit = (run: () => PromiseLike<unknown>) =>
@@ -42,6 +42,13 @@ describe.skipIf(isMissing)("a pinned connection", () => {
         AS $$ SELECT set_config('search_path', $1, false) $$ LANGUAGE sql;
       CREATE FUNCTION by_command(text) RETURNS void LANGUAGE plpgsql
         AS $$ BEGIN EXECUTE format('SET search_path TO %I', $1); END $$;
+      CREATE FUNCTION by_return(text) RETURNS text RETURN set_config('search_path', $1, false);
+      CREATE FUNCTION by_atomic(text) RETURNS text LANGUAGE sql
+        BEGIN ATOMIC SELECT set_config('search_path', $1, false); END;
+      CREATE FUNCTION by_letter(text) RETURNS text
+        AS $$ SELECT set_config('search_path', $1, 'f') $$ LANGUAGE sql;
+      CREATE FUNCTION briefly_by_clause(text) RETURNS text SET search_path = tenant
+        RETURN set_config('app.user', concat($1, false), true);
       CREATE FUNCTION briefly(text) RETURNS text STABLE
         AS $$ SELECT set_config('search_path', $1, true) $$ LANGUAGE sql`);
     pool = new pg.Pool({ connectionString: scene.postgres.url, max: 3 });
@@ -51,7 +58,7 @@ describe.skipIf(isMissing)("a pinned connection", () => {
     await scene?.[Symbol.asyncDispose]();
   });
 
-  it.each(["dialect", "cached()"])("of Kysely never uses the cache: %s", async (form) => {
+  it.each(["dialect", "cached()"])("pinned by Kysely never uses the cache: %s", async (form) => {
     const dialect = new PostgresDialect({ pool });
     const db = new Kysely<Tables>({
       dialect: form === "dialect" ? cachedDialect(scene.cache, dialect) : dialect,
@@ -83,21 +90,34 @@ describe.skipIf(isMissing)("a pinned connection", () => {
     }
   });
 
-  it.each(["use_schema", "by_command", "briefly"])(
-    "shares no rows after it returns to the pool with the settings of %s()",
-    async (name) => {
-      const own = new pg.Pool({ connectionString: scene.postgres.url, max: 1 });
-      onTestFinished(() => own.end());
-      const db = new Kysely<Tables>({ dialect: new PostgresDialect({ pool: own }) });
-      const read = () => cached(scene.cache, db.selectFrom("items").selectAll(), scene.options);
-      await untilHit(read);
-      await db.connection().execute((one) => raw`select ${raw.raw(name)}('tenant')`.execute(one));
-      if (name === "briefly") await untilHit(read);
-      else expect([await cacheUses(read), await read()]).toEqual([[], [{ id: 2 }]]);
-    },
-  );
+  it.each([
+    ...["use_schema", "by_command", "by_return", "by_atomic", "by_letter"].map(
+      (name) => `select ${name}('tenant')`,
+    ),
+    "values (use_schema('tenant'))",
+    "select set_config('search_path', 'tenant', 'f')",
+    "DO $$ BEGIN PERFORM use_schema('tenant'); END $$",
+    "DO 'BEGIN PERFORM use_schema(''tenant''); END'",
+    "DO $$ BEGIN SET search_path TO tenant; END $$",
+    "select briefly('tenant')",
+    "select briefly_by_clause('tenant')",
+    "DO $$ BEGIN PERFORM briefly('tenant'); SET LOCAL search_path TO tenant; END $$",
+  ])("shares no rows after it returns to the pool with the settings of: %s", async (text) => {
+    const own = new pg.Pool({ connectionString: scene.postgres.url, max: 1 });
+    onTestFinished(() => own.end());
+    const db = new Kysely<Tables>({ dialect: new PostgresDialect({ pool: own }) });
+    const read = () => cached(scene.cache, db.selectFrom("items").selectAll(), scene.options);
+    await untilHit(read);
+    await db.connection().execute((one) => raw.raw(text).execute(one));
+    if (text.includes("briefly")) await untilHit(read);
+    else {
+      // By the reason: a statement that may write causes a bypass too, but only a brief one.
+      expect(await scene.outcomes(read)).toEqual([expect.stringContaining("may differ")]);
+      expect(await read()).toEqual([{ id: 2 }]);
+    }
+  });
 
-  it("of another copy of Kysely never uses the cache", async () => {
+  it("pinned by another copy of Kysely never uses the cache", async () => {
     const other = createRequire(import.meta.url)("kysely") as typeof import("kysely");
     expect(other.Kysely).not.toBe(Kysely);
     const dialect = cachedDialect(scene.cache, new other.PostgresDialect({ pool }), scene.options);
@@ -107,7 +127,7 @@ describe.skipIf(isMissing)("a pinned connection", () => {
     expect(await cacheUses(() => db.connection().execute(read))).toEqual([]);
   });
 
-  it("of Drizzle never uses the cache", async () => {
+  it("pinned by Drizzle never uses the cache", async () => {
     const db = holdfastCache(scene.cache, drizzle(pool), scene.options);
     await untilHit(() => db.select().from(items));
     const client = await pool.connect();
@@ -129,7 +149,24 @@ describe.skipIf(isMissing)("a pinned connection", () => {
     }
   });
 
-  it("of Prisma never uses the cache", async () => {
+  it("of Prisma's pool caches a computed field by its needs", async () => {
+    const db = newPrisma(scene.postgres.url).$extends(
+      prisma.holdfastCache(scene.cache, scene.options),
+    );
+    onTestFinished(() => db.$disconnect());
+    await pool.query("INSERT INTO users (id, email, role) VALUES (77, 'computed', 'USER')");
+    for (const [need, label] of Object.entries({ id: 77, email: "computed" })) {
+      const compute = (user: Record<string, unknown>) => user[need];
+      const result = { user: { label: { needs: { [need]: true }, compute } } };
+      const { user } = db.$extends({ result });
+      const args = { where: { id: 77 }, select: { label: true } };
+      const read = () => user["findMany"]?.(args) as Promise<unknown>;
+      await untilHit(read);
+      await eventually(async () => expect(await read()).toMatchObject([{ label }]));
+    }
+  });
+
+  it("pinned by Prisma never uses the cache", async () => {
     const db = newPrisma(scene.postgres.url).$extends(
       prisma.holdfastCache(scene.cache, scene.options),
     );
@@ -194,6 +231,66 @@ describe("the walker of Drizzle", () => {
     Object.assign(query._.config, { window: sql`w` });
     expect(described(query).bypass).toContain('"window"');
   });
+});
+
+describe("a raw expression is judged as a whole, however it is split", () => {
+  const dialect = new PgDialect();
+  const queries = new DrizzleQueries(dialect as unknown as DrizzleDialect);
+  const kysely = new Kysely<Tables>({ dialect: new PostgresDialect({ pool: {} as pg.Pool }) });
+  /** T is a table, C a column, N a name, V a value and Q a subquery. */
+  const gapsOf = (words: readonly string[], isSource: boolean) => {
+    const builder = new QueryBuilder(dialect);
+    const parts = { T: others, C: items.id, N: sql.identifier("n"), V: sql.param(1) };
+    const chunks: Record<string, SQLChunk> = { ...parts, Q: builder.select().from(others) };
+    const one = sql.join(
+      words.map((word) => chunks[word] ?? sql.raw(word)),
+      sql.raw(" "),
+    );
+    const query = builder.select({ v: isSource ? sql`1` : one }).from(isSource ? one : items);
+    const nodes: Record<string, unknown> = {
+      ...{ T: raw.table("others"), C: raw.ref("id"), N: raw.id("n"), V: 1 },
+      Q: kysely.selectFrom("others").select("id"),
+    };
+    const two = raw.join(
+      words.map((word) => nodes[word] ?? raw.raw(word)),
+      raw.raw(" "),
+    );
+    const built = isSource
+      ? kysely.selectFrom(raw`${two}`.as("s")).selectAll()
+      : kysely.selectFrom("items").select(two.as("v"));
+    return [
+      queries.describe(dialect.sqlToQuery(query.getSQL())).gap !== undefined,
+      describeKysely(built.compile()).read?.gap !== undefined,
+    ];
+  };
+  /** With a fragment for each word, and with one for all text between two parts. */
+  const gaps = (text: string, isSource: boolean) => {
+    const splits = [text.split(" "), text.split(/\b([TCNVQ])\b/)];
+    return [...new Set(splits.flatMap((words) => gapsOf(words, isSource)))];
+  };
+
+  it.each([
+    ["( select 1 from T u join T p on p.a = u.a , hidden )", true],
+    ["( select 1 from T u join T p on ( p.a = u.order ) , hidden )", true],
+    ["( select 1 from T N , N )", true],
+    ["( select 1 from Q q , hidden )", true],
+    ["( select 1 from ( hidden cross join T ) )", true],
+    ["mine ( V )", true],
+    ["N ( V )", true],
+    ["mine Q", true],
+    ["C in ( V , V )", false],
+    ["case when C = V then ( V ) end", false],
+    ["C is distinct from V or exists Q", false],
+    ["( select a , b from T u , T p join lateral Q q on f in ( 1 , 2 ) order by a , b )", false],
+  ])("%s", (text, hasGap) => expect(gaps(text, false)).toEqual([hasGap]));
+
+  it.each([
+    ["hidden", true],
+    ["T u join T p on true , hidden", true],
+    ["unnest ( V ) u , hidden", true],
+    ["generate_series ( V , V )", false],
+    ["( values ( 1 ) , ( 2 ) )", false],
+  ])("after FROM: %s", (text, hasGap) => expect(gaps(text, true)).toEqual([hasGap]));
 });
 
 it("the walker of Kysely bypasses an unknown node in the place of any other", () => {

@@ -2,6 +2,7 @@
 // settings. All connections of a pool are taken to be alike, as long as nobody changes one of them.
 
 import { databaseIdQuery } from "../../sdk/query-board.js";
+import { codeChangesSettings, setCommand } from "./sql-words.js";
 
 /** Runs SQL on a connection of the application, outside of transactions. */
 export type Ask = (sql: string) => Promise<readonly Readonly<Record<string, unknown>>[]>;
@@ -30,11 +31,14 @@ const samples = [
   "'{1}'::int8[]",
 ];
 
-/** Source code by which a function changes a setting beyond its transaction. */
-const lastingChange = [
-  String.raw`set_config\s*\([^;]*,\s*false\s*\)`,
-  String.raw`\mset\s+(session\s+)?(search_path|(schema|role|authorization)\s+[^=\s])`,
-].join("|");
+/** Source code by which a function may change a setting, in PostgreSQL's syntax for patterns. */
+const mayChangeSetting = `set_config|${setCommand.replaceAll("\\b", "\\y")}`;
+/**
+ * The body of a function. One in standard SQL (RETURN, BEGIN ATOMIC) has no `prosrc`. The SET
+ * clauses of its definition end with the call.
+ */
+const functionBody = String.raw`CASE WHEN prosrc <> '' THEN prosrc
+  ELSE regexp_replace(pg_get_functiondef(oid), $re$\n SET [^\n]*$re$, '', 'g') END`;
 /** Objects with lower ids belong to PostgreSQL itself. */
 const firstUserOid = 16_384;
 
@@ -42,8 +46,9 @@ const question = `SELECT (${databaseIdQuery}) AS "id", pg_is_in_recovery()::text
   array_to_json(current_schemas(false))::text AS "schemas",
   concat_ws(' ', current_user, session_user, (SELECT string_agg(name || '=' || setting, ' ' ORDER BY
     name) FROM pg_settings WHERE name IN (${settings.map((name) => `'${name}'`).join(", ")})))
-    AS "state", (SELECT json_agg(lower(proname))::text FROM pg_proc
-    WHERE oid >= ${firstUserOid} AND prosrc ~* $re$${lastingChange}$re$) AS "setters",
+    AS "state", (SELECT json_agg(json_build_array(lower(proname), body))::text
+    FROM (SELECT proname, ${functionBody} AS body FROM pg_proc WHERE oid >= ${firstUserOid}) AS own
+    WHERE body ~* $re$${mayChangeSetting}$re$) AS "setters",
   ${samples.map((sample, at) => `${sample} AS "v${at}"`).join(", ")}`;
 
 /** Milliseconds after which the database is asked again, and after a failure. */
@@ -113,7 +118,8 @@ export class DatabaseSession {
     try {
       const [row = {}] = await this.#ask(question);
       const { id, replica, schemas, state } = row;
-      this.#setters = JSON.parse(`${row["setters"] ?? "[]"}`) as string[];
+      const bodies = JSON.parse(`${row["setters"] ?? "[]"}`) as [name: string, body: string][];
+      this.#setters = bodies.filter(([, body]) => codeChangesSettings(body)).map(([name]) => name);
       this.noteCalls(this.#called);
       const kinds = samples.map((_sample, at) => kindOf(row[`v${at}`]));
       const text = JSON.stringify([id, replica, schemas, state, kinds]);

@@ -2,7 +2,7 @@
 // they are remembered, since tables are mere names in that.
 
 import type { TableUse } from "./query-types.js";
-import { hasAlternative, listsSources, namesTable, troubleIn } from "./sql-words.js";
+import { hasAlternative, sourceMark, troubleIn, valueMark } from "./sql-words.js";
 import { nameSet, unknownNode, unknownProperty } from "./unknown-nodes.js";
 
 /** Classes of Drizzle are told by this name: an application may have several copies. */
@@ -109,45 +109,64 @@ class TablesIn {
     this.#madeOf = madeOf;
   }
 
+  /** Visits an expression, or each of a list. */
   see(value: unknown): void {
+    if (Array.isArray(value)) for (const one of value) this.see(one);
+    else this.#judge(this.#flatten(value));
+  }
+
+  #judge(text: string): void {
+    this.trouble ??= troubleIn(text);
+  }
+
+  /** The text of a part, with marks for the parts that are not text. Those are visited. */
+  #flatten(value: unknown): string {
+    if (value === undefined) return "";
     if (typeof value === "function" && !(isEnumOf in value)) {
       this.bypass ??= unknownNode("a function");
     }
-    if (typeof value !== "object" || value === null) return;
-    if (Array.isArray(value)) {
-      for (const one of value) this.see(one);
-      return;
-    }
+    if (typeof value !== "object" || value === null) return valueMark;
+    if (Array.isArray(value)) return `(${value.map((one) => this.#flatten(one)).join(", ")})`;
     const made = this.#madeOf(value);
     if (made?.kind === "change") this.isWriting = true;
     if (made?.kind === "select") this.#select(made.config);
-    if (made !== undefined) return;
+    if (made !== undefined) return sourceMark;
     const part = value as Fields;
-    if (isTable(part)) this.uses.push(tableNameOf(part));
-    else if (viewConfigOf in part) this.uses.push(viewOf(part));
-    else if (Array.isArray(part["queryChunks"])) this.#chunks(part["queryChunks"]);
-    else if (isKind(part, "Subquery")) this.see((part["_"] as Fields)["sql"]);
-    else if (isKind(part, "SQL.Aliased")) this.see(part["sql"]);
-    else if (isKind(part, "Param")) this.#parameter(part);
-    else if (!leafKinds.some((kind) => isKind(part, kind))) this.#other(part);
+    if (isTable(value) || viewConfigOf in part) {
+      this.uses.push(isTable(value) ? tableNameOf(part) : viewOf(part));
+      return sourceMark;
+    }
+    const chunks = chunksOf(part);
+    if (chunks !== undefined) return chunks.map((chunk) => this.#flatten(chunk)).join("");
+    if (isKind(part, "StringChunk")) return (part["value"] as readonly string[]).join("");
+    if (isKind(part, "Subquery")) {
+      const { sql, isWith } = part["_"] as Fields;
+      this.see(sql);
+      return isWith ? sourceMark : `(${sourceMark}) ${valueMark}`;
+    }
+    if (isKind(part, "Param")) return this.#parameter(part);
+    if (isKind(part, "SQL.Aliased")) this.see(part["sql"]);
+    else if (!leafKinds.some((kind) => isKind(part, kind))) return this.#other(part);
+    return valueMark;
   }
 
   /** A custom type may turn its value into SQL. */
-  #parameter({ value, encoder }: Fields): void {
-    if (value === null || isKind(value, "Placeholder")) return;
+  #parameter({ value, encoder }: Fields): string {
+    if (value === null || isKind(value, "Placeholder")) return valueMark;
     const mapped = (encoder as Encoder).mapToDriverValue(value);
-    if (isKind(mapped, "SQL")) this.see(mapped);
+    return isKind(mapped, "SQL") ? this.#flatten(mapped) : valueMark;
   }
 
   /** A builder stands for its SQL. An object that is not Drizzle's is sent as a value. */
-  #other(part: Fields): void {
+  #other(part: Fields): string {
     const { getSQL } = part;
     const made: unknown = part.constructor;
     const kind = (made as Fields | undefined)?.[entityKind];
-    if (typeof getSQL !== "function" && kind === undefined) return;
+    if (typeof getSQL !== "function" && kind === undefined) return valueMark;
     const sql: unknown = typeof getSQL === "function" ? getSQL.call(part) : undefined;
-    if (isKind(sql, "SQL") && !chunksOf(sql)?.includes(part)) this.see(sql);
-    else this.bypass ??= unknownNode(`a node ${kind ?? "without a kind"}`);
+    if (isKind(sql, "SQL") && !chunksOf(sql)?.includes(part)) return `(${this.#flatten(sql)})`;
+    this.bypass ??= unknownNode(`a node ${kind ?? "without a kind"}`);
+    return valueMark;
   }
 
   /** The fields of a selection, which may be grouped in objects to any depth. */
@@ -178,10 +197,7 @@ class TablesIn {
     const joined = joins as readonly Fields[];
     for (const source of [table, ...joined.map((join) => join["table"])]) {
       if (!isTable(source)) {
-        if (isKind(source, "SQL") && !this.#beginsWithSource(source)) {
-          this.trouble ??= "it names a table in SQL";
-        }
-        this.see(source);
+        this.#judge(`from ${this.#flatten(source)}`);
         continue;
       }
       const only = equalities.get(`${source[nameOf]}`);
@@ -200,41 +216,6 @@ class TablesIn {
       this.see(Object.values(operator));
     }
     this.see((rest["distinct"] as Fields | undefined)?.["on"]);
-  }
-
-  #chunks(chunks: readonly unknown[]): void {
-    for (const [at, chunk] of chunks.entries()) {
-      if (!isKind(chunk, "StringChunk")) {
-        this.see(chunk);
-        continue;
-      }
-      const text = (chunk as { readonly value: readonly string[] }).value.join("");
-      const isAfterTable = this.#isSource(chunks[at - 1]);
-      const isBeforeTable = this.#isSource(chunks[at + 1]);
-      const isAfterPart = at > 0 && !isKind(chunks[at - 1], "StringChunk");
-      this.trouble ??= troubleIn(text, { isAfterTable, isBeforeTable, isAfterPart });
-    }
-  }
-
-  /** Whether SQL after `from` begins with a call, or with a part that is looked at. */
-  #beginsWithSource(sql: unknown): boolean {
-    if (this.#isSource(sql)) return true;
-    const first = chunksOf(sql)?.find((chunk) => wordOf(chunk) !== "");
-    if (first === undefined) return false;
-    const text = wordOf(first);
-    if (text === undefined) return this.#beginsWithSource(first);
-    return !namesTable(text) && !listsSources(textOf(sql));
-  }
-
-  /** Whether a part may stand after `from`, and is looked at in any case. */
-  #isSource(chunk: unknown): boolean {
-    if (typeof chunk !== "object" || chunk === null) return false;
-    return (
-      isTable(chunk) ||
-      viewConfigOf in chunk ||
-      isKind(chunk, "Subquery") ||
-      this.#madeOf(chunk) !== undefined
-    );
   }
 }
 

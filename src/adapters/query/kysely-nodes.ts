@@ -5,11 +5,11 @@ import {
   hasAlternative,
   isMoment,
   isQuestion,
-  listsSources,
   mayWrite,
-  namesTable,
+  sourceMark,
   troubleIn,
   troubleWithCall,
+  valueMark,
 } from "./sql-words.js";
 import { nameSet, unknownNode, unknownProperty } from "./unknown-nodes.js";
 
@@ -33,6 +33,9 @@ const transparentKinds =
   LimitNode ListNode OffsetNode OnNode OperatorNode OrNode OrderByItemNode OrderByNode OverNode
   ParensNode PartitionByItemNode PartitionByNode SelectAllNode SelectionNode SetOperationNode
   TupleNode UnaryOperationNode ValueListNode ValuesNode WhenNode WhereNode WithNode`);
+/** Nodes whose SQL never begins with a bracket. */
+const unbracketedKinds = nameSet(`AggregateFunctionNode CaseNode CastNode ColumnNode DataTypeNode
+  IdentifierNode JSONReferenceNode OperatorNode ReferenceNode ValueNode`);
 const joinProperties = nameSet("kind joinType table on");
 
 /** The last statements by their text and values, since most of them come again and again. */
@@ -122,7 +125,7 @@ class TablesIn {
         this.#uses.push(tableUseOf(node));
         return;
       case "RawNode":
-        this.#raw(node);
+        this.#judge(this.#flatten(node));
         return;
       case "CommonTableExpressionNameNode":
         this.#names.add(tableUseOf(node["table"] as Node).table);
@@ -171,8 +174,7 @@ class TablesIn {
     for (const source of sources) {
       const table = source.kind === "AliasNode" ? (source["node"] as Node) : source;
       if (table.kind !== "TableNode") {
-        if (!beginsWithSource(table)) this.trouble ??= "it names a table in SQL";
-        this.#see(source);
+        this.#judge(`from ${this.#flatten(source)}`);
         continue;
       }
       const use = tableUseOf(table);
@@ -194,30 +196,27 @@ class TablesIn {
     if (kind !== expected) this.bypass ??= unknownNode(`a node ${kind}`);
   }
 
-  #raw(node: Node): void {
-    const texts = node["sqlFragments"] as readonly string[];
-    const parameters = node["parameters"] as readonly Node[];
-    for (const [at, text] of texts.entries()) {
-      const isAfterTable = isTable(parameters[at - 1]);
-      const isBeforeTable = isTable(parameters[at]);
-      this.trouble ??= troubleIn(text, { isAfterTable, isBeforeTable, isAfterPart: at > 0 });
-    }
-    this.#see(parameters);
+  #judge(text: string): void {
+    this.trouble ??= troubleIn(text);
   }
-}
 
-/** Whether the node may stand after `from`, and is looked at in any case. */
-function isTable(node: Node | undefined): boolean {
-  return ["TableNode", "SelectQueryNode", "ParensNode", "AliasNode"].includes(node?.kind ?? "");
-}
-
-/** Whether what stands after `from` begins with a call, or with a node that is looked at. */
-function beginsWithSource(node: Node | undefined): boolean {
-  if (node?.kind !== "RawNode") return isTable(node) || node?.kind === "FunctionNode";
-  const texts = node["sqlFragments"] as readonly string[];
-  const [text = ""] = texts;
-  if (text.trim() !== "") return !namesTable(text) && !listsSources(texts.join(" "));
-  return beginsWithSource((node["parameters"] as readonly Node[])[0]);
+  /** The text of a node, with marks for the parts that are not text. Those are visited. */
+  #flatten(node: Node): string {
+    const { kind } = node;
+    if (kind === "RawNode") {
+      const parts = (node["parameters"] as readonly Node[]).map((one) => this.#flatten(one));
+      const texts = node["sqlFragments"] as readonly string[];
+      return texts.map((text, at) => text + (parts[at] ?? "")).join("");
+    }
+    if (kind === "ParensNode") return `(${this.#flatten(node["node"] as Node)})`;
+    if (kind === "AliasNode") {
+      return `${this.#flatten(node["node"] as Node)} as ${this.#flatten(node["alias"] as Node)}`;
+    }
+    this.#see(node);
+    if (kind === "TableNode" || kind === "FunctionNode") return sourceMark;
+    if (kind === "SelectQueryNode") return `(${sourceMark})`;
+    return unbracketedKinds.has(kind) ? valueMark : `(${valueMark})`;
+  }
 }
 
 /** Kysely puts no brackets around SQL text in a condition. */

@@ -19,6 +19,11 @@ type Model = {
 /** What a client knows of its schema at run time. */
 export type PrismaModels = { readonly models: Readonly<Record<string, Model>> };
 
+/** The fields that result extensions add to a model, with the fields that they are computed of. */
+export type ComputedFields = (
+  model: string,
+) => Readonly<Record<string, { readonly needs: readonly string[] }>> | undefined;
+
 const reads: ReadonlySet<string> = new Set(
   "findUnique findUniqueOrThrow findFirst findFirstOrThrow findMany count aggregate groupBy".split(
     " ",
@@ -28,6 +33,9 @@ const reads: ReadonlySet<string> = new Set(
 /** Names in the arguments of a read, besides those of fields. */
 const keywords = nameSet(`where select include omit orderBy cursor take skip distinct by having
   relationLoadStrategy AND OR NOT some every none is isNot _count _avg _sum _min _max _all`);
+
+/** Begins the name under which {@link PrismaTables.withNeeds} lists the needs of a field. */
+const neededBy = "needed by ";
 
 export function isRead(operation: string): boolean {
   return reads.has(operation);
@@ -62,6 +70,27 @@ export class PrismaTables {
     return [only === undefined ? own : { ...own, only }, ...uses.values()];
   }
 
+  /** The arguments as the database gets them: a selected computed field stands for its needs. */
+  withNeeds(model: string, args: unknown, computedOf: ComputedFields): unknown {
+    if (!isPlain(args)) return args;
+    const { fields = [] } = this.#models[model] ?? {};
+    const result = { ...(args as Fields) };
+    for (const clause of ["select", "include"]) {
+      if (!isPlain(result[clause])) continue;
+      const entries = Object.entries(result[clause] as Fields).flatMap(([name, value]) => {
+        const field = fields.find((one) => one.name === name);
+        const own = [name, field ? this.withNeeds(field.type, value, computedOf) : value];
+        const needs = clause === "select" ? computedOf(model)?.[name]?.needs : undefined;
+        if (needs === undefined) return [own];
+        // Under a name of their own, so that they never replace what the caller has selected.
+        const needed = value ? Object.fromEntries(needs.map((need) => [need, true])) : {};
+        return [...(field ? [own] : []), [neededBy + name, needed]];
+      });
+      result[clause] = Object.fromEntries(entries);
+    }
+    return result;
+  }
+
   /** Why a read bypasses the cache, if {@link of} cannot follow all its arguments. */
   unknownIn(model: string, args: unknown): string | undefined {
     const fields = this.#models[model]?.fields;
@@ -78,7 +107,7 @@ export class PrismaTables {
       const isOwn = columns.every((column) => /^(?:scalar|enum)$/.test(`${fieldOf(column)?.kind}`));
       let reason: string | undefined;
       if (field?.kind === "object") reason = this.unknownIn(field.type, value);
-      else if (field === undefined && (isList || keywords.has(name))) {
+      else if (field === undefined && (isList || keywords.has(name) || name.startsWith(neededBy))) {
         reason = this.unknownIn(model, value);
       } else if (!isOwn || columns.length === 0) reason = unknownNode(`"${name}"`);
       if (reason !== undefined) return reason;

@@ -6,7 +6,7 @@
 const safeCalls = new Set(
   `select distinct on where and or not in is as by when then else end between like ilike similar to
   escape exists any some all filter over partition within case array cast having union intersect
-  except returning values using for at zone with ordinality materialized
+  except limit offset returning values using for at zone with ordinality materialized
   varchar character varying char bit numeric decimal float time timestamp timestamptz interval
   count sum avg min max coalesce nullif greatest least lower upper initcap trim btrim ltrim rtrim
   length char_length octet_length substring substr position strpos left right concat concat_ws
@@ -27,9 +27,9 @@ const safeCalls = new Set(
   ts_headline similarity word_similarity`.split(/\s+/),
 );
 
-/** Words after which a table may follow, that change or lock rows, or that are functions alone. */
+/** Other words before a table, words that change or lock rows, and functions without brackets. */
 const unsafeWords = new Set(
-  `from join table into insert update delete merge share nowait skip
+  `table into insert update delete merge share nowait skip
   current_date current_time current_timestamp localtime localtimestamp current_user session_user
   system_user user current_role current_catalog current_schema`.split(/\s+/),
 );
@@ -53,32 +53,50 @@ const pieces = new RegExp(String.raw`'(?:[^']|'')*'|--|/\*|\$[$a-z_]|(${anyName}
 /** Texts that PostgreSQL reads as the present time. */
 const moments = /^\s*(?:now|today|tomorrow|yesterday)\s*$/i;
 
-/** What stands around a part of the text, by the ORM's own description. */
-export type Around = {
-  /** Whether a table, or a query in its place, stands before or after it. */
-  readonly isAfterTable?: boolean;
-  readonly isBeforeTable?: boolean;
-  /** Whether any interpolated part stands before it. */
-  readonly isAfterPart?: boolean;
-};
+/** In the text of a raw expression, stands for a table, query or call that the walker checks. */
+export const sourceMark = "\u0001";
+/** Stands for any other interpolated part: a value, a column or a name. */
+export const valueMark = "\u0002";
 
-/** Why the text may depend on something else than its operands; undefined = it does not. */
-export function troubleIn(
-  text: string,
-  { isAfterTable = false, isBeforeTable = false, isAfterPart = false }: Around = {},
-): string | undefined {
-  // Another table may follow the one that is known.
-  if (isAfterTable && /^[\s)]*(?:as\s+)?[\w"]*\s*,/i.test(text)) return "it lists tables in SQL";
-  if (isAfterPart && /^\s*\(/.test(text)) return "it calls a function whose name is interpolated";
-  const body = isBeforeTable ? text.replace(/(?:\bfrom|\bjoin)(?:\s+lateral)?[\s(]*$/i, "") : text;
-  // It compares, and reads nothing.
-  for (const [piece, name, bracket] of body.replace(/\bdistinct\s+from\b/gi, "").matchAll(pieces)) {
-    const word = name?.toLowerCase();
-    if (word === undefined) {
-      const isText = piece.startsWith("'");
-      if (!isText || isMoment(piece.slice(1, -1))) return `it contains ${piece}`;
-    } else if (unsafeWords.has(word)) return `it contains the SQL ${name}`;
-    else if (bracket !== undefined && !safeCalls.has(word)) return `it calls ${name}`;
+/** The same as `pieces`, with commas, brackets and marks. */
+const tokens = new RegExp(
+  String.raw`${pieces.source}|[${sourceMark}${valueMark}]\s*\(|[,()[\]]`,
+  "giu",
+);
+/** An item of a FROM list that is no table's name: a mark, a subquery or a call. */
+const checkedSource = new RegExp(String.raw`^[\s(]*(?:${sourceMark}|select\b(?!\$)|\w+\s*\()`, "i");
+const endsFromList = /^(?:select|where|group|having|order|limit|offset|union|intersect|except)$/;
+
+/**
+ * Why a raw expression may depend on something else than its operands; undefined = it does not.
+ * @param whole the whole expression, with marks for the parts that are not text
+ */
+export function troubleIn(whole: string): string | undefined {
+  // DISTINCT FROM compares, and LATERAL changes nothing about what follows it.
+  const text = whole.replace(/\bdistinct\s+from\b/gi, "=").replace(/\blateral\b/gi, " ");
+  /** For each open bracket, whether a comma there continues a FROM list. */
+  const inFromList = [false];
+  for (const { 0: token, 1: name, 2: bracket, index } of text.matchAll(tokens)) {
+    const word = name?.toLowerCase() ?? "";
+    const depth = inFromList.length - 1;
+    if (word === "from" || word === "join" || (token === "," && inFromList[depth])) {
+      const rest = text.slice(index + (name ?? token).length);
+      if (!checkedSource.test(rest)) {
+        return name && index > 0 ? `it contains the SQL ${name}` : "it names a table in SQL";
+      }
+      inFromList[depth] = true;
+    } else if (name !== undefined) {
+      if (unsafeWords.has(word)) return `it contains the SQL ${name}`;
+      if (bracket !== undefined && !safeCalls.has(word)) return `it calls ${name}`;
+      if (endsFromList.test(word) && text[index - 1] !== ".") inFromList[depth] = false;
+    } else if (token.startsWith("'")) {
+      if (isMoment(token.slice(1, -1))) return `it contains ${token}`;
+    } else if (token.length > 1) {
+      const isCall = token.endsWith("(");
+      return isCall ? "it calls a function whose name is interpolated" : `it contains ${token}`;
+    }
+    if (/[([]$/.test(token)) inFromList.push(false);
+    else if (/^[)\]]$/.test(token) && depth > 0) inFromList.pop();
   }
   return undefined;
 }
@@ -99,10 +117,15 @@ export function callsIn(text: string): string[] {
   return calls.map(([, name = ""]) => name.replaceAll('"', "").toLowerCase());
 }
 
-/** The functions that a SELECT or CALL names, besides those that depend on their operands only. */
+/** The functions that a statement names, besides those that depend on their operands only. */
 export function unknownCallsIn(text: string): string[] {
-  if (!/\b(?:select|call)\b/i.test(text)) return [];
-  return callsIn(text).filter((name) => !safeCalls.has(name));
+  // The body of a DO block may be a literal.
+  const code = isDoBlock(text) ? text.replaceAll("'", " ") : text;
+  return callsIn(code).filter((name) => !safeCalls.has(name));
+}
+
+function isDoBlock(text: string): boolean {
+  return /\bdo\b/i.test(text) && /(?:^|;)\s*do\b/i.test(wordsOf(text));
 }
 
 /** The first of these functions that may give something else for the same rows. */
@@ -150,30 +173,47 @@ export function changesSettings(text: string, isInTransaction: boolean): boolean
   if (isSet.test(words)) return true;
   // A temporary table hides another one of its name.
   if (/\bcreate\s+temp/i.test(words) && !/\bon\s+commit\s+drop\b/i.test(words)) return true;
-  // The third argument says whether the setting ends with the transaction.
-  const isLocal = (rest: string) => isInTransaction && /,\s*(?:true|'t(?:rue)?')\s*\)/i.test(rest);
-  return !text
+  if (isDoBlock(text) && codeChangesSettings(text)) return true;
+  return isInTransaction ? hasLastingSetConfig(text) : /\bset_config"?\s*\(/i.test(text);
+}
+
+/**
+ * Commands in procedural code that change a setting which results depend on. `SET name =` counts at
+ * the beginning of a statement only, since it may belong to an UPDATE.
+ */
+export const setCommand = [
+  String.raw`\b(?:re)?set\s+(?:session\s+)?"?(?:search_path|time\s+zone)`,
+  String.raw`\bset\s+(?:session\s+)?(?:schema|role|authorization)\s+[^=\s]`,
+  String.raw`(?:^|[;$]|\b(?:begin|then|else|loop))\s*(?:re)?set\s+(?:session\s+)?"?` +
+    String.raw`(?:all|role|authorization|timezone|datestyle|intervalstyle|\w+\.\w+)\b`,
+].join("|");
+
+/** Whether the body of a function or DO block changes a setting beyond its transaction. */
+export function codeChangesSettings(code: string): boolean {
+  return new RegExp(setCommand, "i").test(code) || hasLastingSetConfig(code);
+}
+
+/** A `set_config` ends with the transaction only if its third argument is literally true. */
+function hasLastingSetConfig(text: string): boolean {
+  const isLocal = /^\s*(?:is_local\s*=>\s*)?(?:true|'t(?:rue)?')(?:::bool(?:ean)?)?\s*$/i;
+  return text
     .split(/\bset_config"?\s*\(/i)
     .slice(1)
-    .every(isLocal);
+    .some((rest) => !isLocal.test(lastArgumentIn(rest)));
+}
+
+/** @param rest the text after the opening bracket of a call */
+function lastArgumentIn(rest: string): string {
+  let [depth, start] = [0, 0];
+  for (const { 0: token, index } of rest.matchAll(/'(?:[^']|'')*'|[,()]/g)) {
+    if (token === "(") depth++;
+    else if (token === "," && depth === 0) start = index + 1;
+    else if (token === ")" && depth-- === 0) return rest.slice(start, index);
+  }
+  return "";
 }
 
 /** Whether a part of a condition may loosen what stands beside it: `id = 1 and a or b`. */
 export function hasAlternative(text: string): boolean {
   return /\b(?:or|case)\b/i.test(wordsOf(text));
-}
-
-/** Whether text that stands after FROM has a second source, which may be a table. */
-export function listsSources(text: string): boolean {
-  let depth = 0;
-  for (const sign of wordsOf(text).match(/[,()[\]]/g) ?? []) {
-    if (sign !== ",") depth += "([".includes(sign) ? 1 : -1;
-    else if (depth === 0) return true;
-  }
-  return false;
-}
-
-/** Whether text that stands after FROM or JOIN begins with a table's name, not with a call. */
-export function namesTable(text: string): boolean {
-  return !/^\s*(?:lateral\s+)?[\w.]*\s*\(/i.test(text);
 }
