@@ -1,7 +1,6 @@
 // Calls of the gRPC API over `fetch`: the next node when one does not answer, and an end for every
 // wait.
 
-import { redacted, redactedIn } from "../../base/redaction.js";
 import type { ErrorCode } from "../../model/cache-error.js";
 import type { CallOptions } from "../call-options.js";
 import { type HttpTarget, httpTargetOf } from "../http-target.js";
@@ -52,8 +51,8 @@ export class FetchCalls {
     const given: readonly string[] = Array.isArray(endpoints) ? endpoints : [];
     this.#targets = given.flatMap((one) => httpTargetOf(String(one)) ?? []);
     if (given.length === 0 || this.#targets.length < given.length) {
-      const text = `endpoints are URLs, as ["https://cache-1:7501"], not ${JSON.stringify(endpoints)}`;
-      throw invalid(redactedIn(text, JSON.parse(JSON.stringify([endpoints]))));
+      // The value may hold a password.
+      throw invalid('endpoints are URLs, as ["https://cache-1:7501"]');
     }
     if (token !== undefined && this.#targets.some(({ authorization }) => authorization)) {
       throw invalid("give a token or a password in the endpoints, not both");
@@ -120,7 +119,7 @@ export class FetchCalls {
       const isOver = enough.signal.aborted;
       const text = isOver
         ? "no answer in time"
-        : `${redacted(url)} cannot be reached: ${String(cause)}`;
+        : `${new URL(url).origin} cannot be reached: ${String(cause)}`;
       const facts = { outcome: "indeterminate", retryable: !isOver, cause } as const;
       return new CacheError(isOver ? "INDETERMINATE" : "NO_PRIMARY", text, facts);
     } finally {
