@@ -35,6 +35,35 @@ export function redactedIn(message: string, input: unknown): string {
   }, message);
 }
 
+/**
+ * The message without the passwords of a command line. Programs split their arguments and resolve
+ * them as paths, so every part of a password is hidden, as are the credentials of any other URL.
+ */
+export function redactedArguments(message: string, args: readonly string[]): string {
+  // "n1@host:port" names a voter.
+  const secrets = args.flatMap((arg) => (/^[^:]*@/.test(arg) ? [] : secretPartsOf(arg)));
+  return secrets
+    .reduce((text, part) => text.replace(wholeWord(part), mask), message)
+    .replace(/([a-z]:\/+)[^\s"']*@/gi, `$1${mask}@`);
+}
+
+/** The runs of letters and digits that {@link redacted} hides, except the user name. */
+function secretPartsOf(text: string): string[] {
+  const shown = redacted(text);
+  if (shown === text) return [];
+  const start = shown.indexOf(mask);
+  const kept = shown.length - start - mask.length;
+  const hidden = text.slice(
+    start,
+    shown.lastIndexOf(mask) === start ? text.length - kept : undefined,
+  );
+  return hidden.replace(/^\w*:/, "").match(/[\p{L}\p{N}]+/gu) ?? [];
+}
+
+function wholeWord(word: string): RegExp {
+  return new RegExp(`(?<![\\p{L}\\p{N}])${word}(?![\\p{L}\\p{N}])`, "gu");
+}
+
 /** @param seen YAML's aliases can form cycles */
 function textsIn(input: unknown, seen: Set<unknown>): string[] {
   if (typeof input === "string") return [input];

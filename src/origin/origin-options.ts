@@ -7,7 +7,7 @@ import type { ImportOptions } from "../importer/importer.js";
 import { oldAddressOf } from "../importer/old-address.js";
 import { CacheError } from "../model/cache-error.js";
 import { namespaceNameProblem } from "../model/namespace-schema.js";
-import { checkedOptions, endpointsOnlyOf } from "../sdk/checked-options.js";
+import { checkedOptions, endpointsOnlyOf, unknownFieldName } from "../sdk/checked-options.js";
 import { encodingHint, httpTargetOf } from "../sdk/http-target.js";
 import { type ConnectOptions, endpointsProblem } from "../sdk/options.js";
 import type { SecurityOptions } from "../sdk/security-options.js";
@@ -222,8 +222,12 @@ function servicesOf(services: unknown): ReadonlyMap<string, ServiceSettings> {
     if (!/^https?:\/\/[^/?#{}]+[/?][^{}]*\{key\}[^{}]*$/.test(url)) {
       throw invalid(`${path}.url is no URL with {key} in its path or query; ${encodingHint}`);
     }
-    const headers = Object.entries(objectOf(`${path}.headers`, service["headers"] ?? {}));
-    const texts = headers.map(([name, text]) => [name, textOf(`${path}.headers.${name}`, text)]);
+    const named = objectOf(`${path}.headers`, service["headers"] ?? {});
+    const headers = Object.entries(named);
+    const texts = headers.map(([name, text]) => [
+      name,
+      textOf(`${path}.headers.${unknownFieldName(named, name)}`, text),
+    ]);
     if (authorization !== undefined) {
       if (headers.some(([name]) => name.toLowerCase() === "authorization")) {
         throw invalid(`${path} has a password in its URL and an Authorization header; remove one`);
@@ -340,7 +344,9 @@ function objectOf(path: string, given: unknown): Readonly<Record<string, unknown
 function demandAllowed(path: string, given: object, names: readonly string[]): void {
   const unknown = Object.keys(given).find((name) => !names.includes(name));
   if (unknown === undefined) return;
-  throw invalid(`${path}${unknown} is unknown; known are ${names.join(", ")}`);
+  throw invalid(
+    `${path}${unknownFieldName(given, unknown)} is unknown; known are ${names.join(", ")}`,
+  );
 }
 
 function invalid(message: string): CacheError {

@@ -2,7 +2,7 @@
 // front it keeps right.
 
 import { parseDuration } from "../model/quantity.js";
-import { checkedOptions, endpointsOnlyOf } from "../sdk/checked-options.js";
+import { checkedOptions, endpointsOnlyOf, unknownFieldName } from "../sdk/checked-options.js";
 import { encodingHint, type HttpTarget, httpTargetOf } from "../sdk/http-target.js";
 import type { ConnectOptions } from "../sdk/options.js";
 import { cloudflare, type FrontCache, fastly, invalid, varnish } from "./front-cache.js";
@@ -81,7 +81,9 @@ export function purgeSettings(options: PurgeOptions): PurgeSettings {
 function settingsOf(options: PurgeOptions): PurgeSettings {
   for (const name of Object.keys(options)) {
     if (allowed.has(name as keyof PurgeOptions)) continue;
-    throw invalid(`${name} is no option; known are ${[...allowed].join(", ")}`);
+    throw invalid(
+      `${unknownFieldName(options, name)} is no option; known are ${[...allowed].join(", ")}`,
+    );
   }
   const { cache, tls, token, purge, name = "purge", state, again = usualAgain } = options;
   const endpoints = typeof cache === "string" ? [cache] : cache;
@@ -115,7 +117,8 @@ function frontOf(options: FrontOptions): FrontCache {
   if (typeof options !== "object" || options === null) throw invalid("purge lists caches");
   for (const name of Object.keys(options)) {
     if (frontNames.includes(name as keyof FrontOptions)) continue;
-    throw invalid(`${name} is no option of a cache; known are ${frontNames.join(", ")}`);
+    const shown = unknownFieldName(options, name);
+    throw invalid(`${shown} is no option of a cache; known are ${frontNames.join(", ")}`);
   }
   const { varnish: url, nginx, fastly: service, cloudflare: zone, by = "bans" } = options;
   const named = [url, nginx, service, zone].filter((one) => one !== undefined);

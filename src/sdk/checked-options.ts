@@ -19,6 +19,15 @@ export function checkedOptions<Options, Settings>(
   }
 }
 
+/**
+ * What to call an unknown field in a message. In YAML's `{ … }`, the commas of an unquoted password
+ * turn its parts into fields without a value.
+ */
+export function unknownFieldName(given: object, name: string): string {
+  const hasValue = (given as Readonly<Record<string, unknown>>)[name] !== null;
+  return hasValue ? name : "(a field without a value; quote text that has commas)";
+}
+
 /** The field `endpoints_only`, which is text if an environment variable gave it. */
 export function endpointsOnlyOf(given: unknown): boolean | undefined {
   if (given === undefined || typeof given === "boolean") return given;

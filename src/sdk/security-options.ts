@@ -3,6 +3,7 @@
 import { CacheError } from "../model/cache-error.js";
 import { tokenIn } from "../model/user.js";
 import type { SecuritySettings, TlsOptions, TokenSource } from "./call/secure-channel.js";
+import { unknownFieldName } from "./checked-options.js";
 
 export type SecurityOptions = {
   /**
@@ -53,7 +54,9 @@ export function securityOf(
 
 function checkedTls(tls: TlsOptions): TlsOptions {
   for (const [name, value] of Object.entries(tls)) {
-    if (!tlsFields.has(name)) throw invalid(`tls.${name} is unknown; known are ca, cert and key`);
+    if (!tlsFields.has(name)) {
+      throw invalid(`tls.${unknownFieldName(tls, name)} is unknown; known are ca, cert and key`);
+    }
     if (value !== undefined && typeof value !== "string") {
       throw invalid(`tls.${name} is text in PEM form, or the path of a file with it`);
     }

@@ -8,6 +8,7 @@ import { onEndSignal } from "../platform/end-signals.js";
 import { openPinoLogger } from "../platform/pino-logger.js";
 import { issue, makeAuthority } from "./certificates/authority.js";
 import { defaultDays } from "./certificates/certificate-files.js";
+import { printFailure } from "./config/failure.js";
 import { type FlagSpecs, type Flags, helpText, parseFlags, UsageError } from "./config/flags.js";
 
 const specs: FlagSpecs = {
@@ -71,6 +72,6 @@ function labelIn(flags: Flags, flag: string): string {
 for (const stream of [process.stdout, process.stderr]) stream.on("error", () => undefined);
 onEndSignal(() => process.exit(0));
 run(process.argv.slice(3)).catch((error: unknown) => {
-  process.stderr.write(`holdfast: ${error instanceof Error ? error.message : String(error)}\n`);
+  printFailure(error);
   process.exit(error instanceof UsageError ? 2 : 1);
 });

@@ -10,6 +10,7 @@ import { limits } from "../model/limits.js";
 import { DataDirectoryError } from "../platform/data-directory-error.js";
 import { onEndSignal } from "../platform/end-signals.js";
 import { AddressInUseError, busyAddresses } from "../platform/free-ports.js";
+import { printFailure } from "./config/failure.js";
 import {
   exitCodeOfStart,
   type FlagSpecs,
@@ -66,7 +67,7 @@ function main(): void {
       error instanceof AddressInUseError ||
       error instanceof CacheError;
     const text = error instanceof Error && !isExpected ? error.stack : (error as Error).message;
-    process.stderr.write(`holdfast: ${text}\n`);
+    printFailure(text);
     process.exit(exitCodeOfStart(error));
   });
 }

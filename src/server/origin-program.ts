@@ -8,6 +8,7 @@ import { type OriginStatus, OriginWorker } from "../origin/origin-worker.js";
 import { onEndSignal } from "../platform/end-signals.js";
 import { openPinoLogger } from "../platform/pino-logger.js";
 import { PrometheusMetrics } from "../platform/prometheus-metrics.js";
+import { printFailure } from "./config/failure.js";
 import { type FlagSpecs, helpText, parseFlags, UsageError } from "./config/flags.js";
 import { type OriginFile, readOriginFile } from "./origin-file.js";
 
@@ -116,6 +117,6 @@ function notReady({ state, trouble }: OriginStatus): string | undefined {
 for (const stream of [process.stdout, process.stderr]) stream.on("error", () => undefined);
 onEndSignal(() => process.exit(0));
 run(process.argv.slice(3)).catch((error: unknown) => {
-  process.stderr.write(`holdfast: ${databaseTrouble(error)}\n`);
+  printFailure(databaseTrouble(error));
   process.exit(error instanceof UsageError ? 2 : 1);
 });

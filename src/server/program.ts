@@ -9,6 +9,7 @@ import { onEndSignal } from "../platform/end-signals.js";
 import { AddressInUseError } from "../platform/free-ports.js";
 import { formatStore } from "../platform/level-log-store.js";
 import { releaseVersion } from "../platform/release.js";
+import { printFailure } from "./config/failure.js";
 import { exitCodeOfStart, helpText, parseFlags, UsageError } from "./config/flags.js";
 import {
   type NodeConfig,
@@ -163,11 +164,11 @@ function endOnSignals(running: RunningNode, stopMsMax: number): void {
 
 /** Ends the process with one line, and tells the starter first if there is one. */
 function fail(message: string, code: 1 | 2, storeIsLost = false): void {
-  process.stderr.write(`holdfast: ${message}\n`);
+  const shown = printFailure(message);
   const exit = (): void => process.exit(code);
   if (process.send === undefined || !process.connected) exit();
   setTimeout(exit, noticeMsMax);
-  const firstLine = message.split("\n", 1)[0] ?? "";
+  const firstLine = shown.split("\n", 1)[0] ?? "";
   tellStarter({ kind: "failed", message: firstLine, storeIsLost }, exit);
 }
 

@@ -9,6 +9,7 @@ import { PrometheusMetrics } from "../platform/prometheus-metrics.js";
 import { type PurgeOptions, purgeSettings } from "../purge/purge-options.js";
 import { type PurgeStatus, PurgeWorker } from "../purge/purge-worker.js";
 import { address } from "./config/address.js";
+import { printFailure } from "./config/failure.js";
 import { type FlagSpecs, helpText, parseFlags, UsageError } from "./config/flags.js";
 import { readYaml } from "./config/yaml-file.js";
 
@@ -88,6 +89,6 @@ function notReady({ following, troubles }: PurgeStatus): string | undefined {
 for (const stream of [process.stdout, process.stderr]) stream.on("error", () => undefined);
 onEndSignal(() => process.exit(0));
 run(process.argv.slice(3)).catch((error: unknown) => {
-  process.stderr.write(`holdfast: ${error instanceof Error ? error.message : String(error)}\n`);
+  printFailure(error);
   process.exit(error instanceof UsageError ? 2 : 1);
 });

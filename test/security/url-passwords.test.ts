@@ -10,12 +10,18 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest
 import { redacted } from "../../src/base/redaction.js";
 import { type OriginOptions, originSettings } from "../../src/origin/origin-options.js";
 import { sourcesOf } from "../../src/origin/sources/sources.js";
-import { type FrontOptions, purgeSettings } from "../../src/purge/purge-options.js";
+import {
+  type FrontOptions,
+  type PurgeOptions,
+  purgeSettings,
+} from "../../src/purge/purge-options.js";
 import { connect as connectByFetch } from "../../src/sdk/fetch.js";
 import { resolveOptions } from "../../src/sdk/options.js";
 import { address } from "../../src/server/config/address.js";
 import { parseFlags } from "../../src/server/config/flags.js";
+import { readYaml } from "../../src/server/config/yaml-file.js";
 import { readOriginFile } from "../../src/server/origin-file.js";
+import { endOf, launch, programs } from "../built-programs.js";
 import { cachectl } from "../cli/run-cachectl.js";
 
 const cache = "127.0.0.1:7401";
@@ -141,6 +147,9 @@ describe("a mistyped URL", () => {
     "a CDN's API": (api) => frontOf({ fastly: "s", token: "t", api }),
     "a list instead of a purge target": (url) => frontOf({ varnish: [url] as never }),
     "a value in YAML": (url) => inFile(`postgres: ${url}`),
+    "a service in braces": (url) => inFile(`services: { shop: { url: ${url} } }`),
+    "a list in brackets": (url) =>
+      inFile(`postgres: postgres://db\ntables: ${JSON.stringify(tables)}\nreplicas: [${url}]`),
     "an open quotation in YAML": (url) => inFile(`postgres: "${url}`),
     "a tag in YAML": (url) => inFile(`postgres: !${url} x`),
     "an alias in YAML": (url) => inFile(`postgres: *${url}`),
@@ -160,6 +169,45 @@ describe("a mistyped URL", () => {
 
   it.each(Object.entries(places))("shows no password as %s", async (_, use) => {
     for (const url of urls) expect(await shownBy(() => use(url)), url).not.toMatch(/kiwi|plum/);
+  });
+
+  it.each([
+    "services: { shop: { url: URL } }",
+    "services: { shop: URL }",
+    "services: { shop: { url: 'http://shop/{key}', headers: { referer: URL } } }",
+    "import: { url: URL }",
+    "postgres: postgres://db\ntables: { users: { namespace: users, key: '{id}' } }\nreplicas: [URL]",
+    "purge: [{ varnish: URL }]",
+    "purge: [URL]",
+  ])("shows no part of an unquoted password with commas in %j", async (line) => {
+    for (const password of ["kiwi,plum", "a,kiwi,plum", "1,kiwi,2,plum", ",kiwi,"]) {
+      const path = join(folder, "commas.yaml");
+      writeFileSync(
+        path,
+        `cache: ${cache}\n${line.replace("URL", `http://user:${password}@old:1`)}`,
+      );
+      const read = line.startsWith("purge")
+        ? () => purgeSettings(readYaml(path, {}) as PurgeOptions)
+        : () => readOriginFile(path, {});
+      expect(await shownBy(read), password).not.toMatch(/kiwi|plum/);
+    }
+  });
+
+  it.each([
+    "origin --config URL",
+    "purge --config=URL",
+    "--config URL",
+    "--id n1 --data FOLDER --voters URL",
+    "dev --nodes URL",
+  ])("shows no password in holdfast %s", async (line) => {
+    const url = "postgres://user:kiwi,plum/fig@127.0.0.1:port/db";
+    const run = launch(
+      programs.node,
+      line.replace("URL", url).replace("FOLDER", folder).split(" "),
+    );
+    expect(await endOf(run)).toBe(2);
+    expect(run.errors()).toContain("***");
+    expect(run.errors()).not.toMatch(/kiwi|plum|\bfig/);
   });
 
   it.each([

@@ -1,5 +1,6 @@
 // `holdfast --processes N`. It loads little, since the nodes are processes of their own.
 
+import { printFailure } from "../config/failure.js";
 import { exitCodeOfStart, type Flags, parseFlags, UsageError } from "../config/flags.js";
 import { type NodeConfig, nodeFlags, readNodeConfig } from "../config/node-config.js";
 import { ProcessGroup } from "./group.js";
@@ -27,6 +28,6 @@ try {
   if (config === undefined || processes === 1) await import("../program.js");
   else new ProcessGroup(planProcesses(flags, config, processes), say).run();
 } catch (error) {
-  say(error instanceof Error ? error.message : String(error));
+  printFailure(error);
   process.exitCode = exitCodeOfStart(error);
 }
