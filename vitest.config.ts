@@ -27,7 +27,7 @@ const longFiles = {
     "test/queues/**/*.test.ts",
     "test/server/{documented-fields,local-cluster,processes,reload}.test.ts",
     "test/redis/{like-redis,large-steps}.test.ts",
-    "test/sdk/reconnect.test.ts",
+    "test/sdk/{reconnect,unreachable-addresses}.test.ts",
     "test/simulation/live-smoke.test.ts",
     "test/compat/stores.test.ts",
     "test/console/page.test.ts",

@@ -44,6 +44,8 @@ async function viewsOf(context: Context): Promise<readonly (RaftView | Silent)[]
   const status = await context.client.admin.status().catch(() => undefined);
   const first = await asked;
   if (status === undefined) return first;
+  // With the map, the client checks that each address leads to its node.
+  await context.connected().catch(() => undefined);
   const members = status.nodes.filter(({ state }) => state !== "GONE");
   return Promise.all(
     members.map(({ id, address }) => {

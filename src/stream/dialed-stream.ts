@@ -6,7 +6,7 @@ import { connect as connectSecurely, type PeerCertificate, type SecureContext } 
 import { status } from "@grpc/grpc-js";
 import type { DirectWrite } from "./descriptor.js";
 import type { Ending, FrameListener, FrameStream } from "./frame-stream.js";
-import { encodeOpening, type Opening } from "./packets.js";
+import { decodeAcceptance, encodeOpening, type Opening } from "./packets.js";
 import { type Loss, type Patience, SocketStream } from "./socket-stream.js";
 
 /** What a connection with TLS shows, and whom it accepts. */
@@ -32,6 +32,12 @@ export type DialOptions = Opening & {
    * @param wasConnected false = no connection could be made at all
    */
   readonly fallBack: (wasConnected: boolean) => FrameStream | undefined;
+  /**
+   * Whether the socket leads to the right cluster. Frames wait for the result, and take the call
+   * if it is false. Never rejects. Default: it does.
+   * @param clusterId as the node names it on the socket; empty = it names none
+   */
+  readonly verify?: ((clusterId: string) => Promise<boolean>) | undefined;
   /** See {@link SocketStream}. */
   readonly direct?: DirectWrite;
   /** Makes a connection without TLS. Default: `net.connect`. */
@@ -56,6 +62,7 @@ export class DialedStream implements FrameStream {
   #waiting: Write[] = [];
   #timer: NodeJS.Timeout | undefined;
   #wasConnected = false;
+  #phase: "opening" | "verifying" | "closed" = "opening";
   #isPaused = false;
   #isEnded = false;
 
@@ -65,7 +72,7 @@ export class DialedStream implements FrameStream {
     const socket = dial(options, () => this.#connected());
     this.#socket = new SocketStream(socket, patience, options.frameBytesMax, options.direct);
     this.#socket.listen({
-      frame: (bytes) => (this.#carrier ? this.#listener?.frame(bytes) : this.#accepted()),
+      frame: (bytes) => (this.#carrier ? this.#listener?.frame(bytes) : this.#accepted(bytes)),
       closed: (ending) => this.#socketClosed(ending),
     });
     this.#socket.write(encodeOpening(options), () => undefined);
@@ -107,9 +114,21 @@ export class DialedStream implements FrameStream {
     this.#timer = setTimeout(() => setImmediate(giveUp), answerMsMax).unref();
   }
 
-  #accepted(): void {
-    this.#options.onAccepted?.();
-    this.#choose(this.#socket);
+  #accepted(acceptance: Buffer): void {
+    if (this.#phase !== "opening") return;
+    const { onAccepted, verify } = this.#options;
+    onAccepted?.();
+    if (verify === undefined) {
+      this.#choose(this.#socket);
+      return;
+    }
+    clearTimeout(this.#timer);
+    this.#phase = "verifying";
+    void verify(decodeAcceptance(acceptance)).then((isVerified) => {
+      if (this.#phase === "closed" || this.#isEnded) return;
+      if (isVerified) this.#choose(this.#socket);
+      else this.#socket.destroy();
+    });
   }
 
   #choose(carrier: FrameStream): void {
@@ -122,6 +141,7 @@ export class DialedStream implements FrameStream {
 
   #socketClosed(ending: Ending | Loss): void {
     clearTimeout(this.#timer);
+    this.#phase = "closed";
     const loss = "loss" in ending ? ending.loss : undefined;
     if (this.#carrier !== undefined || this.#isEnded) {
       if (loss !== undefined && !this.#isEnded) this.#options.onLost?.();
@@ -129,7 +149,9 @@ export class DialedStream implements FrameStream {
       return;
     }
     // A node that refuses in words would refuse the call, too, and silence says nothing of gRPC.
-    const isForeign = loss === "broken" || ending.code === status.CANCELLED;
+    // But a refusal on a socket that is not verified may be another cluster's.
+    const isUnverified = loss === undefined && this.#options.verify !== undefined;
+    const isForeign = isUnverified || loss === "broken" || ending.code === status.CANCELLED;
     const call = isForeign ? this.#options.fallBack(this.#wasConnected) : undefined;
     if (call === undefined) {
       this.#listener?.closed({ ...ending, isUnsent: true });

@@ -110,7 +110,7 @@ export class PacketReader {
   }
 }
 
-/** The first frame of the side that dials. The other side answers with an empty frame, or ends. */
+/** The first frame of the side that dials. The other side accepts it with a frame, or ends. */
 export type Opening = {
   /** The gRPC method whose messages the frames are, such as "/cache.v1.CacheService/Session". */
   readonly path: string;
@@ -118,7 +118,7 @@ export type Opening = {
   readonly authorization?: string | undefined;
 };
 
-// Openings and endings are protobuf messages: field 1 is a number, fields 2 and 3 are bytes.
+// Openings, acceptances and endings are protobuf: field 1 is a number, fields 2 and 3 are bytes.
 const numberKey = 0x08;
 const firstKey = 0x12;
 const secondKey = 0x1a;
@@ -134,6 +134,18 @@ export function encodeOpening({ path, authorization }: Opening): Buffer {
 export function decodeOpening(bytes: Buffer): Opening | undefined {
   const fields = fieldsOf(bytes);
   return fields && { path: String(fields.first ?? ""), authorization: fields.second?.toString() };
+}
+
+/** The accepting side's first frame. Earlier releases send it empty, and ignore its bytes. */
+export function encodeAcceptance(clusterId: string): Buffer {
+  const writer = new FrameWriter(256);
+  writer.text(firstKey, clusterId);
+  return writer.written;
+}
+
+/** The cluster id in an acceptance; empty = it names none. */
+export function decodeAcceptance(bytes: Buffer): string {
+  return String(fieldsOf(bytes)?.first ?? "");
 }
 
 export function encodeEnding({ code, details, error }: Ending): Buffer {

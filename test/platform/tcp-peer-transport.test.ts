@@ -72,7 +72,12 @@ type Door = { readonly port: number; close(): void };
 
 async function socketDoor(accept: (stream: FrameStream) => void, port: number): Promise<Door> {
   const handlers = new Map([[exchange.path, accept]]);
-  const door = new FrameListener({ guard: openGuard, handlers, frameBytesMax });
+  const door = new FrameListener({
+    guard: openGuard,
+    clusterId: () => "c",
+    handlers,
+    frameBytesMax,
+  });
   const shared = new SharedPort({
     http2: (socket) => socket.destroy(),
     frames: (socket) => door.accept(socket),

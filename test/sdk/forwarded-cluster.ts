@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { readNodeConfig } from "../../src/server/config/node-config.js";
+import { readNodeConfig, readNodeFields } from "../../src/server/config/node-config.js";
 import { type RunningNode, startNode } from "../../src/server/node/start-node.js";
 import { eventually } from "../eventually.js";
 import { freePort } from "../server/one-node.js";
@@ -15,6 +15,8 @@ export type ForwardedNode = {
   /** Where it listens. */
   readonly address: string;
   readonly advertised: Forwarder;
+  /** How often it has read its configuration again. */
+  reloads: number;
 };
 
 export type ForwardedCluster = AsyncDisposable & { readonly nodes: readonly ForwardedNode[] };
@@ -27,9 +29,10 @@ export async function startForwardedCluster(
   const nodes: ForwardedNode[] = [];
   for (let at = 1; at <= count; at++) {
     const address = `127.0.0.1:${await freePort()}`;
-    nodes.push({ id: `n${at}`, address, advertised: await Forwarder.start(address) });
+    nodes.push({ id: `n${at}`, address, advertised: await Forwarder.start(address), reloads: 0 });
   }
-  const start = async ({ id, address, advertised }: ForwardedNode): Promise<RunningNode> => {
+  const start = async (node: ForwardedNode): Promise<RunningNode> => {
+    const { id, address, advertised } = node;
     const others = nodes.filter((one) => one.id !== id);
     const flags = {
       id,
@@ -45,8 +48,13 @@ export async function startForwardedCluster(
       "lease-ms": "10000",
       ...(await flagsOf(id)),
     };
-    return startNode(readNodeConfig(new Map(Object.entries(flags)), "/"), (reason) => {
+    const given = new Map(Object.entries(flags));
+    const ended = (reason: string): never => {
       throw new Error(reason);
+    };
+    return startNode(readNodeConfig(given, "/"), ended, () => {
+      node.reloads++;
+      return readNodeFields(given, "/");
     });
   };
   const running = await Promise.all(nodes.map(start));

@@ -1,6 +1,7 @@
 // A port on loopback that behaves like a tunnel, a closed port or a firewall that drops packets.
 import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
+import { headerBytes, preface } from "../../src/stream/packets.js";
 import { freePort } from "../server/one-node.js";
 
 /** "host:port" to forward to, or what happens to connections instead. */
@@ -10,6 +11,10 @@ export class Forwarder implements Disposable {
   readonly address: string;
   /** Accepted since the last {@link set}. */
   connections = 0;
+  /** Those of them that carry plain frames. */
+  readonly frameSockets: Socket[] = [];
+  /** Whether nodes seem to be of an earlier release, which names no cluster on a socket. */
+  hidesCluster = false;
   readonly #port: number;
   readonly #sockets = new Set<Socket>();
   #server: Server | undefined;
@@ -30,6 +35,7 @@ export class Forwarder implements Disposable {
   async set(behaviour: Behaviour): Promise<void> {
     this.#behaviour = behaviour;
     this.connections = 0;
+    this.frameSockets.length = 0;
     for (const socket of this.#sockets) socket.destroy();
     if (behaviour === "refuse") {
       this.#server?.close();
@@ -38,6 +44,12 @@ export class Forwarder implements Disposable {
       this.#server = createServer({ noDelay: true }, (socket) => this.#accept(socket));
       await once(this.#server.listen(this.#port, "127.0.0.1"), "listening");
     }
+  }
+
+  /** Changes the target of new connections and ends only those with plain frames. */
+  repoint(target: string): void {
+    this.#behaviour = target;
+    for (const socket of this.frameSockets.splice(0)) socket.destroy();
   }
 
   [Symbol.dispose](): void {
@@ -51,7 +63,13 @@ export class Forwarder implements Disposable {
     else {
       const port = Number(this.#behaviour.split(":")[1]);
       const target = connect({ port, host: "127.0.0.1", noDelay: true });
-      socket.pipe(target).pipe(socket);
+      socket.once(
+        "data",
+        (first: Buffer) => first[0] === preface[0] && this.frameSockets.push(socket),
+      );
+      socket.pipe(target);
+      if (this.hidesCluster) pipeWithEmptyAcceptance(target, socket);
+      else target.pipe(socket);
       ends.push(target);
     }
     for (const end of ends) {
@@ -63,4 +81,20 @@ export class Forwarder implements Disposable {
       });
     }
   }
+}
+
+function pipeWithEmptyAcceptance(node: Socket, client: Socket): void {
+  const payloadAt = preface.length + headerBytes;
+  let head = Buffer.alloc(0);
+  const take = (bytes: Buffer): void => {
+    head = Buffer.concat([head, bytes]);
+    if (head[0] === preface[0]) {
+      const end = payloadAt + (head.length < payloadAt ? 0 : head.readUInt32BE(payloadAt - 4));
+      if (head.length < end) return;
+      head = Buffer.concat([preface, Buffer.alloc(headerBytes), head.subarray(end)]);
+    }
+    client.write(head);
+    node.off("data", take).pipe(client);
+  };
+  node.on("data", take);
 }

@@ -13,14 +13,13 @@ import {
   type sendUnaryData,
   type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
-import { CacheError } from "../../model/cache-error.js";
 import type { NodeId } from "../../model/ids.js";
 import { credentialsFor, tlsChannelOptions } from "../../platform/peer/peer-credentials.js";
 import type { TlsMaterial } from "../../platform/tls-material.js";
 import { endingOf, statusOf } from "../../stream/grpc-stream.js";
+import { unsentEnding } from "../../stream/unsent.js";
 import { directly, targetOf } from "../../wire/dialing.js";
 import { relayedPaths, relayHeader } from "../../wire/relay.js";
-import { asCacheError, errorStatus } from "./error-status.js";
 import { callerOf } from "./guarded.js";
 import { MalformedRequest } from "./malformed-request.js";
 
@@ -87,7 +86,8 @@ export class NodeRelay {
       try {
         upstream = this.#upstreamOf(call);
       } catch (error) {
-        const refusal = errorStatus(asCacheError(error));
+        // To the caller, the node is unreachable. An error would pass for that node's own.
+        const refusal = statusOf(unsentEnding((error as Error).message));
         if (send === undefined) call.emit("error", refusal);
         else send(refusal);
         return;
@@ -98,7 +98,7 @@ export class NodeRelay {
     };
   }
 
-  /** undefined = this node serves the call. @throws {CacheError} when it cannot be relayed */
+  /** undefined = this node serves the call. @throws {Error} when it cannot be relayed */
   #upstreamOf(call: StreamCall | UnaryCall): Upstream | undefined {
     const { self, clusterId, addressOf, material } = this.#backend;
     const [wanted] = call.metadata.get(relayHeader);
@@ -106,18 +106,18 @@ export class NodeRelay {
     if (wanted === undefined || (call as UnaryCall).request instanceof MalformedRequest) return;
     const node = String(wanted) as NodeId;
     if (cluster !== undefined && (node !== self || cluster !== clusterId())) {
-      throw new CacheError("NO_PRIMARY", `the address of ${node} leads to another node`);
+      throw new Error(`the address of ${node} leads to another node`);
     }
     if (node === self) return undefined;
     const address = addressOf(node);
-    if (address === undefined) throw new CacheError("NOT_FOUND", `there is no node ${node}`);
+    if (address === undefined) throw new Error(`there is no node ${node}`);
     // The other node would see this node's certificate, and grant its permissions.
     if (callerOf(call).shown?.kind === "certificate") {
       const text = `calls for ${node} are relayed only with a token, not with a client certificate`;
-      throw new CacheError("UNIMPLEMENTED", text);
+      throw new Error(text);
     }
     if (this.#calls.size >= relayedMax) {
-      throw new CacheError("OVERLOADED", `this node relays ${relayedMax} calls already`);
+      throw new Error(`this node relays ${relayedMax} calls already`);
     }
     const headers = new Metadata();
     headers.set(relayHeader, node);

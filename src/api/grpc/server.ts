@@ -156,8 +156,8 @@ export class GrpcServer {
       [sessionMethod.path, serveRequests],
       [exchangeMethod.path, servePeer],
     ]);
-    const { guard } = context;
-    this.#frames = new FrameListener({ guard, handlers, frameBytesMax: receivedBytesMax });
+    const terms = { guard: context.guard, clusterId: options.relay.clusterId };
+    this.#frames = new FrameListener({ ...terms, handlers, frameBytesMax: receivedBytesMax });
     // Connections are secure before gRPC sees them, so it needs no credentials of its own.
     const injector = this.#server.createConnectionInjector(ServerCredentials.createInsecure());
     this.#port = new SharedPort({

@@ -6,6 +6,7 @@ import { cache } from "../../gen/messages.js";
 import { CacheError, isErrorCode, type Outcome } from "../../model/cache-error.js";
 import type { Ending } from "../../stream/frame-stream.js";
 import { endingOf } from "../../stream/grpc-stream.js";
+import { unsentPrefix } from "../../stream/unsent.js";
 import { dialFailure } from "../../wire/dialing.js";
 import { FrameError } from "../../wire/frame-reader.js";
 import type { ShardView } from "../map/shard-view.js";
@@ -98,14 +99,6 @@ export function errorOfEnding(ending: Ending, address: string): CacheError {
     default:
       return plain("INDETERMINATE", "dropped", `call to ${address} failed: ${text}`);
   }
-}
-
-/** Marks the statuses of calls that this client held back: grpc-js passes on only their text. */
-const unsentPrefix = "not sent: ";
-
-/** The ending of a call or stream that never left this process. */
-export function unsentEnding(reason: string, code: status = status.UNAVAILABLE): Ending {
-  return { code, details: `${unsentPrefix}${reason}`, isUnsent: true };
 }
 
 /** The connection was lost after the request was sent. */

@@ -157,9 +157,14 @@ export class ChannelPool {
    * Opens a request stream, on a socket if the node takes it. Whatever keeps a socket from being
    * made, the channel meets too: it names the cause, and paces further attempts.
    * @param channel carries the stream if no socket does
+   * @param verify decides whether a socket may
    * @throws {CacheError} SHUTTING_DOWN when the pool is closed
    */
-  requestStream(address: string, channel = (): Client => this.channel(address)): FrameStream {
+  requestStream(
+    address: string,
+    channel = (): Client => this.channel(address),
+    verify?: DialOptions["verify"],
+  ): FrameStream {
     const { path } = cacheServiceDefinition.session;
     const { socket, health, now } = this.#parts;
     const call = (): FrameStream => openCall(channel(), path);
@@ -170,6 +175,7 @@ export class ChannelPool {
         ...socket(address),
         address,
         path,
+        verify,
         connect: connectCopying,
         // A batch of large values has no fixed limit.
         frameBytesMax: never,
@@ -180,6 +186,25 @@ export class ChannelPool {
       });
     } catch {
       return call();
+    }
+  }
+
+  /**
+   * Lends a channel with a new connection, which ends afterwards.
+   * @throws {CacheError} SHUTTING_DOWN when the pool is closed
+   */
+  async withNewChannel<Result>(
+    address: string,
+    use: (client: Client) => Promise<Result>,
+  ): Promise<Result> {
+    this.checkOpen();
+    const ending = new AbortController();
+    const client = this.#parts.make(address, ending.signal);
+    try {
+      return await use(client);
+    } finally {
+      client.close();
+      ending.abort();
     }
   }
 

@@ -4,7 +4,7 @@
 import { type ChannelInterface, type Deadline, type Metadata, status } from "@grpc/grpc-js";
 import type { Ending, FrameListener, FrameStream } from "../../stream/frame-stream.js";
 import { statusOf } from "../../stream/grpc-stream.js";
-import { unsentEnding } from "./call-failure.js";
+import { unsentEnding } from "../../stream/unsent.js";
 
 /** A call of grpc-js, below serialization. */
 export type RawCall = ReturnType<ChannelInterface["createCall"]>;

@@ -5,8 +5,8 @@ import { type Client, connectivityState, type ServiceError, status } from "@grpc
 import { topologyServiceDefinition } from "../../gen/services.js";
 import type { Ending } from "../../stream/frame-stream.js";
 import { endingOf } from "../../stream/grpc-stream.js";
+import { unsentEnding } from "../../stream/unsent.js";
 import { dialFailure } from "../../wire/dialing.js";
-import { unsentEnding } from "./call-failure.js";
 import type { ChannelPool } from "./channel-pool.js";
 
 export type Identity = {
@@ -43,6 +43,13 @@ export class Identities {
     const asked = this.#inFlight.get(client) ?? this.#request(client);
     this.#inFlight.set(client, asked);
     return asked;
+  }
+
+  /** Asks on a new connection: an established one does not show where the address leads now. */
+  askAnew(address: string): Promise<Identity | Ending> {
+    return this.#pool
+      .withNewChannel(address, (client) => this.#request(client))
+      .catch((error: unknown) => unsentEnding(String(error)));
   }
 
   #request(client: Client): Promise<Identity | Ending> {
@@ -87,7 +94,7 @@ function isReady(client: Client): boolean {
 
 function failureOf(error: ServiceError): Ending {
   const ending = endingOf(error);
-  // The node's own error, such as UNAUTHENTICATED, applies to the waiting call too.
+  // The node's own error, such as UNAUTHENTICATED, may apply to the waiting call too.
   if (ending.error !== undefined) return ending;
   const isLate = ending.code === status.DEADLINE_EXCEEDED;
   return unsentEnding(isLate ? "it does not respond" : dialFailure(ending.details));

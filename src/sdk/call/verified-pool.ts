@@ -7,10 +7,11 @@
 import { type ChannelInterface, Client, credentials } from "@grpc/grpc-js";
 import { adminServiceDefinition } from "../../gen/services.js";
 import type { Ending, FrameStream } from "../../stream/frame-stream.js";
+import { unsentEnding } from "../../stream/unsent.js";
 import { targetOf } from "../../wire/dialing.js";
 import { relayedPaths, relayHeader } from "../../wire/relay.js";
 import type { ClusterMap } from "../map/shard-view.js";
-import { unsentEnding } from "./call-failure.js";
+import { errorOfEnding } from "./call-failure.js";
 import type { ChannelPool } from "./channel-pool.js";
 import { HeldCall, HeldStream, type RawCall } from "./held-calls.js";
 import { Identities, type Identity } from "./identities.js";
@@ -51,6 +52,7 @@ const recheckMs = 5000;
 /** Milliseconds for which another cluster's node is not asked again. */
 const foreignMs = 1000;
 
+const statusPath = adminServiceDefinition.raftStatus.path;
 const healthCheckPath = "/grpc.health.v1.Health/Check";
 
 export class VerifiedPool {
@@ -94,7 +96,7 @@ export class VerifiedPool {
   }
 
   /**
-   * Opens a request stream. Its socket is a new connection, so the node is asked again.
+   * Opens a request stream. Its socket is a new connection, which is verified by itself.
    * @throws {CacheError} SHUTTING_DOWN when the pool is closed
    */
   requestStream(address: string): FrameStream {
@@ -103,10 +105,12 @@ export class VerifiedPool {
     if (this.#isTrusted(address)) return pool.requestStream(address);
     const stream = new HeldStream(() => this.#streams.delete(stream));
     this.#streams.set(stream, address);
+    const channel = (): Client => this.channel(address);
     void this.#search(address).prompt.then((target) => {
       if (typeof target !== "string") stream.fail(target);
       else if (pool.isClosed) stream.end();
-      else stream.release(() => pool.requestStream(target, () => this.channel(address)));
+      else
+        stream.release(() => pool.requestStream(target, channel, (id) => this.#isOurs(target, id)));
     });
     return stream;
   }
@@ -155,6 +159,15 @@ export class VerifiedPool {
     this.unverified.close();
   }
 
+  /**
+   * Whether a socket that has just been accepted leads to this cluster. Earlier releases name no
+   * cluster there, so a connection that is made after the socket stands in for it.
+   */
+  async #isOurs(target: string, named: string): Promise<boolean> {
+    const found = named === "" ? await this.#identities.askAnew(target) : { clusterId: named };
+    return "clusterId" in found && found.clusterId === this.#parts.map().clusterId;
+  }
+
   #clientOf(address: string, close: () => void): Client {
     const createCall: ChannelInterface["createCall"] = (...given) => this.#call(address, given);
     // A client needs no more of its channel to make calls.
@@ -171,9 +184,7 @@ export class VerifiedPool {
         .getChannel()
         .createCall(...given);
     const usual = this.#aliases.get(address) ?? address;
-    if (!pool.isClosed && (this.#isTrusted(address) || this.#isVerified(address, usual))) {
-      return open(usual);
-    }
+    if (!pool.isClosed && this.#mayCarry(address, usual, method)) return open(usual);
     const call = new HeldCall(deadline);
     void this.#routeOf(address, method).then(({ target, headers }) => {
       if (pool.isClosed) call.fail(unsentEnding("this client is closed"));
@@ -184,20 +195,40 @@ export class VerifiedPool {
   }
 
   async #routeOf(address: string, method: string): Promise<Route> {
+    const isForNode = relayedPaths.has(method);
+    // Only the map says which node an address stands for.
+    if (isForNode && this.#isTrusted(address)) await this.#parts.refresh();
     const search = this.#search(address);
     const prompt = await search.prompt;
-    const isForNode = relayedPaths.has(method);
+    if (isForNode && typeof prompt === "string") return this.#routeToNode(address, prompt);
     const isFinal = typeof prompt === "string" || this.isClosed;
     if (isFinal || (!isForNode && method !== healthCheckPath)) return { target: prompt };
     // Operators need the Raft status of a node that has lost its state, and it changes nothing.
-    const isStatus = method === adminServiceDefinition.raftStatus.path;
-    if (isStatus && this.#identityAt(address)?.clusterId === "") return { target: address };
+    if (method === statusPath && this.#identityAt(address)?.clusterId === "")
+      return { target: address };
     // In an ordinary outage, all clients would make the endpoints dial the dead node.
     const mayRelay = isForNode && this.#parts.health.excluded.has(address);
     const node = mayRelay ? this.#nodesAt(address)[0] : undefined;
-    if (node === undefined) return { target: await search.target };
-    const relays = this.#endpointsWith((identity) => identity.relays);
+    const relays = node === undefined ? [] : this.#endpointsWith((identity) => identity.relays);
     const target = await firstAddress([search.target, ...relays]);
+    return isForNode && typeof target === "string"
+      ? this.#routeToNode(address, target)
+      : { target };
+  }
+
+  /** The route of a call that only the node at `address` can serve. `target` is in this cluster. */
+  async #routeToNode(address: string, target: string): Promise<Route> {
+    const [node] = this.#nodesAt(address);
+    if (node === undefined || this.isClosed) return { target };
+    const identity = this.#identities.of(target) ?? (await this.#identities.ask(target));
+    if (!("node" in identity)) return { target: identity };
+    const isWanted = (one: Identity): boolean => this.#nodesAt(address).includes(one.node);
+    if (isWanted(identity)) return { target };
+    // An endpoint that is the node itself also serves callers for whom nothing is relayed.
+    const wrong = unsentEnding(`from here it leads to ${identity.node} instead of ${node}`);
+    const own = firstAddress([Promise.resolve(wrong), ...this.#endpointsWith(isWanted)]);
+    const found = await (identity.relays ? Promise.race([own, pause(directMs)]) : own);
+    if (typeof found === "string" || !identity.relays) return { target: found ?? wrong };
     return { target, headers: { [relayHeader]: node } };
   }
 
@@ -210,11 +241,16 @@ export class VerifiedPool {
     return this.#parts.map().clusterId === "" && this.#isEndpoint(address);
   }
 
-  /** Whether the present connection to `target` may carry the calls for `address`. */
-  #isVerified(address: string, target: string): boolean {
+  /** Whether the present connection to `target` may carry this call for `address`. */
+  #mayCarry(address: string, target: string, method: string): boolean {
+    const isForNode = relayedPaths.has(method);
+    // The Raft status names its node, and is needed when there is no map.
+    if (this.#isTrusted(address)) return !isForNode || method === statusPath;
     const identity = this.#identityAt(target);
     if (identity?.clusterId !== this.#parts.map().clusterId) return false;
-    return target === address || this.#nodesAt(address).includes(identity.node);
+    if (target === address && !isForNode) return true;
+    const nodes = this.#nodesAt(address);
+    return nodes.includes(identity.node) || (target === address && nodes.length === 0);
   }
 
   #identityAt(address: string): Identity | undefined {
@@ -247,7 +283,7 @@ export class VerifiedPool {
       clearTimeout(timer);
       this.#searches.delete(address);
       const { health, now } = this.#parts;
-      // An error of the node itself, such as UNAUTHENTICATED, says nothing against the address.
+      // An error of this cluster, such as UNAUTHENTICATED, says nothing against the address.
       if (typeof found !== "string") {
         if (found.error === undefined) this.#failed(address);
       } else if (health.include(address)) health.answered(address, now());
@@ -335,7 +371,7 @@ export class VerifiedPool {
     const recent = this.#foreign.get(address);
     const isRecent = recent !== undefined && now() < recent.until;
     const identity = isRecent ? recent.identity : await this.#identities.ask(address);
-    if (!("node" in identity)) return identity;
+    if (!("node" in identity)) return this.#unidentified(address, identity);
     const { clusterId } = map();
     if (identity.clusterId === clusterId) {
       this.#proven.add(address);
@@ -352,6 +388,22 @@ export class VerifiedPool {
     if (this.#isEndpoint(address)) void refresh();
     const ids = `${identity.clusterId} instead of ${clusterId || "none"}`;
     return unsentEnding(`from here it leads to another cluster (${ids})`);
+  }
+
+  /**
+   * A node's error, such as UNAUTHENTICATED, may be another cluster's. It applies to the waiting
+   * calls only at an endpoint, or at a proven address while no endpoint accepts this client.
+   */
+  async #unidentified(address: string, failure: Ending): Promise<Ending> {
+    if (failure.error === undefined || this.#isEndpoint(address)) return failure;
+    if (this.#proven.has(address)) {
+      const accepting = firstAddress(this.#endpointsWith(() => true));
+      if (typeof (await Promise.race([accepting, pause(holdMs)])) !== "string") return failure;
+      this.#proven.delete(address);
+    }
+    return unsentEnding(
+      `its cluster cannot be verified: ${errorOfEnding(failure, address).message}`,
+    );
   }
 }
 

@@ -9,6 +9,7 @@ import { unsentError } from "../call/call-failure.js";
 import { askAround } from "../call/hedged.js";
 import { type BackoffOptions, backoffDelay, nextDelay } from "../call/retry-policy.js";
 import { type CallPool, callUnary } from "../call/unary-call.js";
+import { EndpointHistory } from "./endpoint-history.js";
 import type { Router } from "./router.js";
 import type { ClusterMap } from "./shard-view.js";
 import { mapAfter, mapOfReply } from "./wire-records.js";
@@ -27,6 +28,8 @@ export type TopologyParts = {
 const hedgeMs = 300;
 /** The time-out of one topology request in milliseconds. */
 const askTimeoutMs = 2000;
+/** The same for a request that nothing waits for. */
+const surveyMs = 10_000;
 /** Milliseconds over which the clients of a lost node spread when they go to the next. */
 const spreadMs = 1000;
 /** If the stream does not bring a known change within this many milliseconds, it is fetched. */
@@ -34,6 +37,7 @@ const refreshAfterMs = 250;
 
 export class TopologyWatcher {
   readonly #parts: TopologyParts;
+  readonly #history = new EndpointHistory();
   #stream: ClientReadableStream<cache.v1.WatchTopologyResponse> | undefined;
   #watched: string | undefined;
   /** The map according to the current stream. */
@@ -53,26 +57,19 @@ export class TopologyWatcher {
   }
 
   /**
-   * Fetches the whole topology. Only the configured endpoints can lead to another cluster, and only
-   * while no node of the present one responds.
+   * Fetches the whole topology. The client switches to another cluster only if that has replaced
+   * the present one at a configured endpoint, and no node of the present one responds.
    * @throws {CacheError} when no node answers within `timeoutMs`
    */
   async fetch(timeoutMs: number = askTimeoutMs): Promise<void> {
-    const { pool, router, now } = this.#parts;
+    const { router, now } = this.#parts;
     const { endpoints, addresses } = router;
-    const others: ClusterMap[] = [];
+    const reported = new Map<string, ClusterMap>();
     const ask = async (address: string, left: number, signal: AbortSignal): Promise<ClusterMap> => {
-      const isEndpoint = endpoints.includes(address);
-      const target = {
-        pool: (isEndpoint && pool.unverified) || pool,
-        address,
-        timeoutMs: left,
-        signal,
-      };
-      const map = mapOfReply(await callUnary(topologyServiceDefinition.getTopology, {}, target));
+      const map = await this.#mapAt(address, left, signal);
+      if (endpoints.includes(address)) reported.set(address, map);
       const { clusterId } = router.map;
       if (clusterId === "" || map.clusterId === clusterId) return map;
-      if (isEndpoint) others.push(map);
       throw unsentError(address, "it does not belong to this cluster");
     };
     try {
@@ -80,11 +77,13 @@ export class TopologyWatcher {
       const asked = router.map.clusterId === "" ? endpoints : addresses;
       this.#learn(await askAround(ask, { addresses: asked, hedgeMs, timeoutMs, now }));
     } catch (error) {
-      const other = others.find(({ clusterId }) => clusterId !== "");
+      const [, other] =
+        [...reported].find(([at, map]) => this.#history.isSuccessor(at, map.clusterId)) ?? [];
       if (other === undefined || this.#closed) throw error;
-      const agreeing = others.filter(({ clusterId }) => clusterId === other.clusterId);
-      if (!this.#learn(other, agreeing.length === endpoints.length)) throw error;
+      const isEverywhere = endpoints.every((at) => reported.get(at)?.clusterId === other.clusterId);
+      if (!this.#learn(other, isEverywhere)) throw error;
     }
+    for (const [at, map] of reported) this.#history.note(at, map.clusterId, router.map.clusterId);
   }
 
   /** Like {@link fetch}, but concurrent callers share one request, and a failure is ignored. */
@@ -172,6 +171,29 @@ export class TopologyWatcher {
     this.#stream = undefined;
   }
 
+  /**
+   * Asks the endpoints that have reported no cluster yet. Once this cluster is silent, it is too
+   * late to find out that one of them always belonged to another.
+   */
+  #survey(): void {
+    const { router } = this.#parts;
+    const followed = router.map.clusterId;
+    if (this.#closed) return;
+    for (const endpoint of router.endpoints.filter((one) => !this.#history.has(one))) {
+      this.#mapAt(endpoint, surveyMs).then(
+        ({ clusterId }) => this.#history.note(endpoint, clusterId, followed),
+        () => undefined,
+      );
+    }
+  }
+
+  async #mapAt(address: string, timeoutMs: number, signal?: AbortSignal): Promise<ClusterMap> {
+    const { pool, router } = this.#parts;
+    const chosen = (router.endpoints.includes(address) && pool.unverified) || pool;
+    const target = { pool: chosen, address, timeoutMs, signal };
+    return mapOfReply(await callUnary(topologyServiceDefinition.getTopology, {}, target));
+  }
+
   #take(
     message: cache.v1.WatchTopologyResponse,
     stream: ClientReadableStream<cache.v1.WatchTopologyResponse>,
@@ -196,7 +218,11 @@ export class TopologyWatcher {
     const before = router.map;
     const isOurs = router.learn(map, now(), isEverywhere);
     if (router.map === before) return isOurs;
-    if (router.map.clusterId !== before.clusterId) this.#newestHeardOf = 0;
+    if (router.map.clusterId !== before.clusterId) {
+      this.#newestHeardOf = 0;
+      // By then, `fetch` has noted the endpoints that it asked.
+      queueMicrotask(() => this.#survey());
+    }
     this.onChange(router.map);
     return isOurs;
   }

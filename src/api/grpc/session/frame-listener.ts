@@ -5,7 +5,7 @@ import type { Socket } from "node:net";
 import { status } from "@grpc/grpc-js";
 import { writeAllAtOnce } from "../../../stream/descriptor.js";
 import type { FrameStream } from "../../../stream/frame-stream.js";
-import { decodeOpening } from "../../../stream/packets.js";
+import { decodeOpening, encodeAcceptance } from "../../../stream/packets.js";
 import { takeOver } from "../../../stream/read-buffer.js";
 import { type Patience, SocketStream } from "../../../stream/socket-stream.js";
 import type { AccessGuard, Caller } from "../../admission/guard.js";
@@ -18,6 +18,8 @@ export type StreamHandler = (stream: FrameStream, caller: Caller) => void;
 
 export type FrameListenerOptions = {
   readonly guard: AccessGuard;
+  /** Lets callers verify where their socket leads. Empty = this node has not joined a cluster. */
+  readonly clusterId: () => string;
   /** By the paths of their methods. */
   readonly handlers: ReadonlyMap<string, StreamHandler>;
   /** The longest frame of a caller that was let through. */
@@ -79,7 +81,7 @@ export class FrameListener {
   }
 
   #open(stream: SocketStream, socket: Socket, bytes: Buffer): void {
-    const { guard, handlers, frameBytesMax } = this.#options;
+    const { guard, clusterId, handlers, frameBytesMax } = this.#options;
     const opening = decodeOpening(bytes);
     if (opening === undefined) {
       stream.end({ code: status.INVALID_ARGUMENT, details: "the opening does not decode" });
@@ -102,7 +104,7 @@ export class FrameListener {
     }
     this.#streams.set(stream, true);
     stream.frameBytesMax = frameBytesMax;
-    stream.write(Buffer.alloc(0), () => undefined);
+    stream.write(encodeAcceptance(clusterId()), () => undefined);
     handle(stream, caller);
   }
 }

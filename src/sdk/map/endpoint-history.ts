@@ -1,0 +1,27 @@
+// Which cluster each configured endpoint has reported. A recovered or recreated cluster takes the
+// place of the old one. A cluster that ran beside it does not, however long the old one is silent.
+
+type Report = { readonly clusterId: string; readonly wasFollowed: boolean };
+
+export class EndpointHistory {
+  readonly #reports = new Map<string, Report>();
+
+  has(endpoint: string): boolean {
+    return this.#reports.has(endpoint);
+  }
+
+  /** Notes what an endpoint has reported while the `followed` cluster was responding. */
+  note(endpoint: string, clusterId: string, followed: string): void {
+    const wasFollowed = clusterId === followed;
+    if (clusterId === "" || (!wasFollowed && this.has(endpoint))) return;
+    this.#reports.set(endpoint, { clusterId, wasFollowed });
+  }
+
+  /** Whether this cluster has replaced the client's at the endpoint, or nothing says otherwise. */
+  isSuccessor(endpoint: string, clusterId: string): boolean {
+    if (clusterId === "") return false;
+    const own = this.#reports.get(endpoint);
+    if (own !== undefined) return own.wasFollowed && own.clusterId !== clusterId;
+    return ![...this.#reports.values()].some((report) => report.clusterId === clusterId);
+  }
+}

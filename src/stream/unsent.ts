@@ -1,0 +1,13 @@
+// The status of a call that the client or a relay held back. It has had no effect, and its caller
+// may try another node.
+
+import { status } from "@grpc/grpc-js";
+import type { Ending } from "./frame-stream.js";
+
+/** Marks such a status: grpc-js passes on only its code and text. */
+export const unsentPrefix = "not sent: ";
+
+/** The ending of a call or stream that was never sent to its node. */
+export function unsentEnding(reason: string, code: status = status.UNAVAILABLE): Ending {
+  return { code, details: `${unsentPrefix}${reason}`, isUnsent: true };
+}
