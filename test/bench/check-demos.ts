@@ -19,7 +19,7 @@ const shortRuns: Readonly<Record<string, readonly string[]>> = {
   "demo:origins": ["--json", "--rows=5000", "--only=updates"],
   "demo:move-in": ["--json", "--rows=500", "--nodes=1"],
   "demo:reshard": ["--json", "--quick"],
-  "demo:queries": ["--json", "--reads=500", "--seconds=1"],
+  "demo:queries": ["--json", "--reads=500", "--seconds=1", "--samples=5"],
   "demo:stampede": ["--json"],
   "demo:cold": ["--json", `--html=${join(folder, "cold.html")}`],
   "demo:hotkey": ["--json", "--quick", `--html=${join(folder, "hotkey.html")}`],

@@ -23,6 +23,7 @@ async function main(): Promise<void> {
       json: { type: "boolean", default: false },
       reads: { type: "string", default: "100000" },
       seconds: { type: "string", default: "10" },
+      samples: { type: "string", default: "200" },
       lease: { type: "string" },
       "base-port": { type: "string", default: "9851" },
     },
@@ -34,7 +35,7 @@ async function main(): Promise<void> {
   const leaseMs = values.lease === undefined ? undefined : Number(values.lease);
   await using shop = await Shop.start(Number(values["base-port"]), leaseMs);
   const { reads, wrong } = await judge(shop, Number(values.reads));
-  const delayMsP99 = await delayP99(shop);
+  const delayMsP99 = await delayP99(shop, Number(values.samples));
   const share = await databaseShare(shop, Number(values.seconds));
   const ratio = await p50Ratio(shop, ratioTurns);
   const { client, addresses } = shop.cluster;

@@ -12,7 +12,6 @@ const pauseMs = 25;
 const readsPerChange = 500;
 /** While the delay is measured, readers leave the processors some time. */
 const calmPauseMs = 200;
-const delaySamples = 200;
 
 const smallChange = "UPDATE notes SET page = page WHERE id = 2000";
 
@@ -69,10 +68,10 @@ async function change(shop: Shop, isOver: () => boolean, reads: () => number): P
 }
 
 /** How long it takes from a commit until none of the readers can get the old result. */
-export async function delayP99(shop: Shop): Promise<number> {
+export async function delayP99(shop: Shop, samples: number): Promise<number> {
   const client = await shop.postgres.connect();
   const times: number[] = [];
-  const isOver = () => times.length >= delaySamples;
+  const isOver = () => times.length >= samples;
   const reading = readAtPace(shop, calmPauseMs, isOver);
   while (!isOver()) {
     await client.query(smallChange);
