@@ -61,6 +61,7 @@ const methods = [
   "traffic-with-codes",
   "end-load",
   "door-rows-4",
+  "data-4",
 ] as const;
 export type CallMethod = (typeof methods)[number];
 

@@ -172,7 +172,8 @@ export class FakeStore {
     if (request.failed) return { status: Status.ENDED, achieved: 1 };
     const { namespace, tags, graceMs, notFound } = request;
     const scopes = scopesOf(namespace, tags);
-    if (this.#isLate(request, scopes, stamp)) return { status: Status.SUPERSEDED, achieved: 1 };
+    if (this.#isLate([nameOf(request), ...scopes], stamp))
+      return { status: Status.SUPERSEDED, achieved: 1 };
     const kept = notFound
       ? { expiresAt: this.now, graceMs: request.ttlMs || negativeMs, isNegative: true }
       : { expiresAt: this.#expiry(request), graceMs: graceMs ?? 0, isNegative: false };
@@ -190,7 +191,8 @@ export class FakeStore {
     const present = this.#live(request);
     const { loadStamp, condition, namespace, tags, value, graceMs } = request;
     const scopes = scopesOf(namespace, tags);
-    const isLate = loadStamp > 0 && this.#isLate(request, scopes, loadStamp);
+    const checked = request.ignoreDeletes ? scopes : [nameOf(request), ...scopes];
+    const isLate = loadStamp > 0 && this.#isLate(checked, loadStamp);
     if (isLate || !holds(condition, present)) {
       const version = present?.version ?? 0;
       return { status: SetResponse.Status.CONDITION_NOT_MET, version, achieved: 1 };
@@ -289,8 +291,8 @@ export class FakeStore {
   }
 
   /** Whether an invalidation came after the value's load began. */
-  #isLate(name: Named, scopes: readonly string[], loadStamp: number): boolean {
-    return [nameOf(name), ...scopes].some((one) => (this.#stamps.get(one) ?? 0) > loadStamp);
+  #isLate(scopes: readonly string[], loadStamp: number): boolean {
+    return scopes.some((one) => (this.#stamps.get(one) ?? 0) > loadStamp);
   }
 
   #expiry({ ttlMs }: Expiring): number {

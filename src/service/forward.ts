@@ -68,12 +68,12 @@ export const forwardAnswer = message(answered);
 
 /** A way to forward, with the fields of one cluster version. */
 export type ForwardFormat = {
-  readonly method: Extract<CallMethod, "data" | "data-2" | "data-3">;
+  readonly method: Extract<CallMethod, `data${string}`>;
   readonly question: typeof forwardQuestion;
   readonly answer: typeof forwardAnswer;
 };
 
-/** The messages do not name their version, so the method does. The newest comes last. */
+/** The messages do not name their version, so the method does. One for each version, in order. */
 export const forwardFormats = [
   { method: "data", question: forwardQuestion, answer: forwardAnswer },
   {
@@ -86,8 +86,13 @@ export const forwardFormats = [
     question: message(forward, undefined, 3),
     answer: message(answered, undefined, 3),
   },
+  {
+    method: "data-4",
+    question: message(forward, undefined, 4),
+    answer: message(answered, undefined, 4),
+  },
 ] as const satisfies readonly ForwardFormat[];
 
 export function forwardFormatOf(version: ClusterVersion): ForwardFormat {
-  return version > 2 ? forwardFormats[2] : forwardFormats[version > 1 ? 1 : 0];
+  return forwardFormats[Math.min(version, forwardFormats.length) - 1] ?? forwardFormats[0];
 }

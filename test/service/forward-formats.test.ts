@@ -1,0 +1,20 @@
+// A forwarded request keeps every field that its cluster version knows.
+import { expect, it } from "vitest";
+import { setRequest } from "../../jepsen-like/scenarios/directed/parts.js";
+import { spokenVersions } from "../../src/model/cluster-version.js";
+import { epoch } from "../../src/model/ids.js";
+import { forwardFormatOf, forwardFormats } from "../../src/service/forward.js";
+
+it("has a format for each cluster version", () => {
+  expect(forwardFormats).toHaveLength(spokenVersions.newest);
+});
+
+it.each([
+  [3, undefined],
+  [4, true],
+])("forwards ignoreDeletes in version %i as %s", (version, wanted) => {
+  const { question } = forwardFormatOf(version);
+  const request = setRequest("k", "v", { loadStamp: 1, ignoreDeletes: true });
+  const decoded = question.decode(question.encode({ epoch: epoch(1), request })).request;
+  expect(decoded.kind === "set" && decoded.ignoreDeletes).toBe(wanted);
+});
