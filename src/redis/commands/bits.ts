@@ -241,7 +241,9 @@ const bitfield =
     const replies = tasks.map(({ kind, field, by, overflow }): Reply => {
       const old = readField(value, field);
       if (kind === "GET") return old;
-      const next = fitted(kind === "SET" ? by : old + by, field, overflow);
+      // Redis reads the value for an unsigned field as unsigned, so a negative one is too large.
+      const given = field.isSigned ? by : BigInt.asUintN(64, by);
+      const next = fitted(kind === "SET" ? given : old + by, field, overflow);
       if (next === undefined) return null;
       writeField(value, field, next);
       return kind === "SET" ? old : next;

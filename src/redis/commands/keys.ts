@@ -166,6 +166,15 @@ function object(items: Items, [, what = none, key = none]: Args): Reply {
   );
 }
 
+/** SAMPLES is checked and has no effect: the size is known exactly. */
+function memoryUsage(items: Items, [, , key = none, ...options]: Args): Reply {
+  for (let at = 0; at < options.length; at += 2) {
+    const isSamples = upper(options[at]) === "SAMPLES" && at + 1 < options.length;
+    if (!isSamples || integerOf(options[at + 1]) < 0) throw new CommandError(syntaxError);
+  }
+  return items.item(key)?.bytes ?? null;
+}
+
 const two = { first: 1, last: 2, step: 1 } as const;
 const behindWord = { first: 2, last: 2, step: 1 } as const;
 const noSuchKey = "ERR no such key";
@@ -272,7 +281,7 @@ export const keyCommands = itemCommands("generic", {
     {
       keys: behindWord,
       parts: { usage: -3 },
-      run: (items, [, , key = none]) => items.item(key)?.bytes ?? null,
+      run: memoryUsage,
     },
   ],
 });

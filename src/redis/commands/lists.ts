@@ -155,8 +155,9 @@ function lpos(items: Items, words: Args): Reply {
   let [rank, length] = [1, 0];
   let count: number | undefined;
   const notNegative = (word: Uint8Array | undefined, name: string): number => {
-    const given = integerOf(word);
-    if (given < 0) throw new CommandError(`ERR ${name} can't be negative`);
+    const failure = `ERR ${name} can't be negative`;
+    const given = Number(bigintOf(word, failure));
+    if (given < 0) throw new CommandError(failure);
     return given;
   };
   for (let at = 3; at < words.length; at += 2) {

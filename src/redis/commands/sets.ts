@@ -23,7 +23,9 @@ function pick(items: Items, words: Args, removes: boolean): Reply {
     for (const one of chosen) members.delete(one);
     items.putMembers(key, members);
   }
-  if (count !== undefined) return chosen.map(bytesOf);
+  if (count !== undefined) {
+    return removes ? { kind: "set", items: chosen.map(bytesOf) } : chosen.map(bytesOf);
+  }
   return chosen[0] === undefined ? null : bytesOf(chosen[0]);
 }
 

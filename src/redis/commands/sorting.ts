@@ -109,11 +109,16 @@ const sort =
   (items: Items, words: Args): Reply => {
     const [, key = none] = words;
     const wish = wishOf(words, mayStore);
+    // A set has no order of its own, so Redis sorts what it stores to get a defined result.
+    if (wish.store !== undefined && wish.by?.includes("*") === false && items.kind(key) === "set") {
+      wish.by = undefined;
+      wish.isText = true;
+    }
     const { by, isReverse, limit, get, store } = wish;
     let elements = elementsOf(items, key);
     const isOrdered = by !== undefined && !by.includes("*");
     if (!isOrdered) elements = sorted(items, elements, wish);
-    if (isReverse && (!isOrdered || items.kind(key) === "zset")) elements.reverse();
+    if (isReverse && (!isOrdered || items.kind(key) !== "set")) elements.reverse();
     if (limit !== undefined) {
       const from = Math.max(0, limit[0]);
       elements = elements.slice(from, limit[1] < 0 ? undefined : from + limit[1]);
