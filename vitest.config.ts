@@ -28,6 +28,7 @@ const longFiles = {
     "test/server/{documented-fields,local-cluster,processes,reload}.test.ts",
     "test/redis/{like-redis,large-steps}.test.ts",
     "test/sdk/{reconnect,unreachable-addresses}.test.ts",
+    "test/redis/differential/*.test.ts",
     "test/simulation/live-smoke.test.ts",
     "test/compat/stores.test.ts",
     "test/console/page.test.ts",

@@ -1,0 +1,30 @@
+// What a listed difference looks like, and how the lists exempt it from generated episodes.
+import { isDeepStrictEqual } from "node:util";
+import type { Case } from "./cases.js";
+import type { Exemptions } from "./compare.js";
+import type { Command, Reply } from "./messages.js";
+
+/**
+ * Its steps are a minimal reproduction. It needs one of the functions only if the generators can
+ * produce it.
+ */
+export type ListedDifference = Case &
+  Partial<Exemptions> & {
+    /** A pattern for the reply of Holdfast, as JSON, so that no other difference passes for it. */
+    readonly holdfast: RegExp;
+    /** Removes the part that differs from the replies of both servers. */
+    readonly mask?: (reply: Reply, command: Command) => Reply;
+  };
+
+export function exemptionsOf(listed: readonly ListedDifference[]): Exemptions {
+  const masked = (reply: Reply, command: Command): Reply =>
+    listed.reduce((rest, { mask }) => mask?.(rest, command) ?? rest, reply);
+  return {
+    skips: (command, mode) => listed.some(({ skips }) => skips?.(command, mode)),
+    excuses: (difference) => {
+      const { command, redis, holdfast } = difference;
+      if (listed.some(({ excuses }) => excuses?.(difference))) return true;
+      return isDeepStrictEqual(masked(redis, command), masked(holdfast, command));
+    },
+  };
+}
