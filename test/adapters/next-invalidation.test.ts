@@ -180,7 +180,9 @@ describe.each(handlers)("the handler of %s", (_name, create) => {
       for (let read = 0; read < 50; read++) await one.visit(`later-${read}`);
       await outer.store("old", many, "key");
       const next = await two.visit("key", ["_N_T_/blog"]);
-      expect([next.state, next.body]).toEqual([state, state === "miss" ? undefined : "old"]);
+      // A first request may begin before its process has a stamp. Its result is then not stored.
+      expect(isFirstRequest && state === "stale" ? [state, "miss"] : [state]).toContain(next.state);
+      expect(next.body).toBe(next.state === "miss" ? undefined : "old");
     }
   });
 
