@@ -93,8 +93,6 @@ export type StepItems = PlainItems & {
    * again later; otherwise its result is the answer.
    */
   wait(wait: StepWait): void;
-  /** Lets the step be checked against the limits of its size, but have no effect. */
-  dryRun(): void;
   /** Undoes everything that the step has done, so that it can begin again. */
   discard(): void;
   /** Lets the step use `limits.longStepChangesMax` keys, although that holds its node longer. */

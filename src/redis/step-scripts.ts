@@ -8,7 +8,7 @@ import { slotOf } from "../model/slot.js";
 import { errorReply, isError, type Reply } from "../resp/reply.js";
 import { keysOf, malformed } from "./commands/command.js";
 import { itemCommand } from "./commands/item-commands.js";
-import type { ScriptBudget } from "./lua/budget.js";
+import { type ScriptBudget, ScriptLimitError } from "./lua/budget.js";
 import { runScript } from "./lua/run-script.js";
 import { headOf } from "./lua/shebang.js";
 import {
@@ -25,11 +25,21 @@ import type { Items } from "./types/items.js";
 /** The error for a script that calls what is no command on items. */
 export type Refusal = (name: string) => string;
 
+export type ScriptMessage = {
+  readonly channel: Uint8Array;
+  readonly message: Uint8Array;
+  /** The position of its script in the step. */
+  readonly at: number;
+};
+
+/** Also Redis' reply, so a script that gets it fails like any other. */
+export const unknownInScript = "ERR Unknown Redis command called from script";
+
 /** What scripts need of the step that they run in. */
 export type ScriptHost = {
   readonly items: Items;
   /** What they publish. It is sent once the step has succeeded. */
-  readonly messages: { readonly channel: Uint8Array; readonly message: Uint8Array }[];
+  readonly messages: ScriptMessage[];
   readonly refusal: Refusal;
   /** Runs a command on items. */
   readonly run: (words: Args) => Reply;
@@ -83,19 +93,20 @@ export function runScriptAt(step: ScriptHost, work: ScriptWork, at: number): Rep
   const failed = failures.get(at);
   if (failed !== undefined) return failed;
   const budget = step.scripts.budget();
-  const calls = new ScriptCalls(step, work);
+  const calls = new ScriptCalls(step, work, at);
   try {
+    budget.beginScript();
     const reply = runScript(work, { budget, call: (one) => calls.call(one) });
     // It has caught the rejection with redis.pcall, only to return it.
     if (calls.isUnsupported && isError(reply)) throw unsupported(withPrefix(reply.text, "ERR"));
     return reply;
   } catch (error) {
-    if (!(error instanceof CommandError)) throw error;
+    if (!(error instanceof CommandError || error instanceof ScriptLimitError)) throw error;
     const text = withPrefix(error.message, "ERR");
     // With this code the transaction may be divided, so that each script has the limits to itself.
-    const isTooMuch = budget.exceeded !== undefined || failures.size === scriptFailuresMax;
-    if (isTooMuch) throw new CacheError("ITEM_TOO_LARGE", text);
-    if (calls.isUnsupported) throw unsupported(text);
+    if (budget.isShared) throw new CacheError("ITEM_TOO_LARGE", text);
+    if (budget.exceeded !== undefined || calls.isUnsupported) throw unsupported(text);
+    if (failures.size === scriptFailuresMax) throw new CacheError("ITEM_TOO_LARGE", text);
     failures.set(at, errorReply(text));
     throw new ScriptFailure();
   }
@@ -107,12 +118,14 @@ class ScriptCalls {
   isUnsupported = false;
   readonly #step: ScriptHost;
   readonly #work: ScriptWork;
+  readonly #at: number;
   readonly #home: Slot;
   /** Until it is true, the first command with keys tells where the script belongs. */
   #isPlaced: boolean;
   #isRead: boolean | undefined;
 
-  constructor(step: ScriptHost, work: ScriptWork) {
+  constructor(step: ScriptHost, work: ScriptWork, at: number) {
+    this.#at = at;
     this.#step = step;
     this.#work = work;
     this.#home = slotOf(work.home);
@@ -123,7 +136,7 @@ class ScriptCalls {
     const [step, work] = [this.#step, this.#work];
     const name = textOf(words[0] ?? emptyBytes).toLowerCase();
     this.isUnsupported = false;
-    const own = ownReply(name, words, step);
+    const own = ownReply(name, words, step, this.#at);
     if (own !== undefined) return own;
     const command = itemCommand(name);
     if (command === undefined) return this.#unsupported(step.refusal(name));
@@ -147,13 +160,18 @@ class ScriptCalls {
   }
 
   #unsupported(text: string): Reply {
-    this.isUnsupported = true;
+    this.isUnsupported = text !== unknownInScript;
     return errorReply(text);
   }
 }
 
 /** A script's reply to a command that concerns no items; undefined = it is another command. */
-function ownReply(name: string, words: Args, { items, messages }: ScriptHost): Reply | undefined {
+function ownReply(
+  name: string,
+  words: Args,
+  { items, messages }: ScriptHost,
+  at: number,
+): Reply | undefined {
   const [, first, second] = words;
   if (name === "time" && words.length === 1) {
     const { wall } = items;
@@ -162,7 +180,7 @@ function ownReply(name: string, words: Args, { items, messages }: ScriptHost): R
   if (name === "ping" && words.length < 3) return first ?? { kind: "status", text: "PONG" };
   if (name === "echo" && words.length === 2) return first ?? null;
   if (name !== "publish" || first === undefined || second === undefined) return undefined;
-  messages.push({ channel: first, message: second });
+  messages.push({ channel: first, message: second, at });
   // It is sent once the script has succeeded, so nobody knows yet who hears it.
   return 0;
 }

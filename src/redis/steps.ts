@@ -36,6 +36,7 @@ import {
   runScriptAt,
   ScriptFailure,
   type ScriptHost,
+  unknownInScript,
 } from "./step-scripts.js";
 import { type Args, CommandError, integerOf, textOf } from "./types/args.js";
 import { Items, type SeenKey } from "./types/items.js";
@@ -90,25 +91,24 @@ const stepCall = struct({
   isAnnounced: lackable(since(3, flag, false), false),
   /** Milliseconds that its scripts have, if they may run long; see {@link ScriptBudget}. */
   longMs: lackable(since(3, counter(), 0), 0),
-  /** Whether it only finds out if it would be rejected. */
-  isDryRun: lackable(since(4, flag, false), false),
 });
 export type StepCall = ValueOf<typeof stepCall>;
 const call = message(stepCall);
 /** Earlier ones begin with the version of Redis' protocol, which is lower. */
 const newestFormat = 16;
 const newestCall = message(stepCall, { what: "a step", format: newestFormat }, 3);
-const dryRunFormat = 17;
-const dryRunCall = message(stepCall, { what: "a step", format: dryRunFormat }, 4);
+/** The same call, whose result also says which script has published each message. */
+const orderedFormat = 17;
+const orderedCall = message(stepCall, { what: "a step", format: orderedFormat }, 4);
 
 /** @param clusterVersion says what all nodes can read */
 export function encodeCall(step: StepCall, clusterVersion: ClusterVersion): Uint8Array {
-  if (step.isDryRun === true) return dryRunCall.encode(step);
+  if (step.work.kind === "mixed" && clusterVersion >= 4) return orderedCall.encode(step);
   return (clusterVersion < 3 ? call : newestCall).encode(step);
 }
 
 function decodeCall(payload: Uint8Array): StepCall {
-  if (payload[0] === dryRunFormat) return dryRunCall.decode(payload);
+  if (payload[0] === orderedFormat) return orderedCall.decode(payload);
   return (payload[0] === newestFormat ? newestCall : call).decode(payload);
 }
 
@@ -131,15 +131,17 @@ const stepResult = struct({
   /** A key in the slot where the script belongs; nothing has happened yet. */
   elsewhere: optional(bytes),
   /** The messages that a script has published. */
-  messages: list(struct({ channel: bytes, message: bytes })),
+  messages: list(struct({ channel: bytes, message: bytes, at: since(4, counter(), 0) })),
   events: since(3, list(struct({ letter: text(), name: text(), key: bytes })), []),
 });
 export type StepResult = ValueOf<typeof stepResult>;
 const result = message(stepResult);
 /** Only for calls that ask for events. Others begin with a flag, which is lower. */
 const announcedResult = message(stepResult, { what: "a result", format: newestFormat }, 3);
+const orderedResult = message(stepResult, { what: "a result", format: orderedFormat }, 4);
 
 export function decodeResult(payload: Uint8Array): StepResult {
+  if (payload[0] === orderedFormat) return orderedResult.decode(payload);
   return (payload[0] === newestFormat ? announcedResult : result).decode(payload);
 }
 
@@ -159,7 +161,7 @@ export function createStepProgram({ clock, random, refusal }: StepWorld): StepPr
     const { tag = emptyBytes, longMs, elementsMax = 0, isAnnounced = false } = later;
     const isTogether = tag.length > 0;
     if (isTogether) stepItems.allowManyKeys();
-    if (later.isDryRun === true) stepItems.dryRun();
+    const plainResult = isAnnounced ? announcedResult : result;
     const view = isTogether ? behindTag(stepItems, tag) : stepItems;
     const options = { isWatched: isKept, isTogether, isAnnounced, elementsMax, random };
     const now = clock.wall();
@@ -184,7 +186,7 @@ export function createStepProgram({ clock, random, refusal }: StepWorld): StepPr
         if (!(error instanceof ElsewhereError)) throw error;
         elsewhere = error.key;
       }
-      return (isAnnounced ? announcedResult : result).encode({
+      return (payload[0] === orderedFormat ? orderedResult : plainResult).encode({
         isAborted,
         replies: encodeReplies(replies, version),
         isChanged: items.isChanged,
@@ -247,9 +249,7 @@ function runMixed(
 /** Runs one command. If it refuses, it has changed nothing. */
 function run({ items, events }: Step, [name = new Uint8Array(0), ...rest]: Args): Reply {
   const command = itemCommand(textOf(name).toLowerCase());
-  if (command === undefined) {
-    return errorReply("ERR Unknown Redis command called from script");
-  }
+  if (command === undefined) return errorReply(unknownInScript);
   const all = [name, ...rest];
   const wrong = malformed(command, all);
   if (wrong !== undefined) return errorReply(wrong);
@@ -277,7 +277,6 @@ function behindTag(items: StepItems, tag: Uint8Array): StepItems {
     expire: (key, ttl) => items.expire(behind(tag, key), ttl),
     pages: (key) => items.pages(behind(tag, key)),
     newPages: () => items.newPages(),
-    dryRun: () => items.dryRun(),
     discard: () => items.discard(),
     allowManyKeys: () => items.allowManyKeys(),
     awaitCopies: () => items.awaitCopies(),

@@ -177,17 +177,48 @@ describe("a transaction", () => {
     expect(replies).toEqual([2, expect.stringMatching(/^-ERR a watched key/)]);
   });
 
-  it("keeps the order of its own messages and those of its scripts", async () => {
+  it("decides by the data that its earlier commands leave", async () => {
+    const heavy = script("for i = 1, tonumber(redis.call('GET', KEYS[1]) or 0) do end", "{a}n");
+    const undone = await client.transaction([["DEL", "{a}data"], ["SET", "{a}n", 1e7], heavy]);
+    expect(undone).toMatch(/^-/);
+    expect(await state()).toEqual(["1", "1"]);
+    await client.call("SET", "{a}log", "x".repeat(40_000));
+    const replies = await client.transaction([
+      ["DEL", "{a}log", ...keysOf("{a}x", 3000)],
+      script("return 0", "{a}x"),
+      ["DEL", ...keysOf("{a}y", 3000)],
+      ["APPEND", "{a}log", "x".repeat(40_000)],
+    ]);
+    expect(replies).toEqual([1, 0, 0, 40_000]);
+  });
+
+  it("fails only the script that calls an unknown command", async () => {
+    const typo = script("return redis.call('GETT', KEYS[1])", "{a}x");
+    const replies = await client.transaction([["INCR", "{a}data"], typo]);
+    expect(replies).toEqual([2, expect.stringContaining("Unknown Redis command")]);
+  });
+
+  it("sends its own messages and those of its scripts in order", async () => {
     using subscriber = open(door.proxy);
     await subscriber.call("SUBSCRIBE", "c");
-    const sending = (n: number, key: string) => script(`redis.call('PUBLISH', 'c', '${n}')`, key);
-    await client.transaction([
-      ["PUBLISH", "c", 1],
-      sending(2, "a"),
-      ["PUBLISH", "c", 3],
-      sending(4, "b"),
-    ]);
-    const wanted = ["1", "2", "3", "4"].map((text) => ["message", "c", text]);
+    const sending = (n: number, ...keys: string[]) =>
+      script(`redis.call('PUBLISH', 'c', '${n}')`, ...keys);
+    const senders = [
+      (n: number): Request => ["PUBLISH", "c", n],
+      (n: number) => sending(n, "a"),
+      (n: number) => sending(n, "b"),
+      (n: number) => sending(n),
+    ];
+    let sent = 0;
+    for (const first of senders) {
+      for (const second of senders) {
+        for (const third of senders) {
+          const requests = [first, second, third].map((sender) => sender(sent++));
+          await client.transaction([["SET", "a", 1], ...requests, ["SET", "b", 1]]);
+        }
+      }
+    }
+    const wanted = Array.from({ length: sent }, (_, n) => ["message", "c", `${n}`]);
     await eventually(() => expect(subscriber.pushed).toEqual(wanted));
   });
 

@@ -1,6 +1,7 @@
 // All commands that are served, and what to say of those that are not.
 
 import { allItemCommands } from "../../redis/commands/item-commands.js";
+import { unknownInScript } from "../../redis/step-scripts.js";
 import type { Command } from "./client.js";
 import { clusterCommands } from "./commands/cluster.js";
 import { connectionCommands } from "./commands/connection.js";
@@ -63,6 +64,6 @@ export function refusedInScripts(name: string): string {
   const refusal = "ERR This Redis command is not allowed from script";
   if (served.has(name)) return refusal;
   const instead = advice.get(name);
-  if (instead === undefined) return "ERR Unknown Redis command called from script";
+  if (instead === undefined) return unknownInScript;
   return `${refusal}, and not served by Holdfast: ${instead}`;
 }

@@ -106,8 +106,8 @@ export type StepHow = {
   readonly keeps?: boolean;
   /** Whether copies may answer, in the client's read mode. */
   readonly isForCopies?: boolean;
-  /** Whether it only finds out if it would be rejected. Needs cluster version 4. */
-  readonly isDryRun?: boolean;
+  /** Takes over the messages of its scripts, by the position of each script in the step. */
+  readonly defer?: (at: number, publish: () => void) => void;
 };
 
 /** An error of the cluster, as opposed to an error reply that Redis would give, too. */
@@ -237,7 +237,7 @@ export class Data {
   async #stepHere(
     client: DataClient,
     key: Uint8Array,
-    { work, isRead, watched = [], keeps = false, isForCopies = false, turn, isDryRun }: StepHow,
+    { work, isRead, watched = [], keeps = false, isForCopies = false, turn, defer }: StepHow,
   ): Promise<StepAnswer> {
     const { version, namespace, tracker } = client;
     const tag = this.options.slots.homeOf(namespace)?.tag;
@@ -250,9 +250,9 @@ export class Data {
       return errorOf(needsVersion("this command", { needed: versionNeeded, present }));
     }
     const knowsOwn = !isRead && tracker !== undefined && knowsOwnChanges(tracker);
-    const isKept = !isDryRun && (keeps || knowsOwn);
+    const isKept = keeps || knowsOwn;
     const terms = this.#termsOf(namespace, isRead);
-    const call = encodeCall({ version, watched, isKept, work, isDryRun, ...terms }, present);
+    const call = encodeCall({ version, watched, isKept, work, ...terms }, present);
     const readMode = isForCopies ? client.readMode : "linearizable";
     const { waitMs = 0, waitedMs = 0, identity, caller } = turn ?? {};
     // A read may be repeated without it, and need not be remembered.
@@ -275,7 +275,6 @@ export class Data {
       if (answer instanceof CacheError) return errorOf(answer);
       return errorReply("ERR unexpected answer");
     }
-    if (isDryRun) return { isAborted: false, replies: [] };
     const { isAborted, replies, isChanged, seen, elsewhere, messages, events } = decodeResult(
       answer.result,
     );
@@ -298,7 +297,11 @@ export class Data {
     // Readers may run read-only scripts, but publishing is a write.
     const denied = isRead && messages.length > 0 ? client.denial?.("write", namespace) : undefined;
     if (denied !== undefined) return denied;
-    for (const one of messages) publish({ ...one, namespace, isSharded: false });
+    for (const { at, ...one } of messages) {
+      const send = (): void => void publish({ ...one, namespace, isSharded: false });
+      if (defer === undefined) send();
+      else defer(at, send);
+    }
     return { isAborted, replies: replies.map((bytes) => ({ kind: "encoded", bytes })) };
   }
 

@@ -3,7 +3,6 @@
 
 import { emptyBytes } from "../../base/bytes.js";
 import type { Slot } from "../../model/ids.js";
-import { keysOf } from "../../redis/commands/command.js";
 import { type Args, CommandError } from "../../redis/types/args.js";
 import { errorReply, ok, type Reply } from "../../resp/reply.js";
 import type { OneSlots } from "../../service/one-slots.js";
@@ -22,6 +21,8 @@ export type Piece = {
    * that is too large is divided only between units.
    */
   readonly unit: number;
+  /** Of its command in the transaction. */
+  readonly position: number;
   /** Receives its reply. The pieces of one share have the same list. */
   readonly replies: Reply[];
 };
@@ -36,7 +37,7 @@ export type Stage =
   /** The steps that one command has started. They may run concurrently. */
   | { readonly steps: readonly SlotStep[] }
   /** A command that this node serves, or that may concern any slot. */
-  | { readonly single: Queued; readonly replies: Reply[] };
+  | { readonly single: Queued; readonly position: number; readonly replies: Reply[] };
 
 export type TransactionPlan = {
   readonly stages: readonly Stage[];
@@ -55,14 +56,7 @@ export function isIndependent(command: Command): boolean {
 }
 
 export function planTransaction(client: Client, queued: readonly Queued[]): TransactionPlan {
-  const { slots } = client.services.data.options;
-  const placesOf = ({ namespace, command, words }: Queued): string[] =>
-    keysOf(command, words).map((key) => `${namespace} ${slots.slotsOf(namespace)(key)}`);
-  let places: number | undefined;
-  const planner = new Planner(client, () => {
-    places ??= new Set(queued.flatMap(placesOf)).size;
-    return places > 1;
-  });
+  const planner = new Planner(client);
   const replies = queued.map((one) => planner.add(one));
   return { stages: planner.finish(), replies };
 }
@@ -78,10 +72,10 @@ class Planner {
   /** Whether a SCRIPT command will have changed the scripts that this node knows. */
   #areScriptsChanged = false;
   #unit = 0;
-  readonly #hasSeveralSlots: () => boolean;
+  /** Of the command that is being added. */
+  #position = -1;
 
-  constructor(client: Client, hasSeveralSlots: () => boolean) {
-    this.#hasSeveralSlots = hasSeveralSlots;
+  constructor(client: Client) {
     this.#client = client;
     this.#slots = client.services.data.options.slots;
   }
@@ -89,6 +83,7 @@ class Planner {
   /** Returns how to get the command's reply. */
   add(queued: Queued): () => Reply {
     const { command, words, namespace } = queued;
+    const position = ++this.#position;
     // Every command carries its database.
     if (command.name === "select") {
       this.#ownUnit();
@@ -102,14 +97,14 @@ class Planner {
     // Such as OBJECT HELP.
     if (only === undefined) return this.#addSingle(queued);
     if (shares.length === 1)
-      return this.#addPiece(queued, only, { command, words, unit: this.#unit, replies: [] });
+      return this.#addPiece(queued, only, { command, words, unit: this.#unit });
     const started: SlotStep[] = [];
     const unit = this.#ownUnit();
     const replies = shares.map((share) => {
       const { pieces } = this.#stepFor(queued, share, started);
       const own: Reply[] = [];
       for (const part of commandsOfShare(command, words, share)) {
-        pieces.push({ command, words: part, unit, replies: own });
+        pieces.push({ command, words: part, unit, position, replies: own });
       }
       return own;
     });
@@ -117,13 +112,9 @@ class Planner {
   }
 
   finish(): Stage[] {
-    this.#addDeferred();
+    for (const stage of this.#deferred.splice(0)) this.#stages.push(stage);
     this.#open.clear();
     return this.#stages;
-  }
-
-  #addDeferred(): void {
-    for (const stage of this.#deferred.splice(0)) this.#stages.push(stage);
   }
 
   /** A unit that neither earlier nor later commands belong to. */
@@ -150,17 +141,15 @@ class Planner {
     // It finds its slot while it runs, or reads keys of other slots first.
     if (slot === undefined || slots.size > 1) return this.#addSingle(queued);
     const [key = emptyBytes] = script.keys;
-    // A script may publish, too, and messages keep their order. In one slot atomicity comes first.
-    const isFirst = !this.#open.has(`${namespace} ${slot}`);
-    if (isFirst && this.#deferred.length > 0 && this.#hasSeveralSlots()) this.#addDeferred();
-    return this.#addPiece(
-      queued,
-      { slot, key },
-      { command, words, script, unit: this.#ownUnit(), replies: [] },
-    );
+    return this.#addPiece(queued, { slot, key }, { command, words, script, unit: this.#ownUnit() });
   }
 
-  #addPiece(queued: Queued, place: Pick<SlotStep, "slot" | "key">, piece: Piece): () => Reply {
+  #addPiece(
+    queued: Queued,
+    place: Pick<SlotStep, "slot" | "key">,
+    call: Omit<Piece, "position" | "replies">,
+  ): () => Reply {
+    const piece: Piece = { ...call, position: this.#position, replies: [] };
     this.#stepFor(queued, place, []).pieces.push(piece);
     return () => piece.replies[0] ?? null;
   }
@@ -183,9 +172,10 @@ class Planner {
   #addSingle(single: Queued): () => Reply {
     const replies: Reply[] = [];
     if (!neverBetweenUnits.includes(single.command.group)) this.#ownUnit();
-    if (isIndependent(single.command)) this.#deferred.push({ single, replies });
+    const stage = { single, position: this.#position, replies };
+    if (isIndependent(single.command)) this.#deferred.push(stage);
     // It must see the earlier commands, and none of the later ones.
-    else this.finish().push({ single, replies });
+    else this.finish().push(stage);
     return () => replies[0] ?? null;
   }
 }

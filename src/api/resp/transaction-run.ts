@@ -4,6 +4,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { CacheError } from "../../model/cache-error.js";
 import type { Slot } from "../../model/ids.js";
+import { limits } from "../../model/limits.js";
 import { keysOf } from "../../redis/commands/command.js";
 import type { StepCall } from "../../redis/steps.js";
 import { bytesOf, CommandError, crossSlot } from "../../redis/types/args.js";
@@ -29,6 +30,8 @@ import {
   type Stage,
 } from "./transaction-plan.js";
 
+type Failure = ErrorReply & Partial<Rejection>;
+
 /** The reply of EXEC when a watched key has changed. */
 const watchFailed: Reply = { kind: "no-list" };
 const watchFailedLate = errorReply(
@@ -41,8 +44,11 @@ const watchedApart =
 const scriptsTogetherMax = 256;
 /** The cluster version from which on a step may have several scripts. */
 const mixedSince = 3;
-/** From this cluster version on there are dry runs, and a script's own error is a reply. */
-const dryRunsSince = 4;
+/** From this cluster version on, a script's own error is a reply, and the script is undone. */
+const undoneSince = 4;
+
+/** The errors with the code ITEM_TOO_LARGE that concern one item, and not the size of a step. */
+const ofOneItem = /^ERR (?:value has|the item's footprint)/;
 
 /** Of older primaries: the errors of scripts that Redis would have served. */
 const notInRedis = /^CROSSSLOT |has had no effect/;
@@ -65,9 +71,11 @@ export async function runTransaction(
   const rejection = slotRejection(client, queued, stages, watched);
   if (rejection !== undefined) return rejection;
   const { database, namespace } = client;
-  const ended = await new TransactionRun(client, watched)
-    .run(stages)
-    .finally(() => select(client, { database, namespace }));
+  const run = new TransactionRun(client, watched);
+  const ended = await run.run(stages).finally(() => {
+    run.publishBefore(queued.length);
+    select(client, { database, namespace });
+  });
   if (ended !== undefined) return ended;
   const last = queued.findLast(({ command }) => command.name === "select");
   if (last !== undefined) select(client, last);
@@ -121,6 +129,8 @@ class TransactionRun {
   #hasWritten = false;
   /** By namespace and slot; by namespace alone where the slot is unknown. */
   readonly #rejected = new Map<string, Map<Slot | undefined, ErrorReply>>();
+  /** Of scripts. Steps may run in another order than their commands, so messages are held. */
+  #messages: { readonly position: number; readonly publish: () => void }[] = [];
 
   constructor(client: Client, watched: readonly WatchedKey[]) {
     this.#client = client;
@@ -144,6 +154,7 @@ class TransactionRun {
     const isOneStep = steps.length === 1 && !stages.some(isBarrier);
     for (const stage of stages) {
       if ("single" in stage) {
+        this.publishBefore(stage.position);
         stage.replies.push(await this.#runSingle(stage.single));
         continue;
       }
@@ -161,6 +172,14 @@ class TransactionRun {
       }
     }
     return undefined;
+  }
+
+  /** Sends the messages of the scripts before a position in the transaction. */
+  publishBefore(end: number): void {
+    if (this.#messages.length === 0) return;
+    const due = this.#messages.filter(({ position }) => position < end);
+    this.#messages = this.#messages.filter(({ position }) => position >= end);
+    for (const { publish } of due.sort((one, other) => one.position - other.position)) publish();
   }
 
   /** The step that checks the watched keys atomically, and whether it may run before all else. */
@@ -199,13 +218,13 @@ class TransactionRun {
     const { namespace, pieces } = step;
     const units = unitsOf(pieces);
     if (units.length > 1 && this.#mayJoin(namespace, pieces)) {
-      const answer = await this.#send(step, pieces, { watched });
-      const final = "kind" in answer ? await this.#finalRejection(step, units, answer) : answer;
-      if (final !== undefined) return this.#store(step, pieces, final);
+      const answer = await this.#send(step, pieces, watched);
+      const isDivided = "kind" in answer && this.#mayDivide(step, answer);
+      if (!isDivided) return this.#store(step, pieces, answer);
     }
     let noneRan: Reply | undefined;
     for (const [at, part] of units.entries()) {
-      const answer = await this.#send(step, part, { watched: at === 0 ? watched : [] });
+      const answer = await this.#send(step, part, at === 0 ? watched : []);
       const isOwnError = "kind" in answer && this.#isScriptError(part[0], answer);
       if (isOwnError) part[0]?.replies.push(answer);
       const ended = isOwnError ? undefined : this.#store(step, part, answer);
@@ -223,48 +242,40 @@ class TransactionRun {
     return !imports.relays(namespace);
   }
 
-  /**
-   * The rejection that stands for a step; undefined = its units are only too large together, and
-   * run one by one. Dry runs tell the two cases apart while nothing has been committed.
-   */
-  async #finalRejection(
-    step: SlotStep,
-    units: readonly (readonly Piece[])[],
-    rejection: ErrorReply & Partial<Rejection>,
-  ): Promise<ErrorReply | undefined> {
-    const { clusterVersion, imports } = this.#client.services.data.options;
-    const isOfContent = ({ code }: Partial<Rejection>): boolean =>
-      code === "ITEM_TOO_LARGE" || code === "INVALID_ARGUMENT";
-    if (clusterVersion() < dryRunsSince || imports.relays(step.namespace)) {
-      return isOfContent(rejection) ? undefined : rejection;
+  /** Whether the units of a rejected step may succeed one by one. */
+  #mayDivide({ namespace, pieces }: SlotStep, { code, text }: Failure): boolean {
+    const { clusterVersion, imports, slots } = this.#client.services.data.options;
+    if (clusterVersion() < undoneSince || imports.relays(namespace)) {
+      return code === "ITEM_TOO_LARGE" || code === "INVALID_ARGUMENT";
     }
-    if (rejection.code !== "ITEM_TOO_LARGE") return rejection;
-    for (const unit of units) {
-      const answer = await this.#send(step, unit, { isDryRun: true });
-      if ("kind" in answer && isOfContent(answer)) return answer;
-      // Units that this node runs itself would otherwise all run in one turn.
-      await nextTurn();
-    }
-    return undefined;
+    if (code !== "ITEM_TOO_LARGE" || ofOneItem.test(text)) return false;
+    const isOneSlot = slots.homeOf(namespace) !== undefined;
+    const keysMax = isOneSlot ? limits.longStepChangesMax : limits.stepChangesMax;
+    const hasTooManyKeys = ({ command, words }: Piece): boolean =>
+      command.writes === true && !isScript(command) && keysOf(command, words).length > keysMax;
+    return !pieces.some(hasTooManyKeys);
   }
 
   /** Whether an older primary may have rejected a script for an error that Redis has, too. */
   #isScriptError(piece: Pick<Piece, "command"> | undefined, error: ErrorReply): boolean {
     if (piece === undefined || !isScript(piece.command)) return false;
     const version = this.#client.services.data.options.clusterVersion();
-    if (version >= dryRunsSince || notInRedis.test(error.text)) return false;
+    if (version >= undoneSince || notInRedis.test(error.text)) return false;
     return "code" in error && error.code === "INVALID_ARGUMENT";
   }
 
   #send(
     step: SlotStep,
     pieces: readonly Piece[],
-    more: Pick<StepHow, "watched" | "isDryRun">,
+    watched: readonly WatchedKey[],
   ): Promise<StepAnswer> {
     const earlier = this.#rejectionOf(step.namespace, [step.slot]);
     if (earlier !== undefined) return Promise.resolve(earlier);
     const isRead = pieces.every(({ command }) => command.writes !== true);
-    const how = { work: workOf(pieces, step.key), isRead, keeps: this.#keeps, ...more };
+    const defer: StepHow["defer"] = (at, publish) => {
+      this.#messages.push({ position: pieces[at]?.position ?? 0, publish });
+    };
+    const how = { work: workOf(pieces, step.key), isRead, keeps: this.#keeps, watched, defer };
     select(this.#client, step);
     return this.#client.services.data.step(this.#client, step.key, how);
   }

@@ -1,12 +1,7 @@
 // Makes room for what a write stores: in its namespace's budget, and in the node's memory.
 
 import { needsVersion, spokenVersions } from "../../model/cluster-version.js";
-import {
-  type EvictRecord,
-  type GroupChange,
-  hasKeptFields,
-  rareFields,
-} from "../../model/data-record.js";
+import { type EvictRecord, hasKeptFields, rareFields } from "../../model/data-record.js";
 import type { Sequence } from "../../model/ids.js";
 import type { Evaluation, Eviction } from "../../model/shard-store.js";
 import { type Demand, evictionsFor } from "../budget/budget.js";
@@ -30,32 +25,6 @@ type Refusal = Extract<Evaluation, { kind: "refuse" }>;
  */
 const shortByItems = 4;
 
-/** The refusal of the first item that is too large for its namespace, whatever the free room. */
-export function oversizedAmong(
-  { state, namespace }: Decision,
-  changes: readonly GroupChange[],
-): Refusal | undefined {
-  for (const item of changes) {
-    if (item.kind !== "set") continue;
-    const [bytes, present] = [chargeOf(item.key, item), state.find(namespace, item.key)];
-    const grown = present === none ? bytes : bytes - state.items.bytes(present);
-    const refusal = tooLarge(namespace, item, bytes, grown);
-    if (refusal !== undefined) return refusal;
-  }
-  return undefined;
-}
-
-function chargeOf(key: Uint8Array, item: Stored["item"]): number {
-  const { value, tags, pages } = item;
-  return footprintOf({
-    key: key.length,
-    value: value.length,
-    tags,
-    rare: hasKeptFields(item),
-    pages,
-  });
-}
-
 /**
  * The evictions of its own shard that make room for a write, or its refusal. Those of other shards
  * are noted in the decision.
@@ -74,11 +43,17 @@ export function roomFor(
   /** What is written, which leaves out the pages that stay as they are. */
   let written = pages.reduce((sum, { item }) => sum + item.value.length, 0);
   for (const { key, item, replaced: present } of items) {
-    const bytes = chargeOf(key, item);
+    const { value, tags, pages: paged } = item;
+    const rare = hasKeptFields(item);
+    const bytes = footprintOf({ key: key.length, value: value.length, tags, rare, pages: paged });
     const grown = present === none ? bytes : bytes - state.items.bytes(present);
-    const refusal = tooNew(state, item) ?? tooLarge(namespace, item, bytes, grown);
+    // Elements can be removed from a collection of any size.
+    const isPaged = paged !== undefined;
+    const isBounded = !isPaged || grown > 0;
+    const refusal =
+      tooNew(state, item) ?? (isBounded ? tooLarge(namespace, bytes, isPaged) : undefined);
     if (refusal !== undefined) return refusal;
-    written += bytes - (item.pages?.footprint ?? 0);
+    written += bytes - (paged?.footprint ?? 0);
     stored += bytes;
     growth.bytes += grown;
     if (present === none) growth.items++;
@@ -134,15 +109,7 @@ function tooNew({ rules }: ShardState, item: NewItem["item"]): Refusal | undefin
 }
 
 /** @param isPaged whether `max_item_bytes` does not apply, since no change writes all of it */
-function tooLarge(
-  namespace: Namespace,
-  item: Stored["item"],
-  bytes: number,
-  grown: number,
-): Refusal | undefined {
-  const isPaged = item.pages !== undefined;
-  // Elements can be removed from a collection of any size.
-  if (isPaged && grown <= 0) return undefined;
+function tooLarge(namespace: Namespace, bytes: number, isPaged: boolean): Refusal | undefined {
   const most = namespace.itemBytesMax(isPaged);
   if (bytes > most.bytes) {
     const text = `the item's footprint of ${bytes} bytes exceeds ${most.limit}`;

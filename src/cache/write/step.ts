@@ -38,7 +38,7 @@ import {
   type RequestRefusal,
   refuse,
 } from "./request-check.js";
-import { oversizedAmong, roomFor } from "./room.js";
+import { roomFor } from "./room.js";
 import { freshFields } from "./set.js";
 import { DraftPages, tooManyPages } from "./step-pages.js";
 
@@ -73,11 +73,8 @@ export function decideStep(
     throw error;
   }
   const { reveals, awaits } = view;
-  const oversized = view.isDryRun ? oversizedAmong(decision, changes) : undefined;
-  if (oversized !== undefined) return oversized;
   // An answer without effect is remembered, too, if the request may be repeated.
-  const isIdle = changes.length === 0 && (request.identity === undefined || awaits !== undefined);
-  if (isIdle || view.isDryRun) {
+  if (changes.length === 0 && (request.identity === undefined || awaits !== undefined)) {
     const insync = reveals > 0;
     const status = view.hasMissed ? "MISS" : "UNCHANGED";
     const version = view.newest;
@@ -143,7 +140,6 @@ class StepView implements StepItems {
   newest = 0 as Sequence;
   /** Whether a key that it read was not there. */
   hasMissed = false;
-  isDryRun = false;
   awaits: StepWait | undefined;
   readonly hasWaited: boolean;
   readonly #decision: Decision;
@@ -233,10 +229,6 @@ class StepView implements StepItems {
     draft.item = { ...draft.item, expiresAt: this.#expiryOf(draft, ttl) };
     draft.change ??= "touch";
     return true;
-  }
-
-  dryRun(): void {
-    this.isDryRun = true;
   }
 
   discard(): void {

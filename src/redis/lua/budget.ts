@@ -1,4 +1,4 @@
-// What the scripts of one step may take together. Their node does nothing else meanwhile.
+// What the scripts of one step may take. Their node does nothing else meanwhile.
 
 /** Both count milliseconds since an arbitrary moment. */
 export type ScriptClock = {
@@ -30,14 +30,37 @@ export class ScriptBudget {
   #threadMsAtFirst: number | undefined;
   /** Once it is set, it stays: a script may catch errors. */
   exceeded: ScriptLimitError | undefined;
+  /** Whether earlier scripts have used up the limit, so that this one might succeed by itself. */
+  isShared = false;
+  /** The part of one script's instructions or bytes that earlier scripts have used. */
+  #usedEarlier = 0;
+  #earlierMs = 0;
   readonly #clock: ScriptClock;
+  readonly #begunAt: number;
 
   /** @param longMs the time of scripts that may run long; 0 = these may not */
   constructor(clock: ScriptClock, longMs = 0) {
     this.#clock = clock;
-    this.#nextLook = clock.now() + lookMs;
+    this.#begunAt = clock.now();
+    this.#nextLook = this.#begunAt + lookMs;
     this.#msMax = Math.max(usual.ms, longMs);
     this.#instructionsMax = longMs > 0 ? this.#msMax * instructionsPerMs : usual.instructions;
+  }
+
+  /**
+   * Call it before each script. A script that may start has the full instructions and bytes, which
+   * tells one that exceeds them by itself from a step with too many scripts. The time is shared.
+   * @throws {ScriptLimitError} when earlier scripts have used as much as one may
+   */
+  beginScript(): void {
+    const instructions = this.#instructions / this.#instructionsMax;
+    this.#usedEarlier += Math.max(instructions, this.#bytes / bytesMax);
+    this.#instructions = 0;
+    this.#bytes = 0;
+    this.#earlierMs = this.#clock.now() - this.#begunAt;
+    if (this.#usedEarlier <= 1) return;
+    this.isShared = true;
+    this.#exceed("exceeds the limits that the scripts of a transaction share");
   }
 
   /** @throws {ScriptLimitError} */
@@ -62,6 +85,7 @@ export class ScriptBudget {
     const used = this.#clock.cpuMs();
     this.#threadMsAtFirst ??= used;
     if (used - this.#threadMsAtFirst + lookMs <= this.#msMax) return;
+    this.isShared = this.#earlierMs > this.#msMax / 10;
     this.#exceed(`takes more than ${this.#msMax} ms`);
   }
 
