@@ -40,6 +40,7 @@ const worldly = {
     "src/gen",
   ],
   "src/api": [
+    "src/cache/footprint",
     "src/redis",
     "src/service",
     "src/stream",

@@ -52,6 +52,7 @@ const knowable: Record<string, Request> = {
   "too many tags": ["HOLDFAST.SET", "{b}page", 1, "TAGS", ...many],
   "an empty tag to invalidate": ["HOLDFAST.INVALIDATE", "TAG", ""],
   "a string that is too long": ["SET", "{b}large", "x".repeat(70_000)],
+  "a string whose item is too large": ["SET", "{b}large", "x".repeat(63_990)],
   "an unknown command": ["JSON.SET", "{b}x", "$", 1],
 };
 

@@ -4,6 +4,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { emptyBytes } from "../../base/bytes.js";
 import { after } from "../../base/time.js";
+import { plainFootprint } from "../../cache/footprint.js";
 import type { Executed } from "../../driver/shard/shard-call.js";
 import { keyProblem } from "../../model/argument-check.js";
 import { CacheError, type ErrorCode, errorTable } from "../../model/cache-error.js";
@@ -381,10 +382,17 @@ export class Data {
     ) {
       return;
     }
-    const most = databases.configOf(namespace).maxItemBytes || limits.valueBytesMax;
-    const long = words.find(({ length }) => length > most);
+    const { maxItemBytes } = databases.configOf(namespace);
+    const keys = new Set(keysOf(command, words));
+    const long = words.find(
+      (word) =>
+        !keys.has(word) &&
+        (word.length > limits.valueBytesMax ||
+          (maxItemBytes > 0 && plainFootprint(word.length) > maxItemBytes)),
+    );
     if (long === undefined) return;
-    const text = `an argument has ${long.length} bytes; items of ${namespace} have at most ${most}`;
+    const most = maxItemBytes > 0 ? `max_item_bytes, ${maxItemBytes}` : limits.valueBytesMax;
+    const text = `an item with an argument of ${long.length} bytes exceeds ${most} bytes`;
     throw new CacheError("ITEM_TOO_LARGE", text);
   }
 
