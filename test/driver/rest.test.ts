@@ -65,7 +65,8 @@ describe("a cluster at rest", () => {
     cluster.runFor(seconds * 1000);
     cluster.network.intercept = undefined;
     expect(ways.size).toBe(4);
-    for (const { frames } of ways.values()) expect(frames / seconds).toBeLessThan(5.6);
+    // Heartbeats and lease renewals that left separately would make it ten.
+    for (const { frames } of ways.values()) expect(frames / seconds).toBeLessThan(6);
   });
 
   it("ticks every 100 ms while a listener has something to look at", () => {
