@@ -58,7 +58,6 @@ function findingsOf(loads: readonly WatchfulLoad[]): number {
 type Stage = {
   readonly cluster: MixedCluster;
   readonly loads: readonly WatchfulLoad[];
-  readonly release: Release;
   readonly old: string;
   readonly step: (name: string, work: () => Promise<unknown>) => Promise<void>;
 };
@@ -68,8 +67,7 @@ async function run(release: Release, report: Report): Promise<void> {
   const name = release.commit.slice(0, 7);
   const loads: WatchfulLoad[] = [];
   const old = buildOf(release.commit);
-  const hasRedis = release.commit === acceptingRelease;
-  await using cluster = await MixedCluster.start({ build: old, shards, hasRedis });
+  await using cluster = await MixedCluster.start({ build: old, shards });
   const step: Stage["step"] = (what, work) => report.step(`${name}: ${what}`, loads, work);
   try {
     await step("a cluster begins", async () => {
@@ -82,8 +80,8 @@ async function run(release: Release, report: Report): Promise<void> {
       loads.push(await WatchfulLoad.start("released-client", released, cluster.endpoints));
       loads.push(await WatchfulLoad.start("new-client", sdk, cluster.endpoints));
     });
-    await goBack({ cluster, loads, release, old, step });
-    await upgrade({ cluster, loads, release, old, step });
+    await goBack({ cluster, loads, old, step });
+    await upgrade({ cluster, loads, old, step });
     await step("everything is there", () => Promise.all(loads.map((load) => load.stop())));
   } finally {
     for (const load of loads) report.take(load);
@@ -91,12 +89,10 @@ async function run(release: Release, report: Report): Promise<void> {
 }
 
 /** All nodes are replaced; then the cluster does what only a whole one does. */
-async function upgrade({ cluster, loads, release, step }: Stage): Promise<void> {
+async function upgrade({ cluster, loads, step }: Stage): Promise<void> {
   const { admin } = cluster.client;
   for (const node of ["n1", "n2", "n3"]) {
     await step(`${node} runs this checkout`, () => cluster.replace(node, home));
-    if (node !== "n1" || release.commit !== acceptingRelease) continue;
-    await step("n1 drops an invalid item of an old primary", () => writeInvalidItem(cluster, node));
   }
   await step("the cluster version is raised", () =>
     cluster.until("has the newest version", async ({ version }) => {
@@ -144,6 +140,17 @@ async function goBack({ cluster, old, step }: Stage): Promise<void> {
   await step("all nodes have the same state again", () => cluster.untilAgreed());
 }
 
+/** Without clients: under their load the old primary decodes the item itself, and crashes. */
+async function runWithInvalidItem(report: Report): Promise<void> {
+  const build = buildOf(acceptingRelease);
+  await using cluster = await MixedCluster.start({ build, shards, hasRedis: true });
+  await report.step("a replica drops an invalid item of an old primary", [], async () => {
+    await cluster.untilWhole();
+    await cluster.replace("n1", home);
+    await writeInvalidItem(cluster, "n1");
+  });
+}
+
 async function main(): Promise<void> {
   for (const signal of ["SIGINT", "SIGTERM"] as const) {
     // The nodes notice that their parent is gone; directories are removed on the way out.
@@ -157,6 +164,7 @@ async function main(): Promise<void> {
     // The steps mostly wait for leases and pauses, so the clusters run concurrently.
     const results = await Promise.allSettled(releases.map((release) => run(release, report)));
     for (const result of results) if (result.status === "rejected") throw result.reason;
+    await runWithInvalidItem(report);
   } catch (error) {
     if (report.errors.length === 0) report.errors.push(String(error));
   }
