@@ -7,7 +7,7 @@ import { expect } from "vitest";
 import { readNodeConfig, readNodeFields } from "../../src/server/config/node-config.js";
 import { type RunningNode, startNode } from "../../src/server/node/start-node.js";
 import { eventually } from "../eventually.js";
-import { freePort } from "../server/one-node.js";
+import { PortBlock } from "../integration/port-block.js";
 import { Forwarder } from "./forwarder.js";
 
 export type ForwardedNode = {
@@ -26,12 +26,14 @@ export async function startForwardedCluster(
   flagsOf: (id: string) => Promise<Record<string, string>> = () => Promise.resolve({}),
 ): Promise<ForwardedCluster> {
   const folder = mkdtempSync(join(tmpdir(), "holdfast-forwarded-"));
+  // A port that the system has chosen could go to a forwarder before its node listens on it.
+  const ports = await PortBlock.reserve(count);
   const nodes: ForwardedNode[] = [];
   for (let at = 1; at <= count; at++) {
-    const address = `127.0.0.1:${await freePort()}`;
+    const address = `127.0.0.1:${ports.base + at - 1}`;
     nodes.push({ id: `n${at}`, address, advertised: await Forwarder.start(address), reloads: 0 });
   }
-  const start = async (node: ForwardedNode): Promise<RunningNode> => {
+  const start = async (node: ForwardedNode, at: number): Promise<RunningNode> => {
     const { id, address, advertised } = node;
     const others = nodes.filter((one) => one.id !== id);
     const flags = {
@@ -39,7 +41,7 @@ export async function startForwardedCluster(
       data: join(folder, id),
       log: join(folder, `${id}.log`),
       listen: address,
-      http: `127.0.0.1:${await freePort()}`,
+      http: `127.0.0.1:${ports.base + 100 + at}`,
       advertise: advertised.address,
       voters: nodes.map((one) => `${one.id}@${one.advertised.address}`).join(),
       peers: others.map((one) => `${one.id}=${one.address}`).join(),
@@ -68,6 +70,7 @@ export async function startForwardedCluster(
     [Symbol.asyncDispose]: async () => {
       await Promise.all(running.map((one) => one.stop()));
       for (const { advertised } of nodes) advertised[Symbol.dispose]();
+      await ports[Symbol.asyncDispose]();
       rmSync(folder, { recursive: true, force: true });
     },
   };
