@@ -11,7 +11,7 @@ export const plainMutants: readonly Mutant[] = [
     at: "batch-ends-under-its-lease",
     change: alwaysTrue,
     // A simulated process pauses only between its turns.
-    test: "test/service/plain-requests.test.ts",
+    test: "test/service/fast-path.test.ts",
   },
   {
     name: "plain-requests-under-an-old-record",
@@ -26,7 +26,7 @@ export const plainMutants: readonly Mutant[] = [
     rule: "§6 I13: nothing is served once a release has begun",
     at: "release-ends-plain-requests",
     change: dropped,
-    test: "test/service/plain-requests.test.ts",
+    test: "test/service/fast-path.test.ts",
   },
   {
     name: "plain-read-without-its-dependency",

@@ -1,5 +1,5 @@
 // The mutation gate itself: a few mutants of it, and what it says of mutants that prove nothing.
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { catalogue } from "../../jepsen-like/mutants/catalogue.js";
@@ -31,6 +31,11 @@ describe("catalogue", () => {
     const names = catalogue.map(({ name }) => name);
     expect(names.length).toBeGreaterThanOrEqual(25);
     expect(new Set(names).size).toBe(names.length);
+  });
+
+  it("names only test files that exist", () => {
+    const files = catalogue.flatMap((mutant) => ("test" in mutant ? mutant.test : []));
+    expect(files.filter((file) => !existsSync(join(root, file)))).toEqual([]);
   });
 
   it("tries every mutant by a directed scenario first, and by none that is not there", () => {
