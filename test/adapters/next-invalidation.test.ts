@@ -102,7 +102,7 @@ async function revalidateAsReleased(cache: Cache, tag: string, durations?: Durat
   if (durations === undefined && tag !== overlong) await cache.invalidateTags([tag]);
 }
 
-describe.each(handlers)("the handler of %s", (_name, create) => {
+describe.each(handlers)("the handler of %s", (name, create) => {
   function start() {
     const [cache, build] = [new FakeCache(), newBuild()];
     return { cache, one: create(cache, build), two: create(cache, build) };
@@ -180,9 +180,10 @@ describe.each(handlers)("the handler of %s", (_name, create) => {
       for (let read = 0; read < 50; read++) await one.visit(`later-${read}`);
       await outer.store("old", many, "key");
       const next = await two.visit("key", ["_N_T_/blog"]);
-      // A first request may begin before its process has a stamp. Its result is then not stored.
-      expect(isFirstRequest && state === "stale" ? [state, "miss"] : [state]).toContain(next.state);
-      expect(next.body).toBe(next.state === "miss" ? undefined : "old");
+      // The first request of these handlers begins before any stamp, so its result is not stored.
+      const isDropped = isFirstRequest && state === "stale" && ["pages", "data"].includes(name);
+      const wanted = isDropped ? "miss" : state;
+      expect([next.state, next.body]).toEqual([wanted, wanted === "miss" ? undefined : "old"]);
     }
   });
 

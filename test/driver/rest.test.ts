@@ -53,20 +53,24 @@ describe("a cluster at rest", () => {
   });
 
   it("says everything to a voter in five exchanges a second", () => {
-    const ways = new Map<string, { readonly at: number; readonly frames: number }>();
+    const ways = new Map<string, { at: number; frames: number; exchanges: number }>();
     cluster.network.intercept = ({ from, to, message }) => {
       if (message.kind !== "raft" && message.kind !== "lease") return false;
       const { now } = cluster.scheduler;
-      const { at = 0, frames = 0 } = ways.get(`${from} ${to}`) ?? {};
-      // What leaves in one turn is one frame.
-      ways.set(`${from} ${to}`, { at: now, frames: frames + (now - at > 0.3 ? 1 : 0) });
+      const way = ways.get(`${from} ${to}`) ?? { at: 0, frames: 0, exchanges: 0 };
+      // What leaves in one turn is one frame. Simulated delays split a few by up to 3 ms.
+      if (now - way.at > 0.3) way.frames++;
+      if (now - way.at > 5) way.exchanges++;
+      ways.set(`${from} ${to}`, { ...way, at: now });
       return false;
     };
     cluster.runFor(seconds * 1000);
     cluster.network.intercept = undefined;
     expect(ways.size).toBe(4);
-    // Heartbeats and lease renewals that left separately would make it ten.
-    for (const { frames } of ways.values()) expect(frames / seconds).toBeLessThan(6);
+    for (const { frames, exchanges } of ways.values()) {
+      expect(exchanges / seconds).toBeLessThanOrEqual(5);
+      expect(frames / seconds).toBeLessThan(6);
+    }
   });
 
   it("ticks every 100 ms while a listener has something to look at", () => {
