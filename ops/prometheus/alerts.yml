@@ -97,13 +97,13 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $value | humanizePercentage }} of the requests to {{ $labels.namespace }} fail"
-          runbook: The console shows since when; compare that with its events, and the clients' error codes with docs/errors.md.
+          runbook: The console shows since when; compare that with its events, and the clients' error codes with docs/reference/errors.md.
       - alert: HoldfastCertificateExpires
         expr: holdfast_certificate_expires_seconds - time() < 14 * 86400
         labels: { severity: warning }
         annotations:
           summary: "The certificate of {{ $labels.instance }}, or its authority, expires in {{ $value | humanizeDuration }}"
-          runbook: Put a new one in place (`holdfast cert node NAME`); the node reads it without a restart. Its log says if the authority ends first (docs/security.md).
+          runbook: Put a new one in place (`holdfast cert node NAME`); the node reads it without a restart. Its log says if the authority ends first (docs/operations/security.md).
       - alert: HoldfastLogLost
         expr: rate(holdfast_log_lines_lost_total[5m]) > 0
         for: 5m

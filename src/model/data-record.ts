@@ -89,7 +89,7 @@ export type PagesOf = ValueOf<typeof pagesOf>;
 /**
  * Fields that few items have. Records, copies and stored items carry them by this description, so a
  * new one needs only its row at the end, and the code that sets and obeys it (see
- * docs/contributing.md). Declare it `lackable` to leave it out elsewhere.
+ * docs/internals/contributing.md). Declare it `lackable` to leave it out elsewhere.
  */
 const itemFields = {
   /** Shard time at which it expires; 0 = never. */

@@ -1,4 +1,4 @@
-// docs/errors.md is the table of src/model/cache-error.ts: every code with its outcome and status.
+// docs/reference/errors.md is the table of src/model/cache-error.ts: every code with its outcome and status.
 
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
@@ -28,7 +28,7 @@ function rowOf(code: string, row: ErrorRow): string {
 }
 
 test("the errors page has exactly the rows of the error table", () => {
-  const page = readFileSync(new URL("../../docs/errors.md", import.meta.url), "utf8");
+  const page = readFileSync(new URL("../../docs/reference/errors.md", import.meta.url), "utf8");
   const documented = page.split("\n").filter((line) => line.startsWith("| `"));
   expect(documented).toEqual(Object.entries(errorTable).map(([code, row]) => rowOf(code, row)));
 });

@@ -5,7 +5,7 @@ import { expect, it } from "vitest";
 import { durationText, sizeText } from "../../cli/output/table.js";
 import { type NamespaceSetting, settingRows } from "../../src/model/namespace-config.js";
 
-const page = "docs/namespaces.md";
+const page = "docs/reference/namespaces.md";
 const marks = ["<!-- settings -->\n", "<!-- end of settings -->"] as const;
 
 const kinds = { bytes: "a size", ms: "a duration", percent: "0 to 100", count: "a number" };

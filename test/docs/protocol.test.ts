@@ -1,10 +1,10 @@
-// docs/PROTOCOL.md is the protocol: whatever the code, the tests and the other docs cite of it is
+// docs/internals/protocol.md is the protocol: whatever the code, the tests and the other docs cite of it is
 // there.
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 
-const protocol = readFileSync("docs/PROTOCOL.md", "utf8");
+const protocol = readFileSync("docs/internals/protocol.md", "utf8");
 
 /**
  * The places that a reader can look up: sections, numbered rules, rules of Raft and of splits,
@@ -47,7 +47,9 @@ it("has everything that is cited of it", () => {
 });
 
 it("links to decisions that exist, as does everything else that names one", () => {
-  const numbers = new Set(readdirSync("docs/adr").map((name) => Number(name.slice(0, 4))));
+  const numbers = new Set(
+    readdirSync("docs/internals/adr").map((name) => Number(name.slice(0, 4))),
+  );
   const missing = sources().flatMap((name) => {
     const cited = [...readFileSync(name, "utf8").matchAll(/\bADR (\d+)\b/g)].map(([, at]) => at);
     return cited.filter((number) => !numbers.has(Number(number))).map((at) => `${name}: ADR ${at}`);

@@ -1,10 +1,10 @@
-// The lists of commands in docs/redis.md follow from the tables. To write them anew after a change:
+// The lists of commands in docs/reference/redis-compatibility.md follow from the tables. To write them anew after a change:
 // UPDATE_DOCS=1 npx vitest run test/docs/redis.test.ts
 import { readFileSync, writeFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { allCommands, unserved } from "../../src/api/resp/all-commands.js";
 
-const page = "docs/redis.md";
+const page = "docs/reference/redis-compatibility.md";
 
 /** The part of the page between the marks of this name must be this text. */
 function holds(name: string, text: string): void {

@@ -1,4 +1,4 @@
-// Each cell of the table "What fails" in docs/regions.md is checked by a script in the simulated
+// Each cell of the table "What fails" in docs/operations/multi-region.md is checked by a script in the simulated
 // world, which names the cell by its words: neither can change without the other.
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
@@ -7,7 +7,7 @@ import { plays } from "../../jepsen-like/scenarios/directed/what-fails.js";
 const columns = ["fails", "serves", "reads", "lost", "cure"] as const;
 
 it("has a script for each cell, and no script for a cell that is not there", () => {
-  const page = readFileSync("docs/regions.md", "utf8");
+  const page = readFileSync("docs/operations/multi-region.md", "utf8");
   const [, section = ""] = page.split("## What fails\n");
   const [block = ""] = section.split("\n\n").filter((part) => part.startsWith("|"));
   const written = block

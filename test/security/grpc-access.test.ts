@@ -1,4 +1,4 @@
-// All doors of a node against callers of every kind, as docs/security.md says.
+// All doors of a node against callers of every kind, as docs/operations/security.md says.
 import { readFileSync } from "node:fs";
 import {
   type Client,
@@ -102,7 +102,7 @@ const pathOf = (name: string): string => {
 
 /** The page's table: for each door, who gets through. */
 function documented(): { door: string; allowed: Record<string, boolean> }[] {
-  const page = readFileSync(new URL("../../docs/security.md", import.meta.url), "utf8");
+  const page = readFileSync(new URL("../../docs/operations/security.md", import.meta.url), "utf8");
   const lines = page.split("\n");
   const first = lines.findIndex((line) => line.startsWith("| door |"));
   const cells = (line: string): string[] =>

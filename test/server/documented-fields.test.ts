@@ -217,7 +217,7 @@ describe("with a local cluster", () => {
       ],
     };
     // As `name: value` in the text, or at the start of a line of the example.
-    const documentation = page("purge.md").replace(/```ts.*?```/gs, "");
+    const documentation = page("guides/cdn-purge.md").replace(/```ts.*?```/gs, "");
     expectAllFields(config, documentation, /(?:`|^[ -]*)(\w+): /gm);
     await runWorker("purge", config);
   });
@@ -243,7 +243,7 @@ describe("with a local cluster", () => {
       await client.admin.createNamespace(name, { max_bytes: "1mb", origin: "read_through" });
     }
     // In the first column of the table.
-    const [table = ""] = /^\| field \|.*?\n\n/ms.exec(page("origins.md")) ?? [];
+    const [table = ""] = /^\| field \|.*?\n\n/ms.exec(page("guides/postgres-cdc.md")) ?? [];
     expectAllFields(config, table, /(?<=^\| [^|]*)`(\w+)`/gm);
     await runWorker("origin", config);
   });

@@ -12,7 +12,7 @@ export type Runnable<Result> =
 
 /**
  * Runs a query with options of its own. Its database object must have been given a cache, as
- * docs/queries.md shows: it knows of transactions and writes.
+ * docs/guides/query-caching.md shows: it knows of transactions and writes.
  * @throws {CacheError} INVALID_ARGUMENT when it is no query
  */
 export async function cached<Result>(

@@ -1,4 +1,4 @@
-// Answers queries from the cache where that is right (docs/queries.md), and from the database
+// Answers queries from the cache where that is right (docs/guides/query-caching.md), and from the database
 // otherwise. Adapters for ORMs tell what a query reads, and run it.
 
 import { AsyncLocalStorage } from "node:async_hooks";

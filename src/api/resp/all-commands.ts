@@ -33,13 +33,13 @@ const served = new Set(allCommands.map(({ name }) => name));
 /** The advice to use something else, and the commands of Redis that it concerns. */
 export const unserved: readonly (readonly [advice: string, commands: string])[] = [
   [
-    "copies and disks are the cluster's own work; see cachectl status and docs/operating.md",
+    "copies and disks are the cluster's own work; see cachectl status and docs/operations/monitoring.md",
     `bgrewriteaof bgsave failover lastsave psync replicaof replconf save shutdown slaveof sync
      waitaof dump restore migrate move swapdb`,
   ],
   ["users and their roles are those of the cluster; see cachectl user", "acl"],
   [
-    "ask the node's metrics instead; see docs/operating.md",
+    "ask the node's metrics instead; see docs/operations/monitoring.md",
     "debug latency monitor lolwut object-help",
   ],
   ["use EVAL instead", "fcall fcall_ro"],

@@ -10,7 +10,7 @@ import { errorOf } from "./data.js";
 import type { Databases } from "./databases.js";
 
 const inNamespaces = "budgets and policies are those of namespaces: see cachectl namespace set";
-const inNodes = "the disks and ports are the node's own work: see docs/operating.md";
+const inNodes = "the disks and ports are the node's own work: see docs/operations/monitoring.md";
 
 /** Settings that have one value here, and what to do instead of changing them. */
 const fixed: Readonly<Record<string, readonly [value: string, instead: string]>> = {

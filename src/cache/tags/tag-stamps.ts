@@ -1,4 +1,4 @@
-// The last invalidation of each tag in one shard, as long as it may be needed (docs/adr/0020).
+// The last invalidation of each tag in one shard, as long as it may be needed (docs/internals/adr/0020).
 // Hot path: bench:tags.
 // It answers three questions: whether an item was killed, by which record, and whether a load began
 // too long ago. For the first two, a stamp is no longer needed once this copy has freed all items

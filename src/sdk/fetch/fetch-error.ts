@@ -18,7 +18,7 @@ export class CacheError extends Error {
   }
 
   override readonly name = "CacheError";
-  /** See docs/errors.md. */
+  /** See docs/reference/errors.md. */
   readonly code: ErrorCode;
   /** Whether the operation surely had no effect, or may have had one. */
   readonly outcome: Outcome;

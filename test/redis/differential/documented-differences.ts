@@ -1,4 +1,4 @@
-// The differences that docs/redis.md states.
+// The differences that docs/reference/redis-compatibility.md states.
 import { limits } from "../../../src/model/limits.js";
 import { direct } from "./cases.js";
 import type { ListedDifference } from "./exemptions.js";
