@@ -1,5 +1,6 @@
-// How many nodes of what size a load needs (docs/operations/sizing.md). Memory follows from the engine's own
-// footprints; `npm run bench:size` compares that and the processor time with real clusters. Pure.
+// How many nodes of what size a load needs (docs/operations/sizing.md). Memory follows from the
+// engine's own footprints; `npm run bench:size` compares that and the processor time with real
+// clusters. Pure.
 
 import { footprintOf } from "../src/cache/footprint.js";
 

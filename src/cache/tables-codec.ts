@@ -1,5 +1,6 @@
 // The encoding of a shard's tables: all state that belongs to no single key. Equal tables have
-// equal encodings, except for remembered tags, which differ between copies (docs/internals/adr/0020).
+// equal encodings, except for remembered tags, which differ between copies
+// (docs/internals/adr/0020).
 
 import { DecodeError, Writer } from "../base/binary.js";
 import {

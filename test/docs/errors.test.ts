@@ -1,4 +1,5 @@
-// docs/reference/errors.md is the table of src/model/cache-error.ts: every code with its outcome and status.
+// docs/reference/errors.md is the table of src/model/cache-error.ts: every code with its outcome
+// and status.
 
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";

@@ -1,5 +1,5 @@
-// docs/internals/protocol.md is the protocol: whatever the code, the tests and the other docs cite of it is
-// there.
+// docs/internals/protocol.md is the protocol: whatever the code, the tests and the other docs cite
+// of it is there.
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";

@@ -1,5 +1,5 @@
-// The lists of commands in docs/reference/redis-compatibility.md follow from the tables. To write them anew after a change:
-// UPDATE_DOCS=1 npx vitest run test/docs/redis.test.ts
+// The lists of commands in docs/reference/redis-compatibility.md follow from the tables. To write
+// them anew after a change: UPDATE_DOCS=1 npx vitest run test/docs/redis.test.ts
 import { readFileSync, writeFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { allCommands, unserved } from "../../src/api/resp/all-commands.js";

@@ -1,5 +1,5 @@
-// Answers queries from the cache where that is right (docs/guides/query-caching.md), and from the database
-// otherwise. Adapters for ORMs tell what a query reads, and run it.
+// Answers queries from the cache where that is right (docs/guides/query-caching.md), and from the
+// database otherwise. Adapters for ORMs tell what a query reads, and run it.
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import { CacheError, type NamespaceClient } from "../../sdk/index.js";

@@ -33,7 +33,7 @@ const served = new Set(allCommands.map(({ name }) => name));
 /** The advice to use something else, and the commands of Redis that it concerns. */
 export const unserved: readonly (readonly [advice: string, commands: string])[] = [
   [
-    "copies and disks are the cluster's own work; see cachectl status and docs/operations/monitoring.md",
+    "the cluster manages replication and persistence itself; see cachectl status",
     `bgrewriteaof bgsave failover lastsave psync replicaof replconf save shutdown slaveof sync
      waitaof dump restore migrate move swapdb`,
   ],

@@ -1,9 +1,9 @@
-// The last invalidation of each tag in one shard, as long as it may be needed (docs/internals/adr/0020).
-// Hot path: bench:tags.
-// It answers three questions: whether an item was killed, by which record, and whether a load began
-// too long ago. For the first two, a stamp is no longer needed once this copy has freed all items
-// that it killed. For the third, each namespace remembers the last forgotten stamp. So copies may
-// forget at different times, and still have the same live items.
+// The last invalidation of each tag in one shard, as long as it may be needed
+// (docs/internals/adr/0020). Hot path: bench:tags. It answers three questions: whether an item was
+// killed, by which record, and whether a load began too long ago. For the first two, a stamp is no
+// longer needed once this copy has freed all items that it killed. For the third, each namespace
+// remembers the last forgotten stamp. So copies may forget at different times, and still have the
+// same live items.
 
 import { assert } from "../../base/assert.js";
 import { utf8 } from "../../base/bytes.js";

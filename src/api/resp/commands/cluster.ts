@@ -12,7 +12,7 @@ function cluster(client: Client, words: Args): Reply | Promise<Reply> {
   if (name === "KEYSLOT" && words.length === 3) return slotOf(words[2] ?? emptyBytes);
   if (client.kind === "proxy") {
     return errorReply(
-      "ERR This instance has cluster support disabled; see docs/reference/redis-compatibility.md for its port",
+      "ERR This instance has cluster support disabled; cluster clients use the Redis Cluster port",
     );
   }
   const home = client.services.data.options.slots.homeOf(client.namespace)?.slot;
