@@ -1,5 +1,5 @@
-// The cluster-wide settings that operators can change at run time: names, units and ranges, for the
-// command line and the admin API.
+// The cluster-wide settings that operators can change at run time: their names, descriptions, units
+// and ranges, shared by the command line and the admin API.
 
 import type { Duration } from "../base/time.js";
 import { limits } from "./limits.js";
@@ -47,12 +47,31 @@ export const clusterSettingNames = [
 ] as const;
 type SettingName = (typeof clusterSettingNames)[number];
 
+/** One line of help for each setting. */
+export const clusterSettingHelp: Readonly<Record<SettingName, string>> = {
+  lease: "how long a primary may serve without the leader's renewal; shorter fails over faster",
+  copies: "replication factor: replicas of each shard, including the primary",
+  auto_upgrade: "raise the cluster version as soon as every node supports the next one",
+  auto_voters: "let the leader choose the Raft voters; a manual voter change turns this off",
+  auto_balance: "rebalance shards automatically when a node joins",
+  auto_split: "split hot or large shards automatically",
+  return_wait: "how long to wait for a gracefully stopped node before rebuilding its replicas",
+  home: "region that hosts the primaries; `none` spreads replicas over all regions",
+  survive: "failure domain to survive; `region` keeps one backup outside the home region",
+  followers: "read replicas of each shard in every region that has no primary or backup of it",
+  region_patience: "how long to wait for an unreachable region before continuing without it",
+  on_home_lost:
+    "after losing the home region, start empty (`cold`) or from read replicas (`stale`)",
+  next_region: "region for the remote backup and for failover; `none`: the one with most memory",
+  lost_region: "region declared permanently lost; the cluster no longer waits for its data",
+};
+
 /** The shortest and the longest lease in milliseconds. */
 const leaseMsRange = { min: 200, max: 60_000 } as const;
 const patienceMsMax = 24 * 3_600_000;
 const followersMax = 9;
 
-/** Reads one setting; a text says what it should have been. */
+/** Parses one setting. On failure, returns a description of the valid values. */
 type Parse = (text: string) => Partial<SettingsChange> | string;
 
 const parsers: Readonly<Record<SettingName, Parse>> = {
@@ -105,7 +124,7 @@ export function parseClusterSettings(
   let change: SettingsChange = { leaseMs: undefined, copies: undefined, autoUpgrade: undefined };
   for (const [name, text] of Object.entries(settings)) {
     if (!isSettingName(name)) {
-      problems.push(`unknown setting "${name}"; known are ${clusterSettingNames.join(", ")}`);
+      problems.push(`unknown setting "${name}"; valid settings: ${clusterSettingNames.join(", ")}`);
       continue;
     }
     // Regions are named as their nodes name them.

@@ -1,5 +1,5 @@
-// The settings of a namespace, one row each (PROTOCOL §C2). The row defines type, default, range,
-// encoding, API names and help. To add a setting, append a row and write the code that obeys it.
+// The table of namespace settings (PROTOCOL §C2). Each row defines a setting's type, default,
+// range, encoding, API names and help. To add a setting, append a row and implement its behaviour.
 
 import {
   counter,
@@ -14,22 +14,22 @@ import {
 import type { ClusterVersion } from "./cluster-version.js";
 import { limits } from "./limits.js";
 
-/** How items are chosen for eviction. `none` refuses writes instead. */
+/** How items are chosen for eviction. `none` rejects writes instead. */
 export type EvictionPolicy = "lru" | "lfu" | "tinylfu" | "s3fifo" | "adaptive" | "none";
 
 /** When a write is acknowledged (PROTOCOL §5). */
 export type WriteConcern = "async" | "coherent" | "insync";
 
-/** The guarantee of a read (PROTOCOL §9). */
+/** The consistency level of a read (PROTOCOL §9). */
 export type ReadMode = "linearizable" | "session" | "bounded" | "any";
 
-/** Who loads an item that is missing: its callers, or a worker of the origin (PROTOCOL §14). */
+/** Who loads a missing item: the caller (cache-aside) or an origin worker (PROTOCOL §14). */
 export type OriginReads = "none" | "read_through";
 
-/** Where writes go: into the cache only, or into the origin, too: first or later (PROTOCOL §14). */
+/** Whether writes also go to the origin, before or after the response (PROTOCOL §14). */
 export type WritePolicy = "cache" | "write_through" | "write_behind";
 
-/** How far the import of an old Redis has come (PROTOCOL §19). */
+/** The phase of a live migration from Redis (PROTOCOL §19). */
 export type ImportPhase = "none" | "following" | "switched" | "returning" | "finished";
 
 /** The fields of all settings. */
@@ -94,7 +94,7 @@ function letters(name: string, allowed: string, spec: SettingSpec<string>): Lett
   return { kind: "letters", name, letters: allowed, shape: asOf(text(), spec), ...spec };
 }
 
-/** Those of Redis' `notify-keyspace-events`, but for `m`: reads cause no events here. */
+/** The flags of Redis' `notify-keyspace-events`, except `m`: reads emit no events here. */
 export const keyspaceEventLetters = "KEAg$lshzxetdn";
 
 const mib = 1024 * 1024;
@@ -104,82 +104,85 @@ const firstSettings = {
   eviction: choice<EvictionPolicy>(
     "eviction",
     ["lru", "lfu", "tinylfu", "s3fifo", "adaptive", "none"],
-    { default: "adaptive", help: "which items make room; none refuses writes instead" },
+    {
+      default: "adaptive",
+      help: "eviction policy; `none` rejects writes when the namespace is full",
+    },
   ),
   maxBytes: quantity("bytes", "max_bytes", {
     min: 1024,
     default: 64 * mib,
-    help: "budget of one copy over all shards, item headers included",
+    help: "memory limit across all shards, including item headers but not replication",
   }),
   maxItems: quantity("count", "max_items", {
     min: 1,
     noneAllowed: true,
     default: 0,
-    help: "items of one copy over all shards",
+    help: "maximum number of items across all shards, not counting replication",
   }),
   maxItemBytes: quantity("bytes", "max_item_bytes", {
     min: 64,
     noneAllowed: true,
     default: 0,
-    help: "largest item; none = 8 MiB, or max_bytes if that is less",
+    help: "maximum item size; `none` means 8 MiB, or `max_bytes` if that is smaller",
   }),
   ttlDefaultMs: quantity("ms", "ttl_default", {
     min: 1,
     noneAllowed: true,
     default: 0,
-    help: "time to live of items that are set without one",
+    help: "time to live (TTL) of items written without one",
   }),
   ttlMaxMs: quantity("ms", "ttl_max", {
     min: 1,
     noneAllowed: true,
     default: 0,
-    help: "longest time to live, also for items that ask for none",
+    help: "maximum TTL; also applies to items written with no expiry",
   }),
   ttlJitterPct: quantity("percent", "ttl_jitter_pct", {
     min: 0,
     default: 0,
-    help: "shortens each time to live by up to this much, so that items do not expire together",
+    help: "shorten each TTL by up to this percentage, so that items do not expire together",
   }),
   ttlNegativeMs: quantity("ms", "ttl_negative", {
     min: 1,
     noneAllowed: true,
     default: 1000,
-    help: "how long the cache remembers that the origin has no such item",
+    help: "TTL of negative cache entries, which record that the origin has no such item",
   }),
   ttlGraceMs: quantity("ms", "ttl_grace", {
     min: 1,
     noneAllowed: true,
     default: 0,
-    help: "how long an expired value may be served while a new one is loaded",
+    help: "stale-while-revalidate: how long an expired value may be served during a reload",
   }),
   writeConcern: choice<WriteConcern>("write_concern", ["async", "coherent", "insync"], {
     default: "async",
-    help: "when a write is acknowledged",
+    help: "how far a write must be replicated before it is acknowledged",
   }),
   minInSync: quantity("count", "min_in_sync", {
     min: 1,
     max: 16,
     default: 1,
-    help: "in-sync copies that an in-sync write needs, the primary included",
+    help: "minimum in-sync replicas for an `insync` write, including the primary",
   }),
   readMode: choice<ReadMode>("read_mode", ["linearizable", "session", "bounded", "any"], {
     later: { session: 2, bounded: 2 },
     default: "linearizable",
-    help: "the read mode of reads that name none",
+    help: "consistency level of reads that do not specify one",
   }),
   maxStalenessMs: quantity("ms", "max_staleness_ms", {
     min: 0,
     default: 1000,
-    help: "how old bounded reads may be if they name no limit",
+    help: "maximum staleness of `bounded` reads that do not specify one",
   }),
   nearAllowed: toggle("near_allowed", {
     default: true,
-    help: "whether clients may keep values in their own process",
+    help: "allow client-side caching (near cache)",
   }),
   nearMaxTtlMs: quantity("ms", "near_max_ttl_ms", {
     min: 1,
     default: 60_000,
-    help: "the longest time that clients keep a value",
+    help: "maximum time that a value stays in a near cache",
   }),
 };
 
@@ -190,22 +193,22 @@ const laterSettings = {
     noneAllowed: true,
     default: 60_000,
     since: 2,
-    help: "after a longer stop of the whole cluster items count as stale; none trusts them always",
+    help: "longest cluster-wide downtime after which restored items are fresh; `none`: any",
   }),
   origin: choice<OriginReads>("origin", ["none", "read_through"], {
     default: "none",
     since: 2,
-    help: "who loads a missing item: its callers, or with read_through a worker of the origin",
+    help: "who loads a missing item: the caller (cache-aside) or an origin worker",
   }),
   writePolicy: choice<WritePolicy>("write_policy", ["cache", "write_through", "write_behind"], {
     default: "cache",
     since: 2,
-    help: "where writes go: into the cache, or also into the origin: before or after the answer",
+    help: "write to the cache only, or also to the origin before or after the response",
   }),
   staleIfCutOff: toggle("stale_if_cut_off", {
     default: false,
     since: 2,
-    help: "whether a region that is cut off answers bounded reads with values of any age",
+    help: "let a partitioned region serve `bounded` reads regardless of staleness",
   }),
   originConcurrency: quantity("count", "origin_concurrency", {
     min: 1,
@@ -213,7 +216,7 @@ const laterSettings = {
     noneAllowed: true,
     default: 0,
     since: 2,
-    help: "loads of `getOrLoad` that may run at once, over all clients",
+    help: "origin limit: maximum concurrent `getOrLoad` loads across all clients",
   }),
   originRate: quantity("count", "origin_rate", {
     min: 1,
@@ -221,33 +224,33 @@ const laterSettings = {
     noneAllowed: true,
     default: 0,
     since: 2,
-    help: "loads that may begin in a second, over all clients",
+    help: "origin limit: maximum loads started per second across all clients",
   }),
   originTimeoutMs: quantity("ms", "origin_timeout", {
     min: 1,
     max: limits.loadLeaseMsMax,
     default: limits.loadLeaseMs,
     since: 2,
-    help: "with one of these budgets: the longest time that a load may take",
+    help: "timeout of one load; requires an origin limit",
   }),
   originRestMs: quantity("ms", "origin_rest", {
     min: 1,
     max: 60_000,
     default: 1000,
     since: 2,
-    help: "with a budget: how long a key rests whose loads fail, and an origin that fails",
+    help: "circuit breaker open time and maximum per-key backoff; requires an origin limit",
   }),
   originBreakerPct: quantity("percent", "origin_breaker_pct", {
     min: 1,
     noneAllowed: true,
     default: 50,
     since: 2,
-    help: "with a budget: the origin rests when this part of the loads fails; none = never",
+    help: "failure percentage that opens the circuit breaker; requires an origin limit",
   }),
   originAdaptive: toggle("origin_adaptive", {
     default: false,
     since: 2,
-    help: "whether fewer loads than `origin_concurrency` run while they take longer than usual",
+    help: "reduce concurrency below `origin_concurrency` while load latency is elevated",
   }),
   redisDb: quantity("count", "redis_db", {
     min: 1,
@@ -255,19 +258,19 @@ const laterSettings = {
     noneAllowed: true,
     default: 0,
     since: 2,
-    help: "number of the database that clients of Redis select for it; 0 is always `default`",
+    help: "Redis database number (`SELECT`) of this namespace; 0 is always `default`",
   }),
   maxBytesPct: quantity("percent", "max_bytes_pct", {
     min: 1,
     noneAllowed: true,
     default: 0,
     since: 3,
-    help: "lets `max_bytes` follow the nodes' memory: part of what fixed sizes leave; auto = 100",
+    help: "set `max_bytes` to this percentage of unreserved memory; `max_bytes=auto` is 100",
   }),
   oneSlot: toggle("one_slot", {
     default: false,
     since: 3,
-    help: "keeps all keys in one slot: scripts, transactions and commands may use any of them",
+    help: "keep all keys in one slot, so scripts and transactions can combine any keys",
   }),
   import: choice<ImportPhase>(
     "import",
@@ -275,31 +278,31 @@ const laterSettings = {
     {
       default: "none",
       since: 3,
-      help: "whether an old Redis still decides about the items; `cachectl import` sets it",
+      help: "phase of a live migration from Redis; managed by `cachectl import`",
     },
   ),
   balance: choice<"manual" | "auto">("balance", ["manual", "auto"], {
     default: "manual",
     since: 3,
-    help: "with auto, `max_bytes` moves among such namespaces to where it saves the most loads",
+    help: "`auto` shifts `max_bytes` between namespaces with this setting to minimize misses",
   }),
   balanceMinBytes: quantity("bytes", "balance_min_bytes", {
     min: 1024,
     default: 16 * mib,
     since: 3,
-    help: "what `balance=auto` leaves it at least",
+    help: "lowest `max_bytes` that `balance=auto` may set",
   }),
   maxStepElements: quantity("count", "max_step_elements", {
     min: 1000,
     max: 1_000_000,
     default: 20_000,
     since: 3,
-    help: "elements that a command, script or transaction of Redis may take while all others wait",
+    help: "maximum elements that one atomic Redis command, script or transaction may process",
   }),
   keyspaceEvents: letters("keyspace_events", keyspaceEventLetters, {
     default: "none",
     since: 3,
-    help: "what subscribers of Redis hear of its keys, as `notify-keyspace-events`: `Ex` = expiry",
+    help: "keyspace notifications, as in Redis' `notify-keyspace-events`; `Ex` is expiry",
   }),
 };
 
