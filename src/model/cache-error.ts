@@ -1,10 +1,10 @@
-// The complete table of errors that users see: code, outcome, whether to retry, gRPC status, Redis
-// prefix and meaning. A test compares docs/errors with it.
+// `CacheError` and the table of all error codes, with each code's outcome, retryability, gRPC
+// status, Redis prefix and description. A test keeps docs/reference/errors.md equal to the table.
 
 import { unreachable } from "../base/assert.js";
 import { text as described } from "../base/shape.js";
 
-/** Whether a failed request surely had no effect, or may have had one. */
+/** `refused`: the request had no effect. `indeterminate`: it may or may not have been applied. */
 export type Outcome = "refused" | "indeterminate";
 
 export type ErrorRow = {
@@ -12,9 +12,9 @@ export type ErrorRow = {
   readonly retryable: boolean;
   /** The gRPC status code. */
   readonly grpcStatus: number;
-  /** The first word of the Redis protocol's error. */
+  /** The prefix of the error reply that Redis clients receive. */
   readonly redisPrefix: string;
-  /** The meaning and the remedy, for docs/errors. */
+  /** The cause and the remedy, as shown in the error reference. */
   readonly meaning: string;
 };
 
@@ -41,7 +41,8 @@ export const errorTable = {
     grpcStatus: invalidArgument,
     redisPrefix: "ERR",
     meaning:
-      "A field of the request is malformed or out of range; the message names it and its limits.",
+      "A request field is malformed or out of range. The message names the field and its " +
+      "limits.",
   },
   KEY_TOO_LARGE: {
     ...refusedFinal,
@@ -53,52 +54,59 @@ export const errorTable = {
     ...refusedFinal,
     grpcStatus: invalidArgument,
     redisPrefix: "ERR",
-    meaning: "The item exceeds 8 MiB, or max_item_bytes or max_bytes of its namespace.",
+    meaning:
+      "The item exceeds 8 MiB, or the namespace's `max_item_bytes` or `max_bytes`. Store a " +
+      "smaller value or raise the setting.",
   },
   UNKNOWN_NAMESPACE: {
     ...refusedFinal,
     grpcStatus: notFound,
     redisPrefix: "ERR",
-    meaning: "No namespace has this name; create it with `cachectl namespace create`.",
+    meaning: "The namespace does not exist. Create it with `cachectl namespace create`.",
   },
   NAMESPACE_EXISTS: {
     ...refusedFinal,
     grpcStatus: alreadyExists,
     redisPrefix: "ERR",
-    meaning: "A namespace of this name exists already.",
+    meaning: "A namespace with this name already exists. Change it with `cachectl namespace set`.",
   },
   NOT_FOUND: {
     ...refusedFinal,
     grpcStatus: notFound,
     redisPrefix: "ERR",
-    meaning: "The node, shard or operation that was named does not exist.",
+    meaning: "The named node, shard or operation does not exist.",
   },
   NOT_AN_INTEGER: {
     ...refusedFinal,
     grpcStatus: failedPrecondition,
     redisPrefix: "ERR",
     meaning:
-      "Increment needs a value that is a decimal integer, and a result that is a safe integer.",
+      "The value to increment is not a decimal integer, or the result is outside the safe " +
+      "integer range.",
   },
   OUT_OF_MEMORY: {
     ...refusedFinal,
     grpcStatus: resourceExhausted,
     redisPrefix: "OOM",
     meaning:
-      "The namespace has `eviction: none` and its budget is full, or one step of a Redis client " +
-      "writes more than the whole budget.",
+      "The namespace is full and has `eviction: none`, or one atomic Redis operation writes " +
+      "more than its whole memory budget. Delete keys, raise `max_bytes` or enable eviction.",
   },
   BUDGET_EXCEEDED: {
     ...refusedFinal,
     grpcStatus: failedPrecondition,
     redisPrefix: "ERR",
-    meaning: "The namespaces' budgets would not fit the memory of the active nodes.",
+    meaning:
+      "The memory budgets of all namespaces would exceed the capacity of the active nodes. " +
+      "Lower `max_bytes` or add nodes.",
   },
   NO_PRIMARY: {
     ...refusedRetry,
     grpcStatus: unavailable,
     redisPrefix: "CLUSTERDOWN",
-    meaning: "The shard has no serving primary yet; the node waited and gave up.",
+    meaning:
+      "The request timed out waiting for the shard to have a primary, for example during a " +
+      "failover. If this persists, run `cachectl status`.",
   },
   WRONG_OWNER: {
     ...refusedRetry,
@@ -106,19 +114,24 @@ export const errorTable = {
     // Clients would read a slot and an address behind MOVED.
     redisPrefix: "TRYAGAIN",
     meaning:
-      "This node does not own the key and may not forward again; the shard record says who does.",
+      "This node does not own the key and cannot forward the request again. Retry on the " +
+      "primary named in the attached shard record.",
   },
   STALE_EPOCH: {
     ...refusedRetry,
     grpcStatus: aborted,
     redisPrefix: "TRYAGAIN",
-    meaning: "The shard changed hands; the attached shard record is newer than the request's.",
+    meaning:
+      "The request was routed with an outdated shard epoch: the primary or the slot range " +
+      "changed. Retry using the attached shard record.",
   },
   NOT_ENOUGH_REPLICAS: {
     ...refusedRetry,
     grpcStatus: unavailable,
     redisPrefix: "NOREPLICAS",
-    meaning: "Fewer copies are in sync than min_in_sync demands; nothing was applied.",
+    meaning:
+      "Fewer replicas are in sync than `min_in_sync` requires, so the write was not applied. " +
+      "Restore the missing nodes or lower the setting.",
   },
   INDETERMINATE: {
     outcome: "indeterminate",
@@ -126,134 +139,143 @@ export const errorTable = {
     grpcStatus: deadlineExceeded,
     redisPrefix: "INDETERMINATE",
     meaning:
-      "The write may or may not have taken effect; retry with the same client_id and request_seq.",
+      "The write may or may not have been applied. Retry with the same `client_id` and " +
+      "`request_seq`, so that it is applied at most once.",
   },
   DEADLINE_EXCEEDED: {
     ...refusedRetry,
     grpcStatus: deadlineExceeded,
     redisPrefix: "TIMEOUT",
-    meaning: "The deadline passed before the request began; it had no effect.",
+    meaning: "The request timed out before it was executed and had no effect.",
   },
   OVERLOADED: {
     ...refusedRetry,
     grpcStatus: resourceExhausted,
     redisPrefix: "BUSY",
     meaning:
-      "A bounded queue is full, room is being made for a large item, or the client sends more " +
-      "requests than the node allows; back off and retry.",
+      "A queue is full, eviction for a large item is in progress, or the client exceeded its " +
+      "rate limit. Back off and retry.",
   },
   ORIGIN_BUSY: {
     ...refusedRetry,
     grpcStatus: resourceExhausted,
     redisPrefix: "BUSY",
     meaning:
-      "The budget of the namespace's origin was used up for as long as the caller could wait, " +
-      "and there is no stale value; see `origin_concurrency` and `origin_rate`. Or, with " +
-      "`write_policy=write_behind`, too many changes wait for the origin.",
+      "The request timed out waiting for the origin's `origin_concurrency` or `origin_rate` " +
+      "limit, and no stale value was available. With `write_policy=write_behind`: too many " +
+      "writes are waiting to be flushed to the origin.",
   },
   REQUEST_EXPIRED: {
     ...refusedFinal,
     grpcStatus: failedPrecondition,
     redisPrefix: "ERR",
     meaning:
-      "The request's identity is older than the remembered outcomes; it was not applied again.",
+      "The retry is too old to be deduplicated and was not applied again. Read the key to check " +
+      "whether the first attempt succeeded.",
   },
   ORIGIN_FAILED: {
     ...refusedFinal,
     grpcStatus: unavailable,
     redisPrefix: "ERR",
     meaning:
-      "A worker could not load or write the item in the origin, or there is no worker for the " +
-      "namespace; the message says why. See `cachectl origin status`.",
+      "An origin worker could not load or write the item, or the namespace has no worker. The " +
+      "message gives the cause; see also `cachectl origin status`.",
   },
   WRITE_LOST: {
     ...refusedFinal,
     grpcStatus: dataLoss,
     redisPrefix: "ERR",
     meaning:
-      "A failover lost a write that this session saw; go on without its token, or write again.",
+      "A failover lost a write that this read-your-writes session had observed. Repeat the " +
+      "write, or continue without the session token.",
   },
   NO_LEADER: {
     ...refusedRetry,
     grpcStatus: unavailable,
     redisPrefix: "CLUSTERDOWN",
-    meaning: "The control plane has no leader that this node can reach.",
+    meaning:
+      "This node cannot reach a Raft leader. Check that a majority of the voters is running and " +
+      "reachable.",
   },
   CONFLICT: {
     ...refusedRetry,
     grpcStatus: aborted,
     redisPrefix: "TRYAGAIN",
-    meaning: "The state that the request expected has changed; read it again, then decide.",
+    meaning: "The state that the request depends on has changed. Read it again before retrying.",
   },
   SHUTTING_DOWN: {
     ...refusedRetry,
     grpcStatus: unavailable,
     redisPrefix: "CLUSTERDOWN",
-    meaning: "This node is leaving; ask another.",
+    meaning: "This node is shutting down. Retry on another node.",
   },
   UNIMPLEMENTED: {
     ...refusedFinal,
     grpcStatus: unimplemented,
     redisPrefix: "ERR",
-    meaning: "The named field or method is not served by this version.",
+    meaning: "This version does not support the named field or method.",
   },
   UNAUTHENTICATED: {
     ...refusedFinal,
     grpcStatus: unauthenticated,
     redisPrefix: "NOAUTH",
-    meaning: "A token or client certificate is needed; it is missing, wrong, expired or revoked.",
+    meaning:
+      "Authentication failed: the token or client certificate is missing, invalid, expired or " +
+      "revoked.",
   },
   PERMISSION_DENIED: {
     ...refusedFinal,
     grpcStatus: permissionDenied,
     redisPrefix: "NOPERM",
-    meaning: "The user lacks a role; the message names it. See `cachectl user grant`.",
+    meaning: "The user lacks the role named in the message. Grant it with `cachectl user grant`.",
   },
   CORRUPT: {
     ...refusedFinal,
     grpcStatus: dataLoss,
     redisPrefix: "ERR",
-    meaning: "Stored data failed its checksum; the store refuses to open and must be replaced.",
+    meaning:
+      "Stored data failed checksum verification. The store cannot be opened and must be " +
+      "replaced.",
   },
   INTERNAL: {
     outcome: "indeterminate",
     retryable: false,
     grpcStatus: internal,
     redisPrefix: "ERR",
-    meaning: "A defect of Holdfast; please report it with the message.",
+    meaning: "A bug in Holdfast. Please report it with the error message.",
   },
 } as const satisfies Record<string, ErrorRow>;
 
-/** The code of an error. Codes are part of the API and never change; messages may. */
+/** Identifies the kind of error. Codes are a stable part of the API; messages may change. */
 export type ErrorCode = keyof typeof errorTable;
 
 export type CacheErrorOptions = {
-  /** Data for programs, for example the shard record of a WRONG_OWNER. */
+  /** Machine-readable context, for example the shard record of a `WRONG_OWNER` error. */
   readonly details?: unknown;
   readonly cause?: unknown;
-  /** Overrides the table's outcome when more is known about this error. */
+  /** Overrides the default outcome of the error code. */
   readonly outcome?: Outcome;
 };
 
-/** Marks the errors of every copy of this class in the process. */
+/** Brands instances across all copies of this class that a process has loaded. */
 const mark: unique symbol = Symbol.for("holdfast.CacheError") as never;
 
 /**
- * An error with a code of the table. `instanceof` also knows the errors of another copy of the
- * class: a program may have loaded the client with `import` and `require`, or in two bundles.
+ * An error from the cluster or the client, identified by its `code`. `instanceof` works even if the
+ * package is loaded twice, for example through both `import` and `require`, or in two bundles.
  */
 export class CacheError extends Error {
   static override [Symbol.hasInstance](value: unknown): boolean {
-    // An application's own subclasses are told apart as usual.
+    // An application's subclasses keep the default `instanceof` behavior.
     // biome-ignore lint/complexity/noThisInStatic: it is the class that stands behind `instanceof`
     if (this !== CacheError) return Function.prototype[Symbol.hasInstance].call(this, value);
     return typeof value === "object" && value !== null && mark in value;
   }
 
   override readonly name = "CacheError";
-  /** See docs/reference/errors.md. */
+  /** The stable error code. See docs/reference/errors.md. */
   readonly code: ErrorCode;
-  /** Whether the operation surely had no effect, or may have had one. */
+  /** `refused` if the operation had no effect, `indeterminate` if it may have been applied. */
   readonly outcome: Outcome;
   /** Whether the same request may succeed later. The client has already retried it. */
   readonly retryable: boolean;
@@ -267,12 +289,12 @@ export class CacheError extends Error {
     this.#details = options.details;
   }
 
-  /** For the client's own use. */
+  /** Context that the client uses internally. Not a stable API. */
   get details(): unknown {
     return this.#details;
   }
 
-  /** What `console.log` prints: one line, and the stack if the caller's own arguments are wrong. */
+  /** Formats the error for `console.log`: one line, plus the stack for invalid arguments. */
   [Symbol.for("nodejs.util.inspect.custom")](
     _depth: number,
     options: unknown,
@@ -291,7 +313,7 @@ export class CacheError extends Error {
   }
 }
 
-/** Whether a request that was refused with this code may succeed later as it is. */
+/** Whether a request that failed with this code may succeed if it is retried unchanged. */
 export function isRetryable(code: ErrorCode): boolean {
   return errorTable[code].retryable;
 }
