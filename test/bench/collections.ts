@@ -5,17 +5,17 @@ import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { table } from "../../cli/output/table.js";
 import { defaultNamespaceConfig } from "../../src/model/namespace-config.js";
-import { BenchCluster } from "./cluster.js";
+import { BenchCluster } from "../support/cluster.js";
 import {
   type BenchResult,
   type BenchWish,
   runBench,
   say,
   type TimeBudget,
-} from "./command-line.js";
-import { holdfastVersion, processorUsOfThreads } from "./machine.js";
-import { RedisPeer, redisVersion } from "./redis-peer.js";
-import { median, rounded } from "./samples.js";
+} from "../support/command-line.js";
+import { holdfastVersion, processorUsOfThreads } from "../support/machine.js";
+import { RedisPeer, redisVersion } from "../support/redis-peer.js";
+import { median, rounded } from "../support/samples.js";
 
 type Args = readonly (string | number)[];
 /** One request of a kind, on a collection with so many elements. `at` = a number from 0 on. */

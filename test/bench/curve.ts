@@ -4,10 +4,10 @@
 import { parseArgs } from "node:util";
 import { sizeText, table } from "../../cli/output/table.js";
 import { curveScales } from "../../src/model/miss-curve.js";
-import { say } from "./command-line.js";
-import { compare, replay, type Setting } from "./curve/compare.js";
-import { ownPolicies } from "./hit-ratio/simulate.js";
-import { readTrace, type Trace } from "./hit-ratio/trace.js";
+import { say } from "../support/command-line.js";
+import { compare, replay, type Setting } from "../support/traces/compare-curve.js";
+import { ownPolicies } from "../support/traces/simulate.js";
+import { readTrace, type Trace } from "../support/traces/trace.js";
 
 const usage = `usage: npm run bench:curve -- FILE… [options]
   --percent 1,5,10   present sizes, as a share of the distinct keys (the default)

@@ -4,9 +4,10 @@
 
 import { parseArgs } from "node:util";
 import { table } from "../../cli/output/table.js";
-import { say } from "./command-line.js";
-import { familyNames, familyTrace } from "./hit-ratio/families.js";
-import { mixTrace } from "./hit-ratio/mixes.js";
+import { say } from "../support/command-line.js";
+import { holdfastVersion } from "../support/machine.js";
+import { familyNames, familyTrace } from "../support/traces/families.js";
+import { mixTrace } from "../support/traces/mixes.js";
 import {
   mixedSizes,
   ownPolicies,
@@ -14,9 +15,8 @@ import {
   referencePolicies,
   sharded,
   simulate,
-} from "./hit-ratio/simulate.js";
-import { readTrace, type Trace } from "./hit-ratio/trace.js";
-import { holdfastVersion } from "./machine.js";
+} from "../support/traces/simulate.js";
+import { readTrace, type Trace } from "../support/traces/trace.js";
 
 const usage = `usage: npm run bench:hit-ratio -- FILE… [options]
   --families           made traces too, one for each way in which requests differ

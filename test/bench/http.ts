@@ -5,10 +5,10 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { connect } from "node:net";
 import { table } from "../../cli/output/table.js";
-import { BenchCluster } from "./cluster.js";
-import { type BenchResult, type BenchWish, runBench, say } from "./command-line.js";
-import { holdfastVersion, processorUsOfThreads } from "./machine.js";
-import { median, rounded } from "./samples.js";
+import { BenchCluster } from "../support/cluster.js";
+import { type BenchResult, type BenchWish, runBench, say } from "../support/command-line.js";
+import { holdfastVersion, processorUsOfThreads } from "../support/machine.js";
+import { median, rounded } from "../support/samples.js";
 
 const connections = 50;
 /** A node that shares its cores with this load must not lose its lease by it. */

@@ -13,16 +13,16 @@ import type { ClusterMap, NamespaceClient } from "../../src/sdk/index.js";
 import { Router } from "../../src/sdk/map/router.js";
 import { NearCache, type NearConnect, nearTickMs } from "../../src/sdk/near/near-cache.js";
 import { nearConnections } from "../../src/sdk/near/near-connection.js";
-import { BenchCluster, patiently } from "./cluster.js";
+import { BenchCluster, patiently } from "../support/cluster.js";
 import {
   type BenchResult,
   type BenchWish,
   runBench,
   say,
   type TimeBudget,
-} from "./command-line.js";
-import { holdfastVersion } from "./machine.js";
-import { rounded, type Summary, summarize } from "./samples.js";
+} from "../support/command-line.js";
+import { holdfastVersion } from "../support/machine.js";
+import { rounded, type Summary, summarize } from "../support/samples.js";
 
 const full = { items: 100_000, invalidations: 300 };
 const quick = { items: 5000, invalidations: 100 };

@@ -2,10 +2,10 @@
 // loads at once. Also while a node is killed, and after the database has failed for a while.
 
 import { setTimeout as delay } from "node:timers/promises";
-import { BenchCluster } from "./cluster.js";
-import { ColdFleet, type CrowdReport } from "./cold-fleet.js";
-import { type BenchResult, type BenchWish, runBench, say } from "./command-line.js";
-import { holdfastVersion } from "./machine.js";
+import { ColdFleet, type CrowdReport } from "../demo/cold/fleet.js";
+import { BenchCluster } from "../support/cluster.js";
+import { type BenchResult, type BenchWish, runBench, say } from "../support/command-line.js";
+import { holdfastVersion } from "../support/machine.js";
 
 const budget = 30;
 const namespace = "behind";

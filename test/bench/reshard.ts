@@ -5,18 +5,18 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { table } from "../../cli/output/table.js";
 import { slotOfText } from "../../src/model/slot.js";
-import { BenchCluster, patiently } from "./cluster.js";
+import { BenchCluster, patiently } from "../support/cluster.js";
 import {
   type BenchResult,
   type BenchWish,
   runBench,
   say,
   type TimeBudget,
-} from "./command-line.js";
-import { holdfastVersion } from "./machine.js";
-import { RedisCluster } from "./redis-cluster.js";
-import { redisVersion } from "./redis-peer.js";
-import { median, quantile, rounded } from "./samples.js";
+} from "../support/command-line.js";
+import { holdfastVersion } from "../support/machine.js";
+import { RedisCluster } from "../support/redis-cluster.js";
+import { redisVersion } from "../support/redis-peer.js";
+import { median, quantile, rounded } from "../support/samples.js";
 
 /** One of the two clusters, as the benchmark sees it. */
 type Subject = {

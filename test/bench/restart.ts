@@ -10,11 +10,17 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { Redis } from "ioredis";
 import { table } from "../../cli/output/table.js";
-import { BenchCluster } from "./cluster.js";
-import { type BenchResult, type BenchWish, removeOnExit, runBench, say } from "./command-line.js";
-import { holdfastVersion } from "./machine.js";
-import { redisVersion } from "./redis-peer.js";
-import { quantile, rounded } from "./samples.js";
+import { BenchCluster } from "../support/cluster.js";
+import {
+  type BenchResult,
+  type BenchWish,
+  removeOnExit,
+  runBench,
+  say,
+} from "../support/command-line.js";
+import { holdfastVersion } from "../support/machine.js";
+import { redisVersion } from "../support/redis-peer.js";
+import { quantile, rounded } from "../support/samples.js";
 
 const valueBytes = 1000;
 /** Two copies over three nodes: each node has two thirds of them. */

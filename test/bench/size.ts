@@ -4,10 +4,10 @@
 import { type LoadPlan, SteadyLoad } from "../../cli/load/steady-load.js";
 import { table } from "../../cli/output/table.js";
 import { coresFor, type Demand, sizeOf } from "../../cli/sizing.js";
-import { BenchCluster } from "./cluster.js";
-import { type BenchResult, type BenchWish, runBench, say } from "./command-line.js";
-import { holdfastVersion, processorUsOfThreads, residentBytes } from "./machine.js";
-import { rounded } from "./samples.js";
+import { BenchCluster } from "../support/cluster.js";
+import { type BenchResult, type BenchWish, runBench, say } from "../support/command-line.js";
+import { holdfastVersion, processorUsOfThreads, residentBytes } from "../support/machine.js";
+import { rounded } from "../support/samples.js";
 
 const mib = 1024 ** 2;
 const usual = { keyBytes: 12, tags: 0, copies: 2, regions: 1, survive: "zone" } as const;

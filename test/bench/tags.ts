@@ -6,16 +6,16 @@
 import "../../src/server/engine-flags.js";
 import { table } from "../../cli/output/table.js";
 import type { NamespaceClient } from "../../src/sdk/index.js";
-import { BenchCluster, patiently } from "./cluster.js";
+import { BenchCluster, patiently } from "../support/cluster.js";
 import {
   type BenchResult,
   type BenchWish,
   runBench,
   say,
   type TimeBudget,
-} from "./command-line.js";
-import { holdfastVersion, residentBytes } from "./machine.js";
-import { rounded, type Summary, summarize } from "./samples.js";
+} from "../support/command-line.js";
+import { holdfastVersion, residentBytes } from "../support/machine.js";
+import { rounded, type Summary, summarize } from "../support/samples.js";
 
 const full = { tags: 5_000_000, items: 20_000 };
 const quick = { tags: 300_000, items: 5000 };

@@ -6,9 +6,9 @@ import { describe, expect, it } from "vitest";
 import { Random } from "../../src/base/random.js";
 import { limits } from "../../src/model/limits.js";
 import { curveScales } from "../../src/model/miss-curve.js";
-import { compare } from "../bench/curve/compare.js";
-import { zipf } from "../bench/hit-ratio/draws.js";
-import { readTrace } from "../bench/hit-ratio/trace.js";
+import { compare } from "../support/traces/compare-curve.js";
+import { zipf } from "../support/traces/draws.js";
+import { readTrace } from "../support/traces/trace.js";
 import { LedShards, ledNamespace } from "./led-shards.js";
 import { configRecord, deleteRequest, setRequest } from "./requests.js";
 

@@ -5,7 +5,7 @@ import { DirtyItems } from "../../src/cache/dirty-items.js";
 import { NodeOrder } from "../../src/cache/eviction/node-order.js";
 import { ShardOrder } from "../../src/cache/eviction/shard-order.js";
 import { epoch, shardId } from "../../src/model/ids.js";
-import { ItemArrays } from "../bench/hit-ratio/order-cache.js";
+import { ItemArrays } from "../support/traces/order-cache.js";
 import { World } from "./budget-world.js";
 
 const mib = 1024 * 1024;

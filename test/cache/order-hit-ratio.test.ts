@@ -6,12 +6,12 @@ import { describe, expect, it } from "vitest";
 import { Random } from "../../src/base/random.js";
 import { AdaptiveOrder } from "../../src/cache/eviction/adaptive-order.js";
 import { RuleTrials } from "../../src/cache/eviction/rule-trials.js";
-import { backAndForth, loop } from "../bench/hit-ratio/draws.js";
-import { familyTrace } from "../bench/hit-ratio/families.js";
-import { optimalHits } from "../bench/hit-ratio/optimum.js";
-import { ItemArrays, OrderCache } from "../bench/hit-ratio/order-cache.js";
-import { mixedSizes, type PolicyName, sharded, simulate } from "../bench/hit-ratio/simulate.js";
-import { readTrace, type Trace, traceOf } from "../bench/hit-ratio/trace.js";
+import { backAndForth, loop } from "../support/traces/draws.js";
+import { familyTrace } from "../support/traces/families.js";
+import { optimalHits } from "../support/traces/optimum.js";
+import { ItemArrays, OrderCache } from "../support/traces/order-cache.js";
+import { mixedSizes, type PolicyName, sharded, simulate } from "../support/traces/simulate.js";
+import { readTrace, type Trace, traceOf } from "../support/traces/trace.js";
 
 function ratio(trace: Trace, policy: PolicyName, percent: number): number {
   const capacity = Math.round((trace.distinct * percent) / 100);

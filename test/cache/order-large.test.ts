@@ -9,7 +9,7 @@ import { GhostTable } from "../../src/cache/eviction/ghost-table.js";
 import type { Handle, ItemAccess } from "../../src/cache/eviction/item-access.js";
 import { LiveOrder } from "../../src/cache/eviction/live-order.js";
 import type { EvictionPolicy } from "../../src/model/namespace-config.js";
-import { ItemArrays } from "../bench/hit-ratio/order-cache.js";
+import { ItemArrays } from "../support/traces/order-cache.js";
 import { ranking, TestItems } from "./order-items.js";
 
 const count = 70_000;

@@ -8,8 +8,8 @@ import type { ItemAccess } from "../../src/cache/eviction/item-access.js";
 import { LiveOrder } from "../../src/cache/eviction/live-order.js";
 import { SegmentedOrder } from "../../src/cache/eviction/segmented-order.js";
 import type { EvictionPolicy } from "../../src/model/namespace-config.js";
-import { backAndForth, loop, mixed, zipf } from "../bench/hit-ratio/draws.js";
-import { ItemArrays, OrderCache } from "../bench/hit-ratio/order-cache.js";
+import { backAndForth, loop, mixed, zipf } from "../support/traces/draws.js";
+import { ItemArrays, OrderCache } from "../support/traces/order-cache.js";
 
 const keys = 600;
 const capacity = 100;

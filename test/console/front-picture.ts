@@ -5,8 +5,8 @@ import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { text } from "../../src/sdk/index.js";
 import { slotMs } from "../../src/service/traffic/traffic-history.js";
-import { BenchCluster } from "../bench/cluster.js";
-import { home } from "../bench/machine.js";
+import { BenchCluster } from "../support/cluster.js";
+import { home } from "../support/machine.js";
 import { openBrowser } from "./browser.js";
 
 const file = join(home, "docs/console.png");

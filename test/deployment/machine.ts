@@ -5,8 +5,8 @@ import { once } from "node:events";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
-import { removeOnExit } from "../bench/command-line.js";
-import { home } from "../bench/machine.js";
+import { removeOnExit } from "../support/command-line.js";
+import { home } from "../support/machine.js";
 
 /** The user of the image and of the unit. */
 export const user = 10_001;

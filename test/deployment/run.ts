@@ -13,7 +13,7 @@ import {
   initAuthority,
   writeCertificate,
 } from "../../src/server/certificates/certificate-files.js";
-import { home } from "../bench/machine.js";
+import { home } from "../support/machine.js";
 import { ApiServer } from "./api-server.js";
 import { chartObjects, hasHelm, type KubernetesObject, plainObjects } from "./chart.js";
 import { Kubelet, secretFolder } from "./kubernetes.js";

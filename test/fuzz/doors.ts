@@ -4,8 +4,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { Redis } from "ioredis";
-import { BenchCluster } from "../bench/cluster.js";
-import { residentBytes } from "../bench/machine.js";
+import { BenchCluster } from "../support/cluster.js";
+import { residentBytes } from "../support/machine.js";
 import { Strangers } from "./doors/strangers.js";
 
 const { values } = parseArgs({

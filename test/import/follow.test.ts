@@ -9,7 +9,7 @@ import { cachectl } from "../cli/run-cachectl.js";
 import { eventually } from "../eventually.js";
 import { type RedisNode, startRedisNode } from "../redis/redis-node.js";
 import { freePort } from "../server/one-node.js";
-import { hasRedis, OldRedis } from "./old-redis.js";
+import { hasRedis, OldRedis } from "../support/redis-server.js";
 import { contentsOf, writeSamples } from "./sample-keys.js";
 
 describe.skipIf(!hasRedis)("an import that follows (needs redis-server 7 or newer)", () => {

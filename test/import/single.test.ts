@@ -8,7 +8,7 @@ import { RdbFile } from "../../src/importer/rdb/rdb-file.js";
 import { cachectl, cachectlJson } from "../cli/run-cachectl.js";
 import { type RedisNode, startRedisNode } from "../redis/redis-node.js";
 import { freePort } from "../server/one-node.js";
-import { hasRedis, OldRedis, oldPrograms } from "./old-redis.js";
+import { hasRedis, OldRedis, oldPrograms } from "../support/redis-server.js";
 import { contentsOf, writeSamples } from "./sample-keys.js";
 
 describe.skipIf(!hasRedis)("a single import (needs redis-server 7 or newer)", () => {

@@ -10,7 +10,7 @@ import {
   peerServiceDefinition,
 } from "../../src/gen/services.js";
 import { cachectl } from "../cli/run-cachectl.js";
-import { RealCluster } from "./real-cluster.js";
+import { RealCluster } from "../support/real-cluster.js";
 import { type Refusal, rawMethod, Wire } from "./wire-call.js";
 
 const { get, set, increment, touch, batch } = cacheServiceDefinition;

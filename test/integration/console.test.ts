@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import { noBrowser, openBrowser } from "../console/browser.js";
 import { eventually } from "../eventually.js";
-import { RealCluster } from "./real-cluster.js";
+import { RealCluster } from "../support/real-cluster.js";
 
 it.skipIf(noBrowser !== undefined)(
   "shows real requests, tells of a killed node, and explains the failover",

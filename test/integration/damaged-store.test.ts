@@ -7,7 +7,7 @@ import { adminServiceDefinition } from "../../src/gen/services.js";
 import { text } from "../../src/sdk/index.js";
 import { endOf, type Said } from "../built-programs.js";
 import { eventually } from "../eventually.js";
-import { clusterOfFile } from "./real-cluster.js";
+import { clusterOfFile } from "../support/real-cluster.js";
 import { Wire } from "./wire-call.js";
 
 const victim = "n2";

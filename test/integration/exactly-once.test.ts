@@ -6,7 +6,7 @@ import { adminServiceDefinition as admin, cacheServiceDefinition } from "../../s
 import { slotOf } from "../../src/model/slot.js";
 import type { HistoryView } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
-import { RealCluster } from "./real-cluster.js";
+import { RealCluster } from "../support/real-cluster.js";
 import { Wire } from "./wire-call.js";
 
 const { increment, get } = cacheServiceDefinition;

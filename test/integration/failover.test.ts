@@ -8,8 +8,8 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type HistoryView, type LossView, text } from "../../src/sdk/index.js";
 import { cachectlJson } from "../cli/run-cachectl.js";
 import { eventually } from "../eventually.js";
+import { RealCluster } from "../support/real-cluster.js";
 import { LedgerLoad } from "./ledger-load.js";
-import { RealCluster } from "./real-cluster.js";
 
 /** All are read after every death. HOLDFAST_LOAD_KEYS=100000 runs the load at its full size. */
 const keys = Number(process.env["HOLDFAST_LOAD_KEYS"] ?? 8000);

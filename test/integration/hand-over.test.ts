@@ -4,8 +4,8 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { text } from "../../src/sdk/index.js";
 import { endOf } from "../built-programs.js";
 import { eventually } from "../eventually.js";
+import { RealCluster } from "../support/real-cluster.js";
 import { LedgerLoad } from "./ledger-load.js";
-import { RealCluster } from "./real-cluster.js";
 
 const keys = 15_000;
 

@@ -3,7 +3,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { expect, it } from "vitest";
 import { slotOfText } from "../../src/model/slot.js";
 import { connect } from "../../src/sdk/index.js";
-import { clusterOfFile } from "./real-cluster.js";
+import { clusterOfFile } from "../support/real-cluster.js";
 
 const cluster = clusterOfFile();
 const forLocks = { eviction: "none", write_concern: "insync", min_in_sync: "2", max_bytes: "16mb" };

@@ -8,7 +8,7 @@ import { text } from "../../src/sdk/index.js";
 import { endOf } from "../built-programs.js";
 import { cachectlJson } from "../cli/run-cachectl.js";
 import { eventually } from "../eventually.js";
-import { RealCluster } from "./real-cluster.js";
+import { RealCluster } from "../support/real-cluster.js";
 import { type Ended, Wire } from "./wire-call.js";
 
 /** Nobody waits for it: every call is refused long before. */

@@ -17,7 +17,7 @@ import {
 import { loadFileDescriptorSetFromBuffer, loadSync, type Options } from "@grpc/proto-loader";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { home } from "../house/scratch.js";
-import { RealCluster } from "./real-cluster.js";
+import { RealCluster } from "../support/real-cluster.js";
 
 type Message = Record<string, unknown>;
 /** A client made at run time: its methods are known by name only. */

@@ -6,7 +6,7 @@ import { text } from "../../src/sdk/index.js";
 import { endOf } from "../built-programs.js";
 import { cachectl, cachectlJson } from "../cli/run-cachectl.js";
 import { eventually } from "../eventually.js";
-import { RealCluster } from "./real-cluster.js";
+import { RealCluster } from "../support/real-cluster.js";
 
 let cluster: RealCluster;
 afterEach(async () => {

@@ -7,7 +7,7 @@ import { utf8 } from "../../src/base/bytes.js";
 import { slotOf } from "../../src/model/slot.js";
 import { endOf, type Said } from "../built-programs.js";
 import { eventually } from "../eventually.js";
-import { RealCluster } from "./real-cluster.js";
+import { RealCluster } from "../support/real-cluster.js";
 
 let cluster: RealCluster;
 let client: Cluster;

@@ -4,7 +4,7 @@ import { Redis } from "ioredis";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { allItemCommands } from "../../src/redis/commands/item-commands.js";
 import { eventually } from "../eventually.js";
-import { RealCluster } from "./real-cluster.js";
+import { RealCluster } from "../support/real-cluster.js";
 
 const home = ["n1", "n2"];
 /** In the slots of different shards, so that either node abroad has some of the copies. */

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import { type CacheClient, connect, type NamespaceClient, text } from "../../src/sdk/index.js";
 import { cachectl } from "../cli/run-cachectl.js";
 import { eventually } from "../eventually.js";
-import { RealCluster } from "./real-cluster.js";
+import { RealCluster } from "../support/real-cluster.js";
 
 const regions = { eu: ["n1", "n2"], us: ["n3", "n4"], ap: ["n5", "n6"] };
 type Region = keyof typeof regions;

@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import { text } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
-import { clusterOfFile } from "./real-cluster.js";
+import { clusterOfFile } from "../support/real-cluster.js";
 
 const cluster = clusterOfFile({ flags: ["--shards", "16"] });
 /** Milliseconds between two questions: each is work for a node that has shards to move. */

@@ -9,7 +9,7 @@ import { slotOf } from "../../src/model/slot.js";
 import { text } from "../../src/sdk/index.js";
 import { cachectl, cachectlJson } from "../cli/run-cachectl.js";
 import { eventually } from "../eventually.js";
-import { RealCluster } from "./real-cluster.js";
+import { RealCluster } from "../support/real-cluster.js";
 import { Wire } from "./wire-call.js";
 
 const { get, set, delete: remove, batch, invalidate } = cacheServiceDefinition;

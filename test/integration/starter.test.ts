@@ -7,7 +7,7 @@ import { afterEach, describe, expect, it } from "vitest";
 import { endOf } from "../built-programs.js";
 import { cachectlJson } from "../cli/run-cachectl.js";
 import { eventually } from "../eventually.js";
-import { RealCluster } from "./real-cluster.js";
+import { RealCluster } from "../support/real-cluster.js";
 
 let cluster: RealCluster;
 afterEach(async () => {

@@ -4,7 +4,7 @@ import { afterEach, describe, expect, it } from "vitest";
 import { text } from "../../src/sdk/index.js";
 import { endOf } from "../built-programs.js";
 import { eventually } from "../eventually.js";
-import { RealCluster } from "./real-cluster.js";
+import { RealCluster } from "../support/real-cluster.js";
 
 let cluster: RealCluster;
 afterEach(async () => {

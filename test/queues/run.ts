@@ -4,9 +4,9 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { namespaceId } from "../../src/model/ids.js";
 import { homeSlotOf } from "../../src/model/one-slot.js";
-import { BenchCluster } from "../bench/cluster.js";
-import { type BenchResult, type BenchWish, runBench, say } from "../bench/command-line.js";
 import { until } from "../eventually.js";
+import { BenchCluster } from "../support/cluster.js";
+import { type BenchResult, type BenchWish, runBench, say } from "../support/command-line.js";
 import { allPrograms, createQueueDatabase, queueDatabase } from "./all-programs.js";
 import { Balancer } from "./balancer.js";
 import { type Account, JobLedger } from "./job-ledger.js";

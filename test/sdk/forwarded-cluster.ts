@@ -7,7 +7,7 @@ import { expect } from "vitest";
 import { readNodeConfig, readNodeFields } from "../../src/server/config/node-config.js";
 import { type RunningNode, startNode } from "../../src/server/node/start-node.js";
 import { eventually } from "../eventually.js";
-import { PortBlock } from "../integration/port-block.js";
+import { PortBlock } from "../support/port-block.js";
 import { Forwarder } from "./forwarder.js";
 
 export type ForwardedNode = {

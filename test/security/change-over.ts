@@ -12,9 +12,9 @@ import {
   retireAuthorities,
   writeCertificate,
 } from "../../src/server/certificates/certificate-files.js";
-import { removeOnExit } from "../bench/command-line.js";
-import { home } from "../bench/machine.js";
 import { MixedCluster } from "../compat/upgrade/mixed-cluster.js";
+import { removeOnExit } from "../support/command-line.js";
+import { home } from "../support/machine.js";
 
 const nodes = ["n1", "n2", "n3"];
 const days = 10;

@@ -8,12 +8,12 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { stringify } from "yaml";
 import { type ConnectOptions, connect, text } from "../../src/sdk/index.js";
-import { RedisPeer, redisVersion } from "../bench/redis-peer.js";
 import { endOf, launch, programs, type Said } from "../built-programs.js";
 import { eventually } from "../eventually.js";
 import { home } from "../house/scratch.js";
-import { PortBlock } from "../integration/port-block.js";
 import { OwnPostgres, postgresPrograms } from "../origin/own-postgres.js";
+import { PortBlock } from "../support/port-block.js";
+import { RedisPeer, redisVersion } from "../support/redis-peer.js";
 
 /** By flag; `true` is a flag without a value. */
 type Flags = Readonly<Record<string, string | true>>;

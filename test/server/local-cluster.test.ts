@@ -9,7 +9,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { build, endOf, launch, programs, type Said } from "../built-programs.js";
 import { eventually } from "../eventually.js";
 import { home } from "../house/scratch.js";
-import { PortBlock } from "../integration/port-block.js";
+import { PortBlock } from "../support/port-block.js";
 
 /** The largest cluster here. */
 const nodesMax = 3;

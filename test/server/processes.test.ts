@@ -10,7 +10,7 @@ import { nodeFlags, readNodeConfig } from "../../src/server/config/node-config.j
 import { planProcesses, processesOf } from "../../src/server/processes/plan.js";
 import { endOf, launch, programs } from "../built-programs.js";
 import { eventually } from "../eventually.js";
-import { PortBlock } from "../integration/port-block.js";
+import { PortBlock } from "../support/port-block.js";
 
 function planned(processes: number, ...words: string[]): string[] {
   const flags = parseFlags(["--id", "a", "--data", "/d", ...words], nodeFlags);

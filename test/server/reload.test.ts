@@ -6,7 +6,7 @@ import { expect, it } from "vitest";
 import { CacheClient } from "../../src/sdk/index.js";
 import { endOf, launch, programs } from "../built-programs.js";
 import { eventually } from "../eventually.js";
-import { PortBlock } from "../integration/port-block.js";
+import { PortBlock } from "../support/port-block.js";
 
 it("takes a new log level at once, names what needs a restart, and keeps all on a mistake", async () => {
   const folder = mkdtempSync(join(tmpdir(), "holdfast-reload-"));

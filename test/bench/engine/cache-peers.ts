@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 import { busyAddresses } from "../../../src/platform/free-ports.js";
-import { firstLineOf, residentBytes } from "../machine.js";
+import { firstLineOf, residentBytes } from "../../support/machine.js";
 import { keyLength, valueLength, writeKey } from "./workload.js";
 
 /** How one of them is run and spoken to. */

@@ -1,6 +1,6 @@
 // How late an event is served that arrives at any moment: the pause that a process's clients see.
 
-import { quantile, rounded } from "../samples.js";
+import { quantile, rounded } from "../../support/samples.js";
 
 /** Quantiles of a run's lateness, in milliseconds. */
 export type Pause = {

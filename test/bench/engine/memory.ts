@@ -2,7 +2,7 @@
 // one doubling: an index that grows by doubling is at its worst load somewhere among them.
 
 import { setTimeout as delay } from "node:timers/promises";
-import { say } from "../command-line.js";
+import { say } from "../../support/command-line.js";
 import { CachePeer, type PeerName, peerVersion } from "./cache-peers.js";
 import { Subject } from "./subject.js";
 

@@ -1,8 +1,8 @@
 // Pauses of a node's event loop, always beside a process that does no work at the same time: what
 // that one sees is the machine's doing.
 
-import { say, type TimeBudget } from "../command-line.js";
-import { median, rounded } from "../samples.js";
+import { say, type TimeBudget } from "../../support/command-line.js";
+import { median, rounded } from "../../support/samples.js";
 import type { LoadResult } from "./event-loop.js";
 import type { Pause } from "./lateness.js";
 import type { MixedResult, SurgeResult, SwitchResult } from "./pause-subject.js";

@@ -1,7 +1,7 @@
 // Tables of bench:engine, each figure beside its target.
 
 import { type Column, table } from "../../../cli/output/table.js";
-import { rounded } from "../samples.js";
+import { rounded } from "../../support/samples.js";
 import type { Pause } from "./lateness.js";
 import type { MemoryFigures, MemoryResult } from "./memory.js";
 import type { PauseResult, SurgeFigures } from "./pause.js";

@@ -1,8 +1,8 @@
 // Requests a second of the engine alone beside Map and lru-cache: each holds the same items in a
 // process of its own, and they take turns, so that what else the machine does falls on all alike.
 
-import { say, type TimeBudget } from "../command-line.js";
-import { median } from "../samples.js";
+import { say, type TimeBudget } from "../../support/command-line.js";
+import { median } from "../../support/samples.js";
 import { Subject } from "./subject.js";
 
 /** Requests a second; medians of alternating runs. */

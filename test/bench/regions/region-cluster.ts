@@ -12,8 +12,8 @@ import {
   planCluster,
   prepareCluster,
 } from "../../../src/server/local/cluster-plan.js";
-import { removeOnExit } from "../command-line.js";
-import { NodeProgram } from "../node-program.js";
+import { removeOnExit } from "../../support/command-line.js";
+import { NodeProgram } from "../../support/node-program.js";
 import { RegionClient } from "./region-client.js";
 
 /** Round trips between regions, in milliseconds. */

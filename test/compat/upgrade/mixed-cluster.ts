@@ -6,9 +6,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { CacheClient, type ClusterStatus } from "../../../src/sdk/index.js";
-import { removeOnExit } from "../../bench/command-line.js";
-import { NodeProgram } from "../../bench/node-program.js";
-import { PortBlock } from "../../integration/port-block.js";
+import { removeOnExit } from "../../support/command-line.js";
+import { NodeProgram } from "../../support/node-program.js";
+import { PortBlock } from "../../support/port-block.js";
 
 /** How long anything may take, on a machine that does other things too. */
 const patienceMs = 90_000;

@@ -1,6 +1,6 @@
 // Starts Redis 8 and a Holdfast node, and opens the same session on both.
 import { connect } from "../../../src/sdk/index.js";
-import { OldRedis, oldPrograms } from "../../import/old-redis.js";
+import { OldRedis, oldPrograms } from "../../support/redis-server.js";
 import { startRedisNode } from "../redis-node.js";
 import { Connection } from "./connection.js";
 import { isError } from "./messages.js";

@@ -1,0 +1,172 @@
+// One application process of bench:hotkey and demo:hotkey. It reads as it is told: from Holdfast,
+// with or without its clients' help, or from Redis Cluster with ioredis.
+
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { Cluster } from "ioredis";
+import type { CacheClient, connect } from "../../../src/sdk/index.js";
+import { home } from "../../support/machine.js";
+
+/** Whom to ask: `helping` and `plain` are Holdfast's client with hot keys on and off. */
+export type HotSubject = "helping" | "plain" | "redis";
+
+/** The keys to read, and for how long. */
+export type HotTask = {
+  readonly subject: HotSubject;
+  /** Gets 90 of 100 reads; "" = nobody reads it, and the others go on as before. */
+  readonly hot: string;
+  /** Keys beside it in its shard, `${beside}0` and so on. */
+  readonly beside: string;
+  /** Reads a second of this process; 0 = as many as 64 callers at once come to. */
+  readonly perSecond: number;
+  readonly ms: number;
+};
+
+export type HotOutcome = {
+  readonly reads: number;
+  readonly errors: number;
+  /** Milliseconds that reads of keys beside the hot one took. */
+  readonly besideMs: readonly number[];
+  /** Milliseconds from the start until this client heard that the key is hot. */
+  readonly toldMs: number | null;
+};
+
+export type HotTargets = { readonly holdfast: string; readonly redisPorts: readonly number[] };
+
+const value = Buffer.alloc(200, "v");
+/** A busy machine takes its time to start all of this. */
+const patienceMs = 60_000;
+const callers = 64;
+const hotShare = 0.9;
+/** Of the other reads, half are for keys in the hot key's shard. */
+const besideShare = 0.5;
+const besideKeys = 100;
+const otherKeys = 2000;
+const roundMs = 5;
+/** A server that is this far behind gets no more reads for a while. */
+const openMax = 4000;
+
+type Read = (key: string) => Promise<unknown>;
+
+async function holdfast(endpoints: string, hotKeys: boolean): Promise<CacheClient> {
+  // As it is published, like the peer.
+  const sdk = (await import(join(home, "dist/src/sdk/index.js"))) as { connect: typeof connect };
+  return sdk.connect({ endpoints: endpoints.split(","), hotKeys, timeoutMs: patienceMs });
+}
+
+const targets = JSON.parse(process.argv[2] ?? "") as HotTargets;
+const helping = await holdfast(targets.holdfast, true);
+const plain = await holdfast(targets.holdfast, false);
+const redis =
+  targets.redisPorts.length === 0
+    ? undefined
+    : new Cluster(
+        targets.redisPorts.map((port) => ({ host: "127.0.0.1", port })),
+        { enableAutoPipelining: true },
+      );
+
+function readOf(subject: HotSubject): Read {
+  if (subject === "redis") return async (key) => redis?.getBuffer(key);
+  const items = (subject === "helping" ? helping : plain).namespace("default");
+  return (key) => items.get(key, { maxStalenessMs: 1000 });
+}
+
+async function run(task: HotTask): Promise<HotOutcome> {
+  const read = readOf(task.subject);
+  const startedAt = performance.now();
+  const endsAt = startedAt + task.ms;
+  const besideMs: number[] = [];
+  let [reads, errors, open] = [0, 0, 0];
+  let toldMs: number | null = null;
+  const unheard = helping.on("hotKey", ({ key }) => {
+    if (String(key) === task.hot) toldMs ??= performance.now() - startedAt;
+  });
+  const one = async (): Promise<void> => {
+    const draw = Math.random();
+    const isHot = task.hot !== "" && draw < hotShare;
+    const isBeside = !isHot && Math.random() < besideShare;
+    const number = Math.floor(Math.random() * (isBeside ? besideKeys : otherKeys));
+    const key = isHot ? task.hot : isBeside ? `${task.beside}${number}` : `other-${number}`;
+    const at = performance.now();
+    try {
+      const value = await read(key);
+      if (value === undefined || value === null) throw new Error(`${key} is missing`);
+      reads++;
+      if (isBeside) besideMs.push(performance.now() - at);
+    } catch {
+      errors++;
+    }
+  };
+  if (task.perSecond === 0) {
+    const caller = async (): Promise<void> => {
+      // A caller that is always answered near must let others work.
+      for (let at = 1; performance.now() < endsAt; at++) {
+        await one();
+        if (at % 200 === 0) await new Promise(setImmediate);
+      }
+    };
+    await Promise.all(Array.from({ length: callers }, caller));
+  } else {
+    const all: Promise<void>[] = [];
+    let owed = 0;
+    let last = startedAt;
+    while (performance.now() < endsAt) {
+      await delay(roundMs);
+      const now = performance.now();
+      owed += ((now - last) * task.perSecond) / 1000;
+      last = now;
+      for (; owed >= 1; owed--) {
+        if (open >= openMax) continue;
+        open++;
+        all.push(
+          one().then(() => {
+            open--;
+          }),
+        );
+      }
+    }
+    await Promise.all(all);
+  }
+  unheard();
+  return { reads, errors, besideMs, toldMs };
+}
+
+process.on("message", (message: HotTask | { readonly fill: readonly string[] }) => {
+  const work = "fill" in message ? fill(message.fill) : run(message);
+  // A failure ends the process, which the benchmark notices.
+  void work.then((outcome) => process.send?.(outcome ?? { filled: true }));
+});
+
+let areOthersThere = false;
+
+/** Writes these keys into all caches, and the others at the first time. */
+async function fill(keys: readonly string[]): Promise<undefined> {
+  const items = plain.namespace("default");
+  const others = areOthersThere ? 0 : otherKeys;
+  const all = [...keys, ...Array.from({ length: others }, (_, at) => `other-${at}`)];
+  areOthersThere = true;
+  const endsAt = performance.now() + patienceMs;
+  const write = async (key: string): Promise<void> => {
+    await patiently(
+      () => performance.now() < endsAt,
+      () => items.set(key, value),
+    );
+    await redis?.set(key, value);
+  };
+  await Promise.all(all.map(write));
+}
+
+/** Tries again while it may: on an overloaded machine, nodes may lack a leader for a moment. */
+async function patiently<T>(mayTry: () => boolean, act: () => Promise<T>): Promise<T> {
+  for (;;) {
+    try {
+      return await act();
+    } catch (error) {
+      if (!mayTry()) throw error;
+      await delay(100);
+    }
+  }
+}
+
+process.on("disconnect", () => process.exit(0));
+process.send?.({ ready: true });

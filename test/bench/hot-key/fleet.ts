@@ -1,0 +1,134 @@
+// The shared part of bench:hotkey and demo:hotkey: three nodes, Redis Cluster beside them where it
+// is installed, and eight application processes that all read what they are told.
+
+import { type ChildProcess, fork } from "node:child_process";
+import { join } from "node:path";
+import { buildSync } from "esbuild";
+import { BenchCluster } from "../../support/cluster.js";
+import { say } from "../../support/command-line.js";
+import { home, processorUsOfThreads } from "../../support/machine.js";
+import { RedisCluster } from "../../support/redis-cluster.js";
+import { redisVersion } from "../../support/redis-peer.js";
+import type { HotOutcome, HotSubject, HotTargets, HotTask } from "./client.js";
+
+const clients = 8;
+const nodes = 3;
+/** The nodes use some ports from the first one on, and from 100 above it. */
+const redisOffset = 150;
+
+/** The result of all processes together, and the processor time of each server meanwhile. */
+export type FleetOutcome = Omit<HotOutcome, "toldMs"> & {
+  readonly serverUs: readonly number[];
+  /** When the first client heard that the key is hot; null = none did. */
+  readonly toldMs: number | null;
+};
+
+export class HotFleet implements AsyncDisposable {
+  readonly cluster: BenchCluster;
+  readonly redis: RedisCluster | undefined;
+  readonly #children: readonly ChildProcess[];
+  #keys = 0;
+
+  private constructor(
+    cluster: BenchCluster,
+    redis: RedisCluster | undefined,
+    children: readonly ChildProcess[],
+  ) {
+    this.cluster = cluster;
+    this.redis = redis;
+    this.#children = children;
+  }
+
+  static async start(basePort: number): Promise<HotFleet> {
+    say(`starting ${nodes} nodes and ${clients} applications`);
+    const cluster = await BenchCluster.start({ nodes, basePort });
+    const isThere = redisVersion() !== undefined;
+    if (!isThere) say("Redis is not installed: skipped (apt-get install redis-server)");
+    const redis = isThere ? await RedisCluster.start(basePort + redisOffset) : undefined;
+    const redisPorts = redis?.masters.map(({ port }) => port) ?? [];
+    const targets: HotTargets = { holdfast: cluster.addresses.join(","), redisPorts };
+    const program = join(home, "node_modules/.cache/hot-key-client.js");
+    // Compiled once: eight processes that each compile it would take the machine half a minute.
+    buildSync({
+      entryPoints: [join(home, "test/bench/hot-key/client.ts")],
+      outfile: program,
+      bundle: true,
+      platform: "node",
+      format: "esm",
+      packages: "external",
+      logLevel: "warning",
+      define: { "import.meta.url": JSON.stringify(`file://${home}/test/support/machine.js`) },
+    });
+    const children = Array.from({ length: clients }, () => {
+      return fork(program, [JSON.stringify(targets)], { execArgv: [] });
+    });
+    const fleet = new HotFleet(cluster, redis, children);
+    process.once("exit", () => fleet.#kill());
+    await Promise.all(children.map(messageOf));
+    return fleet;
+  }
+
+  /** The servers' processes that a subject uses. */
+  pidsOf(subject: HotSubject): readonly number[] {
+    if (subject === "redis") return this.redis?.masters.map(({ pid }) => pid) ?? [];
+    return Array.from({ length: nodes }, (_, at) => this.cluster.program(`n${at + 1}`).pid ?? 0);
+  }
+
+  /** Makes a key that nobody has read yet, and keys beside it in its slot. */
+  async newKey(): Promise<Pick<HotTask, "hot" | "beside">> {
+    const hot = `{page-${++this.#keys}}`;
+    const beside = `${hot}:`;
+    const keys = [hot, ...Array.from({ length: 100 }, (_, at) => `${beside}${at}`)];
+    const [first] = this.#children;
+    if (first === undefined) throw new Error("unreachable: there are clients");
+    const filled = messageOf(first);
+    first.send({ fill: keys });
+    await filled;
+    return { hot, beside };
+  }
+
+  /** Lets all processes read. @param task `perSecond` is for all of them together */
+  async run(task: HotTask): Promise<FleetOutcome> {
+    const pids = this.pidsOf(task.subject);
+    const before = pids.map(processorUsOfThreads);
+    const each = { ...task, perSecond: task.perSecond / clients };
+    const outcomes = await Promise.all(
+      this.#children.map(async (child) => {
+        const answer = messageOf(child);
+        child.send(each);
+        return (await answer) as HotOutcome;
+      }),
+    );
+    const serverUs = pids.map((pid, at) => processorUsOfThreads(pid) - (before[at] ?? 0));
+    const noticeMs = outcomes.flatMap(({ toldMs }) => toldMs ?? []);
+    return {
+      reads: outcomes.reduce((sum, one) => sum + one.reads, 0),
+      errors: outcomes.reduce((sum, one) => sum + one.errors, 0),
+      besideMs: outcomes.flatMap(({ besideMs }) => besideMs),
+      toldMs: noticeMs.length === 0 ? null : Math.min(...noticeMs),
+      serverUs,
+    };
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#kill();
+    await this.redis?.[Symbol.asyncDispose]();
+    await this.cluster[Symbol.asyncDispose]();
+  }
+
+  #kill(): void {
+    for (const child of this.#children) child.kill("SIGKILL");
+  }
+}
+
+/** The next message of a process. @throws {Error} when it ends instead */
+function messageOf(child: ChildProcess): Promise<unknown> {
+  return new Promise((resolve, reject) => {
+    const onExit = (): void => reject(new Error("an application process has ended"));
+    child.once("exit", onExit);
+    child.once("message", (message) => {
+      child.off("exit", onExit);
+      resolve(message);
+    });
+  });
+}

@@ -1,0 +1,125 @@
+// `npm run bench:hotkey`: eight application processes send 90 of 100 reads to one key, and accept
+// answers that are up to a second old. What does that cost the nodes, with and without their
+// clients' help and beside Redis Cluster, and what do readers of other keys notice?
+
+import { table } from "../../../cli/output/table.js";
+import {
+  type BenchResult,
+  type BenchWish,
+  runBench,
+  type TimeBudget,
+} from "../../support/command-line.js";
+import { holdfastVersion } from "../../support/machine.js";
+import { redisVersion } from "../../support/redis-peer.js";
+import { median, quantile, rounded } from "../../support/samples.js";
+import type { HotSubject, HotTask } from "./client.js";
+import { type FleetOutcome, HotFleet } from "./fleet.js";
+
+const targets = {
+  ratio: 1 / 3,
+  vsRedisCluster: 1 / 3,
+  mostLoadedToMean: 1.3,
+  neighboursP99Ratio: 1.5,
+  detectedMs: 2000,
+};
+/** Reads a second for the times of other keys: the machine must not be busy by itself. */
+const calmPerSecond = 12_000;
+const hotShare = 0.9;
+/** Milliseconds in which clients hear of a new hot key. */
+const warmUpMs = 3000;
+
+type Round = {
+  readonly plainUs: number;
+  readonly helpedUs: number;
+  readonly redisUs: number | undefined;
+  readonly mostLoadedToMean: number;
+  readonly p99Ratio: number;
+  readonly detectedMs: number;
+};
+
+function sum(values: readonly number[]): number {
+  return values.reduce((all, one) => all + one, 0);
+}
+
+/** Microseconds of the servers' processor time for each read. */
+function usPerRead({ serverUs, reads }: FleetOutcome): number {
+  return sum(serverUs) / reads;
+}
+
+async function round(fleet: HotFleet, ms: number): Promise<Round> {
+  const { hot, beside } = await fleet.newKey();
+  const run = async (subject: HotSubject, more: Partial<HotTask> = {}): Promise<FleetOutcome> => {
+    const outcome = await fleet.run({ subject, hot, beside, perSecond: 0, ms, ...more });
+    if (outcome.errors > 0) throw new Error(`${outcome.errors} reads of ${subject} failed`);
+    return outcome;
+  };
+  const calm = { perSecond: calmPerSecond * (1 - hotShare), hot: "" };
+  const quiet = await run("helping", calm);
+  const warmUp = await run("helping", { ms: warmUpMs });
+  const shared = await run("helping", { perSecond: calmPerSecond });
+  const helped = await run("helping");
+  const plain = await run("plain");
+  const redis = fleet.redis === undefined ? undefined : await run("redis");
+  const mean = sum(helped.serverUs) / helped.serverUs.length;
+  return {
+    plainUs: usPerRead(plain),
+    helpedUs: usPerRead(helped),
+    redisUs: redis && usPerRead(redis),
+    mostLoadedToMean: Math.max(...helped.serverUs) / mean,
+    p99Ratio: quantile(shared.besideMs, 0.99) / quantile(quiet.besideMs, 0.99),
+    detectedMs: warmUp.toldMs ?? Number.POSITIVE_INFINITY,
+  };
+}
+
+async function bench(wish: BenchWish, budget: TimeBudget): Promise<BenchResult> {
+  await using fleet = await HotFleet.start(wish.basePort);
+  const ms = wish.quick ? 1500 : 3000;
+  const rounds: Round[] = [];
+  while (rounds.length < (wish.quick ? 1 : 5) && (rounds.length === 0 || budget.fits(10 * ms))) {
+    rounds.push(await round(fleet, ms));
+  }
+  const middle = (of: (one: Round) => number): number => rounded(median(rounds.map(of)));
+  const hasRedis = fleet.redis !== undefined;
+  const figures = {
+    cpuPerRead: {
+      ratio: middle(({ helpedUs, plainUs }) => helpedUs / plainUs),
+      vsRedisCluster: hasRedis
+        ? middle(({ helpedUs, redisUs = Number.NaN }) => helpedUs / redisUs)
+        : null,
+    },
+    mostLoadedToMean: middle((one) => one.mostLoadedToMean),
+    neighboursP99Ratio: middle((one) => one.p99Ratio),
+    detectedMs: Math.round(median(rounds.map((one) => one.detectedMs))),
+  };
+  const us = {
+    plain: middle(({ plainUs }) => plainUs),
+    helped: middle(({ helpedUs }) => helpedUs),
+    redisCluster: hasRedis ? middle(({ redisUs = Number.NaN }) => redisUs) : null,
+  };
+  const { ratio, vsRedisCluster } = figures.cpuPerRead;
+  const rows: [string, string | number, string][] = [
+    ["processor time per read, with help to without", ratio, "≤ 0.33"],
+    [
+      "processor time per read, to Redis Cluster",
+      vsRedisCluster ?? "skipped: redis-server is not installed",
+      "≤ 0.33",
+    ],
+    ["most loaded node to the mean", figures.mostLoadedToMean, "≤ 1.3"],
+    ["p99 of other keys in the shard, to without", figures.neighboursP99Ratio, "≤ 1.5"],
+    ["hot key found after, ms", figures.detectedMs, "≤ 2000"],
+  ];
+  const costs = `µs of the servers per read: ${us.plain} without help, ${us.helped} with it`;
+  const text = [
+    table([{ head: "WHAT" }, { head: "FOUND", align: "right" }, { head: "TARGET" }], rows),
+    "",
+    us.redisCluster === null ? costs : `${costs}, ${us.redisCluster} at Redis Cluster`,
+  ].join("\n");
+  const redis = redisVersion();
+  const versions = {
+    holdfast: holdfastVersion(),
+    ...(redis === undefined ? {} : { "Redis Cluster": redis }),
+  };
+  return { versions, text, record: { rounds: rounds.length, us, targets, ...figures } };
+}
+
+runBench("bench:hotkey", bench);

@@ -1,0 +1,118 @@
+// `npm run bench:idle`: what a cluster costs while nobody uses it: processor time and wake-ups,
+// beside bare processes with the same messages. Every timer and heartbeat shows here.
+
+import { type ChildProcess, fork } from "node:child_process";
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { table } from "../../../cli/output/table.js";
+import { BenchCluster } from "../../support/cluster.js";
+import { type BenchResult, type BenchWish, runBench, say } from "../../support/command-line.js";
+import { holdfastVersion, home, processorUsOfThreads } from "../../support/machine.js";
+import { rounded } from "../../support/samples.js";
+
+const nodes = 3;
+/** Percent of a core that the whole cluster may use. */
+const targetPercent = 2;
+/** Milliseconds from the start of a cluster until it has nothing left to do, and of the look. */
+const fullMs = { rest: 60_000, look: 30_000 };
+const quickMs = { rest: 15_000, look: 20_000 };
+/** The first port of the bare processes, counted from the benchmark's first. */
+const barePortOffset = 190;
+const listenMsMax = 60_000;
+
+/** What one node used, on average. */
+type NodeCost = {
+  readonly node: string;
+  /** Of one core, all threads together. */
+  readonly percent: number;
+  /** The part of its main thread. The others mostly compile, for some minutes after a start. */
+  readonly mainPercent: number;
+  /** How often its main thread was given a processor. */
+  readonly wakesPerSecond: number;
+};
+
+type Reading = {
+  readonly at: number;
+  readonly us: number;
+  readonly mainUs: number;
+  readonly wakes: number;
+};
+
+async function bench(wish: BenchWish): Promise<BenchResult> {
+  const ms = wish.quick ? quickMs : fullMs;
+  say(`starting ${nodes} nodes`);
+  const bare = await startBare(wish.basePort + barePortOffset);
+  await using cluster = await BenchCluster.start({ nodes, basePort: wish.basePort });
+  // A client keeps connections alive.
+  await cluster.client.close();
+  say(`${ms.rest / 1000} s of rest, then ${ms.look / 1000} s of measuring`);
+  await delay(ms.rest);
+  const ids = Array.from({ length: nodes }, (_, at) => `n${at + 1}`);
+  const [costs, bareCosts] = await Promise.all([
+    Promise.all(ids.map((id) => measure(id, cluster.program(id).pid ?? 0, ms.look))),
+    Promise.all(bare.map(({ pid = 0 }, at) => measure(`bare ${at + 1}`, pid, ms.look))),
+  ]);
+  const [percent, barePercent] = [percentOf(costs), percentOf(bareCosts)];
+  const met = percent <= targetPercent;
+  return {
+    versions: { holdfast: holdfastVersion() },
+    text: textOf(costs, bareCosts, met),
+    record: { ...ms, costs, percent, barePercent, targetPercent, met },
+  };
+}
+
+/** Starts the bare processes. They end with this one. */
+async function startBare(firstPort: number): Promise<ChildProcess[]> {
+  const program = join(home, "test/bench/idle/bare.ts");
+  const ports = Array.from({ length: nodes }, (_, at) => String(firstPort + at));
+  const bare = ports.map((port) =>
+    fork(program, [port, ...ports], { execArgv: ["--import", "tsx"] }),
+  );
+  const signal = AbortSignal.timeout(listenMsMax);
+  await Promise.all(bare.map((child) => once(child, "message", { signal })));
+  for (const child of bare) child.send("start");
+  return bare;
+}
+
+function percentOf(costs: readonly NodeCost[]): number {
+  return rounded(costs.reduce((sum, one) => sum + one.percent, 0));
+}
+
+function read(pid: number): Reading {
+  const status = readFileSync(`/proc/${pid}/status`, "latin1");
+  const wakes = Number(status.match(/^voluntary_ctxt_switches:\s+(\d+)/m)?.[1]);
+  const mainUs = Number.parseInt(readFileSync(`/proc/${pid}/schedstat`, "latin1"), 10) / 1000;
+  return { at: performance.now(), us: processorUsOfThreads(pid), mainUs, wakes };
+}
+
+async function measure(node: string, pid: number, lookMs: number): Promise<NodeCost> {
+  const before = read(pid);
+  await delay(lookMs);
+  const after = read(pid);
+  const ms = after.at - before.at;
+  return {
+    node,
+    percent: rounded((after.us - before.us) / ms / 10),
+    mainPercent: rounded((after.mainUs - before.mainUs) / ms / 10),
+    wakesPerSecond: Math.round(((after.wakes - before.wakes) / ms) * 1000),
+  };
+}
+
+function textOf(costs: readonly NodeCost[], bare: readonly NodeCost[], met: boolean): string {
+  const right = (head: string) => ({ head, align: "right" as const });
+  const rows = [...costs, ...bare].map((one) => {
+    return [one.node, one.percent, one.mainPercent, one.wakesPerSecond];
+  });
+  const heads = ["% OF A CORE", "MAIN THREAD", "WAKE-UPS/S"].map(right);
+  const target = `target ${targetPercent}, ${met ? "met" : "not met"}`;
+  return [
+    table([{ head: "NODE" }, ...heads], rows),
+    "",
+    `Whole cluster: ${percentOf(costs)} % of a core; ${target}`,
+    `Bare processes with the same messages: ${percentOf(bare)} %`,
+  ].join("\n");
+}
+
+runBench("bench:idle", bench);

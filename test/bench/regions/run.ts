@@ -1,0 +1,207 @@
+// `npm run bench:regions`: five nodes in three regions with round trips of 80 to 150 ms, a client
+// process in each, and a cluster in one region beside them for comparison.
+
+import { table } from "../../../cli/output/table.js";
+import { slotOf } from "../../../src/model/slot.js";
+import {
+  type BenchResult,
+  type BenchWish,
+  runBench,
+  say,
+  type TimeBudget,
+} from "../../support/command-line.js";
+import { holdfastVersion } from "../../support/machine.js";
+import { median, quantile, rounded } from "../../support/samples.js";
+import type { RegionClient } from "./region-client.js";
+import { oneWayMs, RegionCluster } from "./region-cluster.js";
+
+const full = { windows: 12, invalidations: 120, deletes: 300, refusals: 300 };
+const quick = { windows: 4, invalidations: 30, deletes: 60, refusals: 60 };
+const shards = 16;
+const windowMs = 1000;
+const home = "eu";
+/** Ports of the second cluster. */
+const secondOffset = 400;
+const keys = Array.from({ length: 400 }, (_, at) => `key-${at}`);
+
+async function bench(wish: BenchWish, _budget: TimeBudget): Promise<BenchResult> {
+  const size = wish.quick ? quick : full;
+  say("starting five nodes in three regions, and two in one");
+  const layout = { shards, regions: ["eu", "eu", "us", "us", "ap"] };
+  await using world = await RegionCluster.start({ ...layout, basePort: wish.basePort });
+  const lone = { shards, regions: ["eu", "eu"], basePort: wish.basePort + secondOffset };
+  await using single = await RegionCluster.start(lone);
+  await world.settle(home);
+  for (const { operator } of [world, single]) {
+    const { index } = await operator.admin.createNamespace("bench", {
+      read_mode: "bounded",
+      max_staleness_ms: "1000",
+      write_concern: "insync",
+      max_bytes: "16mb",
+    });
+    await operator.admin.waitEffective("bench", index);
+  }
+  const [eu, us, ap] = [
+    await world.client("eu"),
+    await world.client("us"),
+    await world.client("ap"),
+  ];
+  const alone = await single.client("eu");
+  await eu.ask("write", { keys, value: "v" });
+  await alone.ask("write", { keys, value: "v" });
+
+  say("reads");
+  const reads = await measureReads({ far: [us, ap], alone, writer: eu, windows: size.windows });
+  say("deletes at home");
+  const deleteRatio = await compareDeletes(eu, alone, size.deletes);
+  say("invalidations");
+  const invalidationMs = await measureInvalidations(eu, [us, ap], size.invalidations);
+  say("a region is cut off");
+  const refusalMs = await measureRefusals(world, us, size.refusals);
+  say("the home region dies");
+  const homeLost = await loseHome(world, eu, us);
+
+  const figures = { ...reads, invalidationMs, deleteRatio, homeLost, refusalMs };
+  return { versions: { holdfast: holdfastVersion() }, text: tableOf(figures), record: figures };
+}
+
+/**
+ * Reads far from home and in the lone cluster take turns, since the machine has other work, too.
+ */
+async function measureReads(parts: {
+  readonly far: readonly RegionClient[];
+  readonly alone: RegionClient;
+  readonly writer: RegionClient;
+  readonly windows: number;
+}) {
+  const { far, alone, writer, windows } = parts;
+  // The first reads of a process still compile.
+  for (const client of [...far, alone]) await client.ask("read", { keys, ms: windowMs });
+  const [near, base]: [number[], number[]] = [[], []];
+  let [local, all] = [0, 0];
+  for (let turn = 0; turn < windows; turn++) {
+    const changed = keys.slice(0, 20);
+    for (const client of far) {
+      const reading = client.ask("read", { keys, ms: windowMs });
+      await writer.ask("write", { keys: changed, value: `v${turn}` });
+      const { times, local: answered, failed } = await reading;
+      near.push(...times);
+      local += answered;
+      all += times.length + failed;
+      const compared = alone.ask("read", { keys, ms: windowMs });
+      await writer.ask("write", { keys: changed, value: `w${turn}` });
+      base.push(...(await compared).times);
+    }
+  }
+  const [farP99, baseP99] = [quantile(near, 0.99), quantile(base, 0.99)];
+  return {
+    localReadShare: Math.round((10_000 * local) / all) / 10_000,
+    readP99Ratio: rounded(farP99 / baseP99),
+    readMs: { p50: rounded(median(near)), p99: rounded(farP99) },
+    aloneReadMs: { p50: rounded(median(base)), p99: rounded(baseP99) },
+  };
+}
+
+async function compareDeletes(eu: RegionClient, alone: RegionClient, count: number) {
+  const times: Record<"eu" | "alone", number[]> = { eu: [], alone: [] };
+  const each = 20;
+  for (let done = 0; done < count; done += each) {
+    const some = Array.from({ length: each }, (_, at) => `gone-${done + at}`);
+    for (const [name, client] of [
+      ["eu", eu],
+      ["alone", alone],
+    ] as const) {
+      await client.ask("write", { keys: some, value: "v" });
+      times[name].push(...(await client.ask("remove", { keys: some })).times);
+    }
+  }
+  return rounded(median(times.eu) / median(times.alone));
+}
+
+async function measureInvalidations(eu: RegionClient, far: readonly RegionClient[], count: number) {
+  const times: number[] = [];
+  for (let turn = 0; turn < count; turn++) {
+    const key = `told-${turn}`;
+    await eu.ask("write", { keys: [key], value: "v" });
+    // Every region has it before it goes.
+    await Promise.all(far.map((client) => client.ask("count", { keys: [key], value: "v" })));
+    const gone = far.map((client) => client.ask("awaitMiss", { key }));
+    const { begunAt } = await eu.ask("remove", { keys: [key] });
+    times.push(Math.max(...(await Promise.all(gone))) - begunAt);
+  }
+  const way = Math.max(...far.map(({ region }) => oneWayMs(home, region)));
+  return { p50: rounded(median(times)), p99: rounded(quantile(times, 0.99)), oneWayMs: way };
+}
+
+/** Counts from when the region knows that it is cut off. */
+async function measureRefusals(world: RegionCluster, us: RegionClient, count: number) {
+  world.setCut("us", true);
+  const cutAt = performance.now();
+  await world.until("a quick refusal", async () => {
+    const { times } = await us.ask("tryWrites", { count: 3 });
+    return times.length === 3 && Math.max(...times) < 50;
+  });
+  const knownAfterMs = Math.round(performance.now() - cutAt);
+  const { times, stored } = await us.ask("tryWrites", { count });
+  world.setCut("us", false);
+  return { p99: rounded(quantile(times, 0.99)), knownAfterMs, stored };
+}
+
+async function loseHome(world: RegionCluster, eu: RegionClient, us: RegionClient) {
+  await world.settle(home, "region");
+  const wanted = Array.from({ length: 500 }, (_, at) => `kept-${at}`);
+  const acked = await eu.ask("write", { keys: wanted, value: "kept" });
+  const killedAt = performance.timeOrigin + performance.now();
+  world.kill(home);
+  const ms = (await us.ask("awaitWrites", { keys: oneOfEachShard() })) - killedAt;
+  const kept = await us.ask("count", { keys: acked, value: "kept" });
+  return { ms: Math.round(ms), lostAcked: acked.length - kept, acked: acked.length };
+}
+
+/** A key in each shard: they have equal parts of the slots. */
+function oneOfEachShard(): string[] {
+  const byNumber = new Map<number, string>();
+  for (let at = 0; byNumber.size < shards; at++) {
+    const key = `shard-${at}`;
+    const shard = Math.floor((slotOf(Buffer.from(key)) * shards) / 16_384);
+    if (!byNumber.has(shard)) byNumber.set(shard, key);
+  }
+  return [...byNumber.values()];
+}
+
+type Figures = {
+  readonly localReadShare: number;
+  readonly readP99Ratio: number;
+  readonly invalidationMs: { readonly p99: number; readonly oneWayMs: number };
+  readonly deleteRatio: number;
+  readonly homeLost: { readonly ms: number; readonly lostAcked: number };
+  readonly refusalMs: { readonly p99: number };
+};
+
+function tableOf(figures: Figures): string {
+  const { localReadShare, readP99Ratio, invalidationMs, deleteRatio, homeLost, refusalMs } =
+    figures;
+  const targetMs = invalidationMs.oneWayMs + 20;
+  const rows: readonly (readonly [string, number, string, boolean])[] = [
+    ["reads answered in the region", localReadShare, "≥ 0.99", localReadShare >= 0.99],
+    ["their p99, to a single region's", readP99Ratio, "≤ 1.3", readP99Ratio <= 1.3],
+    [
+      "invalidation seen everywhere, p99 ms",
+      invalidationMs.p99,
+      `≤ ${targetMs}`,
+      invalidationMs.p99 <= targetMs,
+    ],
+    ["deletes at home, to a single region's", deleteRatio, "≤ 1.1", deleteRatio <= 1.1],
+    ["home lost: all shards serve after ms", homeLost.ms, "≤ 10000", homeLost.ms <= 10_000],
+    ["home lost: acknowledged writes lost", homeLost.lostAcked, "0", homeLost.lostAcked === 0],
+    ["refusal in a cut-off region, p99 ms", refusalMs.p99, "≤ 50", refusalMs.p99 <= 50],
+  ];
+  const right = (head: string) => ({ head, align: "right" as const });
+  const heads = [{ head: "FIGURE" }, right("VALUE"), right("TARGET"), { head: "MET" }];
+  return table(
+    heads,
+    rows.map(([name, value, target, isMet]) => [name, value, target, isMet ? "yes" : "NO"]),
+  );
+}
+
+runBench("bench:regions", bench);

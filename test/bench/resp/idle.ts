@@ -1,0 +1,92 @@
+// `npm run bench:resp -- --idle 10000`: what connections that do nothing cost a node, and whether
+// the others notice them.
+
+import { type ChildProcess, fork } from "node:child_process";
+import { once } from "node:events";
+import { fileURLToPath } from "node:url";
+import { openFilesMax } from "../../../src/platform/descriptor-watch.js";
+import { say } from "../../support/command-line.js";
+import { residentBytes } from "../../support/machine.js";
+import { median, rounded } from "../../support/samples.js";
+
+/** The cost of idle connections. */
+export type IdleCost = {
+  readonly connections: number;
+  readonly bytesEach: number;
+  /** Requests a second of others with the connections, to those without them. */
+  readonly othersRatio: number;
+};
+
+/** Most that one idle connection may cost. */
+export const idleBytesMax = 20 * 1024;
+/** Files that either end needs besides. */
+const otherFiles = 3000;
+/** Milliseconds in which a node gives back memory that it needed for a moment. */
+const restMs = 3000;
+
+/**
+ * @param pid the node's process
+ * @param perSecond measures what others get
+ */
+export async function measureIdle(
+  {
+    connections,
+    port,
+    pid,
+    rounds,
+  }: { connections: number; port: number; pid: number; rounds: number },
+  perSecond: () => Promise<number>,
+): Promise<IdleCost> {
+  const files = openFilesMax() ?? Number.POSITIVE_INFINITY;
+  if (connections + otherFiles > files) {
+    throw new Error(`--idle ${connections}: a process may open only ${files} files (ulimit -n)`);
+  }
+  await perSecond();
+  const ratios: number[] = [];
+  const bytes: number[] = [];
+  for (let round = 0; round < rounds; round++) {
+    const without = await perSecond();
+    const before = await restingBytes(pid);
+    const clients = await openIdle(port, connections);
+    const held = (await restingBytes(pid)) - before;
+    // The next rounds use the same memory again, so that only the first one tells.
+    if (round === 0) bytes.push(held);
+    ratios.push((await perSecond()) / without);
+    say(`round ${round + 1} of ${rounds}: ${Math.round(held / connections)} bytes each`);
+    await endOf(clients);
+  }
+  return {
+    connections,
+    bytesEach: Math.round((bytes[0] ?? 0) / connections),
+    othersRatio: rounded(median(ratios)),
+  };
+}
+
+/** The least that the process had over some time: garbage comes and goes. */
+async function restingBytes(pid: number): Promise<number> {
+  const until = performance.now() + restMs;
+  let least = Number.POSITIVE_INFINITY;
+  while (performance.now() < until) {
+    least = Math.min(least, residentBytes(pid));
+    await new Promise((resolve) => setTimeout(resolve, 100));
+  }
+  return least;
+}
+
+async function openIdle(port: number, connections: number): Promise<ChildProcess> {
+  const program = fileURLToPath(new URL("./idle-clients.ts", import.meta.url));
+  const child = fork(program, [`${port}`, `${connections}`], { execArgv: ["--import", "tsx"] });
+  process.once("exit", () => child.kill("SIGKILL"));
+  const failed = once(child, "exit").then(() => {
+    throw new Error("the idle clients have ended");
+  });
+  await Promise.race([once(child, "message"), failed]);
+  failed.catch(() => undefined);
+  return child;
+}
+
+async function endOf(child: ChildProcess): Promise<void> {
+  const ended = once(child, "exit");
+  child.disconnect();
+  await ended;
+}

@@ -1,0 +1,90 @@
+// One application process of bench:sdk's near part: it holds 10,000 values, in a near cache or in
+// an lru-cache, and reads them as fast as it can when told to. Each in a process of its own, so
+// that none runs in code that the other has shaped.
+
+import { join } from "node:path";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { LRUCache } from "lru-cache";
+import type { connect } from "../../../src/sdk/index.js";
+import { home } from "../../support/machine.js";
+
+/** The clients that a process holds. */
+export type NearSubjectKind = "near" | "lru-cache";
+
+/** The order to it. */
+export type NearLoad = {
+  readonly ms: number;
+  /** Whether each answer is awaited, which costs both the same. */
+  readonly awaited: boolean;
+};
+
+/** Its result: reads a second. */
+export type NearResult = { readonly opsPerSecond: number };
+
+type Subject = { readonly get: (key: string) => unknown; readonly hits: () => number };
+
+const keyCount = 10_000;
+const value = Buffer.alloc(64, "v");
+const keys = Array.from({ length: keyCount }, (_, n) => `key:${n}`.padEnd(16, "."));
+/** Reads between two looks at the clock, and milliseconds until others get a turn. */
+const readsPerLook = 1000;
+const sliceMs = 20;
+const patienceMs = 30_000;
+
+async function near(address: string): Promise<Subject> {
+  // As it is published, like the peer.
+  const sdk = (await import(join(home, "dist/src/sdk/index.js"))) as { connect: typeof connect };
+  const options = { endpoints: [address], timeoutMs: patienceMs, near: { maxBytes: "64mb" } };
+  const client = await sdk.connect(options);
+  const items = client.namespace("default");
+  const hits = (): number => client.near?.hits ?? 0;
+  const all = async (each: (key: string) => Promise<unknown>): Promise<void> => {
+    for (let from = 0; from < keyCount; from += 200) {
+      await Promise.all(keys.slice(from, from + 200).map(each));
+    }
+  };
+  await all((key) => items.set(key, value));
+  for (let before = -1; hits() - before < keyCount; ) {
+    before = hits();
+    await all((key) => items.get(key));
+  }
+  return { get: (key) => items.get(key), hits };
+}
+
+function lruCache(): Subject {
+  const items = new LRUCache<string, Buffer>({ max: keyCount });
+  for (const key of keys) items.set(key, Buffer.from(value));
+  return { get: (key) => items.get(key), hits: () => Number.NaN };
+}
+
+async function run(subject: Subject, { ms, awaited }: NearLoad): Promise<NearResult> {
+  const before = subject.hits();
+  let reads = 0;
+  let at = 0;
+  let busyMs = 0;
+  while (busyMs < ms) {
+    const since = performance.now();
+    let now = since;
+    while (now - since < sliceMs) {
+      for (let count = 0; count < readsPerLook; count++) {
+        at = (at * 7 + 13) % keyCount;
+        const answer = subject.get(keys[at] ?? "");
+        if (awaited) await answer;
+      }
+      reads += readsPerLook;
+      now = performance.now();
+    }
+    busyMs += now - since;
+    await nextTurn();
+  }
+  const missed = reads - (subject.hits() - before);
+  if (missed > 0) throw new Error(`${missed} of ${reads} reads were no hits`);
+  return { opsPerSecond: Math.round((reads * 1000) / busyMs) };
+}
+
+const [kind, address = ""] = process.argv.slice(2);
+const subject = kind === "near" ? await near(address) : lruCache();
+process.on("message", async (load: NearLoad) => {
+  process.send?.(await run(subject, load));
+});
+process.send?.("ready");

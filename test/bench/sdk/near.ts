@@ -1,0 +1,53 @@
+// The near part of bench:sdk: hits of the near cache beside lru-cache's get.
+
+import { BenchCluster } from "../../support/cluster.js";
+import { type BenchWish, say, type TimeBudget } from "../../support/command-line.js";
+import { median, rounded } from "../../support/samples.js";
+import type { NearLoad, NearResult, NearSubjectKind } from "./near-subject.js";
+import { SubjectProcess, Together } from "./process.js";
+
+/** A reader, and the result of each of its runs. */
+export type NearRow = {
+  readonly kind: NearSubjectKind;
+  readonly awaited: boolean;
+  readonly runs: number[];
+};
+
+/** Measures both in turn; the first round warms up and does not count. */
+export async function measureNear(
+  wish: BenchWish,
+  { runs, ms }: { readonly runs: number; readonly ms: number },
+  budget: TimeBudget,
+): Promise<NearRow[]> {
+  say("near: hits beside lru-cache");
+  await using cluster = await BenchCluster.start({ nodes: 1, basePort: wish.basePort });
+  // A full run outlasts the usual minute, after which values would be read from the node again.
+  const { admin } = cluster.client;
+  const { index } = await admin.setNamespace("default", { near_max_ttl_ms: "1h" });
+  await admin.waitEffective("default", index);
+  await using subjects = new Together();
+  const rows: [SubjectProcess, NearRow][] = [];
+  for (const kind of ["near", "lru-cache"] as const) {
+    const program = "test/bench/sdk/near-subject.ts";
+    const subject = await SubjectProcess.start(kind, cluster.addresses[0] ?? "", program);
+    subjects.use(subject);
+    for (const awaited of [false, true]) rows.push([subject, { kind, awaited, runs: [] }]);
+  }
+  for (let round = 0; round <= runs; round++) {
+    if (!budget.fits(ms * rows.length)) break;
+    for (const [subject, { awaited, runs: results }] of rows) {
+      const load: NearLoad = { ms, awaited };
+      const { opsPerSecond } = await subject.run<NearLoad, NearResult>(load);
+      if (round > 0) results.push(opsPerSecond);
+    }
+  }
+  return rows.map(([, row]) => row);
+}
+
+/** Hits of the near cache by those of lru-cache; null when it was not measured. */
+export function nearRatio(rows: readonly NearRow[], awaited: boolean): number | null {
+  const of = (kind: NearSubjectKind): number =>
+    median(rows.find((row) => row.kind === kind && row.awaited === awaited)?.runs ?? []);
+  const ratio = of("near") / of("lru-cache");
+  return Number.isNaN(ratio) ? null : rounded(ratio);
+}

@@ -1,0 +1,187 @@
+// `npm run bench:sdk`: one application process at one server process, the SDK beside ioredis at
+// Redis and beside a bare gRPC stream. 16 B keys, 64 B values, no eviction on either side. The
+// processor time of an operation, servers and client together, is what a busy machine spoils least:
+// it comes first. `--only gets,sets,near`; `--tls` measures what TLS and credentials cost instead,
+// and `--processes N` what several nodes on one machine gain.
+
+import { type ChildProcess, fork } from "node:child_process";
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { BenchCluster } from "../../support/cluster.js";
+import {
+  type BenchResult,
+  type BenchWish,
+  runBench,
+  say,
+  type TimeBudget,
+} from "../../support/command-line.js";
+import { holdfastVersion, home, processorUsOfThreads } from "../../support/machine.js";
+import { RedisPeer, redisVersion } from "../../support/redis-peer.js";
+import { measureNear, nearRatio } from "./near.js";
+import { SubjectProcess, Together } from "./process.js";
+import { benchProcesses } from "./processes.js";
+import { cpuRatiosOf, type Row, ratiosOf, reportText, targets } from "./report.js";
+import type { Load, SubjectKind } from "./subject.js";
+import { benchTls } from "./tls.js";
+
+/** `warmUpMs`: of each row's first run, in which everybody's code is compiled. */
+const full = { runs: 7, ms: 2000, warmUpMs: 2000 };
+const quick = { runs: 3, ms: 600, warmUpMs: 1500 };
+/** Ports of the peers, counted from the cluster's first one. */
+const redisOffset = 150;
+const echoOffset = 160;
+
+async function bench(wish: BenchWish, budget: TimeBudget): Promise<BenchResult> {
+  if (wish.tls) return await benchTls(wish, wish.quick ? quick : full, budget);
+  if (wish.processes > 1) return await benchProcesses(wish, wish.quick ? quick : full, budget);
+  const wants = (part: string) => wish.only === undefined || wish.only.has(part);
+  const redis = redisVersion();
+  const rows = [
+    ...(wants("gets") ? await measureGets(wish, redis !== undefined, budget) : []),
+    ...(wants("sets") ? await measureSets(wish, redis !== undefined, budget) : []),
+  ];
+  const near = wants("near") ? await measureNear(wish, wish.quick ? quick : full, budget) : [];
+  const ratios = { ...ratiosOf(rows), nearVsLruCache: nearRatio(near, false) };
+  const cpuRatios = cpuRatiosOf(rows);
+  const ioredis = JSON.parse(
+    readFileSync(join(home, "node_modules/ioredis/package.json"), "utf8"),
+  ) as { version: string };
+  return {
+    versions: {
+      holdfast: holdfastVersion(),
+      ioredis: ioredis.version,
+      redis: redis ?? "not installed: skipped (apt-get install redis-server)",
+    },
+    text: reportText(rows, near, ratios, cpuRatios),
+    record: {
+      cpuRatios,
+      ratios,
+      targets,
+      rows,
+      near,
+      nearVsLruCacheAwaited: nearRatio(near, true),
+    },
+  };
+}
+
+async function measureGets(wish: BenchWish, hasRedis: boolean, budget: TimeBudget): Promise<Row[]> {
+  say("gets: one node, one Redis, one echo");
+  await using cluster = await BenchCluster.start({ nodes: 1, basePort: wish.basePort });
+  await evictNothing(cluster);
+  await using subjects = new Together();
+  const echoAddress = `127.0.0.1:${wish.basePort + echoOffset}`;
+  subjects.use(await startEcho(echoAddress));
+  const redisPort = wish.basePort + redisOffset;
+  const redis = hasRedis ? subjects.use(await RedisPeer.start(redisPort, 0)) : undefined;
+  const rows: [SubjectProcess, Row][] = [];
+  const ms = wish.quick ? quick.ms : full.ms;
+  const row = (kind: SubjectKind, operation: "get" | "load", inFlight: number): Row => {
+    const servers = kind === "holdfast" ? pidsOf(cluster, ["n1"]) : (redis?.pids ?? []);
+    return { kind, load: { operation, inFlight, ms }, runs: [], servers, processorUs: [] };
+  };
+  const add = async (kind: SubjectKind, address: string, depths: readonly number[]) => {
+    const subject = subjects.use(await SubjectProcess.start(kind, address));
+    for (const inFlight of depths) rows.push([subject, row(kind, "get", inFlight)]);
+    return subject;
+  };
+  const ours = await add("holdfast", cluster.addresses[0] ?? "", [1, 64, 512]);
+  rows.push([ours, row("holdfast", "load", 64)]);
+  if (hasRedis) {
+    await add("ioredis", `127.0.0.1:${redisPort}`, [1, 64, 512]);
+    await add("ioredis-auto-pipelining", `127.0.0.1:${redisPort}`, [1, 64, 512]);
+  }
+  await add("echo", echoAddress, [1]);
+  return await alternate(rows, wish, budget);
+}
+
+async function measureSets(wish: BenchWish, hasRedis: boolean, budget: TimeBudget): Promise<Row[]> {
+  say("sets: one primary and one backup each");
+  await using cluster = await BenchCluster.start({ nodes: 2, basePort: wish.basePort });
+  await cluster.letLead("n1", (await cluster.client.admin.shards()).length);
+  await evictNothing(cluster);
+  await using subjects = new Together();
+  const redisPort = wish.basePort + redisOffset;
+  const redis = hasRedis ? subjects.use(await RedisPeer.start(redisPort, 1)) : undefined;
+  const nodes = pidsOf(cluster, ["n1", "n2"]);
+  const rows: [SubjectProcess, Row][] = [];
+  const add = async (kind: SubjectKind, address: string) => {
+    const subject = subjects.use(await SubjectProcess.start(kind, address));
+    const ms = wish.quick ? quick.ms : full.ms;
+    const servers = kind === "holdfast" ? nodes : (redis?.pids ?? []);
+    for (const [operation, inFlight] of writes) {
+      const load: Load = { operation, inFlight, ms };
+      rows.push([subject, { kind, load, runs: [], servers, processorUs: [] }]);
+    }
+  };
+  await add("holdfast", cluster.addresses[0] ?? "");
+  if (hasRedis) {
+    await add("ioredis", `127.0.0.1:${redisPort}`);
+    await add("ioredis-auto-pipelining", `127.0.0.1:${redisPort}`);
+  }
+  return await alternate(rows, wish, budget);
+}
+
+const pidsOf = (cluster: BenchCluster, ids: readonly string[]): number[] =>
+  ids.map((id) => cluster.program(id).pid ?? 0);
+
+/**
+ * Redis evicts nothing unless told otherwise, and keeps no order for it: nor does the namespace.
+ */
+async function evictNothing({ client: { admin } }: BenchCluster): Promise<void> {
+  const { index } = await admin.setNamespace("default", { eviction: "none" });
+  await admin.waitEffective("default", index);
+}
+
+/** What is measured with a copy beside the primary, and how many operations are in flight. */
+const writes = [
+  ["set", 64],
+  ["set", 512],
+  ["insync", 64],
+  ["mixed", 64],
+] as const;
+
+/** Everybody in turn, again and again; the first round warms up and does not count. */
+async function alternate(
+  rows: readonly [SubjectProcess, Row][],
+  wish: BenchWish,
+  budget: TimeBudget,
+): Promise<Row[]> {
+  const { runs, ms, warmUpMs } = wish.quick ? quick : full;
+  for (let round = 0; round <= runs; round++) {
+    if (!budget.fits(ms * rows.length)) break;
+    for (const [subject, row] of rows) {
+      if (round > 0) await measure(subject, row);
+      else await subject.run({ ...row.load, ms: warmUpMs });
+    }
+  }
+  return rows.map(([, row]) => row);
+}
+
+async function measure(subject: SubjectProcess, row: Row): Promise<void> {
+  const pids = [...row.servers, subject.pid];
+  const before = pids.map(processorUsOfThreads);
+  const result = await subject.run(row.load);
+  const operations = (result.opsPerSecond * row.load.ms) / 1000;
+  row.runs.push(result);
+  row.processorUs.push(
+    pids.map((pid, at) => (processorUsOfThreads(pid) - (before[at] ?? 0)) / operations),
+  );
+}
+
+/** Starts the echo's server in a process of its own. */
+async function startEcho(address: string): Promise<AsyncDisposable> {
+  const child: ChildProcess = fork(join(home, "test/bench/sdk/echo.ts"), [address], {
+    execArgv: ["--import", "tsx"],
+  });
+  await once(child, "message");
+  return {
+    [Symbol.asyncDispose]: async () => {
+      const ended = once(child, "exit");
+      child.kill("SIGKILL");
+      await ended;
+    },
+  };
+}
+
+runBench("bench:sdk", bench, ["gets", "sets", "near"]);

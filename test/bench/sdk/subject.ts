@@ -1,0 +1,160 @@
+// One application process of bench:sdk: it holds one client (Holdfast's, ioredis, or a bare gRPC
+// stream) and makes load with it when told to. Each client has a process of its own, so that none
+// runs in code that another one's load has shaped.
+
+import { join } from "node:path";
+import { Client, credentials } from "@grpc/grpc-js";
+import { Redis } from "ioredis";
+import type { connect } from "../../../src/sdk/index.js";
+import { home } from "../../support/machine.js";
+import { median } from "../../support/samples.js";
+
+/** The kinds of clients that a process may hold. */
+export type SubjectKind = "holdfast" | "ioredis" | "ioredis-auto-pipelining" | "echo";
+
+/**
+ * `insync` = sets that are answered once all in-sync copies have them, or at Redis one replica;
+ * `mixed` = nine gets to one set; `load` = `getOrLoad` of items that are there.
+ */
+export type Operation = "get" | "set" | "insync" | "mixed" | "load";
+
+/** The order to it. */
+export type Load = {
+  readonly operation: Operation;
+  /** Operations under way at once: so many workers, each waiting for its own. */
+  readonly inFlight: number;
+  readonly ms: number;
+};
+
+/** Its result. */
+export type LoadResult = {
+  readonly opsPerSecond: number;
+  /** With one in flight; 0 otherwise, where it would measure the queue. */
+  readonly p50Us: number;
+};
+
+/** A client as the load sees it; reads tell how many bytes they got. */
+type Subject = {
+  readonly get: (key: string) => Promise<number>;
+  readonly set: (key: string) => Promise<unknown>;
+  readonly insync?: (key: string) => Promise<unknown>;
+  readonly load?: (key: string) => Promise<number>;
+};
+
+/** A busy machine may make an operation wait; the load is late then, but goes on. */
+const patienceMs = 30_000;
+const keyCount = 10_000;
+const keyLength = 16;
+const value = Buffer.alloc(64, "v");
+const keys = Array.from({ length: keyCount }, (_, n) => `key:${n}`.padEnd(keyLength, "."));
+
+async function holdfast(address: string): Promise<Subject> {
+  // As it is published, like the peer.
+  const sdk = (await import(join(home, "dist/src/sdk/index.js"))) as { connect: typeof connect };
+  const client = await sdk.connect({ endpoints: [address], timeoutMs: patienceMs });
+  const items = client.namespace("default");
+  return {
+    get: async (key) => (await items.get(key))?.length ?? 0,
+    set: (key) => items.set(key, value),
+    insync: (key) => items.set(key, value, { writeConcern: "insync" }),
+    load: async (key) => (await items.getOrLoad(key, absent))?.length ?? 0,
+  };
+}
+
+/** Every item is there, so nothing is ever loaded. */
+function absent(): never {
+  throw new Error("an item is not there");
+}
+
+function ioredis(address: string, enableAutoPipelining: boolean): Subject {
+  const redis = new Redis({ port: Number(address.split(":")[1]), enableAutoPipelining });
+  return {
+    get: async (key) => (await redis.getBuffer(key))?.length ?? 0,
+    set: (key) => redis.set(key, value),
+    // Both are sent at once; the second is answered when a replica has the first.
+    insync: (key) => Promise.all([redis.set(key, value), redis.wait(1, patienceMs)]),
+  };
+}
+
+/** The path of the method that the echo serves. */
+const echoPath = "/bench.Echo/Echo";
+
+function echo(address: string): Subject {
+  const asIs = (bytes: Buffer): Buffer => bytes;
+  const client = new Client(address, credentials.createInsecure());
+  const stream = client.makeBidiStreamRequest(echoPath, asIs, asIs);
+  let answered: (length: number) => void = () => {};
+  stream.on("data", (data: Buffer) => answered(data.length));
+  const get = () =>
+    new Promise<number>((resolve) => {
+      answered = resolve;
+      stream.write(value);
+    });
+  return { get, set: get };
+}
+
+/** One call of an operation on a key. @param turn counts the calls of a worker */
+function callOf(
+  subject: Subject,
+  operation: Operation,
+): (key: string, turn: number) => Promise<unknown> {
+  const { set, insync = absent, load = absent } = subject;
+  const reads = (read: (key: string) => Promise<number>) => async (key: string) => {
+    if ((await read(key)) !== value.length) throw new Error(`${key} is not there`);
+  };
+  const get = reads(subject.get);
+  const calls = { get, set, insync, load: reads(load) };
+  if (operation !== "mixed") return calls[operation];
+  return (key, turn) => (turn % 10 === 0 ? set(key) : get(key));
+}
+
+async function run(subject: Subject, load: Load): Promise<LoadResult> {
+  const { operation, inFlight, ms } = load;
+  const call = callOf(subject, operation);
+  const startedAt = performance.now();
+  const endsAt = startedAt + ms;
+  const times: number[] = [];
+  let operations = 0;
+  const work = async (_: unknown, worker: number): Promise<void> => {
+    for (let at = worker, turn = worker; performance.now() < endsAt; operations++) {
+      at = (at * 7 + 13) % keyCount;
+      await call(keys[at] ?? "", turn++);
+    }
+  };
+  const timed = async (): Promise<void> => {
+    for (let at = 0, now = startedAt; now < endsAt; operations++) {
+      at = (at * 7 + 13) % keyCount;
+      await call(keys[at] ?? "", operations);
+      const then = now;
+      now = performance.now();
+      times.push(now - then);
+    }
+  };
+  if (inFlight === 1) await timed();
+  else await Promise.all(Array.from({ length: inFlight }, work));
+  const seconds = (performance.now() - startedAt) / 1000;
+  const p50Us = inFlight === 1 ? Math.round(median(times) * 10_000) / 10 : 0;
+  return { opsPerSecond: Math.round(operations / seconds), p50Us };
+}
+
+async function main(kind: SubjectKind, address: string): Promise<void> {
+  const isAuto = kind === "ioredis-auto-pipelining";
+  const subject =
+    kind === "holdfast"
+      ? await holdfast(address)
+      : kind === "echo"
+        ? echo(address)
+        : ioredis(address, isAuto);
+  if (kind !== "echo") {
+    for (let from = 0; from < keyCount; from += 500) {
+      await Promise.all(keys.slice(from, from + 500).map(subject.set));
+    }
+  }
+  process.on("message", async (load: Load) => {
+    process.send?.(await run(subject, load));
+  });
+  process.send?.("ready");
+}
+
+const [kind, address = ""] = process.argv.slice(2);
+await main(kind as SubjectKind, address);

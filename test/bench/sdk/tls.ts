@@ -1,0 +1,99 @@
+// `npm run bench:sdk -- --tls`: the same reads at a node with TLS and credentials and at one
+// without, in turn, each with a client process of its own.
+
+import { table } from "../../../cli/output/table.js";
+import { BenchCluster } from "../../support/cluster.js";
+import {
+  type BenchResult,
+  type BenchWish,
+  say,
+  type TimeBudget,
+} from "../../support/command-line.js";
+import { holdfastVersion, processorUsOfThreads } from "../../support/machine.js";
+import { median, rounded } from "../../support/samples.js";
+import { SubjectProcess, Together } from "./process.js";
+import type { Load } from "./subject.js";
+
+/** TLS may cost a quarter of the gets per second with 512 in flight. */
+const target = 0.75;
+const depths = [1, 64, 512] as const;
+/** Ports of the second cluster, counted from the first one's. */
+const secureOffset = 20;
+const warmUpMs = 2000;
+/** Long, so that a busy machine does not end it: reads do not depend on it. */
+const leaseMs = 10_000;
+
+/** A client and the node that it reads from. */
+type Side = { readonly client: SubjectProcess; readonly pids: readonly number[] };
+type Measurement = { readonly ops: number; readonly cpuUs: number };
+
+/** Makes load and tells operations a second, and the processor time of one at both ends. */
+async function measured({ client, pids }: Side, load: Load): Promise<Measurement> {
+  const before = pids.map((pid) => processorUsOfThreads(pid) ?? 0);
+  const { opsPerSecond: ops } = await client.run(load);
+  const spent = pids.map((pid, at) => (processorUsOfThreads(pid) ?? 0) - (before[at] ?? 0));
+  const operations = (ops * load.ms) / 1000;
+  return { ops, cpuUs: spent.reduce((sum, one) => sum + one, 0) / operations };
+}
+
+export async function benchTls(
+  wish: BenchWish,
+  { runs, ms }: { readonly runs: number; readonly ms: number },
+  budget: TimeBudget,
+): Promise<BenchResult> {
+  say("gets: one node with TLS, one without");
+  await using all = new Together();
+  const start = async (secure: boolean): Promise<Side> => {
+    const basePort = wish.basePort + (secure ? secureOffset : 0);
+    const cluster = all.use(await BenchCluster.start({ nodes: 1, basePort, secure, leaseMs }));
+    const env = secure ? await cluster.environment() : {};
+    const [address = ""] = cluster.addresses;
+    const client = all.use(await SubjectProcess.start("holdfast", address, undefined, env));
+    return { client, pids: [client.pid, cluster.program("n1").pid ?? 0] };
+  };
+  const [plain, secure] = [await start(false), await start(true)];
+  const rows = depths.map((inFlight) => {
+    return { inFlight, plain: [] as Measurement[], secure: [] as Measurement[] };
+  });
+  for (let round = 0; round <= runs && budget.fits(2 * ms * rows.length); round++) {
+    for (const { inFlight, ...row } of rows) {
+      const load: Load = { operation: "get", inFlight, ms: round === 0 ? warmUpMs : ms };
+      // The order changes, so that neither gains from it.
+      const order = round % 2 === 0 ? [plain, secure] : [secure, plain];
+      for (const one of order) {
+        const measurement = await measured(one, load);
+        if (round > 0) (one === plain ? row.plain : row.secure).push(measurement);
+      }
+    }
+  }
+  if (rows.some((row) => row.secure.length === 0)) {
+    const versions = { holdfast: holdfastVersion() };
+    return { versions, text: "not measured: no round had time", record: { target, rows } };
+  }
+  const ratios = rows.map((row) => {
+    return rounded(median(row.secure.map(({ ops }, at) => ops / (row.plain[at]?.ops ?? 0))));
+  });
+  const opsOf = (measurements: readonly Measurement[]): number =>
+    Math.round(median(measurements.map((one) => one.ops)));
+  const cpuOf = (measurements: readonly Measurement[]): string =>
+    median(measurements.map((one) => one.cpuUs)).toFixed(1);
+  const right = (head: string) => ({ head, align: "right" as const });
+  const text = table(
+    ["IN FLIGHT", "GETS/S", "WITH TLS", "RATIO", "CPU µs/GET", "WITH TLS", "RUNS"].map(right),
+    rows.map((row, at) => [
+      row.inFlight,
+      opsOf(row.plain),
+      opsOf(row.secure),
+      ratios[at] ?? 0,
+      cpuOf(row.plain),
+      cpuOf(row.secure),
+      row.secure.length,
+    ]),
+  );
+  const met = (ratios.at(-1) ?? 0) >= target ? "met" : "NOT met";
+  return {
+    versions: { holdfast: holdfastVersion() },
+    text: `${text}\n\nat 512 in flight ≥ ${target}: ${met}`,
+    record: { target, rows },
+  };
+}

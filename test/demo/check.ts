@@ -1,0 +1,73 @@
+// `npm run check:demos`: runs every demo of package.json briefly, and exits with 0 when each comes
+// to its end. Targets are not judged, since short runs beside each other measure nothing.
+
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, readFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { removeOnExit } from "../support/command-line.js";
+import { home } from "../support/machine.js";
+import { PortBlock } from "../support/port-block.js";
+
+const folder = mkdtempSync(join(tmpdir(), "holdfast-demos-"));
+removeOnExit(folder);
+
+/** The arguments for a short run of each demo, the longest first. */
+const shortRuns: Readonly<Record<string, readonly string[]>> = {
+  "demo:regions": ["--quick"],
+  "demo:origins": ["--json", "--rows=5000", "--only=updates"],
+  "demo:move-in": ["--json", "--rows=500", "--nodes=1"],
+  "demo:reshard": ["--json", "--quick"],
+  "demo:queries": ["--json", "--reads=500", "--seconds=1", "--samples=5"],
+  "demo:stampede": ["--json"],
+  "demo:cold": ["--json", `--html=${join(folder, "cold.html")}`],
+  "demo:hotkey": ["--json", "--quick", `--html=${join(folder, "hotkey.html")}`],
+  "demo:memory": ["--quick"],
+};
+const concurrency = 2;
+const demoMsMax = 300_000;
+/** The exit codes of a demo that missed a target, and of one that lacks PostgreSQL or Redis. */
+const missedCode = 1;
+const skippedCode = 3;
+
+/** Whether the demo came to its end. */
+async function run(name: string, script: string, args: readonly string[]): Promise<boolean> {
+  await using ports = await PortBlock.reserve(5);
+  const began = performance.now();
+  const program = script.split(" ").at(-1) ?? "";
+  const all = ["--import", "tsx", program, ...args, `--base-port=${ports.base}`];
+  const child = spawn(process.execPath, all, { cwd: home, timeout: demoMsMax });
+  const printed = { stdout: "", stderr: "" };
+  for (const stream of ["stdout", "stderr"] as const) {
+    child[stream].on("data", (data: Buffer) => {
+      printed[stream] += data.toString();
+    });
+  }
+  const [code] = await once(child, "close");
+  // An exception has the exit code of a missed target, but leaves no result.
+  const hasResult = args.includes("--json") && /^\{.*\}$/m.test(printed.stdout);
+  const ok = code === 0 || code === skippedCode || (code === missedCode && hasResult);
+  const seconds = ((performance.now() - began) / 1000).toFixed(1);
+  const note = code === skippedCode ? `, skipped: ${printed.stderr.trim()}` : "";
+  console.log(`${ok ? "✓" : "✗"} ${seconds.padStart(5)} s  ${name}${note}`);
+  if (!ok) console.log(`${printed.stdout}${printed.stderr}exit code ${code}`);
+  return ok;
+}
+
+const { scripts }: { scripts: Record<string, string> } = JSON.parse(
+  readFileSync(join(home, "package.json"), "utf8"),
+);
+const missing = Object.keys(scripts).filter((name) => /^demo:/.test(name) && !(name in shortRuns));
+if (missing.length > 0) throw new Error(`no short run is defined for ${missing.join(", ")}`);
+const chosen = process.argv.slice(2);
+const waiting = Object.entries(shortRuns)
+  .filter(([name]) => chosen.length === 0 || chosen.includes(name))
+  .values();
+await Promise.all(
+  Array.from({ length: concurrency }, async () => {
+    for (const [name, args] of waiting) {
+      if (!(await run(name, scripts[name] ?? "", args))) process.exitCode = 1;
+    }
+  }),
+);

@@ -1,0 +1,108 @@
+// `npm run demo:hotkey`: a page goes viral, and one key suddenly gets 90 of 100 reads. How busy is
+// each server before and after, with and without the clients' help, and at Redis Cluster? Prints a
+// table, and draws the same as a page.
+
+import { writeFileSync } from "node:fs";
+import { resolve } from "node:path";
+import { parseArgs } from "node:util";
+import { table } from "../../../cli/output/table.js";
+import type { HotSubject } from "../../bench/hot-key/client.js";
+import { HotFleet } from "../../bench/hot-key/fleet.js";
+import { say } from "../../support/command-line.js";
+import { processorUsOfThreads } from "../../support/machine.js";
+import { rounded } from "../../support/samples.js";
+import { type Panel, pageOf } from "./page.js";
+
+const names: Readonly<Record<HotSubject, string>> = {
+  plain: "Holdfast, clients do not help",
+  helping: "Holdfast, clients help",
+  redis: "Redis Cluster with ioredis",
+};
+const perSecond = 16_000;
+const calmMs = 2000;
+const hotMs = 6000;
+/** The end of the run, in which hot keys have long been found. */
+const settledMs = 3000;
+const sampleMs = 250;
+
+/** Samples how busy each process is, as a part of one processor, until it is stopped. */
+function watch(pids: readonly number[]): () => readonly (readonly number[])[] {
+  const series: number[][] = pids.map(() => []);
+  let before = pids.map(processorUsOfThreads);
+  let at = performance.now();
+  const timer = setInterval(() => {
+    const now = performance.now();
+    const used = pids.map(processorUsOfThreads);
+    for (const [one, us] of used.entries()) {
+      series[one]?.push((us - (before[one] ?? 0)) / 1000 / (now - at));
+    }
+    before = used;
+    at = now;
+  }, sampleMs);
+  return () => {
+    clearInterval(timer);
+    return series;
+  };
+}
+
+async function panelOf(fleet: HotFleet, subject: HotSubject, isQuick: boolean): Promise<Panel> {
+  const scaled = (ms: number): number => (isQuick ? ms / 10 : ms);
+  say(names[subject]);
+  const { hot, beside } = await fleet.newKey();
+  const stop = watch(fleet.pidsOf(subject));
+  await fleet.run({ subject, hot: "", beside, perSecond, ms: scaled(calmMs) });
+  const { toldMs } = await fleet.run({
+    subject,
+    hot,
+    beside,
+    perSecond,
+    ms: scaled(hotMs - settledMs),
+  });
+  const last = await fleet.run({ subject, hot, beside, perSecond, ms: scaled(settledMs) });
+  const sum = last.serverUs.reduce((all, one) => all + one, 0);
+  return {
+    name: names[subject],
+    busy: stop(),
+    sampleMs,
+    hotAtMs: scaled(calmMs),
+    usPerRead: sum / last.reads,
+    mostToMean: (Math.max(...last.serverUs) * last.serverUs.length) / sum,
+    toldMs,
+  };
+}
+
+async function main(): Promise<void> {
+  const { values } = parseArgs({
+    options: {
+      json: { type: "boolean", default: false },
+      quick: { type: "boolean", default: false },
+      html: { type: "string", default: "hotkey.html" },
+      "base-port": { type: "string", default: "9701" },
+    },
+  });
+  await using fleet = await HotFleet.start(Number(values["base-port"]));
+  const subjects: readonly HotSubject[] =
+    fleet.redis === undefined ? ["plain", "helping"] : ["plain", "helping", "redis"];
+  const panels: Panel[] = [];
+  for (const subject of subjects) panels.push(await panelOf(fleet, subject, values.quick));
+  const file = resolve(values.html);
+  writeFileSync(file, pageOf(panels, perSecond));
+  const right = (head: string) => ({ head, align: "right" }) as const;
+  const rows = panels.map((one) => [
+    one.name,
+    rounded(one.usPerRead),
+    rounded(one.mostToMean),
+    one.toldMs === null ? "–" : Math.round(one.toldMs),
+  ]);
+  const heads = ["SERVERS' µs PER READ", "MOST LOADED TO MEAN", "FOUND AFTER, ms"].map(right);
+  const text = `${table([{ head: "" }, ...heads], rows)}\n\nthe same as a picture: ${file}\n`;
+  process.stdout.write(values.json ? `${JSON.stringify({ panels, file })}\n` : text);
+}
+
+main().then(
+  () => process.exit(0),
+  (error: unknown) => {
+    process.stderr.write(`demo:hotkey: ${error instanceof Error ? error.stack : String(error)}\n`);
+    process.exit(1);
+  },
+);

@@ -1,0 +1,236 @@
+// `npm run demo:move-in`: a shop of four instances runs on a real Redis. An import follows it, the
+// instances move to a cluster one by one, the import switches, goes back, and the instances return.
+// Does any reader get an outdated value? What do the hit ratio and the database notice?
+
+import { type ChildProcess, execFile, spawn } from "node:child_process";
+import { mkdtempSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { parseArgs, promisify } from "node:util";
+import { Redis } from "ioredis";
+import { importsOf } from "../../../src/importer/index.js";
+import { BenchCluster } from "../../support/cluster.js";
+import { removeOnExit, say } from "../../support/command-line.js";
+import { firstLineOf } from "../../support/machine.js";
+import { rounded } from "../../support/samples.js";
+import { type Address, Instance, Shop } from "./shop.js";
+
+const instanceCount = 4;
+/** Points by which the hit ratio may fall, and the factor by which loads may grow. */
+const dropMax = 2;
+const herdMax = 1.5;
+/** Reads of each stage at least: with fewer, chance alone would move its ratio by a point. */
+const readsMin = 3000;
+const noServerCode = 3;
+const copyMsMax = 600_000;
+
+type Stage = {
+  readonly stage: string;
+  readonly seconds: number;
+  readonly reads: number;
+  readonly hitRatio: number;
+  readonly loads: number;
+  readonly slowestMs: number;
+};
+
+const { values: wish } = parseArgs({
+  options: {
+    json: { type: "boolean", default: false },
+    server: { type: "string", default: "redis-server" },
+    rows: { type: "string", default: "20000" },
+    nodes: { type: "string", default: "3" },
+    kill: { type: "boolean", default: false },
+    lease: { type: "string" },
+    "base-port": { type: "string", default: "9801" },
+  },
+});
+const basePort = Number(wish["base-port"]);
+const oldPort = basePort + 190;
+const children: ChildProcess[] = [];
+
+function start(program: string, words: readonly string[]): ChildProcess {
+  const child = spawn(program, words, { stdio: ["ignore", "ignore", "inherit"] });
+  children.push(child);
+  return child;
+}
+
+class Move {
+  readonly shop = new Shop(Number(wish.rows));
+  readonly stages: Stage[] = [];
+  readonly #cluster: BenchCluster;
+  readonly #instances: Instance[] = [];
+
+  constructor(cluster: BenchCluster) {
+    this.#cluster = cluster;
+  }
+
+  /** Does something under load, and measures until enough was read. */
+  async stage(stage: string, work: () => Promise<unknown>): Promise<void> {
+    const { tally } = this.shop;
+    const [before, begunAt] = [{ ...tally }, performance.now()];
+    this.shop.slowestMs = 0;
+    await work();
+    while (tally.reads - before.reads < readsMin) await delay(100);
+    const [reads, loads] = [tally.reads - before.reads, tally.loads - before.loads];
+    const hitRatio = Math.round((10_000 * (tally.hits - before.hits)) / reads) / 100;
+    const seconds = rounded((performance.now() - begunAt) / 1000);
+    const slowestMs = Math.round(this.shop.slowestMs);
+    this.stages.push({ stage, seconds, reads, hitRatio, loads, slowestMs });
+    say(`${stage}: ${hitRatio} % of ${reads} reads hit; slowest request ${slowestMs} ms`);
+  }
+
+  /** Replaces the instances one after the other, as a deployment does. */
+  async deploy(addressOf: (instance: number) => Address | undefined): Promise<void> {
+    for (let at = 0; at < instanceCount; at++) {
+      const address = addressOf(at);
+      await this.#instances[at]?.stop();
+      if (address === undefined) continue;
+      this.#instances[at] = await Instance.start(this.shop, address);
+      await delay(1500);
+    }
+  }
+
+  follow(): ChildProcess {
+    return start(process.execPath, this.#words(`redis://127.0.0.1:${oldPort}`, "--follow"));
+  }
+
+  async untilCopied(importer: ChildProcess): Promise<void> {
+    const until = performance.now() + copyMsMax;
+    while ((await this.status())?.isComplete !== true) {
+      if (importer.exitCode !== null) throw new Error("the importer has ended");
+      if (performance.now() > until) throw new Error("the importer does not get done");
+      await delay(200);
+    }
+  }
+
+  async status() {
+    return (await importsOf(this.#cluster.client))[0]?.status;
+  }
+
+  /** Repeats a verb while it is refused, as an operator would. Returns its milliseconds. */
+  async turn(verb: "switch" | "back"): Promise<number> {
+    const begunAt = performance.now();
+    for (let tries = 1; ; tries++) {
+      try {
+        await promisify(execFile)(process.execPath, this.#words(verb));
+        return Math.round(performance.now() - begunAt);
+      } catch (error) {
+        if (tries === 10) throw error;
+        say((error as { stderr: string }).stderr.trim());
+      }
+    }
+  }
+
+  #words(...words: string[]): string[] {
+    const endpoints = this.#cluster.addresses.join(",");
+    return ["dist/cli/cachectl.js", "import", ...words, "--endpoints", endpoints];
+  }
+}
+
+async function play(cluster: BenchCluster, old: Redis) {
+  const move = new Move(cluster);
+  const onOld = () => ({ port: oldPort });
+  const onCluster = (at: number): Address => {
+    const port = basePort + 50 + (at % cluster.addresses.length);
+    return at === instanceCount - 1 ? { port, endpoints: cluster.addresses } : { port };
+  };
+  await move.shop.warm(old);
+  await move.deploy(onOld);
+  await move.stage("Redis alone", () => delay(20_000));
+  let importer = move.follow();
+  await move.stage("first copy", () => move.untilCopied(importer));
+  await move.stage("instances move", () => move.deploy(onCluster));
+  const replace = async (): Promise<void> => {
+    const killed = importer;
+    importer = move.follow();
+    await delay(5000);
+    killed.kill("SIGKILL");
+    await delay(4000);
+    await move.untilCopied(importer);
+  };
+  if (wish.kill) await move.stage("importer killed", replace);
+  const turns = { switchMs: 0, backMs: 0 };
+  await move.stage("switch", async () => {
+    turns.switchMs = await move.turn("switch");
+  });
+  await move.stage("cluster alone", () => delay(5000));
+  if (wish.kill) await move.stage("importer killed again", replace);
+  await move.stage("back", async () => {
+    turns.backMs = await move.turn("back");
+  });
+  await move.stage("instances return", () => move.deploy(onOld));
+  const { compared = 0, different = 0 } = (await move.status()) ?? {};
+  await move.deploy(() => undefined);
+  await move.shop.audit(old);
+  return { move, facts: { ...turns, compared, different } };
+}
+
+async function main(): Promise<void> {
+  process.once("exit", () => children.map((child) => child.kill("SIGKILL")));
+  for (const signal of ["SIGINT", "SIGTERM"] as const) {
+    process.once(signal, () => process.exit(signal === "SIGINT" ? 130 : 143));
+  }
+  const server = /^.* v=\S+/.exec(firstLineOf(wish.server, ["--version"]) ?? "")?.[0];
+  if (server === undefined) {
+    process.stderr.write(`demo:move-in: needs ${wish.server}; --server names another program\n`);
+    process.exit(noServerCode);
+  }
+  const folder = mkdtempSync(join(tmpdir(), "holdfast-move-in-"));
+  removeOnExit(folder);
+  start(wish.server, [
+    "--port",
+    `${oldPort}`,
+    "--bind",
+    "127.0.0.1",
+    "--save",
+    "",
+    "--dir",
+    folder,
+  ]);
+  const leaseMs = wish.lease === undefined ? undefined : Number(wish.lease);
+  await using cluster = await BenchCluster.start({
+    nodes: Number(wish.nodes),
+    shards: 12,
+    basePort,
+    leaseMs,
+  });
+  const old = new Redis(oldPort, "127.0.0.1");
+  // Another server at this port is somebody's own.
+  if (!(await old.info("server")).includes(`process_id:${children[0]?.pid}\r`)) {
+    throw new Error(`port ${oldPort} is in use: choose another --base-port`);
+  }
+  const { move, facts } = await play(cluster, old);
+  old.disconnect();
+  const { tally, findings } = move.shop;
+  const [alone, ...later] = move.stages;
+  const perThousand = ({ loads, reads }: Stage) => rounded((1000 * loads) / reads);
+  const lowest = Math.min(...later.map(({ hitRatio }) => hitRatio));
+  const hitRatioDrop = Math.round(100 * Math.max(0, (alone?.hitRatio ?? 0) - lowest)) / 100;
+  const loadsAtOrigin = {
+    total: tally.loads,
+    perThousandReadsBefore: alone ? perThousand(alone) : 0,
+    perThousandReadsMost: Math.max(...later.map(perThousand)),
+  };
+  const wrong = tally.wrong + facts.different;
+  for (const finding of findings) say(finding);
+  say(
+    `${server}: ${wrong} wrong answers, ${tally.errors} errors; hit ratio -${hitRatioDrop} points`,
+  );
+  const { reads, writes, errors } = tally;
+  const record = { server, stages: move.stages, reads, writes, errors, ...facts };
+  const result = { ...record, wrong, hitRatioDrop, loadsAtOrigin };
+  if (wish.json) process.stdout.write(`${JSON.stringify(result)}\n`);
+  const isHerd =
+    loadsAtOrigin.perThousandReadsMost > herdMax * loadsAtOrigin.perThousandReadsBefore;
+  const isMet = wrong === 0 && hitRatioDrop <= dropMax && !isHerd && (wish.kill || errors === 0);
+  process.exitCode = isMet ? 0 : 1;
+}
+
+main().then(
+  () => process.exit(),
+  (error: unknown) => {
+    process.stderr.write(`demo:move-in: ${error instanceof Error ? error.stack : String(error)}\n`);
+    process.exit(1);
+  },
+);

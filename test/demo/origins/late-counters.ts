@@ -1,0 +1,95 @@
+// Counters that a table gets later, against the same counters written by plain transactions. One
+// worker and one node are killed meanwhile.
+
+import { setTimeout as delay } from "node:timers/promises";
+import { CacheError } from "../../../src/sdk/index.js";
+import { say } from "../../support/command-line.js";
+import { countersName, type Scene } from "./scene.js";
+
+type LateCounters = {
+  /** Transactions that wrote into the database, with the cache and without. */
+  readonly transactions: number;
+  readonly plain: number;
+  /** Acknowledged increments that the table lacks, or has twice. */
+  readonly lost: number;
+};
+
+const increments = 20_000;
+const counters = 200;
+const atOnce = 64;
+const caughtUpMsMax = 60_000;
+
+/** Runs `work` for each number up to `count`, some at a time. */
+async function each(count: number, work: (at: number) => Promise<void>): Promise<void> {
+  let next = 0;
+  const run = async (): Promise<void> => {
+    while (next < count) await work(next++);
+  };
+  await Promise.all(Array.from({ length: atOnce }, run));
+}
+
+/** Numbers are given to transactions that write, and to no others. */
+async function writtenSo(scene: Scene): Promise<number> {
+  const [row] = await scene.postgres.sql<{ at: string }>(
+    "SELECT pg_snapshot_xmax(pg_current_snapshot())::text AS at",
+  );
+  return Number(row?.at);
+}
+
+async function sumOf(scene: Scene): Promise<number> {
+  const [row] = await scene.postgres.sql<{ sum: string | null }>("SELECT sum(n) FROM counters");
+  return Number(row?.sum ?? 0);
+}
+
+export async function lateCounters(scene: Scene): Promise<LateCounters> {
+  const { clients, cluster, postgres } = scene;
+  const before = await writtenSo(scene);
+  let [acknowledged, doubtful] = [0, 0];
+  const increment = async (at: number): Promise<void> => {
+    const client = clients[at % clients.length] ?? cluster.client;
+    for (;;) {
+      try {
+        await client.namespace(countersName).increment(`${at % counters}`);
+        acknowledged++;
+        return;
+      } catch (error) {
+        if (!(error instanceof CacheError)) throw error;
+        if (error.outcome === "indeterminate") {
+          doubtful++;
+          return;
+        }
+        // While a node is replaced, there may be one copy only.
+        await delay(20);
+      }
+    }
+  };
+  const begunAt = performance.now();
+  const node = cluster.program("n2");
+  await each(increments, async (at) => {
+    if (at === increments / 4) scene.workers[0]?.kill();
+    if (at === increments / 2) node.kill();
+    await increment(at);
+  });
+  const seconds = (performance.now() - begunAt) / 1000;
+  const late = performance.now() + caughtUpMsMax;
+  while ((await sumOf(scene)) < acknowledged && performance.now() < late) await delay(100);
+  // What was sent twice would arrive soon.
+  await delay(1000);
+  const sum = await sumOf(scene);
+  const transactions = (await writtenSo(scene)) - before;
+  const tooMany = sum - acknowledged - doubtful;
+  const lost = Math.max(0, acknowledged - sum, tooMany);
+  say(`${acknowledged} increments in ${seconds.toFixed(1)} s, ${doubtful} with an unknown end`);
+  await node.ended();
+  node.start();
+  await cluster.untilWhole();
+  await postgres.sql("CREATE TABLE plain AS SELECT i AS id, 0 AS n FROM generate_series(0, 199) i");
+  await postgres.sql("ALTER TABLE plain ADD PRIMARY KEY (id)");
+  const plainBefore = await writtenSo(scene);
+  await each(acknowledged, async (at) => {
+    await scene.rows.query("UPDATE plain SET n = n + 1 WHERE id = $1", [at % counters]);
+  });
+  const plain = (await writtenSo(scene)) - plainBefore;
+  say(`${transactions} transactions instead of ${plain}, ${lost} increments lost`);
+  return { transactions, plain, lost };
+}

@@ -1,0 +1,125 @@
+// `npm run demo:origins`: a PostgreSQL of its own, a cluster and workers. How long do readers get
+// an old row after an UPDATE, near caches included? What does a million changed rows in one
+// transaction do to the cluster? And does an old row stay anywhere while pgbench writes, and
+// workers and nodes are killed at random? And how many transactions does the database save if it
+// gets counters later?
+
+import { setTimeout as delay } from "node:timers/promises";
+import { parseArgs } from "node:util";
+import { noPostgres, postgresPrograms } from "../../origin/own-postgres.js";
+import { say } from "../../support/command-line.js";
+import { quantile, rounded } from "../../support/samples.js";
+import { lateCounters } from "./late-counters.js";
+import { Scene } from "./scene.js";
+import { busyRows, storm } from "./storm.js";
+import { memoryMbMostOf } from "./worker-program.js";
+
+const updates = 300;
+/** Reads that each client has under way while the cache is filled. */
+const readsAtOnce = 16;
+/** The longest time from an UPDATE until no reader gets the old row, at the 99th percentile. */
+const targetMs = 50;
+const noPostgresCode = 3;
+const parts = ["updates", "bulk", "chaos", "behind"];
+/** How many times fewer transactions the database must have if it gets counters later. */
+const savedMin = 20;
+
+/** From when the UPDATE is done until no client gets the old row any more. */
+async function updateToReaders(scene: Scene): Promise<{ p50: number; p99: number }> {
+  const times: number[] = [];
+  for (let turn = 0; turn < updates; turn++) {
+    const id = 1 + (turn % 100);
+    await Promise.all(scene.clients.map((client) => scene.read(client, id)));
+    const name = `update ${turn}`;
+    await scene.postgres.sql("UPDATE users SET name = $1 WHERE id = $2", [name, id]);
+    const doneAt = performance.now();
+    const each = scene.clients.map(async (client) => {
+      for (;;) {
+        // A reader that has to load the row anew does not get the old one.
+        const begunAt = performance.now();
+        if ((await scene.read(client, id))?.name === name) return begunAt - doneAt;
+        await delay(0);
+      }
+    });
+    times.push(Math.max(...(await Promise.all(each))));
+  }
+  const [p50, p99] = [rounded(quantile(times, 0.5)), rounded(quantile(times, 0.99))];
+  say(`an UPDATE reaches all readers in ${p50} ms, p99 ${p99}`);
+  return { p50, p99 };
+}
+
+async function bulk(scene: Scene, rows: number) {
+  const ids = Array.from({ length: 2000 }, (_, at) => 1 + Math.floor((at * rows) / 2000));
+  const waiting = ids.values();
+  const callers = Array.from({ length: readsAtOnce }, () => scene.clients).flat();
+  await Promise.all(
+    callers.map(async (client) => {
+      for (const id of waiting) await scene.read(client, id);
+    }),
+  );
+  const before = (await scene.cluster.client.admin.history()).length;
+  await scene.postgres.sql("UPDATE users SET name = 'bulk'");
+  say(`${rows} rows are changed; the worker reads them`);
+  const begunAt = performance.now();
+  const seconds = () => Math.round((performance.now() - begunAt) / 1000);
+  while ((await scene.outdated(ids)) > 0) await delay(100);
+  say(`no client gets an old row after ${seconds()} s`);
+  await scene.untilCaughtUp();
+  const history = (await scene.cluster.client.admin.history()).slice(before);
+  const leasesLost = history.filter(({ kind }) => /failover|cold-start/.test(kind)).length;
+  const wrong = await scene.outdated(ids);
+  say(`${wrong} items are wrong after ${seconds()} s; ${leasesLost} leases were lost`);
+  const nodes = ["n1", "n2", "n3"].map((id) => memoryMbMostOf(scene.cluster.program(id).pid));
+  const workers = scene.workers.map((worker) => worker.memoryMbMost);
+  say(`most memory, MB: nodes ${nodes.join(", ")}; workers ${workers.join(", ")}`);
+  return { rows, wrong, leasesLost };
+}
+
+async function main(): Promise<void> {
+  for (const signal of ["SIGINT", "SIGTERM"] as const) {
+    process.once(signal, () => process.exit(signal === "SIGINT" ? 130 : 143));
+  }
+  const { values } = parseArgs({
+    options: {
+      json: { type: "boolean", default: false },
+      rows: { type: "string", default: "1000000" },
+      seconds: { type: "string", default: "60" },
+      only: { type: "string", default: parts.join(",") },
+      lease: { type: "string" },
+      "base-port": { type: "string", default: "9801" },
+    },
+  });
+  const only = new Set(values.only.split(","));
+  const unknown = [...only].find((part) => !parts.includes(part));
+  if (unknown !== undefined) throw new Error(`--only names parts of ${parts.join(",")}`);
+  if (postgresPrograms() === undefined) {
+    process.stderr.write(`demo:origins: ${noPostgres}\n`);
+    process.exit(noPostgresCode);
+  }
+  const rows = Math.max(busyRows, Number(values.rows));
+  const leaseMs = values.lease === undefined ? undefined : Number(values.lease);
+  await using scene = await Scene.start(Number(values["base-port"]), rows, leaseMs);
+  const updateToReadersMs = only.has("updates") ? await updateToReaders(scene) : null;
+  const many = only.has("bulk") ? await bulk(scene, rows) : null;
+  const chaos = only.has("chaos") ? await storm(scene, Number(values.seconds)) : null;
+  if (chaos) say(`${chaos.wrong} items stayed wrong in ${chaos.seconds} s of chaos`);
+  const writeBehind = only.has("behind") ? await lateCounters(scene) : null;
+  const isMet =
+    (updateToReadersMs?.p99 ?? 0) <= targetMs &&
+    (many?.wrong ?? 0) + (many?.leasesLost ?? 0) + (chaos?.wrong ?? 0) === 0 &&
+    chaos?.killed !== 0 &&
+    (writeBehind === null ||
+      (writeBehind.lost === 0 && writeBehind.plain >= savedMin * writeBehind.transactions));
+  const result = { updateToReadersMs, bulk: many, chaos, writeBehind };
+  const verdict = isMet ? "all targets are met\n" : "a target was missed\n";
+  process.stdout.write(values.json ? `${JSON.stringify(result)}\n` : verdict);
+  process.exitCode = isMet ? 0 : 1;
+}
+
+main().then(
+  () => process.exit(),
+  (error: unknown) => {
+    process.stderr.write(`demo:origins: ${error instanceof Error ? error.stack : String(error)}\n`);
+    process.exit(1);
+  },
+);

@@ -1,0 +1,120 @@
+// pgbench writes, clients read and write, and workers and nodes are killed at random. An inspector
+// watches: does an old row stay anywhere?
+
+import { spawn } from "node:child_process";
+import { mkdtempSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { postgresPrograms } from "../../origin/own-postgres.js";
+import { removeOnExit, say } from "../../support/command-line.js";
+import { accountsName, type Scene, usersName } from "./scene.js";
+import { ThroughWriters, throughRows } from "./through-writers.js";
+
+/** Rows that pgbench changes, and how many of them a second. */
+export const busyRows = 5000;
+const changesPerSecond = 300;
+/** Milliseconds between two kills, with some chance added. */
+const killEveryMs = 4000;
+const examplesMax = 5;
+
+/** The result of a storm. `wrong` counts values that were wrong for longer than they may be. */
+export type StormReport = {
+  readonly seconds: number;
+  readonly killed: number;
+  readonly wrong: number;
+};
+
+export async function storm(scene: Scene, seconds: number): Promise<StormReport> {
+  let isOver = false;
+  const ended = pgbench(scene, seconds);
+  const through = new ThroughWriters(scene);
+  const writing = through.run();
+  const reading = scene.clients.map(async (client) => {
+    while (!isOver) {
+      // A read may fail while its node is dead.
+      await scene.read(client, 1 + Math.floor(Math.random() * busyRows)).catch(() => undefined);
+      await delay(1);
+    }
+  });
+  let wrong = 0;
+  let compared = 0;
+  const inspecting = [usersName, accountsName].map(async (namespace) => {
+    const { admin } = scene.cluster.client;
+    while (!isOver) {
+      // There may be no worker, or no primary, at this moment.
+      const inspection = await admin
+        .inspectOrigin(namespace, { sample: 500 })
+        .catch(() => undefined);
+      wrong += inspection?.wrong ?? 0;
+      compared += inspection?.compared ?? 0;
+      if (inspection?.wrong) say(`${namespace} stays wrong: ${inspection.wrongKeys.join(" ")}`);
+      await delay(100);
+    }
+  });
+  const killing = killAtRandom(scene, ended);
+  await ended;
+  isOver = true;
+  through.stop();
+  await Promise.all([...reading, ...inspecting, writing]);
+  const killed = await killing;
+  await scene.untilCaughtUp();
+  await delay(1000);
+  wrong += await scene.outdated(Array.from({ length: busyRows }, (_, at) => at + 1));
+  await through.judgeTable();
+  wrong += through.wrong.length;
+  for (const one of through.wrong.slice(0, examplesMax)) say(one);
+  const { written, doubtful, refused, read } = through.counts;
+  say(`${compared} comparisons while ${killed} processes were killed`);
+  say(
+    `${written} writes through the cache, ${doubtful} in doubt, ${refused} refused; ${read} reads`,
+  );
+  const errors = [...through.errors].toSorted(([, a], [, b]) => b - a);
+  for (const [text, count] of errors.slice(0, examplesMax)) say(`${count} × ${text}`);
+  return { seconds, killed, wrong };
+}
+
+/** Resolves when it has ended. */
+function pgbench({ postgres }: Scene, seconds: number): Promise<void> {
+  const folder = mkdtempSync(join(tmpdir(), "holdfast-pgbench-"));
+  removeOnExit(folder);
+  const script = join(folder, "script.sql");
+  const lines = [
+    `\\set id random(1, ${busyRows})`,
+    "UPDATE users SET name = md5(random()::text) WHERE id = :id;",
+    `\\set id random(0, ${throughRows - 1})`,
+    "UPDATE accounts SET note = md5(random()::text) WHERE id = :id;",
+  ];
+  writeFileSync(script, `${lines.join("\n")}\n`);
+  const flags = ["-n", "-c", "4", "-T", `${seconds}`, "-R", `${changesPerSecond}`, "-f", script];
+  const program = spawn(
+    join(postgresPrograms() ?? "", "pgbench"),
+    ["-h", "127.0.0.1", "-p", `${postgres.port}`, "-U", "holdfast", ...flags, "postgres"],
+    { stdio: "ignore" },
+  );
+  return new Promise((resolve) => program.once("close", () => resolve()));
+}
+
+/** Kills workers and nodes until `ended`, one after the other has returned. Returns how many. */
+async function killAtRandom(scene: Scene, ended: Promise<void>): Promise<number> {
+  const { cluster, workers } = scene;
+  let isOver = false;
+  const over = ended.then(() => {
+    isOver = true;
+  });
+  for (let killed = 0; ; killed++) {
+    await Promise.race([delay(killEveryMs * (0.75 + Math.random() / 2)), over]);
+    if (isOver) return killed;
+    if (killed % 3 === 2) {
+      const program = cluster.program(`n${1 + Math.floor(Math.random() * 3)}`);
+      program.kill();
+      await program.ended();
+      await delay(1000);
+      program.start();
+      await cluster.untilWhole();
+    } else {
+      workers[killed % 2]?.kill();
+      await Promise.race([scene.untilAllWork(), over]);
+    }
+  }
+}

@@ -1,0 +1,176 @@
+// A hundred readers of the shop. While psql, a cascade and other processes change its tables, no
+// reader may get a result that is older than what was invalidated before it asked.
+
+import { setTimeout as delay } from "node:timers/promises";
+import { say } from "../../support/command-line.js";
+import { quantile, rounded } from "../../support/samples.js";
+import { allTables, Psql, pages, plainTables, type Shop } from "./shop.js";
+
+const readers = 100;
+const pauseMs = 25;
+/** Reads between two changes. By the clock, a slow machine would do nothing but load results. */
+const readsPerChange = 500;
+/** While the delay is measured, readers leave the processors some time. */
+const calmPauseMs = 200;
+
+const smallChange = "UPDATE notes SET page = page WHERE id = 2000";
+
+/** The turns that readers must at least see, by table. */
+class Floors {
+  readonly #turns = new Map<string, number>();
+  readonly #shop: Shop;
+  isOver = false;
+
+  constructor(shop: Shop) {
+    this.#shop = shop;
+  }
+
+  of(table: string): number {
+    return this.#turns.get(table) ?? 0;
+  }
+
+  /** Looks again and again what the database shows, and waits until that is invalidated. */
+  async follow(): Promise<void> {
+    const each = allTables.map((table) => {
+      return `(SELECT COALESCE(min(turn), 0) FROM ${table} WHERE id <= ${pages}) AS ${table}`;
+    });
+    // The end of the log is asked for last, so it is behind all that the snapshot shows.
+    const look = `WITH seen AS MATERIALIZED (SELECT ${each.join(", ")})
+      SELECT *, pg_current_wal_insert_lsn()::text AS at FROM seen`;
+    while (!this.isOver) {
+      const [row] = await this.#shop.postgres.sql<Record<string, number | string>>(look);
+      const { at, ...turns } = row ?? {};
+      await this.#shop.invalidated(`${at}`, 10);
+      await delay(10);
+      for (const [table, turn] of Object.entries(turns)) this.#turns.set(table, Number(turn));
+    }
+  }
+}
+
+/** Changes tables in every way that an application does not see. */
+async function change(shop: Shop, isOver: () => boolean, reads: () => number): Promise<number> {
+  const people = [new Psql(shop.postgres.url), new Psql(shop.postgres.url)];
+  for (let turn = 1; ; turn++) {
+    if (isOver()) {
+      for (const one of people) one.end();
+      return turn;
+    }
+    const table = plainTables[turn % plainTables.length];
+    people[0]?.run(`UPDATE ${table} SET turn = turn + 1 WHERE id <= ${pages}`);
+    // Rows of the next turn come, and those of the last one go with their order.
+    const rows = Array.from({ length: pages }, (_, page) => `(${page + 1}, ${turn}, ${page})`);
+    const lines = rows.map((row) => row.replace(")", ", 1)"));
+    people[1]?.run(`BEGIN; DELETE FROM orders; INSERT INTO orders VALUES ${rows.join(", ")};
+      INSERT INTO lines VALUES ${lines.join(", ")}; COMMIT`);
+    do await delay(100);
+    while (reads() < turn * readsPerChange && !isOver());
+  }
+}
+
+/** How long it takes from a commit until none of the readers can get the old result. */
+export async function delayP99(shop: Shop, samples: number): Promise<number> {
+  const client = await shop.postgres.connect();
+  const times: number[] = [];
+  const isOver = () => times.length >= samples;
+  const reading = readAtPace(shop, calmPauseMs, isOver);
+  while (!isOver()) {
+    await client.query(smallChange);
+    const doneAt = performance.now();
+    const { rows } = await client.query("SELECT pg_current_wal_insert_lsn()::text AS at");
+    await shop.invalidated(rows[0]?.at, 2);
+    times.push(performance.now() - doneAt);
+    await delay(100);
+  }
+  await Promise.all([reading, client.end()]);
+  const p99 = rounded(quantile(times, 0.99));
+  say(`a change is invalidated in ${rounded(quantile(times, 0.5))} ms, p99 ${p99}`);
+  return p99;
+}
+
+/** Lets all readers ask with pauses, and returns how often they did. */
+async function readAtPace(shop: Shop, everyMs: number, isOver: () => boolean): Promise<number> {
+  let reads = 0;
+  const read = async (): Promise<void> => {
+    await delay(Math.random() * everyMs);
+    while (!isOver()) {
+      const table = allTables[reads++ % allTables.length] ?? "";
+      await shop.page(shop.db, table, Math.floor(Math.random() * pages));
+      await delay(everyMs);
+    }
+  };
+  await Promise.all(Array.from({ length: readers }, read));
+  return reads;
+}
+
+export type Judged = {
+  readonly reads: number;
+  readonly wrong: number;
+};
+
+/** Reads so often, and counts the results that are too old. */
+export async function judge(shop: Shop, readsMin: number): Promise<Judged> {
+  const floors = new Floors(shop);
+  let [reads, wrong] = [0, 0];
+  const isOver = () => reads >= readsMin;
+  const read = async (): Promise<void> => {
+    while (!isOver()) {
+      const table = allTables[Math.floor(Math.random() * allTables.length)] ?? "";
+      const page = Math.floor(Math.random() * pages);
+      const floor = floors.of(table);
+      const [row] = await shop.page(shop.db, table, page);
+      if ((row?.turn ?? 0) < floor) {
+        wrong++;
+        say(`${table} showed turn ${row?.turn} after turn ${floor} was invalidated`);
+      }
+      reads++;
+      await delay(0);
+    }
+  };
+  const following = floors.follow();
+  const changing = change(shop, isOver, () => reads);
+  await Promise.all(Array.from({ length: readers }, read));
+  floors.isOver = true;
+  // A quiet database leaves the end of its log unwritten for a while.
+  const [changes] = await Promise.all([changing, following, shop.postgres.sql(smallChange)]);
+  say(`${reads} reads, ${wrong} too old, while psql made ${2 * changes} changes`);
+  return { reads, wrong };
+}
+
+/** The part of the queries that reach the database while a table changes every second. */
+export async function databaseShare(shop: Shop, seconds: number): Promise<number> {
+  const endsAt = performance.now() + seconds * 1000;
+  const isOver = () => performance.now() > endsAt;
+  for (const table of allTables) {
+    for (let page = 0; page < pages; page++) await shop.page(shop.db, table, page);
+  }
+  shop.asked = 0;
+  const person = new Psql(shop.postgres.url);
+  const changes = setInterval(() => {
+    person.run(`UPDATE users SET turn = turn + 1 WHERE id <= ${pages}`);
+  }, 1000);
+  const reads = await readAtPace(shop, pauseMs, isOver);
+  clearInterval(changes);
+  person.end();
+  const share = shop.asked / reads;
+  say(`${shop.asked} of ${reads} queries reached the database: ${(100 * share).toFixed(2)} %`);
+  return Number(share.toFixed(4));
+}
+
+/** The median time of a cached query, by that of the same query at the database. */
+export async function p50Ratio(shop: Shop, times: number): Promise<number> {
+  const [cached, direct]: [number[], number[]] = [[], []];
+  const timed = async (into: number[], run: () => Promise<unknown>): Promise<void> => {
+    const begunAt = performance.now();
+    await run();
+    into.push(performance.now() - begunAt);
+  };
+  for (let turn = 0; turn < times; turn++) {
+    const table = allTables[turn % allTables.length] ?? "";
+    await shop.page(shop.db, table, 1);
+    await timed(cached, () => shop.page(shop.db, table, 1));
+    await timed(direct, () => shop.page(shop.direct, table, 1));
+  }
+  const [fast, slow] = [quantile(cached, 0.5), quantile(direct, 0.5)];
+  say(`a cached query takes ${fast.toFixed(3)} ms, at the database ${slow.toFixed(3)} ms`);
+  return Number((fast / slow).toFixed(3));
+}

@@ -1,0 +1,61 @@
+// `npm run demo:queries`: a PostgreSQL of its own, a cluster, a worker and an application. Does a
+// reader ever get a result that is older than what was invalidated? How many queries still reach
+// the database, and how much faster are the others? And do the ORMs' results stay what they are?
+
+import { parseArgs } from "node:util";
+import { noPostgres, postgresPrograms } from "../../origin/own-postgres.js";
+import { compareOrms } from "./orms.js";
+import { databaseShare, delayP99, judge, p50Ratio } from "./readers.js";
+import { Shop } from "./shop.js";
+
+const noPostgresCode = 3;
+const shareMax = 0.02;
+const ratioMax = 0.2;
+const delayMsMax = 50;
+const ratioTurns = 500;
+
+async function main(): Promise<void> {
+  for (const signal of ["SIGINT", "SIGTERM"] as const) {
+    process.once(signal, () => process.exit(signal === "SIGINT" ? 130 : 143));
+  }
+  const { values } = parseArgs({
+    options: {
+      json: { type: "boolean", default: false },
+      reads: { type: "string", default: "100000" },
+      seconds: { type: "string", default: "10" },
+      samples: { type: "string", default: "200" },
+      lease: { type: "string" },
+      "base-port": { type: "string", default: "9851" },
+    },
+  });
+  if (postgresPrograms() === undefined) {
+    process.stderr.write(`demo:queries: ${noPostgres}\n`);
+    process.exit(noPostgresCode);
+  }
+  const leaseMs = values.lease === undefined ? undefined : Number(values.lease);
+  await using shop = await Shop.start(Number(values["base-port"]), leaseMs);
+  const { reads, wrong } = await judge(shop, Number(values.reads));
+  const delayMsP99 = await delayP99(shop, Number(values.samples));
+  const share = await databaseShare(shop, Number(values.seconds));
+  const ratio = await p50Ratio(shop, ratioTurns);
+  const { client, addresses } = shop.cluster;
+  const orms = await compareOrms(shop.postgres, client, addresses);
+  const isMet =
+    wrong === 0 &&
+    delayMsP99 <= delayMsMax &&
+    share <= shareMax &&
+    ratio <= ratioMax &&
+    Object.values(orms).every(Boolean);
+  const result = { wrong, reads, databaseShare: share, p50Ratio: ratio, delayMsP99, orms };
+  const verdict = isMet ? "all targets are met\n" : "a target was missed\n";
+  process.stdout.write(values.json ? `${JSON.stringify(result)}\n` : verdict);
+  process.exitCode = isMet ? 0 : 1;
+}
+
+main().then(
+  () => process.exit(),
+  (error: unknown) => {
+    process.stderr.write(`demo:queries: ${error instanceof Error ? error.stack : String(error)}\n`);
+    process.exit(1);
+  },
+);

@@ -1,0 +1,175 @@
+// The scene of `npm run demo:queries`: a PostgreSQL of its own with ten tables, a cluster, a
+// worker, and an application whose queries go through Kysely.
+
+import { type ChildProcess, spawn } from "node:child_process";
+import { mkdtempSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { Kysely, PostgresDialect } from "kysely";
+import pg from "pg";
+import { holdfastCache } from "../../../src/adapters/kysely.js";
+import { type CacheClient, connect, json } from "../../../src/sdk/index.js";
+import { databaseIdQuery, positionKey, queriesName } from "../../../src/sdk/query-board.js";
+import { OwnPostgres, postgresPrograms } from "../../origin/own-postgres.js";
+import { BenchCluster } from "../../support/cluster.js";
+import { removeOnExit, say } from "../../support/command-line.js";
+import { WorkerProgram } from "../origins/worker-program.js";
+
+/** Rows of each kind have a turn, which only grows. */
+type Rows = { readonly id: number; readonly turn: number; readonly page: number };
+export type ShopTables = Readonly<Record<string, Rows>>;
+
+/** Tables that are changed by UPDATE. */
+export const plainTables = "users posts comments tags votes products stores notes".split(" ");
+/** Rows of `lines` go with their order. */
+export const allTables = [...plainTables, "orders", "lines"];
+export const pages = 20;
+const rows = 2000;
+const patienceMs = 60_000;
+
+const columns = "id int PRIMARY KEY, turn int, page int";
+const setup = `
+  ${plainTables.map((table) => `CREATE TABLE ${table} (${columns})`).join(";")};
+  CREATE TABLE orders (id int PRIMARY KEY, turn int, page int);
+  CREATE TABLE lines (id int PRIMARY KEY, turn int, page int, order_id int REFERENCES orders
+    ON DELETE CASCADE);
+  ${plainTables
+    .map(
+      (table) =>
+        `INSERT INTO ${table} SELECT i, 0, i % ${pages} FROM generate_series(1, ${rows}) i`,
+    )
+    .join(";")};
+  CREATE PUBLICATION holdfast FOR ALL TABLES`;
+
+export class Shop implements AsyncDisposable {
+  readonly postgres: OwnPostgres;
+  readonly cluster: BenchCluster;
+  readonly db: Kysely<ShopTables>;
+  /** The same without a cache. */
+  readonly direct: Kysely<ShopTables>;
+  /** How many queries the cached one has sent to the database. */
+  asked = 0;
+  readonly #client: CacheClient;
+  readonly #worker: WorkerProgram;
+  readonly #id: string;
+
+  private constructor(parts: {
+    readonly postgres: OwnPostgres;
+    readonly cluster: BenchCluster;
+    readonly client: CacheClient;
+    readonly worker: WorkerProgram;
+    readonly id: string;
+  }) {
+    this.postgres = parts.postgres;
+    this.cluster = parts.cluster;
+    this.#client = parts.client;
+    this.#worker = parts.worker;
+    this.#id = parts.id;
+    const dialect = (max: number, onQuery?: () => void) =>
+      new PostgresDialect({ pool: counted(this.postgres.url, max, onQuery) });
+    const count = () => void this.asked++;
+    this.db = new Kysely({ dialect: holdfastCache(this.#client, dialect(10, count)) });
+    this.direct = new Kysely({ dialect: dialect(4) });
+  }
+
+  static async start(basePort: number, leaseMs: number | undefined): Promise<Shop> {
+    say("starting PostgreSQL with ten tables, 3 nodes and a worker");
+    const postgres = await OwnPostgres.start();
+    await postgres.sql(setup);
+    const cluster = await BenchCluster.start({ nodes: 3, basePort, leaseMs });
+    const endpoints = [...cluster.addresses];
+    const near = { maxBytes: "64mb", namespaces: [queriesName] };
+    const client = await connect({ endpoints, near, shared: false });
+    const folder = mkdtempSync(join(tmpdir(), "holdfast-queries-"));
+    removeOnExit(folder);
+    const config = join(folder, "origin.yaml");
+    // JSON is YAML, too.
+    const settings = { cache: endpoints, postgres: postgres.url, queries: true };
+    writeFileSync(config, JSON.stringify(settings));
+    const worker = new WorkerProgram(config, "a");
+    const [row] = await postgres.sql<Record<string, string>>(databaseIdQuery);
+    const id = Object.values(row ?? {})[0] ?? "";
+    const shop = new Shop({ postgres, cluster, client, worker, id });
+    while ((await shop.position().catch(() => undefined)) === undefined) {
+      await postgres.sql("INSERT INTO orders VALUES (0, 0, 0); DELETE FROM orders");
+      await delay(100);
+    }
+    return shop;
+  }
+
+  /** What an application asks for: the same query for each page of each table. */
+  page(from: Kysely<ShopTables>, table: string, page: number): Promise<{ turn: number | null }[]> {
+    return from
+      .selectFrom(table)
+      .select((eb) => [eb.fn.min("turn").as("turn"), eb.fn.countAll().as("rows")])
+      .where("page", "=", page)
+      .where("id", "<=", pages)
+      .execute();
+  }
+
+  /** Up to where the worker has invalidated everything. */
+  async position(): Promise<string | undefined> {
+    const items = this.cluster.client.namespace(queriesName, { codec: json<string>() });
+    return items.get(positionKey(this.#id));
+  }
+
+  /** Waits until the worker has invalidated everything up to a position of the log. */
+  async invalidated(end: string, lookMs: number): Promise<void> {
+    const position = async () => (await this.position().catch(() => undefined)) ?? "0/0";
+    const deadline = performance.now() + patienceMs;
+    while (numberOf(await position()) < numberOf(end)) {
+      if (performance.now() > deadline) throw new Error(`the worker does not reach ${end}`);
+      await delay(lookMs);
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.db.destroy();
+    await this.direct.destroy();
+    this.#worker.stop();
+    await this.#client.close();
+    await this.cluster[Symbol.asyncDispose]();
+    await this.postgres[Symbol.asyncDispose]();
+  }
+}
+
+/** A person in `psql`: a process of its own that runs a statement now and then. */
+export class Psql {
+  readonly #child: ChildProcess;
+
+  constructor(url: string) {
+    const program = join(postgresPrograms() ?? "", "psql");
+    this.#child = spawn(program, ["--quiet", "--no-psqlrc", url], {
+      stdio: ["pipe", "ignore", "inherit"],
+    });
+    process.once("exit", () => this.#child.kill());
+  }
+
+  run(sql: string): void {
+    this.#child.stdin?.write(`${sql};\n`);
+  }
+
+  end(): void {
+    this.#child.stdin?.end();
+  }
+}
+
+function counted(connectionString: string, max: number, onQuery?: () => void): pg.Pool {
+  const pool = new pg.Pool({ connectionString, max });
+  pool.on("error", () => undefined);
+  pool.on("connect", (client) => {
+    const query = client.query.bind(client) as (...words: unknown[]) => unknown;
+    client.query = ((...words: unknown[]) => {
+      onQuery?.();
+      return query(...words);
+    }) as typeof client.query;
+  });
+  return pool;
+}
+
+/** PostgreSQL writes a position of its log as two hexadecimal numbers. */
+function numberOf(position: string): number {
+  const [high = "0", low = "0"] = position.split("/");
+  return Number.parseInt(high, 16) * 2 ** 32 + Number.parseInt(low, 16);
+}

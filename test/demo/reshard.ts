@@ -1,0 +1,217 @@
+// `npm run demo:reshard`: a cluster grows, gives a node up, splits its hottest shard and replaces a
+// dead voter, while clients read and write. Says what they noticed; ends with 0 only when that was
+// nothing.
+
+// First: the client runs on the engine flags of a node.
+import "../../src/server/engine-flags.js";
+import { setTimeout as delay } from "node:timers/promises";
+import { parseArgs } from "node:util";
+import { slotOfText } from "../../src/model/slot.js";
+import { type CacheClient, text } from "../../src/sdk/index.js";
+import { BenchCluster } from "../support/cluster.js";
+import { say } from "../support/command-line.js";
+import { type Summary, summarize } from "../support/samples.js";
+import { ShardLoad } from "../support/shard-load.js";
+
+/** The cost of one step for the clients. */
+type Step = {
+  readonly name: string;
+  readonly seconds: number;
+  readonly errors: number;
+  readonly writePauseMs: { readonly p50: number; readonly p99: number; readonly max: number };
+};
+
+/** Longest write pause that a planned change may cause, and points of hit ratio it may cost. */
+const pauseTargetMs = 50;
+const hitTarget = 0.01;
+
+/**
+ * One shard of so many is written to, so that the load leaves room on a small machine: a pause is
+ * to be seen, not a queue for the processor.
+ */
+const writtenEvery = 8;
+/** Milliseconds between operations of one shard. */
+const writePauseMs = 5;
+const readPauseMs = 50;
+/** Milliseconds between reads of items that were there before. */
+const itemReadPauseMs = 3;
+const restMs = 2000;
+/** Load before anything is measured: processes that were just started still compile their code. */
+const warmUpMs = 10_000;
+const stepMsMax = 120_000;
+/** Items that are only read: a copy that began empty would show. */
+const itemCount = 5000;
+/** Every so many reads are of one item, which makes its shard the hottest. */
+const hotEvery = 4;
+const hotItem = "item-0";
+
+/** Reads keys that are all there, and counts those that are not found. */
+class HitMeter {
+  readonly #cache;
+  readonly #stop = new AbortController();
+  #reads = 0;
+  #hits = 0;
+  #running: Promise<void> = Promise.resolve();
+
+  constructor(client: CacheClient) {
+    this.#cache = client.namespace("default", { codec: text });
+  }
+
+  async fill(): Promise<void> {
+    const keys = Array.from({ length: itemCount }, (_, at) => `item-${at}`);
+    while (keys.length > 0) {
+      const some = keys.splice(0, 100);
+      await Promise.all(some.map((key) => this.#cache.set(key, key.padEnd(200, "."))));
+    }
+  }
+
+  start(): void {
+    this.#running = this.#read();
+  }
+
+  /** The share of hits since the last call. */
+  take(): number {
+    const ratio = this.#reads === 0 ? 1 : this.#hits / this.#reads;
+    this.#reads = 0;
+    this.#hits = 0;
+    return Math.round(ratio * 10_000) / 10_000;
+  }
+
+  async stop(): Promise<void> {
+    this.#stop.abort();
+    await this.#running;
+  }
+
+  async #read(): Promise<void> {
+    while (!this.#stop.signal.aborted) {
+      const isHot = this.#reads % hotEvery === 0;
+      const key = isHot ? hotItem : `item-${Math.floor(Math.random() * itemCount)}`;
+      const cached = await this.#cache.get(key).catch(() => undefined);
+      this.#reads++;
+      if (cached !== undefined) this.#hits++;
+      await delay(itemReadPauseMs);
+    }
+  }
+}
+
+/** Waits for the end of an operation. */
+async function untilDone({ admin }: CacheClient, id: number): Promise<void> {
+  const deadline = performance.now() + stepMsMax;
+  for (;;) {
+    const [operation] = await admin.operations({ ids: [id] });
+    if (operation?.phase === "done") return;
+    const isOver = operation?.underWay === false || performance.now() > deadline;
+    if (isOver) throw new Error(`operation ${id}: ${JSON.stringify(operation)}`);
+    await delay(50);
+  }
+}
+
+/** The shard that is read most. */
+async function hottestShard(client: CacheClient): Promise<number> {
+  const slot = slotOfText(hotItem);
+  const shards = await client.admin.shards();
+  const hottest = shards.find(({ record: { slots } }) => slots.lo <= slot && slot <= slots.hi);
+  if (hottest === undefined) throw new Error(`no shard has slot ${slot}`);
+  return hottest.record.id;
+}
+
+/** Cuts the shard that is read most in two. */
+async function splitHottest(client: CacheClient): Promise<void> {
+  const shard = await hottestShard(client);
+  await untilDone(client, (await client.admin.splitShard({ shard })).id);
+}
+
+/** Gives a voter's place to another node and waits until all agree. */
+async function replaceVoter({ admin }: CacheClient, dead: string, heir: string): Promise<void> {
+  await admin.changeVoters({ add: [heir], remove: [dead] }, { timeoutMs: 15_000 });
+  const deadline = performance.now() + stepMsMax;
+  for (;;) {
+    const { leader, nodes } = await admin.status();
+    const address = nodes.find(({ id }) => id === leader)?.address;
+    const view = address === undefined ? undefined : await admin.raftStatus(address);
+    if (view?.voters.includes(heir) && !view.voters.includes(dead)) return;
+    if (performance.now() > deadline) throw new Error(`${heir} has no vote`);
+    await delay(50);
+  }
+}
+
+async function demo(basePort: number, isQuick: boolean) {
+  say("starting 3 nodes");
+  await using cluster = await BenchCluster.start({ nodes: 3, basePort });
+  const { client } = cluster;
+  // Otherwise all five nodes would get votes, and none would be left to replace a voter.
+  await client.admin.setCluster({ auto_voters: "off" });
+  const meter = new HitMeter(client);
+  await meter.fill();
+  const hottest = await hottestShard(client);
+  const shards = (await client.admin.shards())
+    .map(({ record }) => record.id)
+    .filter((id) => id % writtenEvery === 0 || id === hottest);
+  const load = await ShardLoad.start(cluster, { shards, writePauseMs, readPauseMs });
+  meter.start();
+  const errorsNow = () =>
+    load.writers.reduce(
+      (sum, { errors }) => sum + [...errors.values()].reduce((a, b) => a + b, 0),
+      0,
+    );
+  const steps: Step[] = [];
+  const step = async (name: string, work: () => Promise<void>): Promise<void> => {
+    const [from, before] = [performance.now(), errorsNow()];
+    await work();
+    const to = performance.now();
+    const pauses = load.writers.map((writer) => writer.longestPause({ from, to }));
+    const { p50Ms: p50, p99Ms: p99, maxMs: max }: Summary = summarize(pauses);
+    const seconds = Math.round((to - from) / 100) / 10;
+    const errors = errorsNow() - before;
+    steps.push({ name, seconds, errors, writePauseMs: { p50, p99, max } });
+    say(`${name}: ${seconds} s, ${errors} errors, write pause ${p50}/${p99}/${max} ms`);
+  };
+  say("warming up");
+  await delay(isQuick ? 0 : warmUpMs);
+  await step("at rest", () => delay(isQuick ? restMs / 10 : restMs));
+  const before = meter.take();
+  await step("grow 3 to 5 nodes", async () => {
+    await cluster.join("n4");
+    await cluster.join("n5");
+    await untilDone(client, (await client.admin.rebalance()).id);
+  });
+  await step("drain n2", async () => {
+    await untilDone(
+      client,
+      (await client.admin.setNodeState({ node: "n2", state: "DRAINING" })).id,
+    );
+  });
+  await step("split the hottest shard", () => splitHottest(client));
+  await step("replace the dead voter n2", async () => {
+    cluster.program("n2").kill();
+    await replaceVoter(client, "n2", "n4");
+  });
+  const during = meter.take();
+  await meter.stop();
+  const { writes: acked, lost } = await load.stop();
+  return { steps, acked, lost, hitRatio: { before, during } };
+}
+
+async function main(): Promise<void> {
+  const { values } = parseArgs({
+    options: {
+      json: { type: "boolean", default: false },
+      quick: { type: "boolean", default: false },
+      "base-port": { type: "string", default: "9601" },
+    },
+  });
+  const result = await demo(Number(values["base-port"]), values.quick);
+  const { steps, lost, hitRatio } = result;
+  const isMet =
+    lost === 0 &&
+    steps.every(({ errors, writePauseMs: { p99 } }) => errors === 0 && p99 <= pauseTargetMs) &&
+    hitRatio.before - hitRatio.during <= hitTarget;
+  if (values.json) process.stdout.write(`${JSON.stringify(result)}\n`);
+  else process.stdout.write(isMet ? "clients noticed nothing\n" : "a target was missed\n");
+  process.exit(isMet ? 0 : 1);
+}
+
+main().catch((error: unknown) => {
+  process.stderr.write(`demo:reshard: ${error instanceof Error ? error.stack : String(error)}\n`);
+  process.exit(1);
+});

@@ -1,0 +1,136 @@
+// `npm run demo:stampede`: 10,000 callers in 8 processes miss one key at the same moment. How often
+// is the database read, and does anybody see an old row? Also while the key's primary is killed,
+// and while the row changes and its key is invalidated; beside the same storms on Redis without a
+// lock.
+
+import { parseArgs } from "node:util";
+import { Redis } from "ioredis";
+import { slotOf } from "../../../src/model/slot.js";
+import type { CacheClient } from "../../../src/sdk/index.js";
+import { BenchCluster } from "../../support/cluster.js";
+import { say } from "../../support/command-line.js";
+import { RedisPeer, redisVersion } from "../../support/redis-peer.js";
+import { Fleet, type StormReport } from "./fleet.js";
+
+const clients = 8;
+const requests = 10_000;
+
+/** A storm, and what came of a change of the row in its middle. */
+type Changed = StormReport & {
+  /** Whether the cache holds the old row after all is over. */
+  readonly staleAfterwards: boolean;
+};
+
+function printReport(name: string, report: StormReport): void {
+  const { loads, errors, stale, p99Ms } = report;
+  say(`${name}: ${loads} loads, ${errors} errors, ${stale} stale, p99 ${p99Ms} ms`);
+}
+
+/** Changes the row while it is loaded, and invalidates its key, before the load is over. */
+async function changedStorm(
+  fleet: Fleet,
+  key: string,
+  invalidate: () => Promise<unknown>,
+  read: () => Promise<string | undefined>,
+): Promise<Changed> {
+  const begun = fleet.loading();
+  const storm = fleet.storm(key, requests);
+  await begun;
+  const row = fleet.change();
+  await invalidate();
+  const report = await storm;
+  // A caller that asks now asks after the invalidation.
+  const later = await fleet.storm(key, clients, () => row);
+  const staleAfterwards = Number((await read()) ?? row) < row;
+  return { ...report, stale: later.stale, staleAfterwards };
+}
+
+/** How often a shard was taken over without a hand-over. */
+async function failoversOf({ admin }: CacheClient, shard: number | undefined): Promise<number> {
+  const rows = await admin.history();
+  return rows.filter(({ kind, shards }) => {
+    return kind === "failover" && shard !== undefined && shards.includes(shard);
+  }).length;
+}
+
+async function onHoldfast(basePort: number, apart: boolean) {
+  say("starting 3 nodes and 8 applications");
+  await using cluster = await BenchCluster.start({ nodes: 3, basePort });
+  const { client } = cluster;
+  await using fleet = await Fleet.start("holdfast", cluster.addresses.join(","), clients, apart);
+  const items = client.namespace("default");
+  const quiet = await fleet.storm("quiet", requests);
+  printReport("all miss at once", quiet);
+  const changed = await changedStorm(
+    fleet,
+    "changed",
+    () => items.delete("changed"),
+    async () => {
+      const cached = await items.get("changed");
+      return cached === undefined ? undefined : Buffer.from(cached).toString();
+    },
+  );
+  printReport("the row changes meanwhile", changed);
+  const begun = fleet.loading();
+  const storm = fleet.storm("killed", requests);
+  await begun;
+  const slot = slotOf(Buffer.from("killed"));
+  const shard = client.map.shards.find(({ slots }) => slots.lo <= slot && slot <= slots.hi);
+  const victim = shard?.primary?.node ?? "n1";
+  const before = await failoversOf(client, shard?.id);
+  cluster.program(victim).kill();
+  const report = await storm;
+  // On a machine that is busy enough the next primary may lose its lease, too.
+  const failovers = (await failoversOf(client, shard?.id)) - before;
+  printReport(`${victim}, the primary, is killed meanwhile (${failovers} failovers)`, report);
+  return { quiet, changed, killed: { ...report, failovers } };
+}
+
+async function onRedis(port: number) {
+  const version = redisVersion();
+  if (version === undefined) return "not installed: skipped (apt-get install redis-server)";
+  await using peer = await RedisPeer.start(port, 0);
+  await using fleet = await Fleet.start("redis", `127.0.0.1:${peer.port}`, clients);
+  const redis = new Redis({ port: peer.port });
+  const quiet = await fleet.storm("quiet", requests);
+  printReport(`Redis ${version}: all miss at once`, quiet);
+  const changed = await changedStorm(
+    fleet,
+    "changed",
+    () => redis.del("changed"),
+    async () => (await redis.get("changed")) ?? undefined,
+  );
+  printReport("Redis: the row changes meanwhile", changed);
+  redis.disconnect();
+  return { version, quiet, changed };
+}
+
+async function main(): Promise<void> {
+  const { values } = parseArgs({
+    options: {
+      json: { type: "boolean", default: false },
+      // Without the flights that callers share in a process: 10,000 questions to the cluster.
+      apart: { type: "boolean", default: false },
+      "base-port": { type: "string", default: "9701" },
+    },
+  });
+  const basePort = Number(values["base-port"]);
+  const { quiet, changed, killed } = await onHoldfast(basePort, values.apart);
+  const redis = await onRedis(basePort + 150);
+  if (typeof redis === "string") say(`Redis is ${redis}`);
+  const reports = [quiet, changed, killed];
+  const isMet =
+    quiet.loads === 1 &&
+    killed.loads <= 1 + killed.failovers &&
+    !changed.staleAfterwards &&
+    reports.every(({ errors, stale }) => errors === 0 && stale === 0);
+  const verdict = isMet ? "one load, nobody saw an old row\n" : "a target was missed\n";
+  const result = { apart: values.apart, ...quiet, changed, killed, redis };
+  process.stdout.write(values.json ? `${JSON.stringify(result)}\n` : verdict);
+  process.exit(isMet ? 0 : 1);
+}
+
+main().catch((error: unknown) => {
+  process.stderr.write(`demo:stampede: ${error instanceof Error ? error.stack : String(error)}\n`);
+  process.exit(1);
+});
