@@ -1,4 +1,4 @@
-# Settings of the chart. docs/operations/deployment.md says how to install, scale and upgrade it.
+# Settings of the chart. docs/operations/kubernetes.md says how to install, scale and upgrade it.
 
 # The image of ops/docker, in your registry.
 image: holdfast

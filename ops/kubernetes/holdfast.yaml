@@ -1,4 +1,4 @@
-# Made from ops/helm and values.yaml; docs/operations/deployment.md says how to use it.
+# Made from ops/helm and values.yaml; docs/operations/kubernetes.md says how to use it.
 ---
 # Whoever empties machines takes one node at a time, and waits until it is back with all copies.
 apiVersion: policy/v1

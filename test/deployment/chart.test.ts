@@ -60,7 +60,7 @@ describe.skipIf(!hasHelm)("the chart (needs helm in PATH or HELM_BIN)", () => {
     const installation = { flags: ["--values", "ops/kubernetes/values.yaml"] };
     if (process.env["UPDATE_DOCS"] !== undefined) {
       const head =
-        "# Made from ops/helm and values.yaml; docs/operations/deployment.md says how to use it.\n";
+        "# Made from ops/helm and values.yaml; docs/operations/kubernetes.md says how to use it.\n";
       writeFileSync(plainManifest, head + chartText(installation).replace(/^# Source.*\n/gm, ""));
     }
     expect(plainObjects()).toEqual(chartObjects(installation));

@@ -104,7 +104,7 @@ const pathOf = (name: string): string => {
 function documented(): { door: string; allowed: Record<string, boolean> }[] {
   const page = readFileSync(new URL("../../docs/operations/security.md", import.meta.url), "utf8");
   const lines = page.split("\n");
-  const first = lines.findIndex((line) => line.startsWith("| door |"));
+  const first = lines.findIndex((line) => line.startsWith("| Access |"));
   const cells = (line: string): string[] =>
     line
       .split("|")
@@ -137,12 +137,12 @@ beforeAll(async () => {
     await users.create(name, [{ role, namespaces: on }]);
     callers.set(column, { column, shown: { token: (await users.newToken(name)).token } });
   };
-  callers.set("nobody", { column: "nobody", shown: {} });
+  callers.set("anonymous", { column: "anonymous", shown: {} });
   await add("other reader", "reader", "others");
   await add("reader", "reader", "ord*");
   await add("writer", "writer", "orders");
   await add("operator", "operator", "*");
-  const column = "nobody";
+  const column = "anonymous";
   const expiring = await users.newToken("writer", { expiresAt: 1 });
   callers.set("an expired token", { column, shown: { token: expiring.token } });
   const revoked = await users.newToken("writer");
@@ -239,7 +239,7 @@ it("commands over HTTP are allowed as everywhere else", async () => {
   expect([await ask("writer", "set/k/v"), await ask("writer", "get/k")]).toEqual([200, 200]);
   expect([await ask("reader", "get/k"), await ask("reader", "set/k/w")]).toEqual([200, 403]);
   expect(await ask("other reader", "get/k")).toBe(403);
-  expect(await ask("nobody", "get/k")).toBe(401);
+  expect(await ask("anonymous", "get/k")).toBe(401);
   expect(await ask("a revoked token", "get/k")).toBe(401);
   // A browser has the certificate, too, and would use it for any page.
   expect(await ask("admin", "set/k/w")).toBe(401);

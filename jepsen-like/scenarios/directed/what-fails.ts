@@ -21,7 +21,7 @@ export type Cells = {
 /** Parts of the script, in their order. */
 type Play = Omit<Directed, "rule"> & { readonly cells: Cells };
 
-const untilBound = "`us` reads from its copies, until their bound is reached";
+const untilBound = "local in `us`, up to the staleness bound";
 
 /** A key of each shard, and its value. */
 function fill(stage: Stage): ReadonlyMap<string, string> {
@@ -81,11 +81,11 @@ function withoutUs(stage: Stage, others: readonly SimNode[]): void {
 const link: Play = {
   name: "what-fails-link",
   cells: {
-    fails: "the link between `eu` and `us`, while `ap` reaches both and is no witness",
+    fails: "the link between `eu` and `us`, while `ap` reaches both and is not a witness",
     serves: "`eu`",
     reads: untilBound,
-    lost: "nothing",
-    cure: "nothing",
+    lost: "none",
+    cure: "none",
   },
   knobs: threeRegions(),
   script: (stage) => withoutUs(stage, stage.region("eu")),
@@ -117,9 +117,9 @@ const alone: Play = {
   name: "what-fails-us-of-two",
   cells: {
     fails: oneLeft,
-    serves: "`eu`; what waits for copies is refused at first, and goes on after `region_patience`",
+    serves: "`eu`; in-sync writes are rejected until `region_patience` has passed",
     reads: `${untilBound}; all others in \`eu\``,
-    cure: "nothing: `us` is taken up again by itself",
+    cure: "none: `us` rejoins automatically",
   },
   knobs: withWitness,
   script(stage) {
@@ -141,7 +141,7 @@ const alone: Play = {
 
 const lostMeanwhile: Play = {
   name: "what-fails-eu-after-us",
-  cells: { fails: oneLeft, lost: "nothing, unless `eu` is lost before `us` has caught up" },
+  cells: { fails: oneLeft, lost: "none, unless `eu` is lost before `us` has caught up" },
   knobs: withWitness,
   script(stage) {
     const [key = ""] = fill(stage).keys();
@@ -163,10 +163,10 @@ const briefly: Play = {
   name: "what-fails-eu-briefly",
   cells: {
     fails: "`eu`, for less than `region_patience`",
-    serves: "nobody",
-    reads: "others read from their copies, until their bound is reached",
-    lost: "nothing, also if its nodes return one by one",
-    cure: "nothing",
+    serves: "none",
+    reads: "local, up to the staleness bound",
+    lost: "none, even if its nodes return one by one",
+    cure: "none",
   },
   knobs: threeRegions(),
   script(stage) {
@@ -192,7 +192,7 @@ const briefly: Play = {
 };
 
 const gone = "`eu`, for longer";
-const heirs = "the others, with empty shards or, with `on_home_lost=stale`, from their copies";
+const heirs = "other regions: empty, or from read replicas with `on_home_lost=stale`";
 
 /** Home is cut off until others serve in its place. */
 function loseHome(stage: Stage): ReadonlyMap<string, string> {
@@ -205,7 +205,7 @@ function loseHome(stage: Stage): ReadonlyMap<string, string> {
 
 const empty: Play = {
   name: "what-fails-eu-cold",
-  cells: { fails: gone, serves: heirs, lost: "the cache, or the last moments" },
+  cells: { fails: gone, serves: heirs, lost: "all items, or the latest writes" },
   knobs: threeRegions({ regionPatienceMs: 3000, onHomeLost: "cold" }),
   script(stage) {
     for (const [shard, key] of [...loseHome(stage).keys()].entries()) {
@@ -218,7 +218,7 @@ const empty: Play = {
 
 const fromCopies: Play = {
   name: "what-fails-eu-stale",
-  cells: { fails: gone, serves: heirs, reads: "the others; old items count as stale" },
+  cells: { fails: gone, serves: heirs, reads: "other regions; old items count as stale" },
   knobs: threeRegions({ regionPatienceMs: 3000, onHomeLost: "stale" }),
   script(stage) {
     const [key = ""] = loseHome(stage).keys();
@@ -231,7 +231,7 @@ const fromCopies: Play = {
 
 const givenUp: Play = {
   name: "what-fails-eu-given-up",
-  cells: { fails: gone, cure: "to go on sooner, `cachectl region home us --lost`" },
+  cells: { fails: gone, cure: "to fail over sooner, `cachectl region home us --lost`" },
   knobs: threeRegions({ onHomeLost: "stale" }),
   script(stage) {
     fill(stage);
@@ -250,9 +250,9 @@ const survived: Play = {
   cells: {
     fails: "`eu`, with `survive=region`",
     serves: "`us`, within seconds",
-    reads: "everybody reads in `us`",
-    lost: "nothing that was acknowledged in-sync",
-    cure: "nothing: primaries return by themselves",
+    reads: "all in `us`",
+    lost: "no acknowledged in-sync write",
+    cure: "none: failback is automatic",
   },
   knobs: threeRegions({ survive: "region", nextRegion: "us" }),
   script(stage) {
