@@ -1,0 +1,98 @@
+// Generates docs/reference/metrics.md, and compares its types and labels with a running node.
+// test/platform/observing.test.ts checks that `metricHelp` has every name in the source.
+import { expect, it } from "vitest";
+import { metricHelp } from "../../../src/platform/metric-help.js";
+import { startOneNode } from "../../server/one-node.js";
+import { code, expectSection, table } from "../generated.js";
+
+const page = "docs/reference/metrics.md";
+
+/** The label names of the metrics that have any. All names omit the prefix `holdfast_`. */
+const labelled: Readonly<Record<string, readonly string[]>> = {
+  "door namespace operation": ["request_seconds", "request_failures_total"],
+  namespace: [
+    ...["namespace_budget_bytes", "expirations_total", "invalidations_total"],
+    ...["evicted_age_seconds_total", "unflushed_items", "unflushed_refused_items"],
+    ...["unflushed_age_seconds", "import_complete", "import_different_keys"],
+    ...["import_pending_keys", "import_skipped_keys"],
+  ],
+  "namespace role": ["cached_bytes", "cached_items"],
+  "namespace result": ["reads_total"],
+  "cause namespace": ["evictions_total"],
+  "node version": ["build_info"],
+  "lane peer": ["peer_sent_bytes_total", "peer_sent_frames_total"],
+  "lane peer reason": ["peer_dropped_messages_total"],
+  region: ["copy_reads_total", "copy_staleness_seconds", "region_sent_bytes_total"],
+  kind: ["cluster_events_total", "replication_events_total"],
+  reason: ["logins_refused_total", "replication_dropped_total"],
+  result: ["flushes_total"],
+  outcome: ["lease_confirmations_total"],
+  from: ["malformed_messages_total"],
+  to: ["replication_lag_records"],
+};
+
+/** The gauges of release 0.1.0, and the queries that replace them. */
+const deprecated: Readonly<Record<string, string>> = {
+  holdfast_namespace_items: "holdfast_cached_items",
+  holdfast_namespace_bytes: "holdfast_cached_bytes",
+  holdfast_namespace_hits: 'holdfast_reads_total{result="hit"}',
+  holdfast_namespace_misses: 'holdfast_reads_total{result="miss"}',
+  holdfast_namespace_stale: 'holdfast_reads_total{result="stale"}',
+  holdfast_namespace_negative: 'holdfast_reads_total{result="negative"}',
+  holdfast_namespace_evictions: "holdfast_evictions_total",
+  holdfast_namespace_evicted_age_milliseconds: "holdfast_evicted_age_seconds_total",
+  holdfast_namespace_expirations: "holdfast_expirations_total",
+  holdfast_namespace_invalidations: "holdfast_invalidations_total",
+};
+
+function labelsOf(name: string): string[] {
+  const short = name.replace("holdfast_", "");
+  const [labels] = Object.entries(labelled).find(([, names]) => names.includes(short)) ?? [];
+  return labels?.split(" ") ?? [];
+}
+
+function typeOf(name: string): string {
+  if (/_(?:request|raft_sync)_seconds$/.test(name)) return "histogram";
+  return name.endsWith("_total") ? "counter" : "gauge";
+}
+
+function programOf(name: string): string {
+  if (/^holdfast_(?:origin|import)_/.test(name)) return "origin worker";
+  return name.startsWith("holdfast_purge") ? "purge worker" : "node";
+}
+
+it.each(["node", "origin worker", "purge worker"])("lists the metrics of the %s", (program) => {
+  const rows = Object.keys(metricHelp)
+    .filter((name) => programOf(name) === program)
+    .toSorted()
+    .map((name) => {
+      const labels = labelsOf(name).map(code).join(", ");
+      return [code(name), typeOf(name), labels, metricHelp[name] ?? ""];
+    });
+  expectSection(page, program, table(["Metric", "Type", "Labels", "Meaning"], rows));
+});
+
+it("lists the deprecated names", () => {
+  const rows = Object.entries(deprecated).map((names) => names.map(code));
+  expectSection(page, "deprecated", table(["Metric", "Replacement"], rows));
+});
+
+it("has every metric of a running node, with its type and labels", async () => {
+  await using node = await startOneNode();
+  const key = Buffer.from("k");
+  await node.call("CacheService.Set", { namespace: "default", key, value: key });
+  await node.call("CacheService.Get", { namespace: "default", key });
+  const text = await (await fetch(`http://${node.httpAddress}/metrics`)).text();
+  const families = [...text.matchAll(/^# TYPE (holdfast_\w+) (\w+)$/gm)];
+  const names = families.map(([, name = ""]) => name);
+  expect(names).toEqual(expect.arrayContaining(Object.keys(deprecated)));
+  for (const [, name = "", type] of families) {
+    if (name in deprecated) continue;
+    expect(metricHelp, `${name} is not documented`).toHaveProperty(name);
+    expect([name, type, programOf(name)]).toEqual([name, typeOf(name), "node"]);
+    const sample = new RegExp(`^${name}(?:_count)?[{ ].*`, "m").exec(text)?.[0];
+    if (sample === undefined) continue;
+    const labels = sample.match(/\w+(?==")/g) ?? [];
+    expect([name, ...labels.toSorted()]).toEqual([name, ...labelsOf(name)]);
+  }
+});

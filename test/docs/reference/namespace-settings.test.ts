@@ -1,0 +1,32 @@
+// Generates the table of docs/reference/namespaces.md from src/model/namespace-config.ts.
+import { it } from "vitest";
+import { durationText, sizeText } from "../../../cli/output/table.js";
+import { type NamespaceSetting, settingRows } from "../../../src/model/namespace-config.js";
+import { code, expectSection, table } from "../generated.js";
+
+const kinds = { bytes: "a size", ms: "a duration", percent: "0 to 100", count: "a number" };
+
+function takes(setting: NamespaceSetting): string {
+  if (setting.name === "max_bytes") return "a size or `auto`";
+  if (setting.kind === "toggle") return "`true`, `false`";
+  if (setting.kind === "choice") return setting.allowed.map((word) => `\`${word}\``).join(", ");
+  if (setting.kind === "letters") return `letters of \`${setting.letters}\` or \`none\``;
+  return `${kinds[setting.kind]}${setting.noneAllowed ? " or `none`" : ""}`;
+}
+
+function standard(setting: NamespaceSetting): string {
+  const { kind, default: value } = setting;
+  if (value === 0 && "noneAllowed" in setting && setting.noneAllowed) return "`none`";
+  if (setting.name === "max_bytes")
+    return `\`${sizeText(Number(value))}\`; \`auto\` in \`default\``;
+  if (kind === "bytes") return `\`${sizeText(value)}\``;
+  return `\`${kind === "ms" ? durationText(value) : value}\``;
+}
+
+it("lists every namespace setting with its values and default", () => {
+  const rows = settingRows.map(([, setting]) => {
+    return [code(setting.name), setting.help, takes(setting), standard(setting)];
+  });
+  const heads = ["Setting", "Meaning", "Values", "Default"];
+  expectSection("docs/reference/namespaces.md", "settings", table(heads, rows));
+});
