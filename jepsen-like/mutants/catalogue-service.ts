@@ -33,7 +33,7 @@ export const serviceMutants: readonly Mutant[] = [
     name: "acked-up-to-ignores-open-requests",
     rule: "§5 at most once: what a forwarder may have to repeat is not acknowledged",
     at: "acked-below-open",
-    change: replaced("oldest - 1", "oldest - 1 + this.#open.size - 1"),
+    change: replaced("this.#ackedUpTo", "requestSeq - 1"),
     scenarios: ["service-forward-pair"],
     seedsMax: 6,
   },

@@ -3,6 +3,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { Client } from "@grpc/grpc-js";
+import { IdentitySource } from "../model/identity-source.js";
 import type { NodeId } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import { AdminClient } from "./admin/admin-client.js";
@@ -12,7 +13,6 @@ import { Isolation } from "./call/isolation.js";
 import { NodeHealth } from "./call/node-health.js";
 import { NodeStreams } from "./call/node-streams.js";
 import { Outage, unlessOut } from "./call/outage.js";
-import { IdentitySource } from "./call/request-identity.js";
 import { dataBackoff, RetryBudget, slowBackoff } from "./call/retry-policy.js";
 import { SecureChannels } from "./call/secure-channel.js";
 import { Turn } from "./call/turn.js";

@@ -4,6 +4,7 @@
 import { cache } from "../gen/messages.js";
 import { demand, namespaceProblem, type Problem } from "../model/argument-check.js";
 import { CacheError } from "../model/cache-error.js";
+import type { IdentitySource } from "../model/identity-source.js";
 import type { Slot } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import type { ReadMode } from "../model/namespace-config.js";
@@ -22,7 +23,6 @@ import {
   type SetResult,
 } from "./call/operation.js";
 import { OperationRun } from "./call/operation-run.js";
-import type { IdentitySource } from "./call/request-identity.js";
 import type { RunParts } from "./call/run-parts.js";
 import type { UnderWay } from "./call/under-way.js";
 import { type CallOptions, callNames, checkCallOptions, noOptions } from "./call-options.js";

@@ -3,6 +3,7 @@
 
 import { cache } from "../gen/messages.js";
 import { CacheError, type ErrorCode } from "../model/cache-error.js";
+import { IdentitySource } from "../model/identity-source.js";
 import { clientId, epoch, shardId, slot } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import { parseDuration } from "../model/quantity.js";
@@ -14,7 +15,6 @@ import type { Cache } from "./cache-client.js";
 import type { Attempt } from "./call/attempt.js";
 import { unbegunError, unreadableError } from "./call/call-failure.js";
 import { NodeHealth } from "./call/node-health.js";
-import { IdentitySource } from "./call/request-identity.js";
 import { dataBackoff, RetryBudget } from "./call/retry-policy.js";
 import { UnderWay } from "./call/under-way.js";
 import { bytes, type Codec } from "./codec.js";

@@ -14,10 +14,11 @@ import {
   isCopyRead,
   isRead,
   type NearTerms,
-  type RequestIdentity,
   waitMsOf,
 } from "../model/data-request.js";
+import { IdentitySource } from "../model/identity-source.js";
 import type { ClientId, NodeId, ShardId } from "../model/ids.js";
+import { clientId } from "../model/ids.js";
 import type { Shard, ShardMap } from "../model/shard-map.js";
 import { slotOf } from "../model/slot.js";
 import type { TraceContext } from "../model/trace-context.js";
@@ -30,7 +31,6 @@ import {
   forwardFormatOf,
   forwardFormats,
 } from "./forward.js";
-import { ForwarderIdentity } from "./forwarder-identity.js";
 import { giveBack, type HeldLease } from "./give-back.js";
 import { LoadRates } from "./load-rates.js";
 import { NearbyReads } from "./nearby-reads.js";
@@ -56,7 +56,7 @@ const endedWait = message(
 /** The entry point of the data plane on one node. */
 export class CacheService {
   readonly #node: DataNode;
-  readonly #identity: ForwarderIdentity;
+  readonly #identities: IdentitySource;
   readonly #parking = new Parking();
   readonly #rates = new LoadRates();
   readonly #copies: CopyReads;
@@ -78,7 +78,7 @@ export class CacheService {
     this.#newNamespaces = new NewNamespaces(node.clock, control, (ongoing, confirmed) => {
       this.#caughtUp(ongoing, confirmed);
     });
-    this.#identity = new ForwarderIdentity(node.bootId);
+    this.#identities = new IdentitySource(clientId(`node-${node.bootId}`));
     this.#copies = new CopyReads(node);
     this.#nearby = new NearbyReads(node, this.#copies);
     this.#remembered = new RememberedReads(node.clock);
@@ -578,7 +578,10 @@ export class CacheService {
     ongoing.done = true;
     ongoing.attempt++;
     this.#forwards.delete(ongoing);
-    this.#identity.settle(ongoing.request);
+    const identity = "identity" in ongoing.request ? ongoing.request.identity : undefined;
+    if (identity?.clientId === this.#identities.clientId) {
+      this.#identities.conclude(identity.requestSeq);
+    }
     if (!executed.ok && ongoing.maybeDone && executed.error.outcome === "refused") {
       // The last attempt was refused, but an earlier one may have succeeded.
       const { message, details } = executed.error;
@@ -593,8 +596,7 @@ export class CacheService {
   #mint(ongoing: RequestContext): void {
     const { request } = ongoing;
     if (!("identity" in request) || request.identity !== undefined) return;
-    const identity: RequestIdentity = this.#identity.mint();
-    ongoing.request = { ...request, identity };
+    ongoing.request = { ...request, identity: this.#identities.next() };
   }
 
   #recordOf(request: DataRequest): ReturnType<typeof shardRecordView> | undefined {

@@ -3,10 +3,10 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { expect, it } from "vitest";
 import { cache } from "../../src/gen/messages.js";
+import { IdentitySource } from "../../src/model/identity-source.js";
 import { clientId, epoch, shardId, slot } from "../../src/model/ids.js";
 import type { Attempt } from "../../src/sdk/call/attempt.js";
 import { NodeHealth } from "../../src/sdk/call/node-health.js";
-import { IdentitySource } from "../../src/sdk/call/request-identity.js";
 import { dataBackoff, RetryBudget } from "../../src/sdk/call/retry-policy.js";
 import { Events } from "../../src/sdk/events.js";
 import { FakeStore } from "../../src/sdk/fake-store.js";

@@ -1,11 +1,11 @@
 // An operation that runs while a stream refuses an attempt before it leaves.
 import { expect, it } from "vitest";
+import { IdentitySource } from "../../src/model/identity-source.js";
 import { clientId, slot } from "../../src/model/ids.js";
 import type { Attempt } from "../../src/sdk/call/attempt.js";
 import { unsentError } from "../../src/sdk/call/call-failure.js";
 import { NodeHealth } from "../../src/sdk/call/node-health.js";
 import { OperationRun } from "../../src/sdk/call/operation-run.js";
-import { IdentitySource } from "../../src/sdk/call/request-identity.js";
 import { dataBackoff, RetryBudget } from "../../src/sdk/call/retry-policy.js";
 import { Events } from "../../src/sdk/events.js";
 import { CacheError } from "../../src/sdk/index.js";

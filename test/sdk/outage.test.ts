@@ -2,13 +2,13 @@
 // clock.
 import type { ServiceError } from "@grpc/grpc-js";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { IdentitySource } from "../../src/model/identity-source.js";
 import { clientId } from "../../src/model/ids.js";
 import type { Attempt } from "../../src/sdk/call/attempt.js";
 import { silentError, unsentError } from "../../src/sdk/call/call-failure.js";
 import type { ChannelPool } from "../../src/sdk/call/channel-pool.js";
 import { NodeHealth } from "../../src/sdk/call/node-health.js";
 import { Outage } from "../../src/sdk/call/outage.js";
-import { IdentitySource } from "../../src/sdk/call/request-identity.js";
 import { dataBackoff, RetryBudget, slowBackoff } from "../../src/sdk/call/retry-policy.js";
 import { Events } from "../../src/sdk/events.js";
 import { type CacheError, text } from "../../src/sdk/index.js";

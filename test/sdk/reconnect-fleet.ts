@@ -4,6 +4,7 @@
 import { type Client, connectivityState } from "@grpc/grpc-js";
 import { MinHeap } from "../../jepsen-like/world/sim/min-heap.js";
 import type { Random } from "../../src/base/random.js";
+import { IdentitySource } from "../../src/model/identity-source.js";
 import { clientId, slot } from "../../src/model/ids.js";
 import { slotCount } from "../../src/model/slot.js";
 import type { Attempt } from "../../src/sdk/call/attempt.js";
@@ -12,7 +13,6 @@ import { ChannelPool } from "../../src/sdk/call/channel-pool.js";
 import { NodeHealth } from "../../src/sdk/call/node-health.js";
 import type { Operation } from "../../src/sdk/call/operation.js";
 import { OperationRun } from "../../src/sdk/call/operation-run.js";
-import { IdentitySource } from "../../src/sdk/call/request-identity.js";
 import { dataBackoff, RetryBudget } from "../../src/sdk/call/retry-policy.js";
 import type { RunParts } from "../../src/sdk/call/run-parts.js";
 import { Events } from "../../src/sdk/events.js";

@@ -2,6 +2,7 @@
 // and what they do while their region is cut off.
 import { beforeEach, expect, it, vi } from "vitest";
 import { cache } from "../../src/gen/messages.js";
+import { IdentitySource } from "../../src/model/identity-source.js";
 import {
   clientId,
   configVersion,
@@ -18,7 +19,6 @@ import { Detours } from "../../src/sdk/call/detours.js";
 import { Isolation } from "../../src/sdk/call/isolation.js";
 import { NodeHealth } from "../../src/sdk/call/node-health.js";
 import { OperationRun } from "../../src/sdk/call/operation-run.js";
-import { IdentitySource } from "../../src/sdk/call/request-identity.js";
 import { dataBackoff, RetryBudget } from "../../src/sdk/call/retry-policy.js";
 import { Events } from "../../src/sdk/events.js";
 import { type ReadMode, text } from "../../src/sdk/index.js";

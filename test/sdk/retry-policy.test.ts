@@ -1,8 +1,8 @@
 // Backoff, budget and identities as plain values: no clock, no network.
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { IdentitySource } from "../../src/model/identity-source.js";
 import { clientId } from "../../src/model/ids.js";
-import { IdentitySource } from "../../src/sdk/call/request-identity.js";
 import {
   backoffDelay,
   nextDelay,

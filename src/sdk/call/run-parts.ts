@@ -1,6 +1,7 @@
 // What an operation under way needs of its client, and what its retries need of it.
 
 import type { CacheError } from "../../model/cache-error.js";
+import type { IdentitySource } from "../../model/identity-source.js";
 import type { CallOptions } from "../call-options.js";
 import type { Events } from "../events.js";
 import type { Route } from "../map/router.js";
@@ -10,7 +11,6 @@ import type { RouteParts } from "./next-route.js";
 import type { NodeStreams } from "./node-streams.js";
 import type { Operation } from "./operation.js";
 import type { Outage } from "./outage.js";
-import type { IdentitySource } from "./request-identity.js";
 import type { BackoffOptions, RetryBudget } from "./retry-policy.js";
 
 export type RunParts = RouteParts & {

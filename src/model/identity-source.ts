@@ -1,8 +1,8 @@
-// The identities that make a retried write take effect at most once (PROTOCOL §5): a number for
-// each mutation of this client, and the number up to which servers may forget outcomes.
+// Idempotency numbers, which make a retried write take effect at most once (PROTOCOL §5). The SDK
+// numbers its writes with them, and a node numbers the writes that it forwards for other clients.
 
-import type { RequestIdentity } from "../../model/data-request.js";
-import type { ClientId } from "../../model/ids.js";
+import type { RequestIdentity } from "./data-request.js";
+import type { ClientId } from "./ids.js";
 
 /** A power of two. */
 const flagsMin = 1024;
@@ -13,8 +13,8 @@ export class IdentitySource {
   #last = 0;
   #ackedUpTo = 0;
   /**
-   * 1 for each number that is not concluded, by its last bits. Answers overtake each other all the
-   * time, and a Set would be rebuilt again and again.
+   * A ring with 1 for each number that is not concluded. Responses arrive out of order, and a Set
+   * would be rehashed constantly.
    */
   #areOpen = new Uint8Array(flagsMin);
   #pending = 0;
@@ -34,7 +34,9 @@ export class IdentitySource {
 
   /** A new identity. Give it to {@link conclude} exactly once. */
   next(): RequestIdentity {
-    return { clientId: this.clientId, requestSeq: this.nextSeq(), ackedUpTo: this.#ackedUpTo };
+    const requestSeq = this.nextSeq();
+    // ⚑ acked-below-open
+    return { clientId: this.clientId, requestSeq, ackedUpTo: this.#ackedUpTo };
   }
 
   /** The same, only its number. */
