@@ -6,6 +6,7 @@ import type { Client } from "@grpc/grpc-js";
 import { IdentitySource } from "../model/identity-source.js";
 import type { NodeId } from "../model/ids.js";
 import { limits } from "../model/limits.js";
+import { SlotSequences } from "../model/slot-sequences.js";
 import { AdminClient } from "./admin/admin-client.js";
 import { ChannelPool, type ChannelPoolParts, channelTo } from "./call/channel-pool.js";
 import { Detours } from "./call/detours.js";
@@ -30,7 +31,6 @@ import { tagList } from "./item-fields.js";
 import { KeyScanner } from "./key-scanner.js";
 import { Fallback } from "./load/fallback.js";
 import { MeasuredRegion, pingMs } from "./map/measured-region.js";
-import { OwnWrites } from "./map/own-writes.js";
 import { Router } from "./map/router.js";
 import type { ClusterMap, ShardView } from "./map/shard-view.js";
 import { TopologyWatcher } from "./map/topology.js";
@@ -118,7 +118,7 @@ export class CacheClient implements AsyncDisposable {
   readonly #outage: Outage;
   readonly #isolation: Isolation;
   readonly #measured: MeasuredRegion;
-  readonly #own = new OwnWrites();
+  readonly #own = new SlotSequences();
   readonly #underWay = new UnderWay();
   /** The cluster whose sequences the client's own writes have. */
   #clusterId = "";

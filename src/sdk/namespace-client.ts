@@ -9,6 +9,7 @@ import type { Slot } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import type { ReadMode } from "../model/namespace-config.js";
 import { slotOf } from "../model/slot.js";
+import type { SlotSequences } from "../model/slot-sequences.js";
 import { readModes } from "../wire/read-modes.js";
 import { type Encoded, noFields } from "../wire/request-frames.js";
 import { commonFields, itemBytes } from "./call/item-bytes.js";
@@ -51,7 +52,6 @@ import { type Loader, type LoadOptions, loadNames, type ManyLoader } from "./loa
 import { Loads } from "./load/loads.js";
 import { foundLookup, foundValue, keptLookup, type Lookup } from "./lookup.js";
 import type { NamespaceRules } from "./map/namespace-rules.js";
-import type { OwnWrites } from "./map/own-writes.js";
 import type { ReadPolicy } from "./map/read-policy.js";
 import type { SeenSlots } from "./map/seen-slots.js";
 import type { ClusterMap } from "./map/shard-view.js";
@@ -98,7 +98,7 @@ export type NamespaceParts = RunParts & {
   readonly fallback: Fallback;
   readonly underWay?: UnderWay;
   /** The writes of this client, for reads from copies. */
-  readonly own?: OwnWrites;
+  readonly own?: SlotSequences;
   /** The rules of all namespaces. Default: as the shard map says. */
   readonly rules?: NamespaceRules;
 };

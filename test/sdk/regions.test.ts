@@ -13,6 +13,7 @@ import {
   shardId,
   slot,
 } from "../../src/model/ids.js";
+import { SlotSequences } from "../../src/model/slot-sequences.js";
 import type { Attempt } from "../../src/sdk/call/attempt.js";
 import { errorOfMessage } from "../../src/sdk/call/call-failure.js";
 import { Detours } from "../../src/sdk/call/detours.js";
@@ -23,7 +24,6 @@ import { dataBackoff, RetryBudget } from "../../src/sdk/call/retry-policy.js";
 import { Events } from "../../src/sdk/events.js";
 import { type ReadMode, text } from "../../src/sdk/index.js";
 import { Fallback } from "../../src/sdk/load/fallback.js";
-import { OwnWrites } from "../../src/sdk/map/own-writes.js";
 import { Router } from "../../src/sdk/map/router.js";
 import { clusterMapOf } from "../../src/sdk/map/shard-view.js";
 import { NamespaceClient } from "../../src/sdk/namespace-client.js";
@@ -88,7 +88,7 @@ class World {
       outage: { isOn: false, failed: () => undefined },
       isolation: new Isolation({ health, now, nodes: router, answers, detours }),
       detours,
-      own: new OwnWrites(),
+      own: new SlotSequences(),
       backoff: dataBackoff,
       fallback,
       settings: { timeoutMs: 5000, tryTimeoutMs: 600, attemptsMax: 100 },

@@ -26,7 +26,7 @@ describe("the past of a connection", () => {
   it("contains invalidations of all slots that they hit", () => {
     const past = new ReadYourWrites();
     const slots = { lo: 0 as Slot, hi: 8191 as Slot };
-    past.invalidated([{ slots, sequence: 12 }]);
+    past.noteAll([{ slots, sequence: 12 }]);
     expect([past.of(0 as Slot), past.of(8191 as Slot), past.of(8192 as Slot)]).toEqual([12, 12, 0]);
   });
 
@@ -42,9 +42,9 @@ describe("the past of a connection", () => {
     const past = new ReadYourWrites();
     const all = { lo: 0 as Slot, hi: 8191 as Slot };
     const one = { lo: 0 as Slot, hi: 0 as Slot };
-    past.invalidated([{ slots: all, sequence: 12 }]);
-    past.invalidated([{ slots: one, sequence: 13 }]);
-    past.invalidated([{ slots: all, sequence: 0 }]);
+    past.noteAll([{ slots: all, sequence: 12 }]);
+    past.noteAll([{ slots: one, sequence: 13 }]);
+    past.noteAll([{ slots: all, sequence: 0 }]);
     expect([past.of(0 as Slot), past.of(5000 as Slot)]).toEqual([13, 12]);
   });
 
@@ -52,7 +52,7 @@ describe("the past of a connection", () => {
     const past = new ReadYourWrites();
     for (let slot = 0; slot < 8192; slot++) {
       const slots = { lo: slot as Slot, hi: slot as Slot };
-      past.invalidated([{ slots, sequence: 1000 + slot }]);
+      past.noteAll([{ slots, sequence: 1000 + slot }]);
     }
     expect(past.of(8192 as Slot)).toBe(0);
   });

@@ -157,7 +157,7 @@ function invalidateHandler(
       const asked = { ...invalidation(request, deadline), trace };
       backend.invalidations.invalidate(asked, (result) => {
         if (result.ok) {
-          pasts.of(reply.peer, context.clock.now())?.invalidated(result.receipt.parts);
+          pasts.of(reply.peer, context.clock.now())?.noteAll(result.receipt.parts);
         }
         if (!result.ok) reply.fail(result.error);
         else if (result.receipt.complete) {

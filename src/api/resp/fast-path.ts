@@ -150,7 +150,7 @@ export class RespFastPath {
     if (row === undefined) return false;
     const { sequence } = plain.item;
     // Only copies could show a connection its own past.
-    if (route.readMode !== "linearizable") client.past.wrote(plain.slot, sequence);
+    if (route.readMode !== "linearizable") client.past.note(plain.slot, sequence);
     client.written.note(route.name, row.shard, sequence, plain.mapVersion);
     this.#writer.ok();
     this.#sets++;

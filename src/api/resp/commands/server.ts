@@ -57,7 +57,7 @@ async function flush(client: Client, words: Args, all: readonly string[]): Promi
     if (client.services.databases.isUnused(namespace)) continue;
     const done = await client.services.keyspace.invalidate(namespace, "everything");
     if (done instanceof CacheError) return errorOf(done);
-    client.past.invalidated(done.parts);
+    client.past.noteAll(done.parts);
     const failed = done.parts.find(({ error }) => error !== undefined)?.error;
     if (failed !== undefined) return errorOf(failed);
   }

@@ -17,7 +17,7 @@ async function invalidate(client: Client, words: Args): Promise<Reply> {
   if (upper(words[1]) !== "TAG" || words.length < 3) return errorReply(syntaxError);
   const done = await client.services.keyspace.invalidate(client.namespace, tagsIn(words));
   if (done instanceof CacheError) return errorOf(done);
-  client.past.invalidated(done.parts);
+  client.past.noteAll(done.parts);
   const failed = done.parts.find(({ error }) => error !== undefined)?.error;
   return failed === undefined ? ok : errorOf(failed);
 }
