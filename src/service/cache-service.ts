@@ -476,7 +476,6 @@ export class CacheService {
     }
     const probed = new Set<ShardId>();
     const ready = this.#parking.take(
-      (shard) => this.#mayProceed(map, shard, atTick),
       ({ options }, shard) => {
         if (shard === undefined || shard >= map.shards.length) return true;
         // A request routed by a newer epoch waits until this node's map has caught up.
@@ -488,6 +487,7 @@ export class CacheService {
         return isFirst;
       },
       resumedAtOnce,
+      (shard) => this.#mayProceed(map, shard, atTick),
     );
     for (const ongoing of ready) this.#dispatch(ongoing, now);
   }
@@ -512,7 +512,7 @@ export class CacheService {
 
   /** Nobody answers the requests that wait for other regions. */
   #endInVain(): void {
-    for (const ongoing of this.#parking.take(() => true)) this.#noPrimary(ongoing);
+    for (const ongoing of this.#parking.take()) this.#noPrimary(ongoing);
     for (const ongoing of [...this.#forwards]) {
       if (ongoing.forwarded === undefined) continue;
       if (!this.#node.isCutOffFrom(ongoing.forwarded.to)) continue;
@@ -524,7 +524,7 @@ export class CacheService {
 
   #stop(): void {
     this.#stopped = true;
-    const waiting = [...this.#parking.take(() => true), ...this.#newNamespaces.takeAll()];
+    const waiting = [...this.#parking.take(), ...this.#newNamespaces.takeAll()];
     for (const ongoing of [...this.#forwards, ...waiting]) {
       this.#giveUp(ongoing, "SHUTTING_DOWN", "this node is stopping");
     }

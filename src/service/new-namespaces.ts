@@ -53,7 +53,7 @@ export class NewNamespaces {
   }
 
   takeAll(): readonly RequestContext[] {
-    return [this.#asked, this.#next].flatMap((parking) => parking.take(() => true));
+    return [this.#asked, this.#next].flatMap((parking) => parking.take());
   }
 
   #ask(): void {
@@ -64,7 +64,7 @@ export class NewNamespaces {
     const deadline = after(this.#clock.now(), limits.ownerWaitMs);
     this.#control.read(deadline, (_state, { confirmed }) => {
       this.#isAsking = false;
-      for (const ongoing of this.#asked.take(() => true)) this.#resume(ongoing, confirmed);
+      for (const ongoing of this.#asked.take()) this.#resume(ongoing, confirmed);
     });
   }
 }

@@ -1,9 +1,9 @@
-// Writes that wait until other items have left for them. They have changed nothing yet, so each
-// runs again like a new one, and a shard that changes hands owes them nothing.
+// Writes that wait for eviction to free memory. They have changed nothing yet, so each is retried
+// like a new write, and a change of primary can simply reject them.
 
 import type { Instant } from "../../base/time.js";
 import type { CacheError } from "../../model/cache-error.js";
-import { limits } from "../../model/limits.js";
+import { WaitQueue } from "../../model/wait-queue.js";
 import { movedMeanwhile } from "./refusals.js";
 import type { ShardCall } from "./shard-call.js";
 
@@ -23,46 +23,31 @@ type Waiting = {
 export class RoomWaits {
   /** Grows whenever a write begins to wait. */
   begun = 0;
-  #waiting: Waiting[] = [];
-  #bytes = 0;
+  readonly #waiting = new WaitQueue<Waiting>(({ bytes }) => bytes);
 
   get length(): number {
     return this.#waiting.length;
   }
 
-  /** Returns false when too many wait. */
-  add(one: Waiting): boolean {
-    if (this.#waiting.length >= limits.parkedRequestsMax) return false;
-    if (this.#bytes > 0 && this.#bytes + one.bytes > limits.parkedBytesMax) return false;
-    this.#waiting.push(one);
-    this.#bytes += one.bytes;
+  /** Returns false if the queue is full. */
+  add(write: Waiting): boolean {
+    if (!this.#waiting.add(write)) return false;
     this.begun++;
     return true;
   }
 
-  /** Lets some of them try again. Those that still do not fit wait on, behind the others. */
+  /** Retries the oldest writes. Those that still do not fit rejoin the end of the queue. */
   retry(now: Instant): void {
-    const first = this.#waiting.splice(0, retriesMax);
-    for (const { bytes } of first) this.#bytes -= bytes;
-    for (const { call, again } of first) {
+    for (const { call, again } of this.#waiting.take(undefined, retriesMax)) {
       if (!again({ ...call, now })) call.respond({ ok: false, error: movedMeanwhile() });
     }
   }
 
-  /** Ends those whose time is over. */
+  /** Fails the writes whose deadline has passed or whose caller has left. */
   expire(now: Instant): void {
-    for (const one of this.#takeAll()) {
-      const { call, error } = one;
-      if (call.deadline <= now || call.isWanted?.() === false) call.respond({ ok: false, error });
-      else this.add(one);
-    }
-  }
-
-  #takeAll(): Waiting[] {
-    const waiting = this.#waiting;
-    if (waiting.length === 0) return waiting;
-    this.#waiting = [];
-    this.#bytes = 0;
-    return waiting;
+    if (this.length === 0) return;
+    const isOver = ({ call }: Waiting): boolean =>
+      call.deadline <= now || call.isWanted?.() === false;
+    for (const { call, error } of this.#waiting.take(isOver)) call.respond({ ok: false, error });
   }
 }
