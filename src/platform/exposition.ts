@@ -1,5 +1,5 @@
-// Writes metrics that were counted elsewhere in Prometheus's text format. With a thousand
-// namespaces these are a hundred thousand lines, so they are written in slices.
+// Writes metrics in Prometheus's text format. A thousand namespaces produce a hundred thousand
+// lines, so it yields to the event loop between slices.
 
 import { type Latencies, latencyBuckets, latencyFrom } from "../base/latencies.js";
 import type { MetricLabels } from "../ports/metrics.js";

@@ -1,14 +1,15 @@
-// Implements the port `Metrics` with prom-client, in its own registry.
+// The `Metrics` port for Prometheus. `exposition` writes all of Holdfast's metrics; prom-client
+// adds those of the Node.js process.
 
-import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from "prom-client";
+import { collectDefaultMetrics, Registry } from "prom-client";
 import type { MetricLabels, Metrics } from "../ports/metrics.js";
 import { type DurationRow, exposition, type Family, type Row } from "./exposition.js";
 import { metricHelp, plainTotals } from "./metric-help.js";
 
-/** Upper bounds of the histogram buckets in milliseconds: from a local read to a slow failover. */
-const bucketsMs = [0.1, 0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1000, 2500, 5000];
+type Series = { readonly labels: MetricLabels; value: number };
 
-type Metric = Counter<string> | Gauge<string> | Histogram<string>;
+/** A metric that is counted here. Its series are keyed by their label values. */
+type Counted = { readonly labelNames: readonly string[]; readonly series: Map<string, Series> };
 
 /** A metric that is counted elsewhere. */
 type ShownMetric = {
@@ -20,16 +21,12 @@ type ShownMetric = {
 /** Metrics are created on first use. That use also fixes their label names. */
 export class PrometheusMetrics implements Metrics {
   readonly #registry = new Registry();
-  readonly #metrics = new Map<string, { readonly metric: Metric; readonly labels: string[] }>();
-
-  /** What is counted elsewhere. */
-  readonly #shown = new Map<string, Family>();
-  readonly #durations: (() => Family)[] = [];
+  readonly #counted = new Map<string, Counted>();
+  /** Each metric's current rows, by name. */
+  readonly #families = new Map<string, () => Family>();
   #isProcessWatched = false;
 
-  /** @param labels added to every metric, for example the node's id */
-  constructor(labels: MetricLabels = {}) {
-    this.#registry.setDefaultLabels(labels);
+  constructor() {
     for (const name of plainTotals) this.count(name, 0);
   }
 
@@ -45,7 +42,7 @@ export class PrometheusMetrics implements Metrics {
     this.#watchProcess();
     const isShown = ({ namespace }: MetricLabels): boolean =>
       namespace === undefined || seen === undefined || seen.has(String(namespace));
-    const families = [...this.#shown.values(), ...this.#durations.map((family) => family())];
+    const families = [...this.#families.values()].map((family) => family());
     const own = Buffer.from(`${await this.#registry.metrics()}\n`);
     return Buffer.concat([own, await exposition(families, isShown)]);
   }
@@ -56,18 +53,11 @@ export class PrometheusMetrics implements Metrics {
   }
 
   count(name: string, amount = 1, labels: MetricLabels = {}): void {
-    const { metric, values } = this.#metric("counter", name, labels);
-    if (metric instanceof Counter) metric.inc(values, amount);
+    this.#series("counter", name, labels).value += amount;
   }
 
   gauge(name: string, value: number, labels: MetricLabels = {}): void {
-    const { metric, values } = this.#metric("gauge", name, labels);
-    if (metric instanceof Gauge) metric.set(values, value);
-  }
-
-  observe(name: string, milliseconds: number, labels: MetricLabels = {}): void {
-    const { metric, values } = this.#metric("histogram", name, labels);
-    if (metric instanceof Histogram) metric.observe(values, milliseconds);
+    this.#series("gauge", name, labels).value = value;
   }
 
   /**
@@ -75,13 +65,13 @@ export class PrometheusMetrics implements Metrics {
    * @param kind a counter's values are totals that were counted elsewhere
    */
   show({ name, kind, help = metricHelp[name] ?? name }: ShownMetric, rows: readonly Row[]): void {
-    this.#shown.set(name, { name, kind, help, rows });
+    this.#families.set(name, () => ({ name, kind, help, rows }));
   }
 
   /** Adds a histogram in seconds of durations that are counted elsewhere. */
   addDurations(name: string, rows: () => Iterable<DurationRow>): void {
     const help = metricHelp[name] ?? name;
-    this.#durations.push(() => ({ name, kind: "histogram", help, rows: rows() }));
+    this.#families.set(name, () => ({ name, kind: "histogram", help, rows: rows() }));
   }
 
   /**
@@ -93,28 +83,23 @@ export class PrometheusMetrics implements Metrics {
     collectDefaultMetrics({ register: this.#registry });
   }
 
-  /** The metric of this name, and the given labels that it has. */
-  #metric(
-    kind: "counter" | "gauge" | "histogram",
-    name: string,
-    labels: MetricLabels,
-  ): { metric: Metric; values: MetricLabels } {
-    const present = this.#metrics.get(name);
-    if (present !== undefined) {
-      const values: Record<string, string> = {};
-      for (const label of present.labels) values[label] = labels[label] ?? "";
-      return { metric: present.metric, values };
+  #series(kind: "counter" | "gauge", name: string, given: MetricLabels): Series {
+    const { labelNames, series } = this.#counted.get(name) ?? this.#register(kind, name, given);
+    const key = labelNames.map((label) => given[label] ?? "").join("\0");
+    let found = series.get(key);
+    if (found === undefined) {
+      const labels = Object.fromEntries(labelNames.map((label) => [label, given[label] ?? ""]));
+      found = { labels, value: 0 };
+      series.set(key, found);
     }
-    const labelNames = Object.keys(labels);
+    return found;
+  }
+
+  #register(kind: "counter" | "gauge", name: string, labels: MetricLabels): Counted {
+    const counted: Counted = { labelNames: Object.keys(labels), series: new Map() };
     const help = metricHelp[name] ?? name;
-    const base = { name, help, labelNames, registers: [this.#registry] };
-    const metric =
-      kind === "counter"
-        ? new Counter(base)
-        : kind === "gauge"
-          ? new Gauge(base)
-          : new Histogram({ ...base, buckets: bucketsMs });
-    this.#metrics.set(name, { metric, labels: labelNames });
-    return { metric, values: labels };
+    this.#counted.set(name, counted);
+    this.#families.set(name, () => ({ name, kind, help, rows: counted.series.values() }));
+    return counted;
   }
 }

@@ -72,7 +72,7 @@ describe("an outage", () => {
       self: primary,
       clock: { now: () => instant(now), wall: () => now },
       logger: log,
-      metrics: { count: () => undefined, gauge: () => undefined, observe: () => undefined },
+      metrics: { count: () => undefined, gauge: () => undefined },
       state: () => machine.state,
       shards: () => ({ reports: () => ({ reports: [], released: [] }) }) as unknown as ShardTable,
       origins: new Origins(new Random(1)),

@@ -92,7 +92,7 @@ export function loneDriver(parts: Partial<ShardDriverOptions>): ShardDriver {
     self,
     store: createCacheEngine().open(shardId(0)),
     settings: defaultSettings,
-    metrics: { count: () => undefined, gauge: () => undefined, observe: () => undefined },
+    metrics: { count: () => undefined, gauge: () => undefined },
     trims: { left: 2000 },
     roomWaits: new RoomWaits(),
     pacer: new CatchUpPacer(),

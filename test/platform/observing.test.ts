@@ -24,16 +24,17 @@ it("writes one JSON line an event, with its fields, into a file it makes", async
   rmSync(directory, { recursive: true });
 });
 
-it("exposes counters, gauges and histograms with the labels of their first use", async () => {
-  const metrics = new PrometheusMetrics({ node: "n1" });
+it("exposes counters and gauges with the labels of their first use", async () => {
+  const metrics = new PrometheusMetrics();
   metrics.count("holdfast_things_total", 2, { kind: "a" });
   metrics.count("holdfast_things_total", 1, { kind: "a", unknown: "ignored" });
   metrics.gauge("holdfast_level", 7);
-  metrics.observe("holdfast_wait_ms", 3);
+  metrics.count("holdfast_things_total", 1, { kind: 'b"\n' });
   const text = await metrics.text();
-  expect(text).toContain('holdfast_things_total{kind="a",node="n1"} 3');
-  expect(text).toContain('holdfast_level{node="n1"} 7');
-  expect(text).toContain('holdfast_wait_ms_bucket{le="5",node="n1"} 1');
+  expect(text).toContain('holdfast_things_total{kind="a"} 3');
+  expect(text).toContain("# TYPE holdfast_level gauge\nholdfast_level 7");
+  expect(text).toContain('holdfast_things_total{kind="b\\"\\n"} 1');
+  expect(text).toMatch(/^process_cpu_seconds_total /m);
 });
 
 it("forgets the rows of what is gone, and types totals that were counted elsewhere", async () => {

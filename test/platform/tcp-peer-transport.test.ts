@@ -43,7 +43,6 @@ class DropMetrics implements Metrics {
     this.dropped.set(reason, (this.dropped.get(reason) ?? 0) + amount);
   }
   gauge(): void {}
-  observe(): void {}
 }
 
 type Node = {

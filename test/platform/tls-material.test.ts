@@ -44,7 +44,7 @@ async function watched(): Promise<TlsMaterial> {
     gauge = value;
   };
   const none = (): void => undefined;
-  material.watch({ logger, metrics: { count: none, observe: none, gauge: keep } });
+  material.watch({ logger, metrics: { count: none, gauge: keep } });
   return material;
 }
 

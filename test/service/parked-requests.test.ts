@@ -80,7 +80,7 @@ function stand() {
     bootId: "1".repeat(32),
     clock,
     calls,
-    metrics: { count: () => undefined, gauge: () => undefined, observe: () => undefined },
+    metrics: { count: () => undefined, gauge: () => undefined },
     map: () => map,
     state: { clusterVersion: 1 },
     shard: () => undefined,

@@ -2,7 +2,7 @@
 
 import type { MetricLabels, Metrics } from "../../../src/ports/metrics.js";
 
-/** Keeps counters only; a run does not need gauges and histograms. */
+/** Keeps counters only; a run does not need gauges. */
 export class SimMetrics implements Metrics {
   readonly #counters = new Map<string, number>();
 
@@ -12,8 +12,6 @@ export class SimMetrics implements Metrics {
   }
 
   gauge(): void {}
-
-  observe(): void {}
 
   /** A counter by its name, with any label values in braces. */
   value(name: string): number {
