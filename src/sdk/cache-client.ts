@@ -10,10 +10,9 @@ import { SlotSequences } from "../model/slot-sequences.js";
 import { AdminClient } from "./admin/admin-client.js";
 import { ChannelPool, type ChannelPoolParts, channelTo } from "./call/channel-pool.js";
 import { Detours } from "./call/detours.js";
-import { Isolation } from "./call/isolation.js";
 import { NodeHealth } from "./call/node-health.js";
 import { NodeStreams } from "./call/node-streams.js";
-import { Outage, unlessOut } from "./call/outage.js";
+import { ClusterReachability, unlessDown } from "./call/reachability.js";
 import { dataBackoff, RetryBudget, slowBackoff } from "./call/retry-policy.js";
 import { SecureChannels } from "./call/secure-channel.js";
 import { Turn } from "./call/turn.js";
@@ -115,8 +114,7 @@ export class CacheClient implements AsyncDisposable {
   readonly #events = new Events();
   readonly #router: Router;
   readonly #topology: TopologyWatcher;
-  readonly #outage: Outage;
-  readonly #isolation: Isolation;
+  readonly #reachability: ClusterReachability;
   readonly #measured: MeasuredRegion;
   readonly #own = new SlotSequences();
   readonly #underWay = new UnderWay();
@@ -170,16 +168,15 @@ export class CacheClient implements AsyncDisposable {
     this.#topology = topology;
     this.#near = settings.near && nearCacheOf(settings.near, settings.name, pool, router);
     this.#hot = this.#hotKeysOf(pool, router);
-    const outage = new Outage({ health: this.#health, now, ask: () => topology.fetch() });
-    this.#outage = outage;
     const answers = async (address: string): Promise<boolean> =>
       (await pingMs({ pool, now }, address, answerMsMax)) !== undefined;
     const detours = new Detours({ now, answers });
-    const isolation = new Isolation({ health: this.#health, now, nodes: router, answers, detours });
-    this.#isolation = isolation;
+    const probing = { now, nodes: router, askAny: () => topology.fetch(), answers, detours };
+    const reachability = new ClusterReachability({ health: this.#health, ...probing });
+    this.#reachability = reachability;
     const onRegion = (region: string) => router.moveTo(region);
     this.#measured = new MeasuredRegion({ pool, now, configured: settings.region, onRegion });
-    const shared = { pool, router, settings, now, sleep, outage };
+    const shared = { pool, router, settings, now, sleep, reachability };
     this.#parts = {
       router,
       settings,
@@ -192,14 +189,13 @@ export class CacheClient implements AsyncDisposable {
       telemetry,
       watch: new CallWatch(this.#events, telemetry),
       budget: new RetryBudget({ now: now() }),
-      outage,
-      isolation,
+      reachability,
       detours,
       own: this.#own,
       backoff: dataBackoff,
       fallback: new Fallback(),
       underWay: this.#underWay,
-      invalidator: new Invalidator({ ...shared, isolation, detours, backoff: slowBackoff }),
+      invalidator: new Invalidator({ ...shared, detours, backoff: slowBackoff }),
       keys: new KeyScanner({ ...shared, backoff: slowBackoff }),
     };
     this.admin = new AdminClient({ ...shared, backoff: slowBackoff });
@@ -360,9 +356,9 @@ export class CacheClient implements AsyncDisposable {
     tagList(tags, Number.POSITIVE_INFINITY);
     const { timeoutMs = this.#settings.timeoutMs, signal } = options;
     const deadline = now() + timeoutMs;
-    const guard = { outage: this.#outage, now, sleep };
+    const guard = { reachability: this.#reachability, now, sleep };
     const ask = () => this.admin.namespaces({ timeoutMs, signal });
-    const namespaces = tags.length === 0 ? [] : await unlessOut(guard, signal, ask);
+    const namespaces = tags.length === 0 ? [] : await unlessDown(guard, signal, ask);
     return inEach(
       namespaces.map(({ name }) => name),
       (name) => {
@@ -394,8 +390,7 @@ export class CacheClient implements AsyncDisposable {
     this.#near?.close();
     clearInterval(this.#hotTicks);
     this.#hot.close();
-    this.#outage.end();
-    this.#isolation.end();
+    this.#reachability.close();
     this.#topology.close();
     this.#streams.close();
     this.#pool.close();

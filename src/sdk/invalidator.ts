@@ -8,8 +8,7 @@ import { limits } from "../model/limits.js";
 import { slotOf } from "../model/slot.js";
 import { failureOf } from "./call/call-failure.js";
 import type { Detours } from "./call/detours.js";
-import type { Isolation } from "./call/isolation.js";
-import { type GuardParts, unlessOut } from "./call/outage.js";
+import { type GuardParts, unlessDown } from "./call/reachability.js";
 import { type BackoffOptions, nextDelay } from "./call/retry-policy.js";
 import { type CallPool, callUnary } from "./call/unary-call.js";
 import { type CallOptions, checkCallOptions, tellRetry, timeoutOf } from "./call-options.js";
@@ -26,7 +25,6 @@ export type InvalidatorParts = GuardParts & {
   readonly pool: CallPool;
   readonly router: Router;
   readonly backoff: BackoffOptions;
-  readonly isolation?: Pick<Isolation, "entry" | "refused">;
   readonly detours?: Pick<Detours, "to" | "toAny" | "failed">;
   readonly settings: { readonly timeoutMs: number; readonly attemptsMax: number };
 };
@@ -91,7 +89,7 @@ export class Invalidator {
     options: InvalidateOptions,
   ): Promise<Receipt> {
     checkInvalidateOptions(options);
-    return unlessOut(this.#parts, options.signal, () => this.#all(namespace, targets, options));
+    return unlessDown(this.#parts, options.signal, () => this.#all(namespace, targets, options));
   }
 
   async #all(
@@ -136,8 +134,8 @@ export class Invalidator {
    * region is cut off, it is the node that answers for the region.
    */
   #addressFor(key: Uint8Array | undefined, tried: ReadonlySet<string>): string {
-    const { router, now, isolation, detours } = this.#parts;
-    if (tried.size === 0 && isolation?.entry !== undefined) return isolation.entry;
+    const { router, now, reachability, detours } = this.#parts;
+    if (tried.size === 0 && reachability.entry !== undefined) return reachability.entry;
     const primary = key && router.primaryAddress(router.shardOf(slotOf(key)));
     const leads = (address: string): boolean =>
       router.map.shards.some((shard) => router.primaryAddress(shard) === address);
@@ -153,7 +151,7 @@ export class Invalidator {
     deadline: number,
     sleep: InvalidatorParts["sleep"],
   ): Promise<Receipt> {
-    const { pool, now, settings, backoff, isolation, detours } = this.#parts;
+    const { pool, now, settings, backoff, reachability, detours } = this.#parts;
     const wait = waits[options.wait ?? "in-sync"];
     const mode = options.soft ? Mode.SOFT : Mode.HARD;
     const patience = wait > waits["in-sync"] ? everybodyTimeoutMs : tryTimeoutMs;
@@ -173,7 +171,7 @@ export class Invalidator {
         if (error.retryable) detours?.failed(address);
         if (error.outcome === "indeterminate") uncertain = true;
         const isCutOff = failureOf(error)?.isCutOff === true;
-        if (isCutOff && isolation?.refused(address)) throw final(error, uncertain);
+        if (isCutOff && reachability.refused(address)) throw final(error, uncertain);
         const question = { attempt, attemptsMax: settings.attemptsMax, now: now(), deadline };
         const again = error.retryable && failureOf(error) !== undefined;
         const delay = again && !options.signal?.aborted ? nextDelay(question, backoff) : undefined;

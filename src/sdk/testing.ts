@@ -15,6 +15,7 @@ import type { Cache } from "./cache-client.js";
 import type { Attempt } from "./call/attempt.js";
 import { unbegunError, unreadableError } from "./call/call-failure.js";
 import { NodeHealth } from "./call/node-health.js";
+import { alwaysReachable } from "./call/reachability.js";
 import { dataBackoff, RetryBudget } from "./call/retry-policy.js";
 import { UnderWay } from "./call/under-way.js";
 import { bytes, type Codec } from "./codec.js";
@@ -69,7 +70,7 @@ export class FakeCache implements Cache {
       streams: { submit: (attempt) => this.#answer(attempt), cancel: () => undefined },
       identities: new IdentitySource(clientId(node)),
       budget: new RetryBudget(),
-      outage: { isOn: false, failed: () => undefined },
+      reachability: alwaysReachable,
       backoff: dataBackoff,
       fallback: new Fallback(),
       underWay: this.#underWay,

@@ -7,6 +7,7 @@ import { IdentitySource } from "../../src/model/identity-source.js";
 import { clientId, epoch, shardId, slot } from "../../src/model/ids.js";
 import type { Attempt } from "../../src/sdk/call/attempt.js";
 import { NodeHealth } from "../../src/sdk/call/node-health.js";
+import { alwaysReachable } from "../../src/sdk/call/reachability.js";
 import { dataBackoff, RetryBudget } from "../../src/sdk/call/retry-policy.js";
 import { Events } from "../../src/sdk/events.js";
 import { FakeStore } from "../../src/sdk/fake-store.js";
@@ -54,7 +55,7 @@ it("who asks after an invalidation is not given what was read before it", async 
     streams: { submit, cancel: () => undefined },
     identities: new IdentitySource(clientId("c")),
     budget: new RetryBudget(),
-    outage: { isOn: false, failed: () => undefined },
+    reachability: alwaysReachable,
     backoff: dataBackoff,
     fallback: new Fallback(),
     settings: { timeoutMs: 5000, tryTimeoutMs: 600, attemptsMax: 1 },

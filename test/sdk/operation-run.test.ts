@@ -6,6 +6,7 @@ import type { Attempt } from "../../src/sdk/call/attempt.js";
 import { unsentError } from "../../src/sdk/call/call-failure.js";
 import { NodeHealth } from "../../src/sdk/call/node-health.js";
 import { OperationRun } from "../../src/sdk/call/operation-run.js";
+import { alwaysReachable } from "../../src/sdk/call/reachability.js";
 import { dataBackoff, RetryBudget } from "../../src/sdk/call/retry-policy.js";
 import { Events } from "../../src/sdk/events.js";
 import { CacheError } from "../../src/sdk/index.js";
@@ -26,7 +27,7 @@ it("sends nothing once its caller was told that it is refused", async () => {
     streams: { submit, cancel: () => undefined },
     identities: new IdentitySource(clientId("c")),
     budget: new RetryBudget(),
-    outage: { isOn: false, failed: () => undefined },
+    reachability: alwaysReachable,
     events: new Events(),
     backoff: dataBackoff,
     settings: { timeoutMs: 5000, tryTimeoutMs: 600, attemptsMax: 100 },

@@ -8,7 +8,7 @@ import type { Attempt } from "../../src/sdk/call/attempt.js";
 import { silentError, unsentError } from "../../src/sdk/call/call-failure.js";
 import type { ChannelPool } from "../../src/sdk/call/channel-pool.js";
 import { NodeHealth } from "../../src/sdk/call/node-health.js";
-import { Outage } from "../../src/sdk/call/outage.js";
+import { ClusterReachability } from "../../src/sdk/call/reachability.js";
 import { dataBackoff, RetryBudget, slowBackoff } from "../../src/sdk/call/retry-policy.js";
 import { Events } from "../../src/sdk/events.js";
 import { type CacheError, text } from "../../src/sdk/index.js";
@@ -52,13 +52,19 @@ class World {
     now,
     sleep,
   });
-  readonly outage = new Outage({ health: this.health, now, ask: () => this.topology.fetch() });
+  readonly reachability = new ClusterReachability({
+    health: this.health,
+    now,
+    nodes: this.router,
+    askAny: () => this.topology.fetch(),
+    answers: async () => this.isUp,
+  });
   readonly items: NamespaceClient<string>;
 
   constructor() {
     const settings = { timeoutMs: 5000, tryTimeoutMs: 600, attemptsMax: 100 };
-    const { pool, router, outage } = this;
-    const shared = { pool, router, outage, settings, now };
+    const { pool, router, reachability } = this;
+    const shared = { pool, router, reachability, settings, now };
     this.items = new NamespaceClient("default", text, {
       ...shared,
       streams: { submit: (attempt) => this.#answer(attempt), cancel: () => undefined },
@@ -108,7 +114,7 @@ beforeEach(() => {
 });
 
 afterEach(() => {
-  world.outage.end();
+  world.reachability.close();
   vi.useRealTimers();
 });
 
@@ -153,18 +159,18 @@ it("learns from short operations too, all together", async () => {
 });
 
 it("does not take one silent node, or a refusal, for an outage", async () => {
-  const { outage, health } = world;
+  const { reachability, health } = world;
   health.answered("b:1", now());
   const startedAt = now();
   await vi.advanceTimersByTimeAsync(3000);
   health.answered("b:1", now());
-  outage.failed(startedAt, silentError("a:1 did not answer"));
-  expect(outage.isOn).toBe(false);
+  reachability.failed(startedAt, silentError("a:1 did not answer"));
+  expect(reachability.isDown).toBe(false);
   await vi.advanceTimersByTimeAsync(3000);
-  outage.failed(now() - 2000, new Error("the caller's own"));
-  expect(outage.isOn).toBe(false);
-  outage.failed(now() - 2000, silentError("a:1 did not answer"));
-  expect(outage.isOn).toBe(true);
+  reachability.failed(now() - 2000, new Error("the caller's own"));
+  expect(reachability.isDown).toBe(false);
+  reachability.failed(now() - 2000, silentError("a:1 did not answer"));
+  expect(reachability.isDown).toBe(true);
 });
 
 it("connects to a cluster that starts later than the application", async () => {

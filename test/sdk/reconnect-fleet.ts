@@ -13,6 +13,7 @@ import { ChannelPool } from "../../src/sdk/call/channel-pool.js";
 import { NodeHealth } from "../../src/sdk/call/node-health.js";
 import type { Operation } from "../../src/sdk/call/operation.js";
 import { OperationRun } from "../../src/sdk/call/operation-run.js";
+import { alwaysReachable } from "../../src/sdk/call/reachability.js";
 import { dataBackoff, RetryBudget } from "../../src/sdk/call/retry-policy.js";
 import type { RunParts } from "../../src/sdk/call/run-parts.js";
 import { Events } from "../../src/sdk/events.js";
@@ -156,7 +157,7 @@ export class SimulatedClient {
       streams: { submit: (attempt) => this.#submit(attempt), cancel: () => undefined },
       identities: new IdentitySource(clientId("c")),
       budget: new RetryBudget(),
-      outage: { isOn: false, failed: () => undefined },
+      reachability: alwaysReachable,
       events: new Events(),
       backoff: dataBackoff,
       settings: { timeoutMs: 5000, tryTimeoutMs: 600, attemptsMax: 100 },

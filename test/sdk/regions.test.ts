@@ -17,9 +17,9 @@ import { SlotSequences } from "../../src/model/slot-sequences.js";
 import type { Attempt } from "../../src/sdk/call/attempt.js";
 import { errorOfMessage } from "../../src/sdk/call/call-failure.js";
 import { Detours } from "../../src/sdk/call/detours.js";
-import { Isolation } from "../../src/sdk/call/isolation.js";
 import { NodeHealth } from "../../src/sdk/call/node-health.js";
 import { OperationRun } from "../../src/sdk/call/operation-run.js";
+import { alwaysReachable, ClusterReachability } from "../../src/sdk/call/reachability.js";
 import { dataBackoff, RetryBudget } from "../../src/sdk/call/retry-policy.js";
 import { Events } from "../../src/sdk/events.js";
 import { type ReadMode, text } from "../../src/sdk/index.js";
@@ -37,6 +37,8 @@ const member = (id: string) => ({ node: nodeId(id), incarnation: incarnation(1) 
 
 type Asked = { readonly at: string; readonly operation: cache.v1.SessionOperation };
 type Answer = cache.v1.SessionResult.$Properties | "cut off" | "silent";
+
+const askAny = async () => undefined;
 
 /** A client in region `us` of a cluster whose only shard is led from `eu`. */
 class World {
@@ -85,8 +87,14 @@ class World {
       streams: { submit: (attempt) => this.#take(attempt), cancel: () => undefined },
       identities: new IdentitySource(clientId("c")),
       budget: new RetryBudget(),
-      outage: { isOn: false, failed: () => undefined },
-      isolation: new Isolation({ health, now, nodes: router, answers, detours }),
+      reachability: new ClusterReachability({
+        health,
+        now,
+        nodes: router,
+        askAny,
+        answers,
+        detours,
+      }),
       detours,
       own: new SlotSequences(),
       backoff: dataBackoff,
@@ -212,7 +220,8 @@ it("asks all other nodes together once a node says that it is cut off", async ()
   const others = ["eu1:1", "eu2:1", "ap1:1"];
   for (const reachable of [[], ["ap1:1"]]) {
     const asked: string[] = [];
-    const isolation = new Isolation({
+    const reachability = new ClusterReachability({
+      askAny,
       health: new NodeHealth(),
       now: () => 1000,
       nodes: { addresses: ["us1:1", ...others], nearby: [], elsewhere: others },
@@ -221,17 +230,18 @@ it("asks all other nodes together once a node says that it is cut off", async ()
         return reachable.includes(address);
       },
     });
-    expect(isolation.refused("us1:1")).toBe(false);
+    expect(reachability.refused("us1:1")).toBe(false);
     expect(asked).toEqual(others);
     await vi.advanceTimersByTimeAsync(0);
-    expect(isolation.refused("us1:1")).toBe(reachable.length === 0);
-    isolation.end();
+    expect(reachability.refused("us1:1")).toBe(reachable.length === 0);
+    reachability.close();
   }
 });
 
 it("believes the nodes of its region at once, and no longer once another one answers", async () => {
   for (const isReachable of [false, true]) {
-    const isolation = new Isolation({
+    const reachability = new ClusterReachability({
+      askAny,
       health: new NodeHealth(),
       now: () => 1000,
       nodes: {
@@ -241,18 +251,19 @@ it("believes the nodes of its region at once, and no longer once another one ans
       },
       answers: async () => isReachable,
     });
-    expect(isolation.refused("us1:1")).toBe(false);
-    expect(isolation.refused("us2:1")).toBe(true);
+    expect(reachability.refused("us1:1")).toBe(false);
+    expect(reachability.refused("us2:1")).toBe(true);
     await vi.advanceTimersByTimeAsync(0);
-    expect(isolation.refused("us1:1")).toBe(!isReachable);
-    isolation.end();
+    expect(reachability.refused("us1:1")).toBe(!isReachable);
+    reachability.close();
   }
 });
 
 it("takes no answer of its own region for one from elsewhere", async () => {
   const nearby = ["us1:1", "us2:1", "us3:1"];
   const asked: string[] = [];
-  const isolation = new Isolation({
+  const reachability = new ClusterReachability({
+    askAny,
     health: new NodeHealth(),
     now: () => 1000,
     nodes: { addresses: [...nearby, "eu1:1"], nearby, elsewhere: ["eu1:1"] },
@@ -261,13 +272,13 @@ it("takes no answer of its own region for one from elsewhere", async () => {
       return address !== "eu1:1";
     },
   });
-  expect(isolation.refused("us1:1")).toBe(false);
-  expect(isolation.undecided).toBe("us2:1");
+  expect(reachability.refused("us1:1")).toBe(false);
+  expect(reachability.undecided).toBe("us2:1");
   await vi.advanceTimersByTimeAsync(0);
-  expect(isolation.refused("us2:1")).toBe(false);
-  expect(isolation.refused("us3:1")).toBe(true);
+  expect(reachability.refused("us2:1")).toBe(false);
+  expect(reachability.refused("us3:1")).toBe(true);
   expect(asked).toEqual(["eu1:1"]);
-  isolation.end();
+  reachability.close();
 });
 
 it("learns the way round a dead link, and returns once the primary answers", async () => {
@@ -336,15 +347,15 @@ it("sends no read abroad once all nodes of its region have said that it is cut o
 
 it("expects no answer to a read abroad once its region is known to be cut off", () => {
   const { router } = new World("bounded");
-  const isolation = { entry: undefined as string | undefined };
+  const reachability = { entry: undefined as string | undefined };
   const inVain = (address: string, anyCopy: boolean) => {
-    const parts = { router, isolation, settings: { timeoutMs: 5000 }, now: () => 0 };
+    const parts = { router, reachability, settings: { timeoutMs: 5000 }, now: () => 0 };
     const silent = () => undefined;
     const run = new OperationRun(parts as never, { anyCopy } as never, {}, silent, silent);
     return run.isInVain({ address } as Attempt);
   };
   expect(inVain("eu1:1", true)).toBe(false);
-  isolation.entry = "us1:1";
+  reachability.entry = "us1:1";
   const all = [inVain("eu1:1", true), inVain("us1:1", true), inVain("eu1:1", false)];
   expect(all).toEqual([true, false, false]);
 });
@@ -373,7 +384,7 @@ it("sends reads of a hot key to the copy near by, not to a neighbour that must a
       cancel: () => undefined,
       openAt: (address: string) => (address === "us1:1" ? 9 : 0),
     },
-    outage: { isOn: false, failed: () => undefined },
+    reachability: alwaysReachable,
     settings: { timeoutMs: 5000, tryTimeoutMs: 600, attemptsMax: 100 },
     now: () => now,
   };

@@ -4,15 +4,14 @@
 import { epoch } from "../../model/ids.js";
 import type { FailedTry, Route, Router } from "../map/router.js";
 import type { Detours } from "./detours.js";
-import type { Isolation } from "./isolation.js";
 import type { NodeStreams } from "./node-streams.js";
 import type { Operation } from "./operation.js";
+import type { Reachability } from "./reachability.js";
 
 export type RouteParts = {
   readonly router: Router;
   readonly streams: Partial<Pick<NodeStreams, "openAt">>;
-  readonly isolation?: Pick<Isolation, "entry" | "refused" | "end"> &
-    Partial<Pick<Isolation, "undecided">>;
+  readonly reachability: Reachability;
   readonly detours?: Pick<Detours, "isEmpty" | "to" | "noteDetour" | "failed">;
 };
 
@@ -66,12 +65,12 @@ function copyRoute(
 }
 
 /** While the region is cut off, its own nodes notice first when it no longer is. */
-function entryOf({ isolation }: RouteParts, past: Past): string | undefined {
+function entryOf({ reachability }: RouteParts, past: Past): string | undefined {
   // After a node near by that is cut off, another one there: those elsewhere may be silent.
-  if (past.isCutOffThere) return isolation?.undecided ?? isolation?.entry;
-  const address = isolation?.entry;
+  if (past.isCutOffThere) return reachability.undecided ?? reachability.entry;
+  const address = reachability.entry;
   if (address === undefined || past.lastAddress !== address) return address;
   // The entry did not answer either. Silence elsewhere says nothing against it.
-  isolation?.end();
+  reachability.endPartition();
   return undefined;
 }

@@ -66,7 +66,7 @@ export class OperationRun<Result> implements AttemptOwner, Run {
     const { signal } = this.options;
     if (signal !== undefined) this.heed(signal);
     if (this.over) return;
-    if (parts.outage.isOn) this.troubled().rest();
+    if (parts.reachability.isDown) this.troubled().rest();
     else {
       const route = nextRoute(parts, this.operation, noPast, startedAt);
       parts.streams.submit(this.attempt(route, startedAt, 1));
@@ -84,11 +84,11 @@ export class OperationRun<Result> implements AttemptOwner, Run {
   }
 
   answered({ address }: Attempt, result: unknown): void {
-    const { router, budget, isolation, detours } = this.parts;
+    const { router, budget, reachability, detours } = this.parts;
     const { slot, anyCopy } = this.operation;
     this.span?.answeredBy(address);
     // Only a primary's answer shows that the region is not cut off.
-    if (isolation?.entry !== undefined && !anyCopy) isolation.end();
+    if (reachability.entry !== undefined && !anyCopy) reachability.endPartition();
     router.answered(slot);
     this.retries?.answeredBy(address);
     // Reads near by take no detour, but must end one that is over: the next cut may take it, too.
@@ -119,8 +119,8 @@ export class OperationRun<Result> implements AttemptOwner, Run {
 
   /** A read that left the region just before it was known to be cut off. A write may yet count. */
   isInVain({ address }: Attempt): boolean {
-    const { isolation, router } = this.parts;
-    if (isolation?.entry === undefined || this.operation.anyCopy !== true) return false;
+    const { reachability, router } = this.parts;
+    if (reachability.entry === undefined || this.operation.anyCopy !== true) return false;
     return router.elsewhere.includes(address);
   }
 
@@ -128,7 +128,7 @@ export class OperationRun<Result> implements AttemptOwner, Run {
     if (this.over) return;
     const retries = this.troubled();
     this.end();
-    this.parts.outage.failed(this.startedAt, failure);
+    this.parts.reachability.failed(this.startedAt, failure);
     this.reject(retries.finalError(failure));
   }
 

@@ -13,7 +13,7 @@ import { failureOf, outageError, silentError } from "./call-failure.js";
 import { finalError } from "./final-error.js";
 import { detourOf, nextRoute, type Past } from "./next-route.js";
 import type { Operation } from "./operation.js";
-import { restMs } from "./outage.js";
+import { outageWaitMs } from "./reachability.js";
 import { nextDelay } from "./retry-policy.js";
 import type { Run, RunParts } from "./run-parts.js";
 
@@ -67,10 +67,10 @@ export class Retries implements Past {
     this.#next = setTimeout(
       () => {
         this.#next = undefined;
-        if (this.#parts.outage.isOn) this.#run.fail(outageError());
+        if (this.#parts.reachability.isDown) this.#run.fail(outageError());
         else this.#attempt();
       },
-      Math.min(restMs, this.#startBy - this.#run.startedAt),
+      Math.min(outageWaitMs, this.#startBy - this.#run.startedAt),
     );
   }
 
@@ -139,7 +139,7 @@ export class Retries implements Past {
 
   /** Whether no other node can help, after one has said that it is cut off. */
   #isIsolatedAt({ address }: Attempt): boolean {
-    return this.#parts.isolation?.refused(address) ?? false;
+    return this.#parts.reachability.refused(address);
   }
 
   /**

@@ -10,14 +10,12 @@ import type { Attempt } from "./attempt.js";
 import type { RouteParts } from "./next-route.js";
 import type { NodeStreams } from "./node-streams.js";
 import type { Operation } from "./operation.js";
-import type { Outage } from "./outage.js";
 import type { BackoffOptions, RetryBudget } from "./retry-policy.js";
 
 export type RunParts = RouteParts & {
   readonly streams: Pick<NodeStreams, "submit" | "cancel">;
   readonly identities: Pick<IdentitySource, "conclude">;
   readonly budget: RetryBudget;
-  readonly outage: Pick<Outage, "isOn" | "failed">;
   readonly events: Pick<Events, "emit">;
   /** undefined = nobody traces the client's calls. */
   readonly telemetry?: Pick<Telemetry, "current"> | undefined;

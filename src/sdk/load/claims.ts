@@ -101,7 +101,7 @@ export class Claims<Value> {
     const { nearby, parts } = this.#home;
     const timeoutMs = Math.min(parts.settings.timeoutMs, question.settings.hardMs);
     const reading =
-      waitMs === 0 && !parts.outage.isOn ? nearby(question.key, timeoutMs) : undefined;
+      waitMs === 0 && !parts.reachability.isDown ? nearby(question.key, timeoutMs) : undefined;
     if (reading === undefined) return this.#askPrimary(question, waitMs);
     return this.#afterNearby(question, reading);
   }
@@ -118,9 +118,9 @@ export class Claims<Value> {
   }
 
   #askPrimary(question: LoadQuestion<Value>, waitMs: number): Promise<Claim<Value> | undefined> {
-    const { fallback, outage, now } = this.#home.parts;
+    const { fallback, reachability, now } = this.#home.parts;
     // Another operation has already found that the cluster is out of reach.
-    if (outage.isOn && !fallback.isOpen) fallback.failed(now(), Number.POSITIVE_INFINITY);
+    if (reachability.isDown && !fallback.isOpen) fallback.failed(now(), Number.POSITIVE_INFINITY);
     if (question.settings.strict || !fallback.isOpen) return this.#calls.claim(question, waitMs);
     if (fallback.mayProbe(now())) void this.#probe(question);
     return Promise.resolve(undefined);

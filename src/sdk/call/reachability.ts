@@ -1,0 +1,250 @@
+// How much of the cluster a client can reach. In an outage no node responds; in a partition only
+// the nodes of the client's region do. Either makes operations fail fast, while one background loop
+// probes for recovery. `NodeHealth` tracks the individual nodes.
+
+import { failureOf, outageError } from "./call-failure.js";
+import type { Detours } from "./detours.js";
+import type { NodeHealth } from "./node-health.js";
+
+export type ReachabilityParts = {
+  readonly health: Pick<NodeHealth, "answeredAt" | "isSuspect" | "silent">;
+  /** Monotonic milliseconds. */
+  readonly now: () => number;
+  readonly nodes: {
+    /** All nodes of the cluster. */
+    readonly addresses: readonly string[];
+    /** Those in the client's region, and in others. */
+    readonly nearby: readonly string[];
+    readonly elsewhere: readonly string[];
+  };
+  /** Sends a request to any node. Rejects if none responds. */
+  readonly askAny: () => Promise<unknown>;
+  /** Whether this node responds. Resolves within about a second. */
+  readonly answers: (address: string) => Promise<boolean>;
+  /** Learns a responsive remote node as the route to each one that is not. */
+  readonly detours?: Pick<Detours, "noteDetour">;
+};
+
+/** What operations use of {@link ClusterReachability}. */
+export type Reachability = Pick<
+  ClusterReachability,
+  "isDown" | "failed" | "entry" | "undecided" | "refused" | "endPartition"
+>;
+
+/** For a client without a network. */
+export const alwaysReachable: Reachability = {
+  isDown: false,
+  entry: undefined,
+  undecided: undefined,
+  failed: () => undefined,
+  refused: () => false,
+  endPartition: () => undefined,
+};
+
+/**
+ * Milliseconds that an operation waits during an outage before it fails. The outage may end
+ * meanwhile, and callers that retry immediately are slowed down.
+ */
+export const outageWaitMs = 100;
+/** Milliseconds without any response that count as an outage. A restart is shorter. */
+const silenceMs = 1000;
+const outageProbeMs = 500;
+const partitionProbeMs = 1000;
+/** Milliseconds for which a node's report of a partition is trusted. */
+const reportTrustedMs = 5000;
+const concurrentProbesMax = 8;
+const longAgo = Number.NEGATIVE_INFINITY;
+const notSilent = Number.POSITIVE_INFINITY;
+
+export class ClusterReachability {
+  readonly #parts: ReachabilityParts;
+  #isDown = false;
+  /** When the first operation since the last response began, if it has failed. */
+  #silentSince = notSilent;
+  #entry: string | undefined;
+  /** When each node last reported that it is partitioned. */
+  readonly #reportedAt = new Map<string, number>();
+  #remoteProbedAt = longAgo;
+  /** When a remote node last responded although the local ones report a partition. */
+  #remoteReachedAt = longAgo;
+  #turn = 0;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(parts: ReachabilityParts) {
+    this.#parts = parts;
+  }
+
+  /** Whether no node responds, so that operations should fail instead of waiting. */
+  get isDown(): boolean {
+    if (this.#isDown && this.#parts.health.answeredAt > this.#silentSince) this.#endOutage();
+    return this.#isDown;
+  }
+
+  /** The node that serves the client while its region is partitioned; undefined = it is not. */
+  get entry(): string | undefined {
+    return this.#entry;
+  }
+
+  /** A node of the client's region that has not reported a partition yet. */
+  get undecided(): string | undefined {
+    const at = this.#parts.now();
+    return this.#parts.nodes.nearby.find((one) => !this.#isUnusable(one, at));
+  }
+
+  /** Records that an operation that began at `startedAt` has failed after all its attempts. */
+  failed(startedAt: number, error: unknown): void {
+    const kind = failureOf(error)?.kind;
+    if (this.#isDown || kind === undefined || kind === "answered") return;
+    const { health, now } = this.#parts;
+    if (health.answeredAt > this.#silentSince) this.#silentSince = notSilent;
+    if (health.answeredAt >= startedAt) return;
+    this.#silentSince = Math.min(this.#silentSince, startedAt);
+    if (now() - this.#silentSince < silenceMs) return;
+    this.#isDown = true;
+    this.#schedule();
+  }
+
+  /**
+   * Records that a node rejected a request because it is partitioned. Returns whether no other node
+   * is worth trying. If all local nodes report it, the caller does not wait for remote ones, which
+   * are probably unreachable for it too; they are probed in the background.
+   */
+  refused(address: string): boolean {
+    const { now, nodes } = this.#parts;
+    const at = now();
+    this.#reportedAt.set(address, at);
+    if (this.#entry !== undefined) return true;
+    const isUnusable = (one: string): boolean => this.#isUnusable(one, at);
+    const usable = nodes.addresses.filter((one) => !isUnusable(one));
+    // A response from the client's own region says nothing about the others.
+    const remote = usable.filter((one) => nodes.elsewhere.includes(one));
+    const isReached = at - this.#remoteReachedAt < 2 * partitionProbeMs;
+    const isTrusted = !isReached && nodes.nearby.length > 0 && nodes.nearby.every(isUnusable);
+    if (remote.length > 0) this.#probeTogether(remote, at);
+    if (usable.length > 0 && !isTrusted) return false;
+    this.#entry = address;
+    this.#schedule();
+    return true;
+  }
+
+  /** A primary has responded, or the entry node has not. */
+  endPartition(): void {
+    if (this.#entry === undefined) return;
+    this.#entry = undefined;
+    this.#reportedAt.clear();
+    this.#schedule();
+  }
+
+  /** Stops probing. */
+  close(): void {
+    this.endPartition();
+    this.#endOutage();
+  }
+
+  #endOutage(): void {
+    this.#isDown = false;
+    this.#silentSince = notSilent;
+    this.#schedule();
+  }
+
+  /** Replaces the pending probe by the one that the current state needs, if any. */
+  #schedule(): void {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    if (!this.#isDown && this.#entry === undefined) return;
+    const probe = async (): Promise<void> => {
+      await (this.isDown ? this.#probeAny() : this.#probeNextRemote());
+      if (this.#timer === timer) this.#schedule();
+    };
+    const timer = setTimeout(probe, this.#isDown ? outageProbeMs : partitionProbeMs);
+    timer.unref();
+    this.#timer = timer;
+  }
+
+  async #probeAny(): Promise<void> {
+    try {
+      await this.#parts.askAny();
+    } catch (error) {
+      if (failureOf(error)?.kind !== "answered") return;
+    }
+    this.#endOutage();
+  }
+
+  /** Remote nodes may become reachable for this client before they are for its region's nodes. */
+  async #probeNextRemote(): Promise<void> {
+    if (this.#entry === undefined) return;
+    const { nodes, answers, now } = this.#parts;
+    const others = nodes.elsewhere.length > 0 ? nodes.elsewhere : nodes.addresses;
+    const silent = others.filter((one) => !this.#hasReported(one, now()));
+    const next = silent[this.#turn++ % Math.max(1, silent.length)];
+    if (next === undefined || !(await answers(next)) || this.#entry === undefined) return;
+    this.#noteDetours(next);
+    this.#remoteReached();
+  }
+
+  /** Without this, requests would discover the unreachable nodes one timeout at a time. */
+  #probeTogether(remote: readonly string[], at: number): void {
+    if (at - this.#remoteProbedAt < partitionProbeMs) return;
+    this.#remoteProbedAt = at;
+    const { health, answers, now } = this.#parts;
+    let via: string | undefined;
+    for (let count = 0; count < Math.min(concurrentProbesMax, remote.length); count++) {
+      const address = remote[this.#turn++ % remote.length] ?? "";
+      void answers(address).then((isThere) => {
+        if (isThere) {
+          via ??= address;
+          this.#remoteReached();
+        } else health.silent(address, at, now());
+        if (via !== undefined) this.#noteDetours(via);
+      });
+    }
+  }
+
+  /** The next request may come much later, and must not have to find the route again. */
+  #noteDetours(via: string): void {
+    const { nodes, health, detours, now } = this.#parts;
+    for (const one of nodes.elsewhere) {
+      if (one !== via && health.isSuspect(one, now())) detours?.noteDetour(one, via);
+    }
+  }
+
+  #remoteReached(): void {
+    this.#remoteReachedAt = this.#parts.now();
+    this.endPartition();
+  }
+
+  #hasReported(address: string, at: number): boolean {
+    return at - (this.#reportedAt.get(address) ?? longAgo) < reportTrustedMs;
+  }
+
+  #isUnusable(address: string, at: number): boolean {
+    return this.#hasReported(address, at) || this.#parts.health.isSuspect(address, at);
+  }
+}
+
+/** The parts that {@link unlessDown} works with. */
+export type GuardParts = {
+  readonly reachability: Reachability;
+  readonly now: () => number;
+  readonly sleep: (ms: number, signal?: AbortSignal) => Promise<void>;
+};
+
+/**
+ * Runs an operation that any node can serve, or fails fast during an outage.
+ * @throws {CacheError} NO_PRIMARY during an outage; whatever `run` throws
+ */
+export async function unlessDown<Result>(
+  { reachability, now, sleep }: GuardParts,
+  signal: AbortSignal | undefined,
+  run: () => Promise<Result>,
+): Promise<Result> {
+  if (reachability.isDown) await sleep(outageWaitMs, signal);
+  if (reachability.isDown) throw outageError();
+  const startedAt = now();
+  try {
+    return await run();
+  } catch (error) {
+    reachability.failed(startedAt, error);
+    throw error;
+  }
+}
