@@ -1,5 +1,6 @@
 #!/usr/bin/env node
-// The executable `cachectl`: runs the program with the real terminal and exits with its code.
+// The `cachectl` executable: runs the command line against the real terminal and sets the exit
+// code.
 
 import { runCachectl } from "./program.js";
 import { processTerminal } from "./terminal.js";

@@ -1,5 +1,5 @@
-// The context of every command: global options, the client, and output as a table for people or as
-// one JSON value for programs.
+// The context passed to every `cachectl` command: global options, the cluster client, progress
+// display, Ctrl-C handling, and output as text or JSON.
 
 import {
   type AdminClient,
@@ -124,7 +124,7 @@ export class Context implements AsyncDisposable {
     const onAnswer = (asOf: AsOf): void => {
       this.#asOf = asOf;
     };
-    return this.during(`asking ${what}`, ask(this.client.admin, { onAnswer }));
+    return this.during(`fetching ${what}`, ask(this.client.admin, { onAnswer }));
   }
 
   /** The namespace of `--namespace`, ready for items. */
@@ -158,7 +158,7 @@ export class Context implements AsyncDisposable {
   milliseconds(name: string, { ms, text }: GivenDuration): number {
     if (this.isBareNumber(text)) {
       const unit = ms === 1 ? "millisecond" : "milliseconds";
-      this.note(`cachectl: ${name}${ms} was taken for ${ms} ${unit}; write ${ms}s for seconds`);
+      this.note(`cachectl: ${name}${ms} is read as ${ms} ${unit}; write ${ms}s for seconds`);
     }
     return ms;
   }
@@ -174,7 +174,7 @@ export class Context implements AsyncDisposable {
   async confirmed(question: string): Promise<void> {
     const { ask } = this.terminal;
     if (ask === undefined || (await ask(question))) return;
-    throw new UsageError("nothing has changed");
+    throw new UsageError("cancelled; nothing was changed");
   }
 
   /** Writes a line to stderr. */
@@ -206,7 +206,7 @@ export class Context implements AsyncDisposable {
 
   /** Waits for a change. If the user interrupts it, the outcome is unknown. */
   change<Result>(what: string, work: Promise<Result>): Promise<Result> {
-    return this.during(what, work, `interrupted while ${what}: it may have been done, or not`);
+    return this.during(what, work, `interrupted while ${what}; the outcome is unknown`);
   }
 
   /**

@@ -1,4 +1,4 @@
-// The exit codes of `cachectl` and the errors behind them. Scripts rely on them.
+// The exit codes of `cachectl`, and the mapping from errors to exit codes. Scripts depend on them.
 
 import { CommanderError } from "commander";
 import { exitCodeOf } from "../src/model/cache-error.js";

@@ -1,4 +1,5 @@
-// Keys from files, for keys that must not stand in a command line.
+// The `--key-file` option: reads keys from files or stdin, so that sensitive keys do not appear in
+// the process list or shell history.
 
 import type { Context } from "./context.js";
 import { UsageError } from "./exit-code.js";
@@ -7,7 +8,7 @@ import { fileText } from "./saved-file.js";
 export type KeyFileFlag = { readonly keyFile?: boolean };
 
 /** The help of `--key-file`. Command lines are visible to everybody on the machine. */
-export const keyFileHelp = "each <key> is a file that holds the key; `-` reads it from stdin";
+export const keyFileHelp = "treat each <key> as a file containing the key; `-` reads stdin";
 
 /**
  * The keys of a call: the words themselves, or with `--key-file` the content of the files that they
@@ -19,7 +20,9 @@ export async function keysOf(
   { keyFile = false }: KeyFileFlag,
 ): Promise<readonly string[]> {
   if (!keyFile) return words;
-  if (words.filter((word) => word === "-").length > 1) throw new UsageError("stdin is one file");
+  if (words.filter((word) => word === "-").length > 1) {
+    throw new UsageError("only one key can be read from stdin (`-`)");
+  }
   return Promise.all(
     words.map(async (path) => (await fileText(terminal, path)).replace(/\r?\n$/, "")),
   );

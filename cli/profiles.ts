@@ -1,5 +1,5 @@
-// Profiles: endpoints and credentials of several clusters under short names, in one file that only
-// its owner can read.
+// Reads and writes connection profiles: named sets of endpoints and credentials, stored in one file
+// that only its owner can read.
 
 import {
   chmodSync,
@@ -45,7 +45,7 @@ export function readProfiles(env: Env): Readonly<Record<string, Profile>> {
   } catch {
     // The parser's text would show a part of the file.
   }
-  throw new UsageError(`${path} cannot be read; remove it, and add the profiles again`);
+  throw new UsageError(`cannot parse ${path}; delete it and add the profiles again`);
 }
 
 /** @throws {UsageError} when there is no such profile */
@@ -54,7 +54,7 @@ export function profileOf(env: Env, name: string): Profile {
   const profile = Object.hasOwn(profiles, name) ? profiles[name] : undefined;
   if (profile !== undefined) return profile;
   const names = Object.keys(profiles).join(", ") || "none";
-  throw new UsageError(`there is no profile "${name}"; known are: ${names}`);
+  throw new UsageError(`profile "${name}" not found; available profiles: ${names}`);
 }
 
 export function writeProfiles(env: Env, profiles: Readonly<Record<string, Profile>>): void {

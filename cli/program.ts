@@ -1,5 +1,5 @@
-// The whole command line: global options and all verbs. Every failure becomes one line on stderr
-// and an exit code.
+// Defines the `cachectl` command line: global options, all commands, and error reporting. Every
+// failure becomes one line on stderr and an exit code.
 
 import { createRequire } from "node:module";
 import { Command, CommanderError, InvalidArgumentError } from "commander";
@@ -79,26 +79,26 @@ export async function runCachectl(args: readonly string[], terminal: Terminal): 
 function checkText(args: readonly string[], terminal: Terminal): void {
   const malformed = malformedArgument(args, terminal.commandLine?.());
   if (malformed === undefined) return;
-  throw new UsageError(`"${malformed}" is not UTF-8: the bytes at \ufffd are no text`);
+  throw new UsageError(`argument "${malformed}" is not UTF-8 (\ufffd marks the invalid bytes)`);
 }
 
 /** Defines all verbs. `register` receives the function for each. */
 export function makeProgram(terminal: Terminal, register: RegisterVerb): Command {
   const program = new Command("cachectl")
-    .description("Looks at, changes and uses a Holdfast cluster.")
+    .description("Inspect, administer and query a Holdfast cluster.")
     .version(versionOf(), "-V, --version", "print the version and exit")
-    .option("--endpoints <host:port,…>", "nodes to ask (default 127.0.0.1:7401–7403)", endpoints)
-    .option("--endpoints-only", "never connect to the addresses that nodes advertise")
+    .option("--endpoints <host:port,…>", "seed nodes (default 127.0.0.1:7401–7403)", endpoints)
+    .option("--endpoints-only", "connect only to --endpoints, never to advertised addresses")
     .option("-o, --output <format>", "table or json", choiceOption(["table", "json"]), "table")
-    .option("--json", "the same as -o json")
+    .option("--json", "shorthand for -o json")
     .option(
       "--timeout <duration>",
-      "how long one operation may take, as 500ms or 10s (default 5s)",
+      "timeout of each operation, such as 500ms or 10s (default 5s)",
       durationOption,
     )
-    .option("--profile <name>", "a cluster of `profile add` (default: HOLDFAST_PROFILE, if set)")
-    .option("--proxy", "connect through the proxy that http_proxy names in the environment")
-    .option("-n, --namespace <name>", "the namespace of items (default `default`)")
+    .option("--profile <name>", "connection profile to use (default: $HOLDFAST_PROFILE)")
+    .option("--proxy", "connect through the proxy set in $http_proxy")
+    .option("-n, --namespace <name>", "namespace for item commands (default `default`)")
     .configureHelp({ showGlobalOptions: true })
     .configureOutput({
       writeOut: (text) => terminal.out(text),
@@ -169,7 +169,7 @@ function report(error: unknown, args: readonly string[], terminal: Terminal): Ex
   if (error instanceof CommanderError && error.exitCode === 0) return exitCodes.ok;
   // The verb is missing, and commander has already printed the help to stderr.
   const helped = error instanceof CommanderError && error.code === "commander.help";
-  const failure = exitOf(helped ? new UsageError("a verb is missing") : error);
+  const failure = exitOf(helped ? new UsageError("missing command") : error);
   const { red } = coloursFor(terminal.errIsTerminal, terminal.env);
   // Keys may contain an "@" too, so other failures hide only what looks like a URL.
   const words = [...args, ...args.map((arg) => arg.replace(/^--[\w-]+=/, ""))];
@@ -190,8 +190,8 @@ const elsewhere: Readonly<Record<string, string>> = {
   del: "delete",
   rm: "delete",
   unlink: "delete",
-  incr: "`cachectl get` and `set`; programs count with `increment`, clients of Redis with INCR",
-  decr: "`cachectl get` and `set`; programs count with `increment`, clients of Redis with DECR",
+  incr: "`cachectl get` and `set`; for counters, use the SDK's `increment` or Redis INCR",
+  decr: "`cachectl get` and `set`; for counters, use the SDK's `increment` or Redis DECR",
   ls: "keys",
   list: "keys",
   scan: "keys",
@@ -214,7 +214,7 @@ function hintFor(error: unknown, args: readonly string[], verbNames: readonly st
   const before = args.slice(0, args.indexOf(verb));
   if (other === undefined || before.some((word) => verbNames.includes(word))) return error;
   const words = other.startsWith("`") ? other : `\`cachectl ${other}\``;
-  return new UsageError(`there is no \`cachectl ${verb}\`; see ${words}`);
+  return new UsageError(`unknown command \`cachectl ${verb}\`; try ${words}`);
 }
 
 function oneLine(message: string): string {

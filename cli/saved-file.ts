@@ -1,4 +1,4 @@
-// Text that a command reads from a file or from stdin, in the encodings in which people save it.
+// Reads a text file or stdin, accepting the encodings that common editors produce.
 
 import { readFile } from "node:fs/promises";
 import { savedText } from "../src/base/saved-text.js";
@@ -11,6 +11,6 @@ export async function fileText(terminal: Terminal, path: string): Promise<string
     return savedText(path === "-" ? await terminal.input() : await readFile(path));
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
-    throw new UsageError(`${path} cannot be read: ${code ?? message}`);
+    throw new UsageError(`cannot read ${path}: ${code ?? message}`);
   }
 }

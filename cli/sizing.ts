@@ -1,6 +1,6 @@
-// How many nodes of what size a load needs (docs/operations/sizing.md). Memory follows from the
-// engine's own footprints; `npm run bench:size` compares that and the processor time with real
-// clusters. Pure.
+// The capacity planning model behind `cachectl size` (docs/operations/sizing.md): node count,
+// memory and CPU for a workload. Memory is computed from the engine's item footprints; `npm run
+// bench:size` checks both estimates against real clusters. No I/O.
 
 import { footprintOf } from "../src/cache/footprint.js";
 

@@ -1,5 +1,5 @@
-// The environment of a command: its output streams, whether they are terminals, environment
-// variables and input. Tests pass their own.
+// Abstracts the process environment of a command: stdin, stdout, stderr, TTY detection, environment
+// variables and signals. Tests substitute their own.
 
 import { fstatSync, readFileSync, writeSync } from "node:fs";
 import { createInterface } from "node:readline/promises";
@@ -32,9 +32,9 @@ export type Terminal = {
 export class OutputError extends Error {
   override readonly name = "OutputError";
 
-  constructor(cause: unknown, what = "the output") {
+  constructor(cause: unknown, what = "output") {
     const reason = cause instanceof Error ? cause.message : String(cause);
-    super(`${what} cannot be written: ${reason}`, { cause });
+    super(`cannot write ${what}: ${reason}`, { cause });
   }
 }
 

@@ -1,5 +1,5 @@
-// The type of a verb, and shared parsers of arguments and options. A parser throws an error that
-// ends the command with one clear line and exit code 2.
+// The type of a `cachectl` command handler (a "verb"), and shared argument and option parsers. A
+// parse error ends the command with a one-line message and exit code 2.
 
 import type { Command } from "commander";
 import { InvalidArgumentError } from "commander";
@@ -24,14 +24,14 @@ export type RegisterVerb = <Options>(
 export function durationOption(text: string): GivenDuration {
   const ms = parseDuration(text);
   if (ms !== undefined && ms >= 1 && ms <= limits.ttlMsMax) return { ms, text };
-  throw new InvalidArgumentError("it is a duration above 0 such as 500ms, 10s or 2h.");
+  throw new InvalidArgumentError("Expected a positive duration such as 500ms, 10s or 2h.");
 }
 
 /** A size such as 64kb, in bytes. */
 export function sizeOption(text: string): number {
   const bytes = parseSize(text);
   if (bytes !== undefined) return bytes;
-  throw new InvalidArgumentError("it is a size such as 100, 64kb or 1mb.");
+  throw new InvalidArgumentError("Expected a size such as 100, 64kb or 1mb.");
 }
 
 /** A parser of whole numbers within bounds. */
@@ -39,7 +39,7 @@ export function integerOption(min: number, max: number): (text: string) => numbe
   return (text) => {
     const value = /^\d{1,16}$/.test(text) ? Number(text) : Number.NaN;
     if (value >= min && value <= max) return value;
-    throw new InvalidArgumentError(`it is a whole number from ${min} to ${max}.`);
+    throw new InvalidArgumentError(`Expected an integer from ${min} to ${max}.`);
   };
 }
 
@@ -50,7 +50,7 @@ export function choiceOption<Choice extends string>(
   return (text) => {
     const choice = choices.find((one) => one === text.toLowerCase());
     if (choice !== undefined) return choice;
-    throw new InvalidArgumentError(`it is one of ${choices.join(", ")}.`);
+    throw new InvalidArgumentError(`Expected one of ${choices.join(", ")}.`);
   };
 }
 
@@ -64,13 +64,13 @@ export function shardArgument(text: string | undefined): number {
   if (text !== undefined && /^\d{1,5}$/.test(text) && Number(text) < limits.shardsMax) {
     return Number(text);
   }
-  throw new UsageError(`"${text ?? ""}" is not a shard: a number from 0 on`);
+  throw new UsageError(`invalid shard ID "${text ?? ""}": expected 0 to ${limits.shardsMax - 1}`);
 }
 
 /** Parses an operation's number. @throws {UsageError} when it is not one */
 export function operationArgument(text: string): number {
   if (/^[1-9]\d{0,14}$/.test(text)) return Number(text);
-  throw new UsageError(`"${text}" is not an operation: a number from 1 on`);
+  throw new UsageError(`invalid operation ID "${text}": expected a positive integer`);
 }
 
 /** A required argument, which commander has checked. */

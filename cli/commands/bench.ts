@@ -1,4 +1,4 @@
-// `cachectl bench`: a steady load of random reads and writes, with its throughput and latencies.
+// `cachectl bench`: runs random reads and writes, and reports throughput and latency.
 
 import type { Command } from "commander";
 import { InvalidArgumentError } from "commander";
@@ -21,18 +21,18 @@ type Flags = {
 export function addBench(program: Command, register: RegisterVerb): void {
   const bench = program
     .command("bench")
-    .description("measures the cluster under random reads and writes")
-    .option("--seconds <n>", "how long", secondsOption, 10)
-    .option("--concurrency <n>", "workers", integerOption(1, 65_536), 64)
-    .option("--value-bytes <size>", "size of every value", sizeOption, 64)
-    .option("--reads <share>", "share of reads, 0 to 1", shareOption, 0.9)
-    .option("--keys <n>", "different keys", integerOption(1, 100_000_000), 10_000);
+    .description("measure throughput and latency under random reads and writes")
+    .option("--seconds <n>", "duration in seconds", secondsOption, 10)
+    .option("--concurrency <n>", "concurrent requests", integerOption(1, 65_536), 64)
+    .option("--value-bytes <size>", "size of each value", sizeOption, 64)
+    .option("--reads <share>", "fraction of requests that are reads, 0 to 1", shareOption, 0.9)
+    .option("--keys <n>", "number of distinct keys", integerOption(1, 100_000_000), 10_000);
   register<Flags>(
     bench,
     async (context, call): Promise<ExitCode> => {
       const { options } = call;
       if (options.valueBytes > limits.valueBytesMax) {
-        throw new UsageError(`--value-bytes is at most ${limits.valueBytesMax}`);
+        throw new UsageError(`--value-bytes must be at most ${limits.valueBytesMax}`);
       }
       const client = await context.connected();
       await client.admin.namespace(context.namespace);
@@ -64,10 +64,9 @@ function finish(context: Context, load: SteadyLoad): ExitCode {
   const opsPerSecond = Math.round(load.opsPerSecond);
   const p50Ms = roundedMs(latencies.quantile(0.5));
   const p99Ms = roundedMs(latencies.quantile(0.99));
-  if (context.isInterrupted)
-    context.note("cachectl: interrupted; the figures are of what was done");
+  if (context.isInterrupted) context.note("cachectl: interrupted; results are partial");
   if (outcomes.lastError !== undefined) {
-    context.note(`cachectl: ${errors} operations never succeeded: ${outcomes.lastError.message}`);
+    context.note(`cachectl: ${errors} operations failed all retries: ${outcomes.lastError.message}`);
   }
   context.emit({ operations, opsPerSecond, errors, p50Ms, p99Ms }, () =>
     facts([
@@ -84,11 +83,11 @@ function finish(context: Context, load: SteadyLoad): ExitCode {
 function secondsOption(text: string): number {
   const value = Number(text);
   if (/^\d+(?:\.\d+)?$/.test(text) && value > 0 && value <= 86_400) return value;
-  throw new InvalidArgumentError("it is a number of seconds above 0, at most 86400.");
+  throw new InvalidArgumentError("Expected a positive number of seconds, at most 86400.");
 }
 
 function shareOption(text: string): number {
   const value = Number(text);
   if (/^\d*\.?\d+$/.test(text) && value >= 0 && value <= 1) return value;
-  throw new InvalidArgumentError("it is a number from 0 to 1.");
+  throw new InvalidArgumentError("Expected a number from 0 to 1.");
 }

@@ -1,11 +1,17 @@
-// `cachectl cluster get|set|upgrade|backup`: settings and version of the whole cluster.
+// `cachectl cluster get|set|upgrade|backup`: cluster-wide settings, the cluster version, and
+// backups of the control plane's state.
 
 import { realpathSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import type { Command } from "commander";
-import { clusterSettingNames, parseClusterSettings } from "../../src/model/cluster-settings.js";
+import {
+  clusterSettingHelp,
+  clusterSettingNames,
+  parseClusterSettings,
+} from "../../src/model/cluster-settings.js";
 import type { ClusterSettingsView, VersionView } from "../../src/sdk/index.js";
 import type { Context } from "../context.js";
 import { type ExitCode, UsageError } from "../exit-code.js";
+import { helpSection } from "../output/help.js";
 import { durationText, facts, sizeText } from "../output/table.js";
 import { OutputError } from "../terminal.js";
 import { argument, type RegisterVerb } from "../verb.js";
@@ -14,8 +20,8 @@ import { regionTexts } from "./region.js";
 export function addCluster(program: Command, register: RegisterVerb): void {
   const cluster = program
     .command("cluster")
-    .description("settings and version of the whole cluster");
-  const get = cluster.command("get").description("all settings, or the value of one");
+    .description("manage cluster settings, version and backups");
+  const get = cluster.command("get").description("show all cluster settings, or one");
   register(get.argument("[setting]", clusterSettingNames.join(", ")), async (context, call) => {
     const [name] = call.args;
     const view = await settingsOf(context);
@@ -23,7 +29,7 @@ export function addCluster(program: Command, register: RegisterVerb): void {
     const record: Readonly<Record<string, unknown>> = settingsRecord(view);
     if (!Object.hasOwn(record, name)) {
       const names = clusterSettingNames.join(", ");
-      throw new UsageError(`unknown setting "${name}"; known are ${names}`);
+      throw new UsageError(`unknown setting "${name}"; valid settings: ${names}`);
     }
     const value = settingTexts(view).find(([setting]) => setting === name)?.[1] ?? "";
     return context.emit({ [name]: record[name] }, () => String(value));
@@ -36,9 +42,10 @@ export function addCluster(program: Command, register: RegisterVerb): void {
 function addSet(cluster: Command, register: RegisterVerb): void {
   const set = cluster
     .command("set")
-    .description("changes settings while the cluster runs, as `set lease=2s copies=3`")
-    .argument("<setting=value...>", clusterSettingNames.join(", "))
-    .option("--dry-run", "check only");
+    .description("change cluster settings online, e.g. `set lease=2s copies=3`")
+    .argument("<setting=value...>", "settings to change")
+    .addHelpText("after", () => helpSection("Settings:", Object.entries(clusterSettingHelp)))
+    .option("--dry-run", "validate without applying");
   register<{ readonly dryRun?: boolean }>(set, async (context, call) => {
     const settings = assignmentsOf(call.args);
     const { dryRun } = call.options;
@@ -53,18 +60,18 @@ function addSet(cluster: Command, register: RegisterVerb): void {
 function addUpgrade(cluster: Command, register: RegisterVerb): void {
   const upgrade = cluster
     .command("upgrade")
-    .description("raises the cluster's version now; older releases cannot come back then");
+    .description("raise the cluster version now; older releases can then no longer join");
   register(upgrade, async (context) => {
     const before = await settingsOf(context);
     if (before.nextVersion === null) {
-      const text = `The cluster has version ${before.version}, the newest that its releases speak.`;
+      const text = `The cluster is at version ${before.version}, the newest its nodes support.`;
       return context.emit(clusterRecord(before), () => text);
     }
     await context.change("raising the version", context.client.admin.upgradeCluster());
     const after = await settingsOf(context);
     return context.emit(
       clusterRecord(after),
-      () => `The cluster has version ${after.version} now.`,
+      () => `The cluster is now at version ${after.version}.`,
     );
   });
 }
@@ -72,17 +79,17 @@ function addUpgrade(cluster: Command, register: RegisterVerb): void {
 function addBackup(cluster: Command, register: RegisterVerb): void {
   const backup = cluster
     .command("backup")
-    .description("saves policies and epochs, from which `raft recover` can begin a new cluster");
-  register(backup.argument("<file>", "where to"), async (context, call) => {
+    .description("back up settings and epochs (not items) for `raft recover`");
+  register(backup.argument("<file>", "output file"), async (context, call) => {
     const file = argument(call, 0);
-    const content = await context.ask("for the control state", (admin, how) => {
+    const content = await context.ask("the control plane state", (admin, how) => {
       return admin.backUpCluster(how);
     });
     writeWhole(file, content);
     const bytes = content.length;
     return context.emit(
       { file, bytes },
-      () => `${sizeText(bytes)} in ${file}; items are not in it`,
+      () => `wrote ${sizeText(bytes)} to ${file}; the backup contains no cached items`,
     );
   });
 }
@@ -92,12 +99,12 @@ export function upgradeText(view: VersionView): string | undefined {
   const { nextVersion, nextVersionWaitsFor: waits } = view;
   if (nextVersion === null) return undefined;
   return waits.length === 0
-    ? `version ${nextVersion} comes within seconds`
-    : `version ${nextVersion} has to wait: ${waits.join(", ")}`;
+    ? `version ${nextVersion} will be enabled within seconds`
+    : `version ${nextVersion} is blocked: ${waits.join(", ")}`;
 }
 
 function settingsOf(context: Context): Promise<ClusterSettingsView> {
-  return context.ask("for the settings", (admin, how) => admin.cluster(how));
+  return context.ask("settings", (admin, how) => admin.cluster(how));
 }
 
 function show(context: Context, view: ClusterSettingsView): ExitCode {
@@ -159,7 +166,7 @@ function assignmentsOf(words: readonly string[]): Readonly<Record<string, string
     const equals = word.indexOf("=");
     const name = word.slice(0, equals).trim().toLowerCase().replace("-", "_");
     if (equals <= 0) throw new UsageError(`"${word}" is not of the form setting=value`);
-    if (Object.hasOwn(settings, name)) throw new UsageError(`${name} is given twice`);
+    if (Object.hasOwn(settings, name)) throw new UsageError(`${name} is specified twice`);
     settings[name] = word.slice(equals + 1);
   }
   const parsed = parseClusterSettings(settings);

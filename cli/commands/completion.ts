@@ -1,5 +1,5 @@
-// `cachectl completion SHELL`: prints the script with which a shell completes verbs and options.
-// That script asks `cachectl complete` for them.
+// `cachectl completion SHELL`: prints a shell completion script, which calls `cachectl complete`
+// for its suggestions.
 
 import tab from "@bomb.sh/tab/commander";
 import type { Command } from "commander";

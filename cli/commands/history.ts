@@ -1,4 +1,5 @@
-// `cachectl history`: the decisions of the control plane, and their reasons.
+// `cachectl history`: the control plane's event history (failovers, moves, configuration changes),
+// with the reason for each event.
 
 import type { Command } from "commander";
 import { rangesText } from "../../src/model/id-ranges.js";
@@ -8,22 +9,22 @@ import { integerOption, type RegisterVerb } from "../verb.js";
 export function addHistory(program: Command, register: RegisterVerb): void {
   const history = program
     .command("history")
-    .description("failovers, hand-overs and other decisions, oldest first")
-    .option("--limit <n>", "only the newest n entries", integerOption(1, 1_000_000));
+    .description("list failovers, moves and other cluster events, oldest first")
+    .option("--limit <n>", "show only the newest n events", integerOption(1, 1_000_000));
   register<{ limit?: number }>(history, async (context, call) => {
     const limit = call.options.limit ?? 0;
-    const rows = await context.ask("for the history", (admin, how) => admin.history(limit, how));
+    const rows = await context.ask("history", (admin, how) => admin.history(limit, how));
     const isNamed = rows.some((row) => row.by !== "");
     return context.emit(rows, () =>
       table(
         [
           { head: "INDEX", align: "right" },
           { head: "TIME" },
-          { head: "WHAT" },
+          { head: "EVENT" },
           { head: "SHARDS" },
           { head: "FROM" },
           { head: "TO" },
-          ...(isNamed ? [{ head: "BY" }] : []),
+          ...(isNamed ? [{ head: "USER" }] : []),
           { head: "REASON" },
         ],
         rows.map((row) => [

@@ -1,4 +1,4 @@
-// `cachectl hotkeys`: the keys that make up a large part of their nodes' work.
+// `cachectl hotkeys`: lists the keys that account for a large share of their node's load.
 
 import type { Command } from "commander";
 import type { HotKeyView } from "../../src/sdk/index.js";
@@ -15,8 +15,8 @@ const lookEveryMs = 1000;
 export function addHotKeys(program: Command, register: RegisterVerb): void {
   const hotKeys = program
     .command("hotkeys")
-    .description("keys that make up a large part of their node's work, the heaviest first")
-    .option("--watch", "look again every second until Ctrl-C; with --output json, one line each");
+    .description("list keys that dominate a node's load, hottest first")
+    .option("--watch", "refresh every second until Ctrl-C; JSON output is one line per refresh");
   register<{ watch?: boolean }>(hotKeys, async (context, call) => {
     if (call.options.watch !== true) return show(context);
     let stop = (): void => undefined;
@@ -41,7 +41,7 @@ async function watch(context: Context, stopped: Promise<"stopped">): Promise<Exi
 }
 
 async function show(context: Context): Promise<ExitCode> {
-  const report = await context.ask("the nodes for their hot keys", (admin, how) =>
+  const report = await context.ask("hot keys", (admin, how) =>
     admin.hotKeys(how),
   );
   const { keys, silentNodes } = report;
@@ -49,7 +49,7 @@ async function show(context: Context): Promise<ExitCode> {
   return context.emit(value, () => {
     const shown = keys.length === 0 ? "no hot keys" : hotKeysTable(keys);
     if (silentNodes.length === 0) return shown;
-    const missing = `${silentNodes.join(", ")} did not answer: their hot keys are missing.`;
+    const missing = `No response from ${silentNodes.join(", ")}; their hot keys are not shown.`;
     return `${context.colours.red(missing)}\n\n${shown}`;
   });
 }
@@ -66,8 +66,8 @@ function hotKeysTable(keys: readonly HotKeyView[]): string {
       { head: "KEY" },
       { head: "NAMESPACE" },
       { head: "NODE" },
-      ...["SHARD", "OF NODE", "READS/S", "NEAR/S", "WRITES/S", "BYTES/S", "FOR"].map(right),
-      { head: "CLIENTS" },
+      ...["SHARD", "NODE LOAD", "READS/S", "NEAR/S", "WRITES/S", "BYTES/S", "HOT FOR"].map(right),
+      { head: "MITIGATION" },
     ],
     keys.map((one) => [
       keyText(one.key),
@@ -80,7 +80,7 @@ function hotKeysTable(keys: readonly HotKeyView[]): string {
       one.writes,
       sizeText(one.bytes),
       durationText(one.sinceMs),
-      one.keptNear ? "keep it near" : "ask two nodes",
+      one.keptNear ? "near cache" : "spread reads",
     ]),
   );
 }

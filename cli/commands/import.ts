@@ -1,4 +1,5 @@
-// `cachectl import`: brings the keys of an old Redis over, once or while applications move.
+// `cachectl import`: migrates keys from Redis or Valkey, either as a one-time copy of a server or
+// RDB file, or as a live migration with cutover and rollback.
 
 import { existsSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
@@ -36,54 +37,52 @@ const repeatMs = 10_000;
 export function addImport(program: Command, register: RegisterVerb): void {
   const group = program
     .command("import")
-    .description(
-      "brings the keys of a Redis or Valkey over: `import redis://…`, `import dump.rdb`",
-    );
+    .description("migrate keys from Redis or Valkey: `import redis://…`, `import dump.rdb`");
   const from = group
     .command("from", { isDefault: true })
-    .description("copies a server or an RDB file; the word `from` may be left out")
-    .argument("<source>", "redis://user:password@host:6379, rediss://… or the path of a file")
-    .option("--follow", "keeps both sides equal while applications move, until `import finish`")
-    .option("--databases <numbers>", "as 0,2 (default: the URL's, or all with keys)", numbers)
-    .option("--replace", "replaces keys that the cluster has already")
-    .option("--ca <file>", "the authority that signed the old server's certificate")
-    .option("--cert <file>", "a certificate to show to the old server")
-    .option("--key <file>", "its key");
+    .description("import from a server or an RDB file (`from` is optional)")
+    .argument("<source>", "redis://user:password@host:6379, rediss://…, or a file path")
+    .option("--follow", "live migration: keep both sides in sync until `import finish`")
+    .option("--databases <numbers>", "e.g. 0,2 (default: from the URL, or all non-empty)", numbers)
+    .option("--replace", "overwrite keys that already exist in the cluster")
+    .option("--ca <file>", "CA certificate for verifying the source server")
+    .option("--cert <file>", "client certificate for the source server (mTLS)")
+    .option("--key <file>", "private key for --cert");
   register<FromOptions>(
     from,
     (context, call) => run(context, argument(call, 0), call.options),
     uses,
   );
-  const status = group.command("status").description("how far each import has come");
+  const status = group.command("status").description("show the progress of each migration");
   register(status, showStatus, uses);
   for (const [turn, description, forced] of [
-    ["switch", "lets the cluster decide; the old server is kept equal", "keys or clients are left"],
-    ["back", "lets the old server decide again", "the old server lacks changes"],
+    ["switch", "cut over to Holdfast; keep replicating to the source", "keys or clients remain"],
+    ["back", "roll back: make the source authoritative again", "the source is missing changes"],
   ] as const) {
     const command = group.command(turn).description(description);
-    command.option("--force", `also if ${forced}`);
+    command.option("--force", `proceed even if ${forced}`);
     register<Forced>(command, (context, { options }) => turnAll(context, turn, options), uses);
   }
   const finish = group
     .command("finish")
-    .description("lets go of the old server after the switch; there is no way back")
-    .option("--force", "before the switch: gives the import up, and empties the namespace");
+    .description("stop replicating to the source after the cutover; irreversible")
+    .option("--force", "before the cutover: abort the migration and empty the namespace");
   register<Forced>(finish, (context, { options }) => finishAll(context, options), uses);
 }
 
 function numbers(text: string): readonly number[] {
   if (/^\d{1,4}(?:,\d{1,4})*$/.test(text)) return [...new Set(text.split(",").map(Number))];
-  throw new InvalidArgumentError("it is a list of numbers, such as 0,2.");
+  throw new InvalidArgumentError("Expected comma-separated database numbers, such as 0,2.");
 }
 
 async function run(context: Context, source: string, given: FromOptions): Promise<ExitCode> {
   const { follow = false, replace: replaces = false, ...rest } = given;
   const isServer = source.includes("://");
-  if (follow && !isServer) throw new UsageError("--follow needs a server: redis://host:6379");
+  if (follow && !isServer) throw new UsageError("--follow requires a redis:// URL, not a file");
   if (!isServer && redacted(source) !== source && !existsSync(source)) {
     throw new UsageError(`"${source}" is neither a file nor a URL such as redis://host:6379`);
   }
-  if (follow && replaces) throw new UsageError("--replace is for an import without --follow");
+  if (follow && replaces) throw new UsageError("--replace cannot be combined with --follow");
   const password = context.terminal.env["REDISCLI_AUTH"] || undefined;
   const options = { ...rest, url: source, password, namespace: context.options.namespace };
   const cluster = clusterOf(await context.connected());
@@ -91,7 +90,7 @@ async function run(context: Context, source: string, given: FromOptions): Promis
     return followUntilEnd(context, await Importer.start(options, { ...cluster, isAsked: true }));
   let progress: ProgressBar | undefined;
   const onBegin = (total: number) => {
-    const goesOn = "interrupted: the keys so far are imported, and the command can be run again";
+    const goesOn = "interrupted; keys imported so far remain, and the command can be rerun";
     progress = context.progress({ what: "importing", total, goesOn });
     return (done: number) => progress?.update(Math.min(done, total));
   };
@@ -113,8 +112,8 @@ function reportText(reports: readonly DatabaseReport[]): string {
   ]);
   const remarks = reports.flatMap(({ namespace, kept, evicted, skippedKeys }) => [
     ...skippedKeys.map((example) => `${namespace}: skipped ${example}`),
-    ...(kept > 0 ? [`${namespace}: had ${kept} keys already; --replace replaces them`] : []),
-    ...(evicted > 0 ? [`${namespace}: evicted ${evicted} items; its max_bytes is too small`] : []),
+    ...(kept > 0 ? [`${namespace}: ${kept} existing keys kept; --replace overwrites them`] : []),
+    ...(evicted > 0 ? [`${namespace}: evicted ${evicted} items; increase its max_bytes`] : []),
   ]);
   return [table([{ head: "DB" }, { head: "NAMESPACE" }, ...heads], rows), ...remarks].join("\n");
 }
@@ -132,7 +131,7 @@ async function followUntilEnd(context: Context, importer: Importer): Promise<Exi
       const statuses = importer.statuses();
       for (const namespace of isOver ? [] : importer.namespaces) {
         const status = statuses.find((one) => one.namespace === namespace);
-        const text = status ? linesOf(status).join("\n  ") : `${namespace}: waits for its turn`;
+        const text = status ? linesOf(status).join("\n  ") : `${namespace}: standby`;
         const last = shown.get(namespace) ?? { text: "", at: 0 };
         const isNews = gistOf(last.text) !== gistOf(text);
         if (!isNews && (last.text === text || performance.now() - last.at < repeatMs)) continue;
@@ -146,8 +145,8 @@ async function followUntilEnd(context: Context, importer: Importer): Promise<Exi
   const isFinished = !context.isInterrupted;
   return context.emit({ namespaces: importer.namespaces, isFinished }, () =>
     isFinished
-      ? "the import is finished"
-      : "the import goes on, and needs an importer: before the switch requests fail without one",
+      ? "migration finished"
+      : "migration still active: restart the importer; until the cutover, requests fail without it",
   );
 }
 
@@ -159,24 +158,25 @@ function gistOf(text: string): string {
 function linesOf(status: ImportStatus): string[] {
   const { namespace, source, phase, isComplete, scanned, keys, pending, oldClients } = status;
   const since = status.switchedAt === null ? "" : ` since ${status.switchedAt}`;
-  const role = phase === "following" ? "answers" : `is no longer asked${since}, and is kept equal`;
+  const role =
+    phase === "following" ? "is authoritative" : `is no longer read${since}, and is kept in sync`;
   const copy = isComplete
     ? `all ${keys} keys are copied`
     : `copied ${scanned} of about ${keys} keys`;
   const isReady = phase === "following" && isComplete && oldClients?.length === 0;
   return [
     `${namespace}: ${source} ${role}`,
-    `${copy}, ${pending} changes are on their way; ${status.relayed} requests were passed on`,
+    `${copy}; ${pending} changes pending; ${status.relayed} requests forwarded`,
     `${status.different} of ${status.compared} compared keys differed`,
     ...status.differentKeys.map((key) => `differed: ${key}`),
     ...(status.skipped > 0 ? [`${status.skipped} keys cannot be copied`] : []),
     ...status.skippedKeys.map((example) => `skipped ${example}`),
-    ...(oldClients?.length ? [`still on the old server: ${oldClients.join(", ")}`] : []),
+    ...(oldClients?.length ? [`clients still on the source: ${oldClients.join(", ")}`] : []),
     ...(status.deafness
-      ? [`changes are not told, so a switch copies all: ${status.deafness}`]
+      ? [`no change notifications, so the cutover recopies all keys: ${status.deafness}`]
       : []),
-    ...(status.trouble ? [`failing: ${status.trouble}`] : []),
-    ...(isReady ? ["no other client uses the old server: ready for `cachectl import switch`"] : []),
+    ...(status.trouble ? [`error: ${status.trouble}`] : []),
+    ...(isReady ? ["no other client uses the source: ready for `cachectl import switch`"] : []),
   ];
 }
 
@@ -184,25 +184,25 @@ async function showStatus(context: Context): Promise<ExitCode> {
   const views = await importsOf(await context.connected(), context.options.namespace);
   const textOf = ({ namespace, phase, status }: ImportView): string => {
     if (status !== null) return linesOf(status).join("\n  ");
-    const effect = phase === "switched" ? "the old server falls behind" : "requests fail";
-    return `${namespace}: ${phase}, but no importer runs, so ${effect}`;
+    const effect = phase === "switched" ? "the source is falling behind" : "requests fail";
+    return `${namespace}: ${phase}, but no importer is running, so ${effect}`;
   };
-  context.emit(views, () => views.map(textOf).join("\n") || "no import is under way");
+  context.emit(views, () => views.map(textOf).join("\n") || "no migration in progress");
   return views.some(({ status }) => status === null) ? exitCodes.failed : exitCodes.ok;
 }
 
 /** @throws {NotFoundError} when there is none */
 async function namespacesUnderWay(context: Context): Promise<string[]> {
   const views = await importsOf(await context.connected(), context.options.namespace);
-  if (views.length === 0) throw new NotFoundError("no import is under way");
+  if (views.length === 0) throw new NotFoundError("no migration in progress");
   return views.map(({ namespace }) => namespace);
 }
 
 async function turnAll(context: Context, turn: "switch" | "back", { force = false }: Forced) {
   const namespaces = await namespacesUnderWay(context);
-  const who = turn === "switch" ? "the cluster decides" : "the old server decides again";
+  const who = turn === "switch" ? "Holdfast is authoritative" : "the source is authoritative again";
   for (const [at, namespace] of namespaces.entries()) {
-    const goesOn = "interrupted: `cachectl import status` says which side decides";
+    const goesOn = "interrupted; `cachectl import status` shows which side is authoritative";
     using progress = context.progress({ what: `preparing ${namespace}`, total: undefined, goesOn });
     const onStatus = ({ scanned, keys, trouble }: ImportStatus) =>
       progress.update(0, trouble ?? `${scanned} of about ${keys} keys`);
@@ -219,10 +219,10 @@ async function turnAll(context: Context, turn: "switch" | "back", { force = fals
 
 async function finishAll(context: Context, { force = false }: Forced): Promise<ExitCode> {
   const namespaces = await namespacesUnderWay(context);
-  await context.confirmed(`The old server will no longer follow ${namespaces.join(", ")}. Go on?`);
+  await context.confirmed(`Permanently stop replicating ${namespaces.join(", ")} to the source?`);
   for (const namespace of namespaces) {
     await context.change("finishing the import", finishImport(context.client, namespace, force));
   }
-  const text = `${namespaces.join(", ")}: the old server is no longer needed`;
+  const text = `${namespaces.join(", ")}: the source server is no longer needed`;
   return context.emit({ namespaces, phase: "finished" }, () => text);
 }

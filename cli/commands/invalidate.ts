@@ -1,5 +1,5 @@
-// `cachectl invalidate`: removes items by key, by tag or a whole namespace, and prints the receipt.
-// `cachectl invalidation trace` shows which copies and near caches have applied it.
+// `cachectl invalidate`: invalidates items by key, tag or namespace, and prints a receipt.
+// `cachectl invalidation trace` shows which replicas and near caches have applied it.
 
 import type { Command } from "commander";
 import { rangesText } from "../../src/model/id-ranges.js";
@@ -23,15 +23,15 @@ type Flags = KeyFileFlag & {
 export function addInvalidate(program: Command, register: RegisterVerb): void {
   const invalidate = program
     .command("invalidate")
-    .description("removes items by key, by tag, or all of a namespace")
+    .description("invalidate items by key, tag or namespace")
     .argument("[key...]")
-    .option("--tag <tag>", "every item with this tag; may be given more than once", collected)
-    .option("--all", "every item of the namespace")
-    .option("--all-namespaces", "with --tag: in whichever namespace an item is")
-    .option("--soft", "makes them stale: they may be served within their grace while they reload")
+    .option("--tag <tag>", "invalidate all items with this tag (repeatable)", collected)
+    .option("--all", "invalidate the whole namespace")
+    .option("--all-namespaces", "apply --tag to every namespace")
+    .option("--soft", "mark as stale; items can still be served during their grace period")
     .option(
       "--wait <for>",
-      "primary, in-sync (the default), region, or all: every copy and every near cache",
+      "primary, in-sync (default), region, or all (every replica and near cache)",
       choiceOption(waits),
     )
     .option("--key-file", keyFileHelp);
@@ -40,7 +40,7 @@ export function addInvalidate(program: Command, register: RegisterVerb): void {
     async (context, call) => {
       const { tag = [], all = false, soft = false, wait } = call.options;
       const kinds = [call.args.length > 0, tag.length > 0, all].filter(Boolean).length;
-      if (kinds !== 1) throw new UsageError("give keys, or --tag, or --all");
+      if (kinds !== 1) throw new UsageError("specify exactly one of: keys, --tag, --all");
       const everywhere = call.options.allNamespaces ?? false;
       if (everywhere) checkEverywhere(context, tag);
       const keys = await keysOf(context, call.args, call.options);
@@ -61,35 +61,35 @@ export function addInvalidate(program: Command, register: RegisterVerb): void {
   );
   const trace = program
     .command("invalidation")
-    .description("what became of an invalidation")
+    .description("inspect past invalidations")
     .command("trace")
-    .description("which copies and near caches have applied it")
-    .argument("<receipt>", "the id that `invalidate` printed");
+    .description("show which replicas and near caches have applied an invalidation")
+    .argument("<receipt>", "receipt ID printed by `invalidate`");
   register(trace, async (context, call) => {
     const asked = context.client.admin.traceInvalidation(argument(call, 0));
-    const trace = await context.during("asking which copies have it", asked);
+    const trace = await context.during("tracing the invalidation", asked);
     return context.emit(trace, () => traceText(trace));
   });
 }
 
 function checkEverywhere(context: Context, tags: readonly string[]): void {
-  if (tags.length === 0) throw new UsageError("--all-namespaces goes with --tag");
+  if (tags.length === 0) throw new UsageError("--all-namespaces requires --tag");
   if (context.options.namespace === undefined) return;
-  throw new UsageError("give one of --namespace and --all-namespaces");
+  throw new UsageError("--namespace cannot be combined with --all-namespaces");
 }
 
 function traceText({ namespace, ageMs, shards, nearCaches }: InvalidationTrace): string {
   const reached = ({ name, ms }: ReachedView): string =>
-    ms === null ? `${name || "unnamed"} not yet` : `${name || "unnamed"} ${ms} ms`;
+    ms === null ? `${name || "unnamed"} pending` : `${name || "unnamed"} ${ms} ms`;
   const head = facts([
     ["namespace", namespace],
-    ["began", `${durationText(ageMs)} ago`],
+    ["started", `${durationText(ageMs)} ago`],
     ["near caches", nearCaches.map(reached).join(", ") || "none"],
   ]);
   const columns = [
     { head: "SHARD", align: "right" },
     { head: "SEQUENCE" },
-    { head: "COPIES" },
+    { head: "REPLICAS" },
   ] as const;
   const rows = shards.map((part) => [
     part.shard,
@@ -117,9 +117,9 @@ function receiptText(context: Context, receipt: Receipt, namespace: string | nul
   const done = context.colours.green("done");
   const where = namespace === null ? "all namespaces" : `namespace ${namespace}`;
   const parts = `${shards.length} ${what} (${rangesText(shards)})`;
-  const each = `at least ${copies} ${copies === 1 ? "copy" : "copies"} each`;
+  const each = `at least ${copies} ${copies === 1 ? "replica" : "replicas"} each`;
   const regions = Object.entries(receipt.regionsMs ?? {});
   const seen = regions.map(([region, ms]) => `${region} after ${ms} ms`).join(", ");
   const line = `${done} in ${where} on ${parts}, ${each}; receipt ${receipt.id}`;
-  return regions.length < 2 ? line : `${line}\nseen in ${seen}`;
+  return regions.length < 2 ? line : `${line}\napplied in ${seen}`;
 }

@@ -1,4 +1,4 @@
-// `cachectl get|set|delete|ttl`: single items, for people and scripts.
+// `cachectl get|set|delete|ttl`: reads and writes individual items.
 
 import type { Command } from "commander";
 import { limits } from "../../src/model/limits.js";
@@ -32,7 +32,7 @@ export function addItemVerbs(program: Command, register: RegisterVerb): void {
 function addGet(program: Command, register: RegisterVerb): void {
   const get = program
     .command("get")
-    .description("prints the value of a key; exit code 3 when there is none")
+    .description("print the value of a key; exit code 3 if it does not exist")
     .argument("<key>")
     .option("--read-mode <mode>", "linearizable or any", choiceOption(["linearizable", "any"]))
     .option("--key-file", keyFileHelp);
@@ -76,15 +76,15 @@ type SetFlags = KeyFileFlag & {
 function addSet(program: Command, register: RegisterVerb): void {
   const set = program
     .command("set")
-    .description("writes an item; exit code 1 when its condition does not hold")
+    .description("write an item; exit code 1 if its condition is not met")
     .argument("<key>")
-    .argument("<value>", "`-` reads it from stdin")
+    .argument("<value>", "the value; `-` reads stdin")
     .option("--ttl <duration>", "time to live, such as 30s or 10m", durationOption)
-    .option("--no-ttl", "the item never expires")
-    .option("--tag <tag>", "may be given more than once", collected)
-    .option("--if-absent", "only if there is no such key")
-    .option("--if-present", "only if there is such a key")
-    .option("--if-version <n>", "only if the item has this version", versionOption)
+    .option("--no-ttl", "store the item without expiry")
+    .option("--tag <tag>", "tag for invalidation (repeatable)", collected)
+    .option("--if-absent", "write only if the key does not exist")
+    .option("--if-present", "write only if the key exists")
+    .option("--if-version <n>", "write only if the item has this version", versionOption)
     .option("--write-concern <when>", concerns.join(", "), choiceOption(concerns))
     .option("--key-file", keyFileHelp);
   // commander treats both as one option, so the last one would silently win.
@@ -93,10 +93,10 @@ function addSet(program: Command, register: RegisterVerb): void {
   register<SetFlags>(
     set,
     async (context, call): Promise<ExitCode> => {
-      if (expiries.size > 1) throw new UsageError("give one of --ttl and --no-ttl");
+      if (expiries.size > 1) throw new UsageError("--ttl cannot be combined with --no-ttl");
       const text = argument(call, 1);
       if (text === "-" && call.options.keyFile && call.args[0] === "-") {
-        throw new UsageError("stdin cannot hold both the key and the value");
+        throw new UsageError("cannot read both the key and the value from stdin");
       }
       const key = await keyOf(context, call);
       const options = setOptions(context, call.options);
@@ -107,8 +107,8 @@ function addSet(program: Command, register: RegisterVerb): void {
       const status = stored ? "STORED" : "CONDITION_NOT_MET";
       context.emit({ status, key, version, achieved }, () =>
         stored
-          ? `stored, version ${version}, on ${achieved} ${achieved === 1 ? "copy" : "copies"}`
-          : `not stored: the condition does not hold (version there: ${version})`,
+          ? `stored, version ${version}, on ${achieved} ${achieved === 1 ? "replica" : "replicas"}`
+          : `not stored: condition not met (current version: ${version})`,
       );
       return stored ? exitCodes.ok : exitCodes.failed;
     },
@@ -121,11 +121,11 @@ const versionOption = integerOption(0, Number.MAX_SAFE_INTEGER);
 function setOptions(context: Context, flags: SetFlags): SetOptions {
   const conditions = [flags.ifAbsent, flags.ifPresent, flags.ifVersion !== undefined];
   if (conditions.filter(Boolean).length > 1) {
-    throw new UsageError("give one of --if-absent, --if-present and --if-version");
+    throw new UsageError("specify only one of --if-absent, --if-present and --if-version");
   }
   const tags = flags.tag ?? [];
   if (tags.length > limits.tagsPerItemMax) {
-    throw new UsageError(`an item has at most ${limits.tagsPerItemMax} tags`);
+    throw new UsageError(`at most ${limits.tagsPerItemMax} tags are allowed, got ${tags.length}`);
   }
   return {
     tags,
@@ -140,7 +140,7 @@ function setOptions(context: Context, flags: SetFlags): SetOptions {
 function addDelete(program: Command, register: RegisterVerb): void {
   const remove = program
     .command("delete")
-    .description("removes items, and invalidates their keys for loads under way")
+    .description("delete items and invalidate in-flight loads of their keys")
     .argument("<key...>")
     .option("--key-file", keyFileHelp);
   register<KeyFileFlag>(
@@ -161,9 +161,9 @@ function addDelete(program: Command, register: RegisterVerb): void {
 function addTtl(program: Command, register: RegisterVerb): void {
   const ttl = program
     .command("ttl")
-    .description("shows how long an item lives, or gives it a new expiry")
+    .description("show or change an item's time to live")
     .argument("<key>")
-    .argument("[duration]", "the new expiry, such as 10m, or none, or default")
+    .argument("[duration]", "new TTL: a duration such as 10m, `none` or `default`")
     .option("--key-file", keyFileHelp);
   register<KeyFileFlag>(
     ttl,
@@ -205,7 +205,7 @@ function readingFrom({ namespace }: Context): string {
 }
 
 function writingInto({ namespace }: Context): string {
-  return `writing into namespace ${namespace}`;
+  return `writing to namespace ${namespace}`;
 }
 
 function ttlArgument(context: Context, text: string): number | "none" | "default" {
@@ -214,5 +214,5 @@ function ttlArgument(context: Context, text: string): number | "none" | "default
   if (ms !== undefined && ms >= 1 && ms <= limits.ttlMsMax) {
     return context.milliseconds("", { ms, text });
   }
-  throw new UsageError(`"${text}" is not a duration above 0 such as 10m, nor none, nor default`);
+  throw new UsageError(`invalid TTL "${text}": expected a duration such as 10m, none or default`);
 }

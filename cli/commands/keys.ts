@@ -1,4 +1,4 @@
-// `cachectl keys`: lists the keys of a namespace.
+// `cachectl keys`: lists the keys of a namespace, filtered by glob pattern or prefix.
 
 import type { Command } from "commander";
 import type { KeysOptions } from "../../src/sdk/index.js";
@@ -14,10 +14,10 @@ const limitDefault = 1000;
 export function addKeys(program: Command, register: RegisterVerb): void {
   const keys = program
     .command("keys")
-    .description("lists keys; a pattern has * for any characters, ? for one, [a-c] for some")
+    .description("list keys, optionally matching a glob pattern (*, ?, [a-c])")
     .argument("[pattern]")
-    .option("--prefix <text>", "only keys that begin like this")
-    .option("--limit <n>", "at most so many", integerOption(1, 1_000_000), limitDefault);
+    .option("--prefix <text>", "list only keys with this prefix")
+    .option("--limit <n>", "maximum number of keys", integerOption(1, 1_000_000), limitDefault);
   register<Flags>(
     keys,
     async (context, call) => {
@@ -36,7 +36,7 @@ export function addKeys(program: Command, register: RegisterVerb): void {
         `listing the keys of namespace ${context.namespace}`,
         list(),
       );
-      if (isCut) context.note(`cachectl: there are more than ${limit} keys; see --limit`);
+      if (isCut) context.note(`cachectl: output truncated at ${limit} keys; raise --limit`);
       const rows = keys.map((key) => {
         const { value, encoding } = jsonBytes(typeof key === "string" ? Buffer.from(key) : key);
         return { key: value, encoding };

@@ -1,22 +1,22 @@
-// `cachectl losses`: the writes that failovers lost, or may have lost.
+// `cachectl losses`: lists the writes that were, or may have been, lost in failovers.
 
 import type { Command } from "commander";
 import { table, timeText } from "../output/table.js";
 import type { RegisterVerb } from "../verb.js";
 
 const unknownText =
-  "unknown: the last writes that only the old primary had may be missing. " +
-  "If it returns with its memory, it tells how many; if it was killed, nobody can.";
+  "unknown: recent writes that had not been replicated may be lost. " +
+  "The count is known only if the old primary rejoins with its data intact.";
 
 function leftOutText(regions: readonly string[]): string {
   const names = regions.join(", ");
-  return `${names} is left out: what is written now would be lost with the region that has it.`;
+  return `Not waiting for replicas in ${names}: new writes may not survive a region failure.`;
 }
 
 export function addLosses(program: Command, register: RegisterVerb): void {
-  const losses = program.command("losses").description("what failovers lost, or may have lost");
+  const losses = program.command("losses").description("list writes that were or may have been lost in failovers");
   register(losses, async (context) => {
-    const losses = await context.ask("for the losses", (admin, how) => admin.losses(how));
+    const losses = await context.ask("losses", (admin, how) => admin.losses(how));
     const { green, red, yellow } = context.colours;
     const count = (lost: number | "unknown") => {
       if (lost === "unknown") return yellow(lost);
@@ -42,7 +42,7 @@ export function addLosses(program: Command, register: RegisterVerb): void {
           loss.shard,
           loss.fromEpoch,
           loss.toEpoch,
-          loss.clean ? "clean" : "not clean",
+          loss.clean ? "clean" : "unclean",
           loss.isEmptied ? red("all items") : count(loss.lostCount),
         ]),
       );

@@ -1,4 +1,5 @@
-// `cachectl memory`: what fills the memory, what more of it would bring, and moves of it.
+// `cachectl memory [move]`: reports memory usage and estimated hit ratios at other sizes, and moves
+// memory between namespaces.
 
 import type { Command } from "commander";
 import type { MemoryContents, MemoryReport, PatternGroup } from "../../src/sdk/index.js";
@@ -14,38 +15,38 @@ type MoveOptions = { from: string; to: string; size: number; dryRun?: boolean };
 export function addMemory(program: Command, register: RegisterVerb): void {
   const memory = program
     .command("memory")
-    .description("what fills the memory, and the hit ratios with less or more of it")
-    .option("--prefix <text>", "only the keys of --namespace that begin so");
+    .description("show memory usage and estimated hit ratios at other sizes")
+    .option("--prefix <text>", "analyze only keys in --namespace with this prefix");
   register<{ prefix?: string }>(memory, (context, call) => show(context, call.options.prefix), {
     namespace: true,
   });
   const move = memory
     .command("move")
-    .description("gives a part of one namespace's max_bytes to another")
-    .requiredOption("--size <size>", "how much, such as 200mb", sizeOption)
-    .requiredOption("--from <namespace>", "the one that shrinks")
-    .requiredOption("--to <namespace>", "the one that grows")
-    .option("--dry-run", "check only");
+    .description("move part of one namespace's max_bytes to another")
+    .requiredOption("--size <size>", "amount to move, such as 200mb", sizeOption)
+    .requiredOption("--from <namespace>", "namespace to shrink")
+    .requiredOption("--to <namespace>", "namespace to grow")
+    .option("--dry-run", "validate without applying");
   register<MoveOptions>(move, (context, call) => moveMemory(context, call.options));
 }
 
 async function show(context: Context, prefix: string | undefined): Promise<ExitCode> {
   const { timeout: timeoutMs } = context.options;
   const namespace = prefix === undefined ? context.options.namespace : context.namespace;
-  const report = await context.ask("the nodes for samples", (admin, how) =>
+  const report = await context.ask("memory samples", (admin, how) =>
     admin.memory.report({ ...how, namespace, prefix, timeoutMs }),
   );
   return context.emit(recordOf(report), () => {
     const text = memoryText(report, { isSingle: namespace !== undefined, prefix });
     if (report.silentNodes.length === 0) return text;
-    const missing = `${report.silentNodes.join(", ")} did not answer: their shards are missing.`;
+    const missing = `No response from ${report.silentNodes.join(", ")}; their shards are not shown.`;
     return `${context.colours.red(missing)}\n\n${text}`;
   });
 }
 
 async function moveMemory(context: Context, options: MoveOptions): Promise<ExitCode> {
   const { from, to, size: bytes, dryRun = false } = options;
-  if (bytes < 1024) throw new UsageError(`--size is at least 1kb; ${bytes} means bytes`);
+  if (bytes < 1024) throw new UsageError(`--size must be at least 1kb, got ${bytes} bytes`);
   const work = context.client.admin.memory.move({ from, to, bytes }, { dryRun });
   const { index } = await context.change(`moving memory from ${from} to ${to}`, work);
   return context.emit({ from, to, bytes, dryRun, index }, () => {

@@ -1,4 +1,5 @@
-// `cachectl namespace stats [name]`: contents and counters of namespaces.
+// `cachectl namespace stats [name]`: item counts, memory usage, hit ratios and evictions per
+// namespace.
 
 import type { Command } from "commander";
 import type { NamespaceStatsView, RegionStatsView } from "../../src/sdk/index.js";
@@ -10,12 +11,12 @@ type StatsOption = { byShard?: boolean };
 export function addNamespaceStats(namespace: Command, register: RegisterVerb): void {
   const stats = namespace
     .command("stats")
-    .description("what namespaces hold, and their counters since the nodes started")
-    .argument("[name]", "only this one")
-    .option("--by-shard", "a row for every shard too");
+    .description("show namespace usage, and counters since the nodes started")
+    .argument("[name]", "show only this namespace")
+    .option("--by-shard", "add a row for each shard");
   register<StatsOption>(stats, async (context, call) => {
     const question = { name: call.args[0], byShard: call.options.byShard };
-    const report = await context.ask("the nodes for their counts", (admin, how) =>
+    const report = await context.ask("statistics", (admin, how) =>
       admin.namespaceStats(question, how),
     );
     return context.emit(report, () => {
@@ -23,7 +24,7 @@ export function addNamespaceStats(namespace: Command, register: RegisterVerb): v
       const tables = [statsTable(stats), ...(regions.length > 0 ? [regionTable(regions)] : [])];
       const shown = tables.join("\n\n");
       if (silentNodes.length === 0) return shown;
-      const missing = `${silentNodes.join(", ")} did not answer: what only they have is missing.`;
+      const missing = `No response from ${silentNodes.join(", ")}; statistics are incomplete.`;
       return `${context.colours.red(missing)}\n\n${shown}`;
     });
   });
@@ -32,7 +33,7 @@ export function addNamespaceStats(namespace: Command, register: RegisterVerb): v
 function regionTable(regions: readonly RegionStatsView[]): string {
   const right = (head: string) => ({ head, align: "right" }) as const;
   return table(
-    [{ head: "REGION" }, ...["NODES", "READS BY COPIES", "OLDEST COPY", "SENT ABROAD"].map(right)],
+    [{ head: "REGION" }, ...["NODES", "REPLICA READS", "MAX STALENESS", "CROSS-REGION BYTES"].map(right)],
     regions.map(({ region, nodes, copyReads, stalenessMs, sentBytes }) => [
       region,
       nodes,
@@ -48,10 +49,8 @@ function statsTable(rows: readonly NamespaceStatsView[]): string {
   return table(
     [
       { head: "NAMESPACE" },
-      ...["SHARD", "ITEMS", "BYTES", "OF", "HITS", "MISSES", "RATIO", "STALE", "NEGATIVE"].map(
-        right,
-      ),
-      ...["EVICTED", "AT AGE", "EXPIRED", "INVALIDATIONS"].map(right),
+      ...["SHARD", "ITEMS", "BYTES", "LIMIT", "HITS", "MISSES", "HIT RATIO"].map(right),
+      ...["STALE", "NEGATIVE", "EVICTED", "EVICTION AGE", "EXPIRED", "INVALIDATIONS"].map(right),
     ],
     rows.map((row) => [
       row.namespace,

@@ -1,5 +1,6 @@
-// `cachectl namespace list|get|create|set|flush|delete|stats`: settings are given as `field=value`
-// and checked before anything is sent. `--wait` returns once a change is effective everywhere.
+// `cachectl namespace list|get|create|set|flush|delete|stats`: manages namespaces. Settings are
+// given as `field=value` and validated locally; `--wait` returns once every shard has applied the
+// change.
 
 import type { Command } from "commander";
 import {
@@ -17,6 +18,7 @@ import { parseDuration } from "../../src/model/quantity.js";
 import { CacheError, type ChangeView, type NamespaceView } from "../../src/sdk/index.js";
 import type { Context } from "../context.js";
 import { type ExitCode, UsageError } from "../exit-code.js";
+import { helpSection } from "../output/help.js";
 import { durationText, facts, sizeText, table } from "../output/table.js";
 import { argument, type RegisterVerb } from "../verb.js";
 import { addNamespaceStats } from "./namespace-stats.js";
@@ -35,19 +37,19 @@ const queueSettings = [
 ];
 
 export function addNamespace(program: Command, register: RegisterVerb): void {
-  const namespace = program.command("namespace").description("namespaces and their policies");
-  register(namespace.command("list").description("all namespaces"), async (context) => {
-    const namespaces = await context.ask("for the namespaces", (admin, how) =>
+  const namespace = program.command("namespace").description("manage namespaces and their settings");
+  register(namespace.command("list").description("list namespaces"), async (context) => {
+    const namespaces = await context.ask("namespaces", (admin, how) =>
       admin.namespaces(how),
     );
     return context.emit(namespaces.map(namespaceRecord), () => namespaceTable(namespaces));
   });
-  const get = namespace.command("get").description("one namespace").argument("<name>");
+  const get = namespace.command("get").description("show a namespace's settings").argument("<name>");
   register(get, async (context, call) => {
     const name = checkedName(argument(call, 0));
     return show(
       context,
-      await context.ask(`for ${name}`, (admin, how) => admin.namespace(name, how)),
+      await context.ask(`namespace ${name}`, (admin, how) => admin.namespace(name, how)),
     );
   });
   addCreate(namespace, register);
@@ -60,13 +62,13 @@ export function addNamespace(program: Command, register: RegisterVerb): void {
 function addCreate(namespace: Command, register: RegisterVerb): void {
   const create = namespace
     .command("create")
-    .description("creates one, as `create users eviction=lfu max_bytes=64mb --wait`")
+    .description("create a namespace, e.g. `create users eviction=lfu max_bytes=64mb`")
     .argument("<name>")
     .argument("[field=value...]", "settings that differ from the defaults")
     .addHelpText("after", settingsHelp)
-    .option("--wait", "return when every shard runs it")
-    .option("--queue", `for job queues, with redis_db=N: ${queueSettings.join(" ")}`)
-    .option("--dry-run", "check only");
+    .option("--wait", "wait until every shard has applied the change")
+    .option("--queue", `preset for job queues (add redis_db=N): ${queueSettings.join(" ")}`)
+    .option("--dry-run", "validate without applying");
   register<CreateOption>(create, async (context, call) => {
     const name = checkedName(argument(call, 0));
     const given = call.args.slice(1);
@@ -93,12 +95,12 @@ function withQueueSettings(given: readonly string[]): readonly string[] {
 function addSet(namespace: Command, register: RegisterVerb): void {
   const set = namespace
     .command("set")
-    .description("changes the named fields of one and no others")
+    .description("update namespace settings")
     .argument("<name>")
     .argument("<field=value...>", "settings to change")
     .addHelpText("after", settingsHelp)
-    .option("--wait", "return when every shard runs it")
-    .option("--dry-run", "check only");
+    .option("--wait", "wait until every shard has applied the change")
+    .option("--dry-run", "validate without applying");
   register<ChangeOption>(set, async (context, call) => {
     const name = checkedName(argument(call, 0));
     const assignments = call.args.slice(1);
@@ -119,7 +121,7 @@ function addSet(namespace: Command, register: RegisterVerb): void {
 function addFlush(namespace: Command, register: RegisterVerb): void {
   const flush = namespace
     .command("flush")
-    .description("drops all items of one; returns when they are gone everywhere")
+    .description("remove all items from a namespace; waits for every shard")
     .argument("<name>")
     .option("--wait", "has no effect: a flush always waits");
   register<WaitOption>(flush, async (context, call) => {
@@ -133,9 +135,9 @@ function addFlush(namespace: Command, register: RegisterVerb): void {
 function addDelete(namespace: Command, register: RegisterVerb): void {
   const remove = namespace
     .command("delete")
-    .description("deletes one and its items")
+    .description("delete a namespace and its items")
     .argument("<name>")
-    .option("--wait", "return when no shard runs it any more");
+    .option("--wait", "wait until every shard has applied the change");
   register<WaitOption>(remove, async (context, call) => {
     const name = checkedName(argument(call, 0));
     const work = context.client.admin.deleteNamespace(name);
@@ -150,8 +152,8 @@ async function noteFewItems(context: Context, { maxItems }: NamespaceConfig): Pr
   if (maxItems === 0) return;
   const { total } = (await context.client.admin.status()).shards;
   if (maxItems >= total) return;
-  const text = "some of them can store nothing until an item of another one leaves";
-  context.note(`max_items=${maxItems} for ${total} shards: ${text}`);
+  const text = "some shards cannot store an item until another shard frees one";
+  context.note(`max_items=${maxItems} is below the shard count (${total}): ${text}`);
 }
 
 /** Waits if requested, then shows the namespace. */
@@ -167,9 +169,9 @@ async function finish(
 async function effective(context: Context, name: string, change: ChangeView): Promise<void> {
   const { admin } = context.client;
   await context.during(
-    `waiting for every shard to run version ${change.index} of ${name}`,
+    `waiting for every shard to apply version ${change.index} of ${name}`,
     admin.waitEffective(name, change.index, { timeoutMs: context.waitMs }),
-    `version ${change.index} of ${name} is committed; shards that do not run it yet soon will`,
+    `version ${change.index} of ${name} is committed; the remaining shards will apply it shortly`,
   );
 }
 
@@ -228,7 +230,7 @@ function namespaceRecord(namespace: NamespaceView) {
 
 function showPlan(context: Context, name: string, config: NamespaceConfig): ExitCode {
   return context.emit({ dryRun: true, name, config: configToApi(config) }, () =>
-    [`would make ${name}:`, configText(config)].join("\n"),
+    [`dry run; ${name} would have these settings:`, configText(config)].join("\n"),
   );
 }
 
@@ -236,9 +238,9 @@ function show(context: Context, namespace: NamespaceView): ExitCode {
   return context.emit(namespaceRecord(namespace), () => {
     const { configVersion, effectiveVersion, generation, readModeWaits } = namespace;
     if (readModeWaits) {
-      context.note("read_mode was set when it had no effect; set it again to make reads follow it");
+      context.note("read_mode was set before the cluster supported it; set it again to apply it");
     }
-    const behind = effectiveVersion < configVersion ? " (not every shard runs it yet)" : "";
+    const behind = effectiveVersion < configVersion ? " (not yet applied by every shard)" : "";
     const head = facts([
       ["namespace", namespace.name],
       ["version", `${configVersion}${behind}`],
@@ -278,9 +280,9 @@ function valueText(setting: NamespaceSetting, value: string | number | boolean):
 /** All settings with their ranges and defaults, for --help. */
 function settingsHelp(): string {
   const rows = settingRows.map(([, setting]) => {
-    return `  ${setting.name.padEnd(18)}${setting.help} (${valueText(setting, setting.default)})`;
-  });
-  return `\nFields, with their defaults:\n${rows.join("\n")}`;
+    return [setting.name, `${setting.help} (${valueText(setting, setting.default)})`] as const;
+    });
+    return helpSection("Settings (defaults in parentheses):", rows);
 }
 
 function namespaceTable(namespaces: readonly NamespaceView[]): string {
@@ -291,7 +293,7 @@ function namespaceTable(namespaces: readonly NamespaceView[]): string {
       { head: "MAX BYTES", align: "right" },
       { head: "MAX ITEMS", align: "right" },
       { head: "TTL", align: "right" },
-      { head: "WRITES" },
+      { head: "WRITE CONCERN" },
       { head: "VERSION", align: "right" },
       { head: "GENERATION", align: "right" },
     ],

@@ -1,6 +1,5 @@
-// `cachectl node add|drain|remove|reload`: gives a node its share of the shards, empties it,
-// removes it for good, or lets it read its configuration again. The cluster keeps serving
-// meanwhile.
+// `cachectl node add|drain|remove|reload`: rebalances shards onto a node, drains or decommissions
+// it, or reloads its configuration. The cluster keeps serving throughout.
 
 import type { Command } from "commander";
 import { CacheError, type NodeView } from "../../src/sdk/index.js";
@@ -14,7 +13,7 @@ import { evenOut } from "./rebalance.js";
 const registrationMs = 15_000;
 
 export function addNodeChanges(node: Command, register: RegisterVerb): void {
-  const add = node.command("add").description("gives a node its share of the shards");
+  const add = node.command("add").description("rebalance shards onto a new or drained node");
   register<BeginOptions>(withName(withBeginOptions(add)), async (context, call) => {
     const name = argument(call, 0);
     const { admin } = context.client;
@@ -22,58 +21,58 @@ export function addNodeChanges(node: Command, register: RegisterVerb): void {
     const { reason } = call.options;
     if (node.state !== "ACTIVE") {
       const back = admin.setNodeState({ node: name, state: "ACTIVE", reason });
-      await context.change(`taking ${name} back`, back);
+      await context.change(`reactivating ${name}`, back);
     }
-    const result = { value: { node: name, moves: 0 }, text: `${name} has its share already` };
+    const result = { value: { node: name, moves: 0 }, text: `${name} already has its share of the shards` };
     return evenOut(context, call, { onto: name, ...result });
   });
-  const drain = node.command("drain").description("moves everything off a node");
+  const drain = node.command("drain").description("move all replicas off a node");
   register<BeginOptions>(withName(withBeginOptions(drain)), async (context, call) => {
     const { reason, requestId } = call.options;
     const name = argument(call, 0);
     const change = { node: name, state: "DRAINING", reason } as const;
     const work = context.client.admin.setNodeState(change, { requestId });
-    return follow(context, await context.change(`beginning to drain ${name}`, work), call);
+    return follow(context, await context.change(`starting to drain ${name}`, work), call);
   });
   addReload(node, register);
-  const remove = node.command("remove").description("drains a node and removes it for good");
-  remove.option("--reason <text>", "for the history");
+  const remove = node.command("remove").description("drain a node and remove it permanently");
+  remove.option("--reason <text>", "reason to record in the history");
   register<{ reason?: string }>(withName(remove), async (context, call) => {
     const name = argument(call, 0);
     const { admin } = context.client;
     const { reason } = call.options;
     const present = await nodeNamed(context, name);
     if (present.pid !== null && present.state === "ACTIVE") {
-      await context.confirmed(`${name} is healthy. Remove it from the cluster for good?`);
+      await context.confirmed(`${name} is healthy. Remove it from the cluster permanently?`);
     }
     if (present.state === "ACTIVE" || present.state === "DRAINING") {
       const drain = admin.setNodeState({ node: name, state: "DRAINING", reason });
-      const { id } = await context.change(`beginning to drain ${name}`, drain);
+      const { id } = await context.change(`starting to drain ${name}`, drain);
       await untilEnded(
         context,
         id,
-        `; ${name} is not removed yet: run \`node remove\` again for that`,
+        `; ${name} is not removed yet: run \`node remove\` again to finish`,
       );
     }
     const work = admin.setNodeState({ node: name, state: "GONE", reason });
-    const { index } = await context.change(`striking ${name} off`, work);
+    const { index } = await context.change(`removing ${name}`, work);
     return context.emit({ node: name, removed: true, index }, () => {
-      return `${name} has left the cluster; its process can be stopped`;
+      return `${name} was removed from the cluster; its process can be stopped`;
     });
   });
 }
 
 /** `cachectl node reload`: a node reads its configuration again. */
 function addReload(node: Command, register: RegisterVerb): void {
-  const reload = node.command("reload").description("lets a node read its configuration again");
+  const reload = node.command("reload").description("reload a node's configuration");
   register(withName(reload), async (context, call) => {
     const { id, address } = await nodeNamed(context, argument(call, 0));
     const work = context.client.admin.reloadNode(address, { timeoutMs: context.options.timeout });
-    const { inEffect, needRestart } = await context.during(`asking ${id}`, work);
+    const { inEffect, needRestart } = await context.during(`reloading ${id}`, work);
     return context.emit({ node: id, inEffect, needRestart }, () => {
       const parts = [
-        inEffect.length === 0 ? "nothing new is in effect" : `${inEffect.join(", ")} is in effect`,
-        ...(needRestart.length === 0 ? [] : [`after a restart also ${needRestart.join(", ")}`]),
+        inEffect.length === 0 ? "no changes applied" : `applied ${inEffect.join(", ")}`,
+        ...(needRestart.length === 0 ? [] : [`restart required for ${needRestart.join(", ")}`]),
       ];
       return `${id}: ${parts.join("; ")}`;
     });
@@ -81,7 +80,7 @@ function addReload(node: Command, register: RegisterVerb): void {
 }
 
 function withName(command: Command): Command {
-  return command.argument("<node>", "its name");
+  return command.argument("<node>", "node ID");
 }
 
 /**
@@ -93,7 +92,7 @@ export async function nodeNamed(context: Context, name: string): Promise<NodeVie
   const match = nodes.find(({ id }) => id === name);
   if (match !== undefined) return match;
   const ids = nodes.map(({ id }) => id).join(", ");
-  throw new NotFoundError(`there is no node "${name}"; there are ${ids}`);
+  throw new NotFoundError(`node "${name}" not found; known nodes: ${ids}`);
 }
 
 /** Waits for a newly started node to join the cluster. */
@@ -115,8 +114,8 @@ async function registered(context: Context, name: string): Promise<NodeView> {
 /** Why a node cannot take shards. */
 function absenceOf({ id, state, pid }: NodeView): string {
   if (state === "GONE") {
-    return `${id} was removed from the cluster; it may come back with an empty data directory`;
+    return `${id} was removed from the cluster; to rejoin, start it with an empty data directory`;
   }
-  const what = pid === null ? `${id} does not answer` : `the leader does not hear ${id}`;
-  return `${what}; start it, or see its log`;
+  const what = pid === null ? `${id} is not responding` : `the leader cannot reach ${id}`;
+  return `${what}; start it or check its log`;
 }

@@ -1,4 +1,4 @@
-// `cachectl node list`, and how nodes are shown by all verbs.
+// `cachectl node list`, and the node table and JSON format shared with other commands.
 
 import type { Command } from "commander";
 import type { NodeView } from "../../src/sdk/index.js";
@@ -9,9 +9,9 @@ import type { RegisterVerb } from "../verb.js";
 import { addNodeChanges } from "./node-change.js";
 
 export function addNode(program: Command, register: RegisterVerb): void {
-  const node = program.command("node").description("the processes of the cluster");
-  register(node.command("list").description("all nodes"), async (context) => {
-    const nodes = await context.ask("for the nodes", (admin, how) => admin.nodes(how));
+  const node = program.command("node").description("list, add, drain and remove nodes");
+  register(node.command("list").description("list nodes"), async (context) => {
+    const nodes = await context.ask("nodes", (admin, how) => admin.nodes(how));
     return context.emit(nodes.map(nodeRecord), () => nodeTable(context, nodes));
   });
   addNodeChanges(node, register);
@@ -48,13 +48,13 @@ export function nodeTable(context: Context, nodes: readonly NodeView[]): string 
       { head: "ADDRESS" },
       { head: "HTTP" },
       { head: "PID", align: "right" },
-      { head: "PLACE" },
+      { head: "LOCATION" },
       { head: "PRIMARIES", align: "right" },
       { head: "BACKUPS", align: "right" },
     ],
     nodes.map((node) => [
       node.id,
-      isSilent(node) ? colours.red("no answer") : stateColour(colours, node.state),
+      isSilent(node) ? colours.red("unreachable") : stateColour(colours, node.state),
       isSilent(node) ? "–" : stateColour(colours, node.raftRole),
       node.address,
       node.httpAddress === "" ? "–" : node.httpAddress,

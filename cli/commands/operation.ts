@@ -1,5 +1,5 @@
-// `cachectl operation list|show|watch|cancel`, and how all verbs wait for an operation: with a
-// progress bar, or not at all with `--detach`.
+// `cachectl operation list|show|watch|cancel`, and the shared code with which other commands wait
+// for a long-running operation and show its progress (unless `--detach` is given).
 
 import type { Command } from "commander";
 import { CacheError, type ChangeView, type OperationView } from "../../src/sdk/index.js";
@@ -21,20 +21,20 @@ const lookEveryMs = 200;
 const barParts = 1000;
 
 export function addOperation(program: Command, register: RegisterVerb): void {
-  const operation = program.command("operation").description("long-running operations");
-  const list = operation.command("list").description("those under way");
-  list.option("--all", "those that have ended too");
+  const operation = program.command("operation").description("inspect and cancel long-running operations");
+  const list = operation.command("list").description("list running operations");
+  list.option("--all", "include finished operations");
   register<{ all?: boolean }>(list, async (context, call) => {
     const ended = call.options.all ?? false;
-    const operations = await context.ask("for the operations", (admin, how) =>
+    const operations = await context.ask("operations", (admin, how) =>
       admin.operations({ ended }, how),
     );
     return context.emit(operations, () => operationTable(operations));
   });
-  const show = operation.command("show").description("one, and its parts").argument("<id>");
+  const show = operation.command("show").description("show an operation and its sub-operations").argument("<id>");
   register(show, async (context, call) => {
     const id = operationArgument(argument(call, 0));
-    const matches = await context.ask(`for operation ${id}`, (admin, how) =>
+    const matches = await context.ask(`operation ${id}`, (admin, how) =>
       admin.operations({ ids: [id] }, how),
     );
     const [first, ...parts] = ordered(matches, id);
@@ -42,7 +42,7 @@ export function addOperation(program: Command, register: RegisterVerb): void {
   });
   const watch = operation
     .command("watch")
-    .description("waits until one has ended")
+    .description("wait for an operation to finish")
     .argument("<id>");
   register(watch, async (context, call) => {
     return ended(context, operationArgument(argument(call, 0)));
@@ -53,9 +53,9 @@ export function addOperation(program: Command, register: RegisterVerb): void {
 function addCancel(operation: Command, register: RegisterVerb): void {
   const cancel = operation
     .command("cancel")
-    .description("cancels one; the parts that are done stay")
+    .description("cancel an operation; completed parts are not rolled back")
     .argument("<id>")
-    .option("--reason <text>", "for the history");
+    .option("--reason <text>", "reason to record in the history");
   register<{ reason?: string }>(cancel, async (context, call) => {
     const id = operationArgument(argument(call, 0));
     const { admin } = context.client;
@@ -67,7 +67,7 @@ function addCancel(operation: Command, register: RegisterVerb): void {
     });
     const index = change?.index ?? null;
     return context.emit({ id, cancelled: true, index }, () => {
-      return change === undefined ? `${id} was cancelled already` : `cancelled ${id}`;
+      return change === undefined ? `${id} was already cancelled` : `cancelled ${id}`;
     });
   });
 }
@@ -121,9 +121,9 @@ export async function pursue(
 
 export function withBeginOptions(command: Command): Command {
   return command
-    .option("--detach", "return its id at once instead of waiting for its end")
-    .option("--request-id <id>", "the same id again is the same operation")
-    .option("--reason <text>", "for the history");
+    .option("--detach", "print the operation ID and return without waiting")
+    .option("--request-id <id>", "idempotency key: repeating it returns the same operation")
+    .option("--reason <text>", "reason to record in the history");
 }
 
 /** Shows the result of an operation. With --detach, shows its id and log entry instead. */
@@ -134,7 +134,7 @@ export async function follow(
 ): Promise<ExitCode> {
   const { id, index } = change;
   if (options.detach !== true) return ended(context, id);
-  const state = index === undefined ? "is under way already" : "has begun";
+  const state = index === undefined ? "is already running" : "started";
   return context.emit({ operation: id, index }, () => `operation ${id} ${state}`);
 }
 
@@ -156,8 +156,9 @@ export async function untilEnded(
   const { timeout } = context.options;
   const deadline = timeout === undefined ? Number.POSITIVE_INFINITY : performance.now() + timeout;
   const rate = new Rate();
-  const verbs = `cachectl operation watch ${id}\` shows it, \`cachectl operation cancel ${id}`;
-  const goesOn = `operation ${id} goes on: \`${verbs}\` gives it up${afterwards ?? ""}`;
+  const watch = `watch it with \`cachectl operation watch ${id}\``;
+  const cancel = `cancel it with \`cachectl operation cancel ${id}\``;
+  const goesOn = `operation ${id} is still running: ${watch}, or ${cancel}${afterwards ?? ""}`;
   using progress = context.progress({ what: `operation ${id}`, total: barParts, goesOn });
   for (;;) {
     const operations = await context.client.admin.operations({ ids: [id] });
@@ -169,7 +170,7 @@ export async function untilEnded(
     }
     progress.update(Math.floor(barParts * shareOf(operation)), detailOf(operation, rate));
     if (performance.now() > deadline) {
-      const text = `operation ${id} goes on; see \`cachectl operation watch ${id}\``;
+      const text = `operation ${id} is still running; see \`cachectl operation watch ${id}\``;
       throw new CacheError("DEADLINE_EXCEEDED", text);
     }
     await new Promise((resolve) => setTimeout(resolve, lookEveryMs));
@@ -222,9 +223,9 @@ function operationTable(operations: readonly OperationView[]): string {
     [
       { head: "ID", align: "right" },
       { head: "KIND" },
-      { head: "WHAT" },
+      { head: "TARGET" },
       { head: "PHASE" },
-      { head: "DONE", align: "right" },
+      { head: "PROGRESS", align: "right" },
       { head: "REASON" },
     ],
     operations.map((one) => [
@@ -243,7 +244,7 @@ function operationText(operation: OperationView, parts: readonly OperationView[]
   const text = facts([
     ["operation", id],
     ["kind", kind],
-    ["what", subjectOf(operation)],
+    ["target", subjectOf(operation)],
     ["phase", phase === step ? phase : `${phase}: ${step}`],
     ...(progress.movesTotal === 0
       ? []
@@ -253,7 +254,7 @@ function operationText(operation: OperationView, parts: readonly OperationView[]
       ? [["copied", `${itemsText(progress.items)}, ${bytesText(progress.bytes)}`] as const]
       : []),
     ["reason", reason],
-    ...(outcome === "" ? [] : [["ended by", outcome] as const]),
+    ...(outcome === "" ? [] : [["outcome", outcome] as const]),
   ]);
   return parts.length === 0 ? text : `${text}\n\n${operationTable(parts)}`;
 }

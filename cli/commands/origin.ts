@@ -1,4 +1,5 @@
-// `cachectl origin`: the workers between databases and the cache.
+// `cachectl origin`: status of the origin workers (CDC, read-through, write-behind), consistency
+// checks against the database, and handling of rejected write-behind changes.
 
 import type { Command } from "commander";
 import type { FailedItemView, OriginWorkerView } from "../../src/sdk/index.js";
@@ -11,11 +12,11 @@ const sampleMax = 10_000;
 export function addOrigin(program: Command, register: RegisterVerb): void {
   const origin = program
     .command("origin")
-    .description("workers between databases and the cache (`holdfast origin`)");
+    .description("inspect the origin workers (`holdfast origin`) that sync with a database");
   register(
-    origin.command("status").description("the workers, what they do, and their counters"),
+    origin.command("status").description("show the workers, their state and counters"),
     async (context) => {
-      const workers = await context.ask("for the workers", (admin, how) =>
+      const workers = await context.ask("origin workers", (admin, how) =>
         admin.originWorkers(how),
       );
       return context.emit(workers, () => workersTable(workers));
@@ -24,9 +25,9 @@ export function addOrigin(program: Command, register: RegisterVerb): void {
   addFailed(origin, register);
   const inspect = origin
     .command("inspect")
-    .description("compares cached items with their rows; exits with 1 if some stay wrong")
-    .argument("<namespace>", "a namespace with a mapped key")
-    .option("--sample <count>", "how many items", integerOption(1, sampleMax), 1000);
+    .description("compare cached items with the database; exit code 1 on persistent mismatches")
+    .argument("<namespace>", "a namespace whose keys are mapped to rows")
+    .option("--sample <count>", "number of items to sample", integerOption(1, sampleMax), 1000);
   register<{ sample: number }>(inspect, async (context, call) => {
     const { sample } = call.options;
     const { timeout: timeoutMs } = context.options;
@@ -35,7 +36,7 @@ export function addOrigin(program: Command, register: RegisterVerb): void {
     const inspection = await context.during("comparing items with their rows", work);
     const { sampled, compared, wrong, wrongKeys } = inspection;
     context.emit(inspection, () => {
-      const result = `${wrong} of ${compared} compared items are wrong (${sampled} sampled)`;
+      const result = `${wrong} of ${compared} compared items mismatch (${sampled} sampled)`;
       return [result, ...wrongKeys.map((key) => `  ${key}`)].join("\n");
     });
     return wrong === 0 ? exitCodes.ok : exitCodes.failed;
@@ -50,46 +51,46 @@ function addFailed(origin: Command, register: RegisterVerb): void {
       .description(description)
       .argument("<namespace>", "a namespace with write_policy=write_behind");
   register(
-    verb("failed", "changes that the origin refused; the cache keeps them"),
+    verb("failed", "list write-behind changes that the origin rejected"),
     async (context, call) => {
       const namespace = argument(call, 0);
-      const failed = await context.ask("for refused changes", (admin, how) =>
+      const failed = await context.ask("rejected changes", (admin, how) =>
         admin.failedWrites(namespace, how),
       );
       return context.emit(failed, () => failedTable(failed));
     },
   );
   for (const [action, description] of [
-    ["retry", "sends refused changes to the origin again"],
-    ["drop", "gives refused changes up: the cache forgets them, and the origin keeps its rows"],
+    ["retry", "resend rejected changes to the origin"],
+    ["drop", "discard rejected changes; the origin's rows stay as they are"],
   ] as const) {
     const command = verb(action, description)
-      .argument("[keys...]", "the items' keys")
-      .option("--all", "all of them");
+      .argument("[keys...]", "keys of the rejected changes")
+      .option("--all", "all rejected changes");
     register<{ all?: boolean }>(command, async (context, call) => {
       const [namespace = "", ...keys] = call.args;
       if (keys.length > 0 === (call.options.all ?? false)) {
-        throw new UsageError("name either keys or --all");
+        throw new UsageError("specify either keys or --all");
       }
-      const settled = await context.ask(`to ${action} refused changes`, (admin, how) =>
+      const settled = await context.ask(`the result of the ${action}`, (admin, how) =>
         admin.settleFailedWrites(namespace, { action, keys }, how),
       );
-      const done = { retry: "sent again", drop: "given up" }[action];
-      return context.emit(settled, () => `${settled.length} changes are ${done}`);
+      const done = { retry: "resent", drop: "discarded" }[action];
+      return context.emit(settled, () => `${settled.length} changes ${done}`);
     });
   }
 }
 
 function failedTable(failed: readonly FailedItemView[]): string {
-  if (failed.length === 0) return "the origin refused nothing";
+  if (failed.length === 0) return "no rejected changes";
   const rows = failed.map(({ key, ageMs, message }) => [key, durationText(ageMs), message]);
-  return table([{ head: "KEY" }, { head: "SINCE" }, { head: "THE ORIGIN SAYS" }], rows);
+  return table([{ head: "KEY" }, { head: "AGE" }, { head: "ERROR" }], rows);
 }
 
 function workersTable(workers: readonly OriginWorkerView[]): string {
   if (workers.length === 0) return "no worker is connected";
   const right = (head: string) => ({ head, align: "right" }) as const;
-  const counters = ["LAG", "CHANGES", "INVALIDATED", "LOADS", "WRITES", "FAILURES", "WRONG"];
+  const counters = ["LAG", "CHANGES", "INVALIDATED", "LOADS", "WRITES", "FAILURES", "MISMATCHES"];
   const rows = workers.map((worker) => [
     worker.name,
     worker.trouble === null ? worker.state : `${worker.state}: ${worker.trouble}`,

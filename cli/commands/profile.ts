@@ -1,4 +1,4 @@
-// `cachectl profile …`: names for clusters and their credentials, for `--profile`.
+// `cachectl profile add|list|remove`: manages the named connection profiles used by `--profile`.
 
 import { resolve } from "node:path";
 import type { Command } from "commander";
@@ -20,23 +20,23 @@ type AddFlags = {
 export function addProfile(program: Command, register: RegisterVerb): void {
   const profile = program
     .command("profile")
-    .description("names for clusters and their credentials, for --profile");
+    .description("manage connection profiles (endpoints and credentials) for --profile");
   const add = profile
     .command("add")
-    .description("adds or replaces one, with --endpoints and --endpoints-only")
+    .description("add or replace a profile; also saves --endpoints and --endpoints-only")
     .argument("<name>")
-    .option("--ca <file>", "the cluster's authority")
-    .option("--cert <file>", "a client certificate, instead of a token")
-    .option("--key <file>", "its private key")
-    .option("--token-file <file>", "holds the token; `-` reads it from stdin");
+    .option("--ca <file>", "the cluster's CA certificate")
+    .option("--cert <file>", "client certificate (mTLS), instead of a token")
+    .option("--key <file>", "private key for --cert")
+    .option("--token-file <file>", "file containing the token; `-` reads stdin");
   register<AddFlags>(add, async (context, call) => {
     const name = argument(call, 0);
     if (!/^[\w.-]{1,64}$/.test(name)) {
-      throw new UsageError(`profile name "${name}" is not 1 to 64 letters, digits or . _ -`);
+      throw new UsageError(`invalid profile name "${name}": use 1 to 64 letters, digits or . _ -`);
     }
     const { ca, cert, key, tokenFile } = call.options;
     if ((cert === undefined) !== (key === undefined)) {
-      throw new UsageError("--cert and --key belong together");
+      throw new UsageError("--cert and --key must be used together");
     }
     const [caPath, certPath, keyPath] = [ca, cert, key].map((path) => path && resolve(path));
     const token = tokenFile === undefined ? undefined : await tokenFrom(context, tokenFile);
@@ -49,7 +49,7 @@ export function addProfile(program: Command, register: RegisterVerb): void {
       return `added ${name}: cachectl --profile ${name} status`;
     });
   });
-  register(profile.command("list").description("all profiles"), async (context) => {
+  register(profile.command("list").description("list profiles"), async (context) => {
     const profiles = Object.entries(readProfiles(context.terminal.env));
     const rows = profiles.map(([name, one]) => ({
       name,
@@ -62,7 +62,7 @@ export function addProfile(program: Command, register: RegisterVerb): void {
         [
           { head: "PROFILE" },
           { head: "ENDPOINTS" },
-          { head: "AUTHORITY" },
+          { head: "CA" },
           { head: "CREDENTIALS" },
         ],
         rows.map((row) => [
@@ -74,7 +74,7 @@ export function addProfile(program: Command, register: RegisterVerb): void {
       ),
     );
   });
-  const remove = profile.command("remove").description("forgets one").argument("<name>");
+  const remove = profile.command("remove").description("remove a profile").argument("<name>");
   register(remove, async (context, call) => {
     const name = argument(call, 0);
     const { env } = context.terminal;
@@ -88,5 +88,5 @@ export function addProfile(program: Command, register: RegisterVerb): void {
 async function tokenFrom({ terminal }: Context, path: string): Promise<string> {
   const token = tokenIn(await fileText(terminal, path));
   if (token !== undefined) return token;
-  throw new UsageError("what was read is no token: these begin with hf_ and have 59 characters");
+  throw new UsageError("invalid token in --token-file: expected 59 characters starting with hf_");
 }

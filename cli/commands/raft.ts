@@ -1,4 +1,5 @@
-// `cachectl raft`: the control plane's Raft group as each node sees it, and changes of its members.
+// `cachectl raft status`: the control plane's Raft group as each node sees it. Also registers the
+// membership and recovery commands.
 
 import type { Command } from "commander";
 import { CacheError, type RaftView } from "../../src/sdk/index.js";
@@ -16,11 +17,11 @@ type Silent = { readonly node: string; readonly address: string; readonly error:
 const askMs = 1500;
 
 export function addRaft(program: Command, register: RegisterVerb): void {
-  const raft = program.command("raft").description("the consensus of the control plane");
-  register(raft.command("status").description("as each node sees it"), async (context) => {
-    const views = await context.during("asking every node", viewsOf(context));
+  const raft = program.command("raft").description("inspect and change the control plane's Raft group");
+  register(raft.command("status").description("show the Raft state of each node"), async (context) => {
+    const views = await context.during("querying every node", viewsOf(context));
     if (!views.some(isView)) {
-      throw new CacheError("NO_LEADER", `no node answers: ${views.map(errorText).join("; ")}`);
+      throw new CacheError("NO_LEADER", `no node responded: ${views.map(errorText).join("; ")}`);
     }
     return context.emit(views, () => {
       const trouble = troubleOf(views);
@@ -63,13 +64,13 @@ function troubleOf(views: readonly (RaftView | Silent)[]): string | undefined {
   const { voters } = newest;
   const present = voters.filter((id) => answers.some(({ node }) => node === id));
   const needed = Math.floor(voters.length / 2) + 1;
-  const who = `${present.length} of ${voters.length} voters answer`;
+  const who = `${present.length} of ${voters.length} voters respond`;
   if (answers.some(({ role }) => role === "leader")) {
-    return present.length === voters.length ? undefined : `${who}; without ${needed} nobody leads.`;
+    return present.length === voters.length ? undefined : `${who}; a quorum requires ${needed}.`;
   }
   return present.length >= needed
-    ? `There is no leader at the moment: ${who}, which is enough to elect one.`
-    : `There is no leader: ${who}, and it takes ${needed} to elect one.`;
+    ? `No leader at the moment: ${who}, which is enough to elect one.`
+    : `No leader: ${who}, but a quorum requires ${needed}.`;
 }
 
 async function ask(context: Context, target: Target): Promise<RaftView | Silent> {
@@ -117,7 +118,7 @@ function raftTable(context: Context, views: readonly (RaftView | Silent)[]): str
             view.snapshotIndex,
             view.stateHash,
           ]
-        : [view.node, colours.red("no answer"), "–", "–", "–", "–", "–", "–", "–"],
+        : [view.node, colours.red("unreachable"), "–", "–", "–", "–", "–", "–", "–"],
     ),
   );
 }

@@ -1,5 +1,5 @@
-// `cachectl rebalance plan|apply`: shows which shards would move, how much data that is and how it
-// improves the balance, and moves them.
+// `cachectl rebalance plan|apply`: previews or performs the shard moves that spread replicas and
+// primaries evenly over the nodes.
 
 import type { Command } from "commander";
 import type { OperationView, RebalanceView } from "../../src/sdk/index.js";
@@ -12,14 +12,14 @@ import { type BeginOptions, type Goal, pursue, withBeginOptions } from "./operat
 type Onto = { readonly onto?: string };
 
 export function addRebalance(program: Command, register: RegisterVerb): void {
-  const rebalance = program.command("rebalance").description("gives every node its share");
+  const rebalance = program.command("rebalance").description("spread shards evenly over the nodes");
   const plan = rebalance
     .command("plan")
-    .description("shows what would move, and changes nothing")
-    .option("--onto <node>", "give shards to this node and to no other");
+    .description("show the planned moves without applying them")
+    .option("--onto <node>", "move shards only to this node");
   register<Onto>(plan, async (context, call) => {
     const { onto } = call.options;
-    const planned = await context.ask("for a plan", (admin, how) =>
+    const planned = await context.ask("the rebalance plan", (admin, how) =>
       admin.planRebalance({ onto }, how),
     );
     return showPlan(context, planned);
@@ -27,11 +27,11 @@ export function addRebalance(program: Command, register: RegisterVerb): void {
   const apply = withBeginOptions(
     rebalance
       .command("apply")
-      .description("moves the shards, with traffic on")
-      .option("--onto <node>", "give shards to this node and to no other"),
+      .description("perform the moves while serving traffic")
+      .option("--onto <node>", "move shards only to this node"),
   );
   register<Onto & BeginOptions>(apply, (context, call) => {
-    const result = { value: { moves: 0 }, text: "the load is even: nothing to move" };
+    const result = { value: { moves: 0 }, text: "the cluster is balanced: nothing to move" };
     return evenOut(context, call, { onto: call.options.onto, ...result });
   });
 }
@@ -49,7 +49,7 @@ export async function evenOut(
   const { reason, requestId } = call.options;
   const { admin } = context.client;
   const begun = context.change(
-    onto === undefined ? "beginning to rebalance" : `giving shards to ${onto}`,
+    onto === undefined ? "starting to rebalance" : `moving shards to ${onto}`,
     admin.rebalance({ onto, reason }, { requestId }),
   );
   const goal = {
@@ -68,20 +68,20 @@ function showPlan(context: Context, plan: RebalanceView): ExitCode {
     const balance = table(
       [
         { head: "NODE" },
-        { head: "COPIES", align: "right" },
+        { head: "REPLICAS", align: "right" },
         { head: "AFTER", align: "right" },
         { head: "PRIMARIES", align: "right" },
         { head: "AFTER", align: "right" },
       ],
       plan.nodes.map(({ node, copies, primaries }) => [node, ...copies, ...primaries]),
     );
-    if (plan.moves.length === 0) return `${balance}\n\nthe load is even: nothing to move`;
+    if (plan.moves.length === 0) return `${balance}\n\nthe cluster is balanced: nothing to move`;
     const moves = table(
       [
         { head: "SHARD", align: "right" },
         { head: "FROM" },
         { head: "TO" },
-        { head: "WHAT" },
+        { head: "TYPE" },
         { head: "ITEMS", align: "right" },
         { head: "BYTES", align: "right" },
       ],
@@ -89,7 +89,7 @@ function showPlan(context: Context, plan: RebalanceView): ExitCode {
         move.shard,
         move.from,
         move.to,
-        move.what === "role" ? "primary's role" : "copy",
+        move.what === "role" ? "primary role" : "replica",
         move.items,
         sizeText(move.bytes),
       ]),

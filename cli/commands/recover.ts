@@ -1,5 +1,6 @@
-// `cachectl raft recover`: creates a new cluster from one voter's data when most voters are lost
-// for good. It works on data directories, through the program `holdfast`, and asks no node.
+// `cachectl raft recover`: disaster recovery after a permanent loss of quorum. Creates a new
+// cluster from one voter's data directory or a backup. It works offline by running `holdfast
+// --recover-from`.
 
 import { spawnSync } from "node:child_process";
 import { resolve } from "node:path";
@@ -24,10 +25,10 @@ type Recovered = {
 export function addRecover(raft: Command, register: RegisterVerb): void {
   const recover = raft
     .command("recover")
-    .description("begins a new cluster with the policies of one whose voters are lost for good")
-    .requiredOption("--from-snapshot <dir>", "data directory of the voter that had come furthest")
-    .requiredOption("--data <dir>", "the new data directory of the first node")
-    .requiredOption("--id <node>", "that node's name");
+    .description("rebuild a cluster with its settings after a permanent loss of quorum")
+    .requiredOption("--from-snapshot <dir>", "the most up-to-date voter's data, or a backup file")
+    .requiredOption("--data <dir>", "new data directory for the first node")
+    .requiredOption("--id <node>", "ID of the first node");
   register<Options>(recover, async (context, { options }) => {
     const { id, data } = options;
     const recovered = run(options);
@@ -35,13 +36,13 @@ export function addRecover(raft: Command, register: RegisterVerb): void {
       const others = recovered.nodes.filter((node) => node !== id).join(", ") || "none";
       const text = facts([
         ["cluster", recovered.clusterId],
-        ["begins at", recovered.index],
+        ["log index", recovered.index],
         ["shards", `${recovered.shards}, all empty`],
         ["namespaces", recovered.namespaces.join(", ")],
-        ["nodes to come back", others],
+        ["nodes to rejoin", others],
       ]);
       const start = `npx holdfast --id ${id} --data ${data}`;
-      const join = "The others come back with empty data directories and --join HOST:PORT.";
+      const join = "Start the other nodes with empty data directories and --join HOST:PORT.";
       return `${text}\n\nStart it with its usual flags: ${start} …\n${join}`;
     });
   });
@@ -55,6 +56,6 @@ function run({ fromSnapshot, data, id }: Options): Recovered {
     encoding: "utf8",
   });
   if (status === 0) return JSON.parse(stdout) as Recovered;
-  const message = stderr.replace(/^holdfast: /, "").trim() || "holdfast did not run";
+  const message = stderr.replace(/^holdfast: /, "").trim() || "cannot run holdfast";
   throw status === 2 ? new UsageError(message) : new CacheError("CORRUPT", message);
 }

@@ -1,5 +1,5 @@
-// `cachectl region list|home|survive`: where shards stand in a cluster that spans regions, and what
-// survives the loss of one.
+// `cachectl region list|home|survive`: shard placement in a multi-region cluster, and which
+// failures acknowledged writes survive.
 
 import type { Command } from "commander";
 import type { RegionSettingsView, RegionsView } from "../../src/sdk/index.js";
@@ -11,8 +11,8 @@ import { argument, type RegisterVerb } from "../verb.js";
 export function addRegion(program: Command, register: RegisterVerb): void {
   const region = program
     .command("region")
-    .description("where shards stand, and what survives the loss of a region");
-  const list = region.command("list").description("all regions, with what each has");
+    .description("manage multi-region placement and failover");
+  const list = region.command("list").description("list regions with their nodes and replicas");
   register(list, async (context) => show(context, await regionsOf(context)));
   addHome(region, register);
   addSurvive(region, register);
@@ -21,10 +21,10 @@ export function addRegion(program: Command, register: RegisterVerb): void {
 function addHome(region: Command, register: RegisterVerb): void {
   const home = region
     .command("home")
-    .description("moves primaries and their copies to a region; the others follow them")
-    .argument("<region>", "its name, or none: copies are spread over all regions")
-    .option("--lost", "the present home is gone for good: go on with what followers have")
-    .option("--dry-run", "check only");
+    .description("move primaries and backups to a region; other regions get read replicas")
+    .argument("<region>", "region name, or `none` to spread replicas over all regions")
+    .option("--lost", "declare the current home permanently lost; promote the read replicas")
+    .option("--dry-run", "validate without applying");
   register<{ readonly lost?: boolean; readonly dryRun?: boolean }>(home, async (context, call) => {
     const { lost = false, dryRun } = call.options;
     const wanted = argument(call, 0);
@@ -32,13 +32,13 @@ function addHome(region: Command, register: RegisterVerb): void {
     if (lost) {
       const { home: present, regions } = await regionsOf(context);
       if (present === null || present === wanted) {
-        throw new UsageError(`--lost needs another home than the present one (${present})`);
+        throw new UsageError(`--lost requires a region other than the current home (${present})`);
       }
       const there = regions.find(({ name }) => name === present)?.answering ?? [];
       if (there.length > 0 && !dryRun) {
-        const still = there.length === 1 ? "still answers" : "still answer";
+        const still = there.length === 1 ? "still responds" : "still respond";
         const text = `${present} is not lost: ${there.join(", ")} ${still}`;
-        await context.confirmed(`${text}. Give up what only ${present} has?`);
+        await context.confirmed(`${text}. Discard the data that exists only in ${present}?`);
       }
       settings["lost_region"] = present;
     }
@@ -49,14 +49,14 @@ function addHome(region: Command, register: RegisterVerb): void {
 function addSurvive(region: Command, register: RegisterVerb): void {
   const survive = region
     .command("survive")
-    .description("what acknowledged writes survive; region = one copy stands in another region")
+    .description("set the failure domain to survive; `region` keeps a backup in another region")
     .argument("<zone|region>")
-    .option("--in <region>", "where the other copy stands (default: where most memory is)")
-    .option("--dry-run", "check only");
+    .option("--in <region>", "region of that backup (default: the one with most memory)")
+    .option("--dry-run", "validate without applying");
   register<{ readonly in?: string; readonly dryRun?: boolean }>(survive, async (context, call) => {
     const wanted = argument(call, 0);
     if (wanted !== "zone" && wanted !== "region") {
-      throw new UsageError(`"${wanted}" is neither zone nor region`);
+      throw new UsageError(`invalid failure domain "${wanted}": expected zone or region`);
     }
     const { home } = await regionsOf(context);
     if (home === null) throw new UsageError("set a home first: `cachectl region home <region>`");
@@ -71,12 +71,12 @@ async function change(
   dryRun: boolean | undefined,
 ): Promise<ExitCode> {
   const work = context.client.admin.setCluster(settings, { dryRun });
-  await context.change("changing the regions", work);
+  await context.change("changing region settings", work);
   return show(context, await regionsOf(context));
 }
 
 function regionsOf(context: Context): Promise<RegionsView> {
-  return context.ask("for the regions", (admin, how) => admin.regions(how));
+  return context.ask("regions", (admin, how) => admin.regions(how));
 }
 
 function show(context: Context, view: RegionsView): ExitCode {
@@ -89,8 +89,8 @@ function show(context: Context, view: RegionsView): ExitCode {
         { head: "VOTERS" },
         { head: "MEMORY", align: "right" },
         { head: "PRIMARIES", align: "right" },
-        { head: "COPIES", align: "right" },
-        { head: "FOLLOWED", align: "right" },
+        { head: "REPLICAS", align: "right" },
+        { head: "READ REPLICAS", align: "right" },
       ],
       regions.map((region) => [
         region.name === view.home ? `${region.name} (home)` : region.name || "–",
@@ -124,6 +124,6 @@ export function regionTexts(settings: RegionSettingsView): [string, string][] {
   ];
   if (nextRegion !== null) texts.push(["next_region", nextRegion]);
   if (lostRegion !== null) texts.push(["lost_region", lostRegion]);
-  if (leftOut.length > 0) texts.push(["left out", `${leftOut.join(", ")}, until it has caught up`]);
+  if (leftOut.length > 0) texts.push(["out of sync", `${leftOut.join(", ")}, until it has caught up`]);
   return texts;
 }

@@ -1,5 +1,5 @@
-// `cachectl replay`: replays a real trace like an application would. It reports hits, latencies,
-// and how long requests suffered when nodes died.
+// `cachectl replay`: replays a key trace as a cache-aside application would. Reports the hit ratio,
+// latency, and the longest outage that a request saw.
 
 import type { Command } from "commander";
 import { limits } from "../../src/model/limits.js";
@@ -26,13 +26,13 @@ const evictions = ["lru", "lfu", "tinylfu", "s3fifo", "adaptive", "none"] as con
 export function addReplay(program: Command, register: RegisterVerb): void {
   const replay = program
     .command("replay")
-    .description("replays a trace: get every key, and on a miss set it")
+    .description("replay a key trace: get each key, and set it on a miss")
     .argument("<file>", "one key per line, plain or gzip; `-` is stdin")
-    .option("--create", "create the namespace first; one that exists is set alike and flushed")
-    .option("--eviction <policy>", "with --create", choiceOption(evictions))
-    .option("--items <n>", "with --create: how many items it may hold", integerOption(1, 2 ** 40))
-    .option("--value-bytes <size>", "size of every value", sizeOption, 100)
-    .option("--concurrency <n>", "workers", integerOption(1, 65_536), 256);
+    .option("--create", "create the namespace first, or reconfigure and flush an existing one")
+    .option("--eviction <policy>", "with --create: eviction policy", choiceOption(evictions))
+    .option("--items <n>", "with --create: maximum number of items", integerOption(1, 2 ** 40))
+    .option("--value-bytes <size>", "size of each value", sizeOption, 100)
+    .option("--concurrency <n>", "concurrent requests", integerOption(1, 65_536), 256);
   register<Flags>(
     replay,
     async (context, call): Promise<ExitCode> => {
@@ -88,11 +88,10 @@ function finish(context: Context, run: Replay): ExitCode {
   const longestErrorMs = Math.round(outcomes.longestErrorMs);
   const p50Ms = roundedMs(latencies.quantile(0.5));
   const p99Ms = roundedMs(latencies.quantile(0.99));
-  if (requests === 0) context.note("cachectl: the trace holds no key");
-  if (context.isInterrupted)
-    context.note("cachectl: interrupted; the figures are of what was done");
+  if (requests === 0) context.note("cachectl: the trace contains no keys");
+  if (context.isInterrupted) context.note("cachectl: interrupted; results are partial");
   if (outcomes.lastError !== undefined) {
-    context.note(`cachectl: ${errors} requests never succeeded: ${outcomes.lastError.message}`);
+    context.note(`cachectl: ${errors} requests failed all retries: ${outcomes.lastError.message}`);
   }
   context.emit({ requests, hits, hitRatio, errors, longestErrorMs, p50Ms, p99Ms }, () =>
     facts([
@@ -100,7 +99,7 @@ function finish(context: Context, run: Replay): ExitCode {
       ["hits", hits],
       ["hit ratio", hitRatio.toFixed(4)],
       ["errors", errors === 0 ? errors : context.colours.red(`${errors}`)],
-      ["longest error", longestErrorMs === 0 ? "none" : `${longestErrorMs} ms`],
+      ["longest outage", longestErrorMs === 0 ? "none" : `${longestErrorMs} ms`],
       ["latency p50", `${p50Ms} ms`],
       ["latency p99", `${p99Ms} ms`],
     ]),
@@ -110,11 +109,11 @@ function finish(context: Context, run: Replay): ExitCode {
 
 function checkFlags(flags: Flags): void {
   if (flags.valueBytes > limits.valueBytesMax) {
-    throw new UsageError(`--value-bytes is at most ${limits.valueBytesMax}`);
+    throw new UsageError(`--value-bytes must be at most ${limits.valueBytesMax}`);
   }
   if (flags.create) return;
-  if (flags.eviction !== undefined) throw new UsageError("--eviction goes with --create");
-  if (flags.items !== undefined) throw new UsageError("--items goes with --create");
+  if (flags.eviction !== undefined) throw new UsageError("--eviction requires --create");
+  if (flags.items !== undefined) throw new UsageError("--items requires --create");
 }
 
 /**
@@ -130,14 +129,14 @@ async function prepare(context: Context, flags: Flags): Promise<void> {
   });
   let index = created?.index ?? 0;
   if (created === undefined) {
-    context.note(`cachectl: namespace ${name} exists: it is set as asked, and flushed`);
+    context.note(`cachectl: namespace ${name} exists; reconfiguring and flushing it`);
     await admin.setNamespace(name, config);
     index = (await admin.flushNamespace(name, { wait: false })).index;
   }
   await context.during(
-    `waiting for every shard to run namespace ${name}`,
+    `waiting for every shard to apply namespace ${name}`,
     admin.waitEffective(name, index, { timeoutMs: context.waitMs }),
-    `namespace ${name} is there, and no request was made`,
+    `namespace ${name} exists, but no requests were sent`,
   );
 }
 

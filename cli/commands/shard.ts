@@ -1,5 +1,5 @@
-// `cachectl shard list|show|move|split|merge|failover`: which node serves which slots, and changes
-// of that.
+// `cachectl shard list|show|move|split|merge|failover`: shows which nodes host which slots, and
+// performs online resharding and planned failovers.
 
 import { type Command, Option } from "commander";
 import { slotCount } from "../../src/model/slot.js";
@@ -14,16 +14,16 @@ import { nodeNamed } from "./node-change.js";
 import { type BeginOptions, follow, pursue, unlessSo, withBeginOptions } from "./operation.js";
 
 export function addShard(program: Command, register: RegisterVerb): void {
-  const shard = program.command("shard").description("the parts of the key space");
-  register(shard.command("list").description("all shards"), async (context) => {
+  const shard = program.command("shard").description("list, move, split, merge and fail over shards");
+  register(shard.command("list").description("list shards"), async (context) => {
     const shards = await present(context, []);
     return context.emit(shards.map(shardRecord), () => shardTable(context, shards));
   });
-  const show = shard.command("show").description("one shard").argument("<id>", "its number");
+  const show = shard.command("show").description("show a shard").argument("<id>", "shard ID");
   register(show, async (context, call) => {
     const id = shardArgument(argument(call, 0));
     const [view] = await present(context, [id]);
-    if (view === undefined) throw new NotFoundError(`there is no shard ${id}`);
+    if (view === undefined) throw new NotFoundError(`shard ${id} not found`);
     return context.emit(shardDetail(view), () => shardText(context, view));
   });
   addMove(shard, register);
@@ -36,10 +36,10 @@ function addMove(shard: Command, register: RegisterVerb): void {
   const move = withBeginOptions(
     shard
       .command("move")
-      .description("moves a copy of a shard to another node, with traffic on")
-      .argument("<id>", "its number")
-      .requiredOption("--to <node>", "where to")
-      .option("--from <node>", "whose copy (default: the primary's)"),
+      .description("move a shard's replica to another node while serving traffic")
+      .argument("<id>", "shard ID")
+      .requiredOption("--to <node>", "destination node")
+      .option("--from <node>", "source node (default: the primary)"),
   );
   register<{ to: string; from?: string } & BeginOptions>(move, async (context, call) => {
     const id = shardArgument(argument(call, 0));
@@ -58,9 +58,9 @@ function addMove(shard: Command, register: RegisterVerb): void {
         return holders.includes(to) && !holders.includes(from);
       },
       value: { shard: id, moves: 0 },
-      text: `shard ${id} is on ${to} already`,
+      text: `shard ${id} is already on ${to}`,
     };
-    const begun = context.change(`beginning to move shard ${id}`, work);
+    const begun = context.change(`starting to move shard ${id}`, work);
     return pursue(context, call, { begun, goal });
   });
 }
@@ -69,8 +69,8 @@ function addSplit(shard: Command, register: RegisterVerb): void {
   const split = withBeginOptions(
     shard
       .command("split")
-      .description("splits a shard in two, with traffic on")
-      .argument("<id>", "its number")
+      .description("split a shard in two while serving traffic")
+      .argument("<id>", "shard ID")
       .option(
         "--at <slot>",
         "the first slot of the new shard (default: the middle)",
@@ -81,7 +81,7 @@ function addSplit(shard: Command, register: RegisterVerb): void {
     const { at, reason, requestId } = call.options;
     const shard = shardArgument(argument(call, 0));
     const work = context.client.admin.splitShard({ shard, at, reason }, { requestId });
-    return follow(context, await context.change(`beginning to split shard ${shard}`, work), call);
+    return follow(context, await context.change(`starting to split shard ${shard}`, work), call);
   });
 }
 
@@ -89,15 +89,15 @@ function addMerge(shard: Command, register: RegisterVerb): void {
   const merge = withBeginOptions(
     shard
       .command("merge")
-      .description("makes one shard of two with adjacent slots; the last shard gets the freed id")
-      .argument("<id>", "the number of one")
-      .argument("<other>", "that of its neighbour"),
+      .description("merge two shards with adjacent slots; the last shard takes the freed ID")
+      .argument("<id>", "shard ID")
+      .argument("<other>", "ID of the adjacent shard"),
   );
   register<BeginOptions>(merge, async (context, call) => {
     const { reason, requestId } = call.options;
     const [shard, other] = [shardArgument(argument(call, 0)), shardArgument(argument(call, 1))];
     const work = context.client.admin.mergeShards({ shard, other, reason }, { requestId });
-    const doing = `beginning to merge shards ${shard} and ${other}`;
+    const doing = `starting to merge shards ${shard} and ${other}`;
     return follow(context, await context.change(doing, work), call);
   });
 }
@@ -105,13 +105,13 @@ function addMerge(shard: Command, register: RegisterVerb): void {
 function addFailover(shard: Command, register: RegisterVerb): void {
   const failover = shard
     .command("failover")
-    .description("hands a shard over to another copy, without loss")
-    .argument("<id>", "its number")
-    .option("--to <node>", "who takes over (default: the best in-sync copy)")
+    .description("promote a backup to primary without data loss (planned failover)")
+    .argument("<id>", "shard ID")
+    .option("--to <node>", "node to promote (default: the best in-sync backup)")
     // No node supports it yet. It is passed on, so that the cluster refuses it with a clear error.
-    .addOption(new Option("--force", "also when the primary does not release it").hideHelp())
-    .option("--reason <text>", "for the history")
-    .option("--wait", "return when the new primary is installed");
+    .addOption(new Option("--force", "proceed even if the primary does not step down").hideHelp())
+    .option("--reason <text>", "reason to record in the history")
+    .option("--wait", "wait until the new primary is installed");
   register<{ to?: string; force?: boolean; reason?: string; wait?: boolean }>(
     failover,
     async (context, call) => {
@@ -120,17 +120,17 @@ function addFailover(shard: Command, register: RegisterVerb): void {
       const { to, force, reason, wait } = call.options;
       const before = await shardOf(admin, id);
       const work = admin.failover({ shard: id, to, force, reason });
-      const change = await unlessSo(context.change(`handing over shard ${id}`, work), async () => {
+      const change = await unlessSo(context.change(`failing over shard ${id}`, work), async () => {
         return to !== undefined && primaryOf(await shardOf(admin, id)) === to;
       });
       if (change === undefined) {
         const result = shardRecord(await shardOf(admin, id));
         return context.emit({ shard: id, index: null, operation: null, result }, () => {
-          return `${to} leads shard ${id} already`;
+          return `${to} is already the primary of shard ${id}`;
         });
       }
       if (change.conflicts.includes(id)) {
-        throw new CacheError("CONFLICT", `shard ${id} has changed meanwhile; look again`);
+        throw new CacheError("CONFLICT", `shard ${id} changed concurrently; check it and retry`);
       }
       const epoch = before.record.epoch;
       const after = wait ? await installed(context, { id, epoch }) : undefined;
@@ -139,7 +139,7 @@ function addFailover(shard: Command, register: RegisterVerb): void {
         { shard: id, ...record, ...(after ? { result: shardRecord(after) } : {}) },
         () =>
           after === undefined
-            ? `hand-over of shard ${id} has begun (operation ${change.id})`
+            ? `failover of shard ${id} started (operation ${change.id})`
             : `shard ${id}: ${primaryOf(before)} → ${primaryOf(after)}`,
       );
     },
@@ -167,7 +167,7 @@ async function installed(
   return context.during(
     `waiting for the new primary of shard ${before.id}`,
     look(),
-    `the hand-over of shard ${before.id} goes on; \`cachectl shard show ${before.id}\` shows it`,
+    `the failover of shard ${before.id} continues; see \`cachectl shard show ${before.id}\``,
   );
 }
 
@@ -176,7 +176,7 @@ async function installed(
  * shard comes from the nodes.
  */
 async function present(context: Context, ids: readonly number[]): Promise<readonly ShardStatus[]> {
-  const [shards, status] = await context.ask("for the shards", (admin, how) =>
+  const [shards, status] = await context.ask("shards", (admin, how) =>
     Promise.all([admin.shards(ids, how), admin.status()]),
   );
   const unserved = new Set(status.shards.unserved);
@@ -188,7 +188,7 @@ async function present(context: Context, ids: readonly number[]): Promise<readon
 
 async function shardOf(admin: AdminClient, id: number): Promise<ShardStatus> {
   const view = (await admin.shards([id])).find((one) => one.record.id === id);
-  if (view === undefined) throw new NotFoundError(`there is no shard ${id}`);
+  if (view === undefined) throw new NotFoundError(`shard ${id} not found`);
   return view;
 }
 
@@ -231,7 +231,7 @@ function shardTable(context: Context, shards: readonly ShardStatus[]): string {
       { head: "PRIMARY" },
       { head: "BACKUPS" },
       { head: "IN SYNC" },
-      ...(areFollowed ? [{ head: "FOLLOWERS" }] : []),
+      ...(areFollowed ? [{ head: "READ REPLICAS" }] : []),
       { head: "EPOCH", align: "right" },
       { head: "CONFIG", align: "right" },
     ],

@@ -1,5 +1,5 @@
-// `cachectl status`: the cluster at a glance. `cachectl health`: the same for scripts and
-// containers, as one line and an exit code.
+// `cachectl status` prints an overview of the cluster. `cachectl health` prints one line and sets
+// the exit code, for scripts and container health checks.
 
 import type { Command } from "commander";
 import { CacheError, type ClusterStatus } from "../../src/sdk/index.js";
@@ -12,21 +12,21 @@ import { upgradeText } from "./cluster.js";
 import { nodeRecord, nodeTable } from "./node.js";
 
 export function addStatus(program: Command, register: RegisterVerb): void {
-  const status = program.command("status").description("the cluster at a glance");
+  const status = program.command("status").description("show cluster health, leader and nodes");
   register(status, async (context) => {
-    const report = await context.during("asking for the status", context.client.admin.status());
+    const report = await context.during("fetching status", context.client.admin.status());
     return context.emit(statusRecord(report), () => statusText(context, report));
   });
   const health = program
     .command("health")
-    .description("exit code 1 and the reason when shards, copies, nodes or votes are missing");
+    .description("check health; exit code 1 if shards, replicas, nodes or voters are missing");
   register(health, showHealth);
 }
 
 async function showHealth(context: Context): Promise<ExitCode> {
   const asked = context.client.admin.status();
   // If nobody answers, scripts still get the same fields.
-  const report = await context.during("asking for the status", asked).catch((error: unknown) => {
+  const report = await context.during("fetching status", asked).catch((error: unknown) => {
     if (error instanceof CacheError) return error;
     throw error;
   });
@@ -60,14 +60,14 @@ function homeText({ regions, nodes, shards }: ClusterStatus): [string, string][]
   const isThere = nodes.some(({ region, state, pid }) => {
     return region === home && state !== "GONE" && pid !== null;
   });
-  const cure = "`cachectl region home OTHER --lost` ends the wait";
+  const cure = "run `cachectl region home OTHER --lost` to fail over now";
   const meanwhile =
     shards.serving === shards.total
-      ? "others serve in its place"
+      ? "other regions are serving its shards"
       : `its shards wait for region_patience; ${cure}`;
-  if (!isThere) return [["home", `${home}, where no node answers: ${meanwhile}`]];
+  if (!isThere) return [["home", `${home}, unreachable: ${meanwhile}`]];
   const survived =
-    leftOut.length > 0 ? `node only, since ${leftOut.join(", ")} is left out` : survive;
+    leftOut.length > 0 ? `node only, since ${leftOut.join(", ")} is out of sync` : survive;
   return [["home", `${home}; writes survive the loss of a ${survived}`]];
 }
 

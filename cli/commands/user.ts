@@ -1,4 +1,5 @@
-// `cachectl user …`: who may use the cluster, their roles and tokens.
+// `cachectl user …`: authentication and role-based access control (RBAC). Manages users, their
+// roles and their tokens.
 
 import type { Command } from "commander";
 import { adminName, grantProblem, isRole, roles, userNameProblem } from "../../src/model/user.js";
@@ -8,17 +9,17 @@ import { UsageError } from "../exit-code.js";
 import { table, timeText } from "../output/table.js";
 import { argument, type Call, collected, durationOption, type RegisterVerb } from "../verb.js";
 
-const namespacesHelp = "names, beginnings as 'team-*', or '*' for all and the cluster itself";
+const namespacesHelp = "names, prefixes such as 'team-*', or '*' for all and the cluster itself";
 
 export function addUser(program: Command, register: RegisterVerb): void {
-  const user = program.command("user").description("users, their roles and tokens");
-  register(user.command("list").description("all users"), async (context) => {
-    const users = await context.ask("for the users", (admin, how) => admin.users.list(how));
+  const user = program.command("user").description("manage users, roles (RBAC) and tokens");
+  register(user.command("list").description("list users"), async (context) => {
+    const users = await context.ask("users", (admin, how) => admin.users.list(how));
     return context.emit(users.map(userRecord), () => usersTable(users));
   });
   const create = user
     .command("create")
-    .description("creates a user; it can do nothing yet without a role")
+    .description("create a user, optionally with a role")
     .argument("<name>")
     .argument("[role]", roles.join(", "))
     .argument("[namespaces...]", namespacesHelp);
@@ -31,7 +32,7 @@ export function addUser(program: Command, register: RegisterVerb): void {
   });
   const remove = user
     .command("delete")
-    .description("deletes a user; its tokens and certificates end at once")
+    .description("delete a user; revokes its tokens and certificates immediately")
     .argument("<name>");
   register(remove, async (context, call) => {
     const name = nameOf(call);
@@ -46,14 +47,14 @@ export function addUser(program: Command, register: RegisterVerb): void {
 function addGrant(user: Command, register: RegisterVerb): void {
   const grant = user
     .command("grant")
-    .description("gives a user a role")
+    .description("grant a role to a user")
     .argument("<name>")
     .argument("<role>", roles.join(", "))
     .argument("<namespaces...>", namespacesHelp);
   register(grant, async (context, call) => {
     const [name, grants] = [nameOf(call), grantsOf(call)];
     await context.change(`changing user ${name}`, context.client.admin.users.grant(name, grants));
-    return context.emit({ name, granted: grants }, () => `${name} is ${textOf(grants)} now`);
+    return context.emit({ name, granted: grants }, () => `${name} is now ${textOf(grants)}`);
   });
 }
 
@@ -66,13 +67,13 @@ type RevokeFlags = {
 function addRevoke(user: Command, register: RegisterVerb): void {
   const revoke = user
     .command("revoke")
-    .description("takes a role, tokens or certificates from a user, at once")
+    .description("revoke a role, tokens or certificates immediately")
     .argument("<name>")
     .argument("[role]", roles.join(", "))
-    .argument("[namespaces...]", "as they were granted")
-    .option("--token <id>", "the 12 digits behind hf_; may be given more than once", collected)
-    .option("--all-tokens", "every token of the user")
-    .option("--certificates", "every certificate that the user has by now");
+    .argument("[namespaces...]", "exactly as they were granted")
+    .option("--token <id>", "token ID: the 12 characters after hf_ (repeatable)", collected)
+    .option("--all-tokens", "revoke all of the user's tokens")
+    .option("--certificates", "revoke all certificates issued to the user so far");
   register<RevokeFlags>(revoke, async (context, call) => {
     const name = nameOf(call);
     const { token = [], allTokens = false, certificates = false } = call.options;
@@ -80,7 +81,7 @@ function addRevoke(user: Command, register: RegisterVerb): void {
     const isAccess = token.length > 0 || allTokens || certificates;
     if (isAccess === call.args.length > 1) {
       throw new UsageError(
-        "give a role with its namespaces, or --token, --all-tokens, --certificates",
+        "specify either a role with namespaces, or --token, --all-tokens or --certificates",
       );
     }
     const grants = isAccess ? [] : grantsOf(call);
@@ -90,7 +91,7 @@ function addRevoke(user: Command, register: RegisterVerb): void {
     await context.change(`changing user ${name}`, work);
     const record = { name, revoked: grants, tokens: allTokens ? "all" : token, certificates };
     return context.emit(record, () =>
-      isAccess ? `revoked what was named of ${name}` : `${name} is no longer ${textOf(grants)}`,
+      isAccess ? `revoked credentials of ${name}` : `${name} is no longer ${textOf(grants)}`,
     );
   });
 }
@@ -98,16 +99,16 @@ function addRevoke(user: Command, register: RegisterVerb): void {
 function addToken(user: Command, register: RegisterVerb): void {
   const token = user
     .command("token")
-    .description("makes a token for a user and prints it, this once")
+    .description("create a token for a user; it is printed only once")
     .argument("<name>")
-    .option("--expires <duration>", "from now, such as 90d (default: never)", durationOption);
+    .option("--expires <duration>", "lifetime, such as 90d (default: no expiry)", durationOption);
   register<{ expires?: GivenDuration }>(token, async (context, call) => {
     const name = nameOf(call);
     const { expires } = call.options;
     const expiresAt =
       expires === undefined ? undefined : Date.now() + context.milliseconds("--expires ", expires);
     const making = context.client.admin.users.newToken(name, { expiresAt });
-    const made = await context.change(`making a token for ${name}`, making);
+    const made = await context.change(`creating a token for ${name}`, making);
     return context.emit({ name, ...made, expiresAt: expiresAt ?? null }, () => made.token);
   });
 }
@@ -122,8 +123,8 @@ function nameOf(call: Call<unknown>): string {
 /** The role and namespaces behind the user's name. */
 function grantsOf(call: Call<unknown>): GrantView[] {
   const [, role = "", ...namespaces] = call.args;
-  if (!isRole(role)) throw new UsageError(`"${role}" is no role; use ${roles.join(", ")}`);
-  if (namespaces.length === 0) throw new UsageError(`on which namespaces? Give ${namespacesHelp}`);
+  if (!isRole(role)) throw new UsageError(`unknown role "${role}"; valid roles: ${roles.join(", ")}`);
+  if (namespaces.length === 0) throw new UsageError(`missing namespaces: give ${namespacesHelp}`);
   return namespaces.map((one) => {
     const problem = grantProblem({ role, namespaces: one });
     if (problem !== undefined) throw new UsageError(problem);

@@ -1,5 +1,5 @@
-// `cachectl raft add|promote|remove|replace|transfer`: which nodes follow the control plane's log,
-// which of them vote, and which one leads. Each verb returns once the change is committed.
+// `cachectl raft add|promote|remove|replace|transfer`: Raft membership changes and leadership
+// transfer. Each command returns once the change is committed.
 
 import type { Command } from "commander";
 import { CacheError, type RaftView } from "../../src/sdk/index.js";
@@ -16,49 +16,49 @@ const pollMs = 100;
 const patienceMs = 15_000;
 
 export function addVoterChanges(raft: Command, register: RegisterVerb): void {
-  const add = raft.command("add").description("waits until a node of the cluster follows the log");
-  register(add.argument("<node>", "its name"), async (context, call) => {
+  const add = raft.command("add").description("wait until a node has caught up with the Raft log");
+  register(add.argument("<node>", "node ID"), async (context, call) => {
     const name = argument(call, 0);
     const { state } = await nodeNamed(context, name);
     if (state === "GONE") {
-      const back = "it may come back with an empty data directory";
+      const back = "to rejoin, start it with an empty data directory";
       throw new CacheError("CONFLICT", `${name} was removed from the cluster; ${back}`);
     }
-    return reached(context, `${name} follows the log`, (view) => hasCaughtUp(view, name));
+    return reached(context, `${name} has caught up`, (view) => hasCaughtUp(view, name));
   });
-  const promote = forced(raft.command("promote").description("gives a node a vote"));
-  register<Force>(promote.argument("<node>", "its name"), async (context, call) => {
+  const promote = forced(raft.command("promote").description("promote a learner to voter"));
+  register<Force>(promote.argument("<node>", "node ID"), async (context, call) => {
     return change(context, { add: [argument(call, 0)], remove: [], ...call.options });
   });
-  const remove = forced(raft.command("remove").description("takes a node's vote"));
-  register<Force>(remove.argument("<node>", "its name"), async (context, call) => {
+  const remove = forced(raft.command("remove").description("demote a voter to learner"));
+  register<Force>(remove.argument("<node>", "node ID"), async (context, call) => {
     const name = argument(call, 0);
     const { view } = await leaderView(context);
     const left = view?.voters.filter((id) => id !== name) ?? [];
     if (left.length === 1 && view?.voters.includes(name)) {
-      await context.confirmed(`Then ${left[0]} alone votes, and its loss stops all. Go on?`);
+      await context.confirmed(`${left[0]} would be the only voter, a single point of failure. Continue?`);
     }
     return change(context, { add: [], remove: [name], ...call.options });
   });
-  const replace = forced(raft.command("replace").description("gives a node's vote to another"));
+  const replace = forced(raft.command("replace").description("replace a voter with another node"));
   replace
-    .argument("<node>", "the node that loses its vote")
-    .requiredOption("--with <node>", "the node that gets it");
+    .argument("<node>", "voter to demote")
+    .requiredOption("--with <node>", "node to promote");
   register<Force & { with: string }>(replace, async (context, call) => {
     const { with: heir, force } = call.options;
     return change(context, { add: [heir], remove: [argument(call, 0)], force });
   });
-  const transfer = raft.command("transfer").description("lets another voter lead");
-  register(transfer.argument("<node>", "its name"), async (context, call) => {
+  const transfer = raft.command("transfer").description("transfer Raft leadership to another voter");
+  register(transfer.argument("<node>", "node ID"), async (context, call) => {
     const lead = argument(call, 0);
     const work = context.client.admin.changeVoters({ lead });
-    await context.change(`asking ${lead} to lead`, work);
-    return reached(context, `${lead} leads`, (view) => view.leader === lead);
+    await context.change(`transferring leadership to ${lead}`, work);
+    return reached(context, `${lead} is the leader`, (view) => view.leader === lead);
   });
 }
 
 function forced(command: Command): Command {
-  return command.option("--force", "even if the voters that answer would not be a quorum");
+  return command.option("--force", "proceed even if the reachable voters would not form a quorum");
 }
 
 async function change(
@@ -69,7 +69,7 @@ async function change(
     readonly force?: boolean | undefined;
   },
 ): Promise<ExitCode> {
-  if (wish.force === true) context.note("forced: the voters that answer may not be a quorum");
+  if (wish.force === true) context.note("forced: the reachable voters may not form a quorum");
   // A former voter still follows the log, unless the node was removed altogether.
   const isDone = ({ voters, learners }: RaftView, nodes: readonly string[]): boolean =>
     wish.add.every((id) => voters.includes(id) && !learners.includes(id)) &&
@@ -81,7 +81,7 @@ async function change(
     const { view, nodes } = await leaderView(context);
     return view !== undefined && isDone(view, nodes);
   });
-  const isSo = changed === undefined ? "the voters are as asked" : "the voters have changed";
+  const isSo = changed === undefined ? "the voters already match" : "the voters have changed";
   return reached(context, isSo, isDone);
 }
 
@@ -98,12 +98,12 @@ async function reached(
       const { leader, view, nodes } = await leaderView(context);
       if (leader !== null && view !== undefined && holds(view, nodes)) return { leader, view };
       if (performance.now() > deadline) {
-        throw new CacheError("DEADLINE_EXCEEDED", `not yet: ${what}; ${see}`);
+        throw new CacheError("DEADLINE_EXCEEDED", `timed out waiting until ${what}; ${see}`);
       }
       await new Promise((resolve) => setTimeout(resolve, pollMs));
     }
   };
-  const goesOn = `the change of the voters goes on; ${see}`;
+  const goesOn = `the membership change continues; ${see}`;
   const { leader, view } = await context.during(`waiting until ${what}`, look(), goesOn);
   const { voters, learners } = view;
   return context.emit({ leader, voters, learners }, () => {

@@ -1,6 +1,6 @@
-// Replays a trace like an application: looks a key up, and on a miss loads the value and stores it.
-// Several workers take the requests in order. Requests for the same key wait for each other, as
-// with an application's single-flight loading, so the hit ratio does not depend on the concurrency.
+// The workload of `cachectl replay`: a cache-aside client that looks up each key of a trace and
+// stores a value on a miss. Requests for the same key run one at a time, as with single-flight
+// loading, so the hit ratio does not depend on the concurrency.
 
 import type { NamespaceClient } from "../../src/sdk/index.js";
 import { LatencyHistogram } from "./latency-histogram.js";

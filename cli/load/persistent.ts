@@ -1,5 +1,5 @@
-// Repeats a request until it succeeds. The time from its first attempt to its success is how long
-// an application would notice an outage.
+// The retry loop of the load generators: repeats a request until it succeeds or times out. The time
+// from first attempt to success measures an outage as an application would see it.
 
 import { CacheError, type CallOptions } from "../../src/sdk/index.js";
 

@@ -1,4 +1,5 @@
-// A steady load of reads and writes of random keys for a number of seconds.
+// The workload of `cachectl bench`: random reads and writes from concurrent workers for a fixed
+// time.
 
 import { CacheError, type NamespaceClient } from "../../src/sdk/index.js";
 import { LatencyHistogram } from "./latency-histogram.js";
@@ -100,7 +101,7 @@ export class SteadyLoad {
 /** The error when the preparation fails, so that no load was started. */
 function notFilled(key: string, cause: CacheError): CacheError {
   const code = cause.outcome === "refused" ? cause.code : "NO_PRIMARY";
-  const text = `no load was made: ${key} cannot be written: ${cause.message}`;
+  const text = `benchmark not started: cannot write key ${key}: ${cause.message}`;
   return new CacheError(code, text, { cause });
 }
 

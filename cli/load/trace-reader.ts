@@ -1,5 +1,5 @@
-// Reads a trace as a stream of keys, one per line, without loading it whole. Concurrent readers get
-// the keys in the order of the file.
+// Streams the keys of a trace file, one per line, without loading the whole file. Concurrent
+// readers receive the keys in file order.
 
 import { UsageError } from "../exit-code.js";
 import { TraceText } from "./trace-text.js";
@@ -66,7 +66,9 @@ export class TraceReader implements AsyncDisposable {
     } else {
       this.#lines = (this.#rest + piece).split(lineEnd);
       this.#rest = this.#lines.pop() ?? "";
-      if (this.#rest.length > lineBytesMax) throw new UsageError("a line is longer than 64 KiB");
+      if (this.#rest.length > lineBytesMax) {
+        throw new UsageError("a trace line is longer than 64 KiB; expected one key per line");
+      }
     }
     this.#at = 0;
     this.#shareBefore = this.#shareAfter;

@@ -1,5 +1,5 @@
-// The text of a trace file: plain or gzip, in UTF-8, in UTF-16 with a byte order mark, or in any
-// bytes with line ends. Other files are refused with a clear error before anything is replayed.
+// Decodes a trace file: plain or gzip-compressed, in UTF-8, UTF-16 with a byte order mark, or raw
+// bytes with line endings. Other formats are rejected before the replay starts.
 
 import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
@@ -81,8 +81,8 @@ export class TraceText {
     if (head.startsWith("1f8b")) ({ head, bytes } = await peeked(this.#unpacked(bytes)));
     const other = packed.find((one) => head.startsWith(one.head));
     if (other !== undefined) {
-      const advice = `\`${other.tool} ${this.#path} | cachectl replay -\` unpacks it`;
-      throw this.#refusal(`is packed by ${other.by}; ${advice}`);
+      const advice = `decompress it with \`${other.tool} ${this.#path} | cachectl replay -\``;
+      throw this.#refusal(`is compressed with ${other.by}; ${advice}`);
     }
     const mark = marks.find((one) => head.startsWith(one.head));
     if (mark === undefined || mark.encoding === "utf-8") {
@@ -101,7 +101,7 @@ export class TraceText {
     for await (const part of bytes) {
       const text = part.toString("latin1", from);
       if (text.includes("\0")) {
-        throw this.#refusal("is no text, or UTF-16 without a byte-order mark; save it as UTF-8");
+        throw this.#refusal("is binary, or UTF-16 without a byte order mark; save it as UTF-8");
       }
       yield text;
       from = 0;
@@ -124,7 +124,7 @@ export class TraceText {
     try {
       for await (const part of plain as Bytes) yield part;
     } catch (error) {
-      throw this.#refusal(`is gzip data that is cut off or damaged: ${reasonOf(error)}`);
+      throw this.#refusal(`is a truncated or corrupt gzip file: ${reasonOf(error)}`);
     }
   }
 

@@ -1,4 +1,4 @@
-// Colours for terminals, unless NO_COLOR is set or the terminal is dumb.
+// Terminal colours for `cachectl`. They are disabled when NO_COLOR is set or TERM is `dumb`.
 
 import picocolors from "picocolors";
 

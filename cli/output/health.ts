@@ -1,5 +1,5 @@
-// The health of a cluster from the status that a node gave, and a warning for answers that no
-// leader confirmed.
+// Derives cluster health from a status response, and warns when a response was not confirmed by the
+// Raft leader and may be stale.
 
 import { type ClusterHealth, healthOf } from "../../src/model/cluster-health.js";
 import type { AsOf, ClusterStatus } from "../../src/sdk/index.js";
@@ -23,8 +23,8 @@ export function healthIn(status: ClusterStatus): ClusterHealth {
 export function doubtOf({ node, confirmed, leaderlessMs }: AsOf): string | undefined {
   if (confirmed) return undefined;
   if (leaderlessMs === 0) {
-    return `The leader did not confirm this in time: it is what ${node} knows, and may be old.`;
+    return `Possibly stale: the leader did not confirm in time; showing the local state of ${node}.`;
   }
   const since = durationText(leaderlessMs);
-  return `No leader confirms this: it is what ${node} knew ${since} ago, and may have changed.`;
+  return `Possibly stale: no leader; showing the state of ${node} from ${since} ago.`;
 }

@@ -1,4 +1,4 @@
-// Output for programs: exactly one JSON value, on one line unless it goes to a terminal.
+// JSON output of `cachectl`: exactly one value, indented on a terminal and on one line otherwise.
 
 /** One JSON value with a line end. */
 export function jsonText(value: unknown, indented: boolean): string {

@@ -1,4 +1,4 @@
-// Keys as tables show them: on one line, short, and harmless to the terminal.
+// Formats cache keys for tables: truncated to one line, with control characters escaped.
 
 import { jsonBytes } from "./json.js";
 

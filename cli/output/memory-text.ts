@@ -1,4 +1,4 @@
-// The report of `cachectl memory` for people.
+// Formats the report of `cachectl memory` as text tables.
 
 import { largeItemBytes } from "../../src/model/item-sample.js";
 import { savedPartOf, unreadPartOf } from "../../src/model/memory-report.js";
@@ -38,7 +38,8 @@ export function memoryText(report: MemoryReport, { isSingle, prefix }: Question)
 }
 
 function namespacesText(namespaces: readonly NamespaceMemory[], isWhole: boolean): string {
-  const heads = ["ITEMS", "BYTES", "OF", ...(isWhole ? ["NEVER READ", "NO TTL", "DEAD"] : [])];
+  const details = isWhole ? ["NEVER READ", "NO TTL", "RECLAIMABLE"] : [];
+  const heads = ["ITEMS", "BYTES", "LIMIT", ...details];
   return table(
     [{ head: "NAMESPACE" }, ...heads.map(right)],
     namespaces.map(({ namespace, items, bytes, maxBytes, contents }) => {
@@ -54,9 +55,9 @@ function namespacesText(namespaces: readonly NamespaceMemory[], isWhole: boolean
 function prefixText(namespace: NamespaceMemory | undefined, prefix: string): string {
   const { live, sampledItems = 0 } = namespace?.contents ?? {};
   const keys = `"${keyText(Buffer.from(prefix))}"`;
-  if (live === undefined || sampledItems === 0) return `No key in the sample begins with ${keys}.`;
-  const basis = `from ${sampledItems} in the sample`;
-  return `About ${live.items} items of ${bytesText(live.bytes)} begin with ${keys}, ${basis}.`;
+  if (live === undefined || sampledItems === 0) return `No sampled key starts with ${keys}.`;
+  const basis = `estimated from ${sampledItems} sampled items`;
+  return `About ${live.items} items (${bytesText(live.bytes)}) start with ${keys}, ${basis}.`;
 }
 
 function patternsText(
@@ -120,13 +121,13 @@ function largestText(namespaces: readonly NamespaceMemory[]): string {
   );
   const isPartial = largest.some(({ item, isSampled }) => isSampled && item.bytes < largeItemBytes);
   return isPartial
-    ? `${text}\nBelow ${sizeText(largeItemBytes)}, only sampled items are here.`
+    ? `${text}\nItems smaller than ${sizeText(largeItemBytes)} are listed only if sampled.`
     : text;
 }
 
 function nodesText({ nodes }: MemoryReport): string {
   return table(
-    [{ head: "NODE" }, ...["ALL COPIES", "WITH FREE ROOM", "OF"].map(right)],
+    [{ head: "NODE" }, ...["USED", "ALLOCATED", "LIMIT"].map(right)],
     nodes.map(({ node, usedBytes, heldBytes, memoryBytes }) => [
       node,
       ...[usedBytes, heldBytes, memoryBytes].map(sizeText),
@@ -136,10 +137,10 @@ function nodesText({ nodes }: MemoryReport): string {
 
 function curvesText(namespaces: readonly NamespaceMemory[]): string {
   const measured = namespaces.filter(({ curve }) => curve.length > 0);
-  if (measured.length === 0) return "Too few reads so far to tell what more memory would bring.";
+  if (measured.length === 0) return "Too few reads so far to estimate hit ratios at other sizes.";
   const sizes = curveScales.map((scale) => (scale === 1 ? "NOW" : `${scale}×`));
   return table(
-    [{ head: "HIT RATIO" }, ...[...sizes, "OVER", "SAMPLED READS"].map(right)],
+    [{ head: "HIT RATIO" }, ...[...sizes, "WINDOW", "SAMPLED READS"].map(right)],
     measured.map(({ namespace, curve, observedMs, sampledReads }) => [
       namespace,
       ...curve.map(({ hitRatio }) => `${(100 * hitRatio).toFixed(1)} %`),
@@ -154,7 +155,7 @@ function adviceText(advice: MemoryAdvice): string {
   const size = bytes % 2 ** 20 === 0 ? `${bytes / 2 ** 20}mb` : `${bytes / 2 ** 10}kb`;
   // A name may begin with a dash.
   const command = `cachectl memory move --size=${size} --from=${from} --to=${to}`;
-  const gain = `${percent(savedPartOf(advice))} fewer loads in the two`;
+  const gain = `${percent(savedPartOf(advice))} fewer misses across both`;
   return `Move ${size} from ${from} to ${to}: ${gain}.\n  ${command}`;
 }
 

@@ -1,5 +1,5 @@
-// The progress of a long command on stderr: a bar or a changing line on a terminal, and occasional
-// plain lines elsewhere. Commands that end within a second show nothing.
+// Shows the progress of a long command on stderr: a bar or status line on a terminal, periodic
+// plain lines otherwise. Commands that finish within a second show nothing.
 
 import { Presets, SingleBar } from "cli-progress";
 import type { Terminal } from "../terminal.js";

@@ -1,4 +1,4 @@
-// Output for people: plain columns, and the formats of sizes, durations and times.
+// Text output of `cachectl`: borderless tables, and formatting of sizes, durations and timestamps.
 
 import Table from "cli-table3";
 

@@ -79,9 +79,11 @@ describe("a trace", () => {
 
   it("that another program packed, or that is no text, is refused by name", async () => {
     const zstd = Buffer.from("28b52ffd04000000", "hex");
-    await expect(keysOf(await traceFile(zstd))).rejects.toThrow(/packed by zstd; `zstdcat /);
+    await expect(keysOf(await traceFile(zstd))).rejects.toThrow(
+      /compressed with zstd; .* `zstdcat /,
+    );
     const unmarked = Buffer.from("a\nb\n", "utf16le");
-    await expect(keysOf(await traceFile(unmarked))).rejects.toThrow(/without a byte-order mark/);
+    await expect(keysOf(await traceFile(unmarked))).rejects.toThrow(/without a byte order mark/);
   });
 
   it("gives every key once, whoever asks", async () => {
@@ -108,7 +110,7 @@ describe("a trace", () => {
     // One that is short enough to be read before anybody asks for a key.
     const args = [...at, "replay", await traceFile(gzipSync("a\nb\n").subarray(0, 20))];
     const { code, err } = await cachectl(args);
-    expect([code, err]).toEqual([2, expect.stringMatching(/^cachectl: .*cut off.*\n$/)]);
+    expect([code, err]).toEqual([2, expect.stringMatching(/^cachectl: .*truncated.*\n$/)]);
   });
 });
 
@@ -148,7 +150,7 @@ describe("replay", () => {
     expect(config?.maxBytes).toBeGreaterThanOrEqual(2 * 9344 * (100 + 64));
     expect(cluster.items.get("oltp/a")?.value).toHaveLength(100);
     const again = await cachectlJson(args);
-    expect(again.err).toContain("namespace oltp exists: it is set as asked, and flushed");
+    expect(again.err).toContain("namespace oltp exists; reconfiguring and flushing it");
     expect(cluster.namespaces.get("oltp")?.generation).toBe(2);
   });
 
@@ -216,7 +218,7 @@ describe("a load that the cluster cannot take", () => {
     expect(performance.now() - startedAt).toBeLessThan(15_000);
     expect(code).toBe(1);
     const message = expect.stringMatching(
-      /^no load was made: bench:\d+ cannot be written: .*shard 1 has no primary/,
+      /^benchmark not started: cannot write key bench:\d+: .*shard 1 has no primary/,
     );
     expect(json).toEqual({ error: { code: "NO_PRIMARY", outcome: "refused", message } });
   });

@@ -34,9 +34,9 @@ describe("without a majority", () => {
       "0 of 6 shards serve; 6 of 6 lack a copy; no node leads, so nothing can be changed or " +
         "failed over; n2, n3 do not answer.",
     );
-    expect(out).toContain("it is what n1 knew 3m ago, and may have changed");
+    expect(out).toContain("showing the state of n1 from 3m ago");
     expect(out).toMatch(/\nn1 +ACTIVE .* 0 of 2 /);
-    expect(out).toMatch(/\nn3 +no answer +– /);
+    expect(out).toMatch(/\nn3 +unreachable +– /);
     const { json } = await cachectlJson([...at, "status"]);
     expect(json).toMatchObject({
       shards: { total: 6, serving: 0, underReplicated: 6, unserved: [0, 1, 2, 3, 4, 5] },
@@ -55,13 +55,13 @@ describe("without a majority", () => {
     "history",
     "losses",
   ])("%s says first that it may be old, on stderr where JSON is asked for", async (line) => {
-    const doubt = /^No leader confirms this: it is what n1 knew 3m ago, and may have changed\.\n\n/;
+    const doubt = /^Possibly stale: no leader; showing the state of n1 from 3m ago\.\n\n/;
     const people = await cachectl([...at, ...line.split(" ")]);
     expect([people.code, people.out]).toEqual([0, expect.stringMatching(doubt)]);
     const program = await cachectlJson([...at, ...line.split(" ")]);
     expect([program.code, program.err]).toEqual([
       0,
-      expect.stringMatching(/^cachectl: No leader confirms this: .*\n$/),
+      expect.stringMatching(/^cachectl: Possibly stale: no leader; .*\n$/),
     ]);
   });
 
@@ -75,7 +75,7 @@ describe("without a majority", () => {
     const { code, out } = await cachectl([...at, "raft", "status"]);
     expect([code, out]).toEqual([
       0,
-      expect.stringMatching(/^There is no leader: 1 of 3 voters answer, and it takes 2 /),
+      expect.stringMatching(/^No leader: 1 of 3 voters respond, but a quorum requires 2\./),
     ]);
   });
 

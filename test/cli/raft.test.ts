@@ -31,7 +31,10 @@ it("takes a node's vote and gives it back", async () => {
 
 it("is no failure where the voters are as asked for already", async () => {
   const promoted = await cachectl([...at, "raft", "promote", "n3"]);
-  expect([promoted.code, promoted.out]).toEqual([0, expect.stringMatching(/as asked: voters n1/)]);
+  expect([promoted.code, promoted.out]).toEqual([
+    0,
+    expect.stringMatching(/already match: voters n1/),
+  ]);
   await cachectl([...at, "raft", "remove", "n3"]);
   expect((await cachectl([...at, "raft", "remove", "n3"])).code).toBe(0);
 });

@@ -17,7 +17,7 @@ const giveUp = ["region", "home", "us", "--lost"];
 
 it("gives up a region whose nodes answer only if the operator says so", async () => {
   const refused = await cachectl([...at, ...giveUp], { agrees: false });
-  expect(refused.err).toContain("eu is not lost: n1 still answers.");
+  expect(refused.err).toContain("eu is not lost: n1 still responds.");
   expect(refused.code).not.toBe(0);
   expect(cluster.settings).toEqual({ home: "eu" });
   expect((await cachectl([...at, ...giveUp], { agrees: true })).code).toBe(0);

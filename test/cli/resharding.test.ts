@@ -69,7 +69,7 @@ describe("node", () => {
     const drained = await cachectlJson([...at, "node", "drain", "n2"]);
     expect(drained.json).toMatchObject({ kind: "drain", node: "n2", phase: "done" });
     const removed = await cachectl([...at, "node", "remove", "n2"]);
-    expect([removed.code, removed.out]).toEqual([0, expect.stringContaining("left the cluster")]);
+    expect([removed.code, removed.out]).toEqual([0, expect.stringContaining("was removed from")]);
     expect((await cachectl([...at, "node", "remove", "n9"])).code).toBe(3);
   });
 
@@ -83,7 +83,7 @@ describe("node", () => {
     cluster.fenced.add("n3");
     const { code, err } = await cachectl([...at, "--timeout", "300ms", "node", "add", "n3"]);
     expect(code).toBe(1);
-    expect(err).toContain("the leader does not hear n3; start it, or see its log");
+    expect(err).toContain("the leader cannot reach n3; start it or check its log");
   });
 });
 
@@ -95,7 +95,7 @@ it("rebalance plan shows moves, bytes and balance, and begins nothing", async ()
     bytes: 2048,
   });
   const { out } = await cachectl([...at, "rebalance", "plan"]);
-  expect(out).toMatch(/1 +n1 +n3 +copy +7 +2kb/);
+  expect(out).toMatch(/1 +n1 +n3 +replica +7 +2kb/);
   expect(cluster.operations).toEqual([]);
 });
 
@@ -104,10 +104,10 @@ describe("what is asked for once more", () => {
     cluster.settled = true;
   });
 
-  it("is no failure where the load is even, and none for a node that has its share", async () => {
+  it("is no failure where the cluster is balanced, and none for a node that has its share", async () => {
     expect(await cachectl([...at, "rebalance", "apply"])).toMatchObject({
       code: 0,
-      out: "the load is even: nothing to move\n",
+      out: "the cluster is balanced: nothing to move\n",
     });
     expect((await cachectlJson([...at, "rebalance", "apply"])).json).toEqual({ moves: 0 });
     const added = await cachectlJson([...at, "node", "add", "n3"]);
@@ -119,13 +119,13 @@ describe("what is asked for once more", () => {
     const apply = [...at, "rebalance", "apply", "--detach"];
     expect(await cachectl(apply)).toMatchObject({
       code: 0,
-      out: "operation 7 is under way already\n",
+      out: "operation 7 is already running\n",
     });
   });
 
   it("is no failure for a shard that is there, or is led there, already", async () => {
     const move = [...at, "shard", "move", "1", "--to", "n2"];
-    expect(await cachectl(move)).toMatchObject({ code: 0, out: "shard 1 is on n2 already\n" });
+    expect(await cachectl(move)).toMatchObject({ code: 0, out: "shard 1 is already on n2\n" });
     // A mistyped name never existed.
     expect((await cachectl([...move, "--from", "n9"])).code).toBe(3);
     const failover = [...at, "shard", "failover", "1", "--to", "n2", "--wait"];

@@ -63,10 +63,10 @@ it.each([
 it.each([
   [["--items", "many"], "a count such as"],
   [["--items", "1gb"], "a count such as"],
-  [["--items", "900b"], "a cluster has at most"],
+  [["--items", "900b"], "a cluster supports at most"],
   [["--items", "1", "--memory", "1mb"], "at least 16mb"],
-  [["--items", "1", "--key-bytes", "1mb"], "--key-bytes is at most"],
-  [["--items", "1", "--survive", "region"], "two regions"],
+  [["--items", "1", "--key-bytes", "1mb"], "--key-bytes must be at most"],
+  [["--items", "1", "--survive", "region"], "--regions and --copies of at least 2"],
   [[], "--items"],
 ])("refuses %j", async (words, complaint) => {
   const { code, err } = await cachectl(["size", "--value-bytes", "100", ...words]);

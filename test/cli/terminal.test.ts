@@ -37,7 +37,7 @@ describe("output into a file", () => {
     build();
     const line = `"${process.execPath}" "${programs.cachectl}" --help > /dev/full`;
     const { status, stderr } = spawnSync("sh", ["-c", line], { cwd: home, encoding: "utf8" });
-    expect(stderr).toMatch(/^cachectl: the output cannot be written: ENOSPC.*\n$/);
+    expect(stderr).toMatch(/^cachectl: cannot write output: ENOSPC.*\n$/);
     expect(status).toBe(1);
   });
 });
@@ -66,7 +66,7 @@ describe("Ctrl-C", () => {
     const interruption = onceAsked("listOperations");
     const { code, out, err } = await cachectl([...at, "operation", "watch", "7"], { interruption });
     expect([code, out]).toEqual([130, ""]);
-    expect(err).toMatch(/operation 7 goes on: `cachectl operation watch 7`.*operation cancel 7`/);
+    expect(err).toMatch(/operation 7 is still running: .*operation watch 7`.*operation cancel 7`/);
   });
 
   it("leaves a change in doubt, as one JSON value where JSON is asked for", async () => {

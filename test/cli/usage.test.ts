@@ -8,8 +8,8 @@ describe("a faulty command line", () => {
   const cases: readonly (readonly [string, RegExp])[] = [
     ["nod list", /^cachectl: unknown command 'nod' \(did you mean node\?\)\n$/],
     ["node lst", /^cachectl: unknown command 'lst' \(did you mean list\?\)\n$/],
-    ["del k", /^cachectl: there is no `cachectl del`; see `cachectl delete`\n$/],
-    ["incr k", /^cachectl: there is no `cachectl incr`; see .*programs count with `increment`/],
+    ["del k", /^cachectl: unknown command `cachectl del`; try `cachectl delete`\n$/],
+    ["incr k", /^cachectl: unknown command `cachectl incr`; try .*use the SDK's `increment`/],
     ["node ls", /^cachectl: unknown command 'ls'/],
     ["get", /^cachectl: missing required argument 'key'\n$/],
     ["get a b", /^cachectl: too many arguments for 'get'/],
@@ -19,18 +19,18 @@ describe("a faulty command line", () => {
     ],
     ["status --endpoints localhost", /"localhost" is not host:port\.\n$/],
     ["status --endpoints a:1,b:99999", /"b:99999" is not host:port\.\n$/],
-    ["status -o yaml", /'yaml' is invalid\. it is one of table, json\.\n$/],
-    ["status --timeout soon", /it is a duration above 0/],
-    ["status --timeout 0", /it is a duration above 0/],
+    ["status -o yaml", /'yaml' is invalid\. Expected one of table, json\.\n$/],
+    ["status --timeout soon", /Expected a positive duration/],
+    ["status --timeout 0", /Expected a positive duration/],
     ["status --namespace x", /^cachectl: --namespace has no effect on `cachectl status`\n$/],
-    ["set k v --ttl -5", /'-5' is invalid\. it is a duration above 0/],
-    ["set k v --if-absent --if-present", /give one of --if-absent/],
-    ["set k v --ttl 5s --no-ttl", /give one of --ttl and --no-ttl/],
-    ["set k v --no-ttl --ttl 5s", /give one of --ttl and --no-ttl/],
+    ["set k v --ttl -5", /'-5' is invalid\. Expected a positive duration/],
+    ["set k v --if-absent --if-present", /specify only one of --if-absent/],
+    ["set k v --ttl 5s --no-ttl", /--ttl cannot be combined with --no-ttl/],
+    ["set k v --no-ttl --ttl 5s", /--ttl cannot be combined with --no-ttl/],
     ["set k v --write-concern maybe", /one of async, coherent, insync/],
-    ["get caf\ufffd", /^cachectl: "caf\ufffd" is not UTF-8/],
-    ["ttl k -5", /"-5" is not a duration above 0/],
-    ["shard show -- -1", /"-1" is not a shard/],
+    ["get caf\ufffd", /^cachectl: argument "caf\ufffd" is not UTF-8/],
+    ["ttl k -5", /invalid TTL "-5": expected a duration/],
+    ["shard show -- -1", /invalid shard ID "-1"/],
     ["namespace create a/b", /namespace name "a\/b" is not/],
     ["namespace create x evction=lru", /unknown field "evction" \(did you mean eviction\?\)/],
     ["namespace create x eviction=best", /eviction: "best" is unknown; use lru, lfu/],
@@ -39,10 +39,10 @@ describe("a faulty command line", () => {
     ["namespace create x lru", /"lru" is not of the form field=value/],
     ["namespace set x", /missing required argument 'field=value'/],
     ["replay /no/such/file", /no such file/],
-    ["replay package.json --items 5", /--items goes with --create/],
-    ["bench --reads 2", /it is a number from 0 to 1/],
-    ["bench --seconds 0", /seconds above 0/],
-    ["bench --concurrency many", /whole number from 1/],
+    ["replay package.json --items 5", /--items requires --create/],
+    ["bench --reads 2", /Expected a number from 0 to 1/],
+    ["bench --seconds 0", /positive number of seconds/],
+    ["bench --concurrency many", /integer from 1/],
   ];
 
   it.each(cases)("`%s` gets one line on stderr and exit code 2", async (line, message) => {
@@ -77,7 +77,7 @@ describe("a faulty command line", () => {
     async (...args) => {
       const { code, json } = await cachectlJson(args);
       expect(code).toBe(2);
-      expect(json).toMatchObject({ error: { code: "USAGE", message: "a verb is missing" } });
+      expect(json).toMatchObject({ error: { code: "USAGE", message: "missing command" } });
     },
   );
 });

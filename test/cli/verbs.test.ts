@@ -67,7 +67,7 @@ describe("status and node list", () => {
     expect((await cachectlJson([...at, "status"])).json).toMatchObject({ nextVersion: 2 });
     const { out } = await cachectl([...at, "status"]);
     expect(out).toMatch(
-      /\nupgrade +version 2 has to wait: n2 runs an older release, n3 cannot be reached\n/,
+      /\nupgrade +version 2 is blocked: n2 runs an older release, n3 cannot be reached\n/,
     );
   });
 
@@ -114,7 +114,7 @@ describe("shard", () => {
     const none = await cachectlJson([...at, "shard", "show", "99"]);
     expect(none.code).toBe(3);
     expect(none.json).toEqual({
-      error: { code: "NOT_FOUND", outcome: "refused", message: "there is no shard 99" },
+      error: { code: "NOT_FOUND", outcome: "refused", message: "shard 99 not found" },
     });
     expect((await cachectl([...at, "shard", "show", "one"])).code).toBe(2);
   });
@@ -182,7 +182,7 @@ describe("namespace", () => {
 
   it("says so when some shards can store nothing", async () => {
     const { code, err } = await cachectl([...at, "namespace", "create", "tiny", "max_items=1"]);
-    expect([code, err]).toEqual([0, expect.stringMatching(/some of them can store nothing/)]);
+    expect([code, err]).toEqual([0, expect.stringMatching(/some shards cannot store an item/)]);
   });
 
   it("refuses one that exists with 1, and an unknown one with 3", async () => {
@@ -238,27 +238,25 @@ describe("items", () => {
     });
   });
 
-  it("say what a duration without a unit was taken for, and take it as ever", async () => {
+  it("say what a duration without a unit is read as, and take it as ever", async () => {
     const set = await cachectl([...at, "set", "k", "v", "--ttl", "60000"]);
     expect([set.code, set.err]).toEqual([
       0,
-      "cachectl: --ttl 60000 was taken for 60000 milliseconds; write 60000s for seconds\n",
+      "cachectl: --ttl 60000 is read as 60000 milliseconds; write 60000s for seconds\n",
     ]);
     expect((await cachectlJson([...at, "ttl", "k"])).json).toMatchObject({ ttlMs: 60_000 });
     expect((await cachectl([...at, "set", "k", "v", "--ttl", "60s"])).err).toBe("");
-    expect((await cachectl([...at, "ttl", "k", "5"])).err).toMatch(
-      /^cachectl: 5 was taken for 5 m/,
-    );
+    expect((await cachectl([...at, "ttl", "k", "5"])).err).toMatch(/^cachectl: 5 is read as 5 m/);
     const config = ["namespace", "create", "users", "ttl_default=9", "max_staleness_ms=9"];
     expect((await cachectl([...at, ...config])).err).toBe(
-      "cachectl: ttl_default=9 was taken for 9 milliseconds; write 9s for seconds\n",
+      "cachectl: ttl_default=9 is read as 9 milliseconds; write 9s for seconds\n",
     );
   });
 
   it("let a person think again before a bare number is set, or a healthy node removed", async () => {
     const set = [...at, "namespace", "set", "default", "ttl_default=10"];
     const no = await cachectl(set, { agrees: false });
-    expect([no.code, no.err]).toEqual([2, expect.stringMatching(/nothing has changed\n$/)]);
+    expect([no.code, no.err]).toEqual([2, expect.stringMatching(/nothing was changed\n$/)]);
     const before = await cachectl([...at, "namespace", "get", "default"]);
     expect((await cachectl(set, { agrees: true })).code).toBe(0);
     const after = await cachectl([...at, "namespace", "get", "default"]);
@@ -347,7 +345,7 @@ describe("items", () => {
     );
     const traced = await cachectl([...at, "invalidation", "trace", "n1.0.1"]);
     expect(traced.out).toMatch(/near caches +web-1 3 ms/);
-    expect(traced.out).toMatch(/n1 1 ms, n2 not yet/);
+    expect(traced.out).toMatch(/n1 1 ms, n2 pending/);
     expect((await cachectl([...at, "invalidate"])).code).toBe(2);
     expect((await cachectl([...at, "invalidate", "k", "--all"])).code).toBe(2);
   });
@@ -402,11 +400,9 @@ describe("history, losses and raft status", () => {
     ]);
     const losses = (await cachectl([...at, "losses"])).out;
     expect(losses).toMatch(
-      /\n2023-11-1\d \d\d:\d\d:20[+-]\d\d:\d\d +3 +13 +101 +not clean +unknown\n/,
+      /\n2023-11-1\d \d\d:\d\d:20[+-]\d\d:\d\d +3 +13 +101 +unclean +unknown\n/,
     );
-    expect(losses).toContain(
-      "unknown: the last writes that only the old primary had may be missing.",
-    );
+    expect(losses).toContain("unknown: recent writes that had not been replicated may be lost.");
   });
 
   it("tell Raft as every node sees it, and who does not answer", async () => {
@@ -418,6 +414,6 @@ describe("history, losses and raft status", () => {
       { node: "n2", error: expect.stringContaining("ECONNREFUSED") },
       { node: "n3", role: "follower", stateHash: "abcd" },
     ]);
-    expect((await cachectl([...at, "raft", "status"])).out).toMatch(/n2 +no answer/);
+    expect((await cachectl([...at, "raft", "status"])).out).toMatch(/n2 +unreachable/);
   });
 });

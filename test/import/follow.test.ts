@@ -70,7 +70,7 @@ describe.skipIf(!hasRedis)("an import that follows (needs redis-server 7 or newe
     await old[Symbol.asyncDispose]();
     expect(await contentsOf(ours)).toEqual(before);
     expect(await door.client({ db: 5 }).get("k")).toBe("five");
-    expect((await run("status")).out).toMatch(/is no longer asked since 20\d\d-/);
+    expect((await run("status")).out).toMatch(/is no longer read since 20\d\d-/);
   });
 
   it("loses no increment, and shows no older value, while it switches and goes back", async () => {
@@ -108,7 +108,9 @@ describe.skipIf(!hasRedis)("an import that follows (needs redis-server 7 or newe
     await first.close();
     await ours.del("deleted");
     await writeSamples(ours);
-    expect((await run("status")).out).toContain("no importer runs, so the old server falls behind");
+    expect((await run("status")).out).toContain(
+      "no importer is running, so the source is falling behind",
+    );
     await using other = await OldRedis.start();
     await expect(follow(other.url)).rejects.toThrow(/is being imported from/);
     await using _second = await follow(old.url);

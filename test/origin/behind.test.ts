@@ -307,7 +307,7 @@ describe.skipIf(isMissing)("a namespace with write_behind", () => {
     const both = await cachectl(["origin", "drop", "carts", "1", "--all", ...at]);
     expect(both).toMatchObject({ code: 2, err: expect.stringContaining("keys or --all") });
     const dropped = await cachectl(["origin", "drop", "carts", "1", ...at]);
-    expect(dropped).toMatchObject({ err: "", out: "1 changes are given up\n" });
+    expect(dropped).toMatchObject({ err: "", out: "1 changes discarded\n" });
     expect(await cache.admin.failedWrites("carts")).toEqual([]);
     expect(await carts().get("1")).toBeUndefined();
   });

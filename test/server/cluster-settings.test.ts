@@ -74,7 +74,7 @@ describe("cachectl cluster", () => {
     const { code, out } = await cachectl([...at, "upgrade"]);
     expect([code, out]).toEqual([
       0,
-      `The cluster has version ${spokenVersions.newest}, the newest that its releases speak.\n`,
+      `The cluster is at version ${spokenVersions.newest}, the newest its nodes support.\n`,
     ]);
   });
 });

@@ -41,7 +41,7 @@ it("is listed, counted without its name, and told to clients that take hints", a
   const row = { namespace: "default", key: name, encoding: "utf8", node: "n1", keptNear: true };
   expect(json).toMatchObject({ keys: [row], silentNodes: [] });
   const { out } = await cachectl([...at, "hotkeys"]);
-  expect(out).toMatch(/^KEY +NAMESPACE +NODE +SHARD +OF NODE/);
+  expect(out).toMatch(/^KEY +NAMESPACE +NODE +SHARD +NODE LOAD/);
   expect(out).toContain("front\\u001bpage");
   const metrics = await (await fetch(`http://${node.httpAddress}/metrics`)).text();
   expect(metrics).toMatch(/^holdfast_hot_keys 1$/m);

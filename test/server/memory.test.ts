@@ -39,7 +39,7 @@ it("says of an empty cluster that it knows too little, and refuses what makes no
   expect((await memory()).out).toMatch(/^NAMESPACE.*\ndefault +0 .*Too few reads/s);
   expect((await memory("-n", "nowhere")).err).toContain('no namespace "nowhere"');
   expect((await memory("--prefix", "x".repeat(200))).err).toContain("at most 128 bytes");
-  expect((await memory("move", "--size=200", "--from=a", "--to=b")).err).toContain("means bytes");
+  expect((await memory("move", "--size=200", "--from=a", "--to=b")).err).toContain("got 200 bytes");
 });
 
 it("groups keys and tags, tells what nobody reads, and names no key in metrics", async () => {

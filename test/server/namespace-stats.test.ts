@@ -45,7 +45,7 @@ it("tells items, hits and evictions with their cause, of the cluster and of ever
   expect(stats.filter(({ items }) => items === 2)).toHaveLength(2);
 
   const table = await cachectl([...at, "namespace", "stats"]);
-  expect(table.out).toMatch(/^NAMESPACE +SHARD +ITEMS .*EVICTED +AT AGE/);
+  expect(table.out).toMatch(/^NAMESPACE +SHARD +ITEMS .*EVICTED +EVICTION AGE/);
   expect(table.out).toMatch(/\nsmall +all +2 /);
   expect((await cachectl([...at, "namespace", "stats", "nope"])).code).toBe(3);
 

@@ -27,7 +27,7 @@ it("takes a new log level at once, names what needs a restart, and keeps all on 
     const words = ["--endpoints", address, "node", "reload", "a"];
     const asked = launch(programs.cachectl, words);
     expect([await endOf(asked), asked.errors()]).toEqual([0, ""]);
-    expect(asked.output()).toBe("a: logLevel is in effect; after a restart also memory\n");
+    expect(asked.output()).toBe("a: applied logLevel; restart required for memory\n");
     await eventually(() => expect(node.output()).toContain('"msg":"configuration read again"'));
 
     configure({ logLevel: "loud" });
