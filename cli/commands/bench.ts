@@ -5,7 +5,7 @@ import { InvalidArgumentError } from "commander";
 import { limits } from "../../src/model/limits.js";
 import type { Context } from "../context.js";
 import { type ExitCode, exitCodes, UsageError } from "../exit-code.js";
-import { roundedMs } from "../load/latency-histogram.js";
+import { percentileMs } from "../load/latency.js";
 import { SteadyLoad } from "../load/steady-load.js";
 import { facts } from "../output/table.js";
 import { integerOption, type RegisterVerb, sizeOption } from "../verb.js";
@@ -62,11 +62,13 @@ function finish(context: Context, load: SteadyLoad): ExitCode {
   const { operations, outcomes, latencies } = load;
   const { errors } = outcomes;
   const opsPerSecond = Math.round(load.opsPerSecond);
-  const p50Ms = roundedMs(latencies.quantile(0.5));
-  const p99Ms = roundedMs(latencies.quantile(0.99));
+  const p50Ms = percentileMs(latencies, 50);
+  const p99Ms = percentileMs(latencies, 99);
   if (context.isInterrupted) context.note("cachectl: interrupted; results are partial");
   if (outcomes.lastError !== undefined) {
-    context.note(`cachectl: ${errors} operations failed all retries: ${outcomes.lastError.message}`);
+    context.note(
+      `cachectl: ${errors} operations failed all retries: ${outcomes.lastError.message}`,
+    );
   }
   context.emit({ operations, opsPerSecond, errors, p50Ms, p99Ms }, () =>
     facts([

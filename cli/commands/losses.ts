@@ -14,7 +14,9 @@ function leftOutText(regions: readonly string[]): string {
 }
 
 export function addLosses(program: Command, register: RegisterVerb): void {
-  const losses = program.command("losses").description("list writes that were or may have been lost in failovers");
+  const losses = program
+    .command("losses")
+    .description("list writes that were or may have been lost in failovers");
   register(losses, async (context) => {
     const losses = await context.ask("losses", (admin, how) => admin.losses(how));
     const { green, red, yellow } = context.colours;

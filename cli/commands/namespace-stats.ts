@@ -33,7 +33,10 @@ export function addNamespaceStats(namespace: Command, register: RegisterVerb): v
 function regionTable(regions: readonly RegionStatsView[]): string {
   const right = (head: string) => ({ head, align: "right" }) as const;
   return table(
-    [{ head: "REGION" }, ...["NODES", "REPLICA READS", "MAX STALENESS", "CROSS-REGION BYTES"].map(right)],
+    [
+      { head: "REGION" },
+      ...["NODES", "REPLICA READS", "MAX STALENESS", "CROSS-REGION BYTES"].map(right),
+    ],
     regions.map(({ region, nodes, copyReads, stalenessMs, sentBytes }) => [
       region,
       nodes,

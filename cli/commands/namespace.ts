@@ -37,14 +37,17 @@ const queueSettings = [
 ];
 
 export function addNamespace(program: Command, register: RegisterVerb): void {
-  const namespace = program.command("namespace").description("manage namespaces and their settings");
+  const namespace = program
+    .command("namespace")
+    .description("manage namespaces and their settings");
   register(namespace.command("list").description("list namespaces"), async (context) => {
-    const namespaces = await context.ask("namespaces", (admin, how) =>
-      admin.namespaces(how),
-    );
+    const namespaces = await context.ask("namespaces", (admin, how) => admin.namespaces(how));
     return context.emit(namespaces.map(namespaceRecord), () => namespaceTable(namespaces));
   });
-  const get = namespace.command("get").description("show a namespace's settings").argument("<name>");
+  const get = namespace
+    .command("get")
+    .description("show a namespace's settings")
+    .argument("<name>");
   register(get, async (context, call) => {
     const name = checkedName(argument(call, 0));
     return show(
@@ -281,8 +284,8 @@ function valueText(setting: NamespaceSetting, value: string | number | boolean):
 function settingsHelp(): string {
   const rows = settingRows.map(([, setting]) => {
     return [setting.name, `${setting.help} (${valueText(setting, setting.default)})`] as const;
-    });
-    return helpSection("Settings (defaults in parentheses):", rows);
+  });
+  return helpSection("Settings (defaults in parentheses):", rows);
 }
 
 function namespaceTable(namespaces: readonly NamespaceView[]): string {

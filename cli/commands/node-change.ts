@@ -23,7 +23,10 @@ export function addNodeChanges(node: Command, register: RegisterVerb): void {
       const back = admin.setNodeState({ node: name, state: "ACTIVE", reason });
       await context.change(`reactivating ${name}`, back);
     }
-    const result = { value: { node: name, moves: 0 }, text: `${name} already has its share of the shards` };
+    const result = {
+      value: { node: name, moves: 0 },
+      text: `${name} already has its share of the shards`,
+    };
     return evenOut(context, call, { onto: name, ...result });
   });
   const drain = node.command("drain").description("move all replicas off a node");

@@ -21,7 +21,9 @@ const lookEveryMs = 200;
 const barParts = 1000;
 
 export function addOperation(program: Command, register: RegisterVerb): void {
-  const operation = program.command("operation").description("inspect and cancel long-running operations");
+  const operation = program
+    .command("operation")
+    .description("inspect and cancel long-running operations");
   const list = operation.command("list").description("list running operations");
   list.option("--all", "include finished operations");
   register<{ all?: boolean }>(list, async (context, call) => {
@@ -31,7 +33,10 @@ export function addOperation(program: Command, register: RegisterVerb): void {
     );
     return context.emit(operations, () => operationTable(operations));
   });
-  const show = operation.command("show").description("show an operation and its sub-operations").argument("<id>");
+  const show = operation
+    .command("show")
+    .description("show an operation and its sub-operations")
+    .argument("<id>");
   register(show, async (context, call) => {
     const id = operationArgument(argument(call, 0));
     const matches = await context.ask(`operation ${id}`, (admin, how) =>

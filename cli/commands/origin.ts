@@ -16,9 +16,7 @@ export function addOrigin(program: Command, register: RegisterVerb): void {
   register(
     origin.command("status").description("show the workers, their state and counters"),
     async (context) => {
-      const workers = await context.ask("origin workers", (admin, how) =>
-        admin.originWorkers(how),
-      );
+      const workers = await context.ask("origin workers", (admin, how) => admin.originWorkers(how));
       return context.emit(workers, () => workersTable(workers));
     },
   );

@@ -59,12 +59,7 @@ export function addProfile(program: Command, register: RegisterVerb): void {
     }));
     return context.emit(rows, () =>
       table(
-        [
-          { head: "PROFILE" },
-          { head: "ENDPOINTS" },
-          { head: "CA" },
-          { head: "CREDENTIALS" },
-        ],
+        [{ head: "PROFILE" }, { head: "ENDPOINTS" }, { head: "CA" }, { head: "CREDENTIALS" }],
         rows.map((row) => [
           row.name,
           row.endpoints?.join(",") ?? "–",

@@ -17,18 +17,23 @@ type Silent = { readonly node: string; readonly address: string; readonly error:
 const askMs = 1500;
 
 export function addRaft(program: Command, register: RegisterVerb): void {
-  const raft = program.command("raft").description("inspect and change the control plane's Raft group");
-  register(raft.command("status").description("show the Raft state of each node"), async (context) => {
-    const views = await context.during("querying every node", viewsOf(context));
-    if (!views.some(isView)) {
-      throw new CacheError("NO_LEADER", `no node responded: ${views.map(errorText).join("; ")}`);
-    }
-    return context.emit(views, () => {
-      const trouble = troubleOf(views);
-      const head = trouble === undefined ? [] : [context.colours.red(trouble)];
-      return [...head, raftTable(context, views)].join("\n\n");
-    });
-  });
+  const raft = program
+    .command("raft")
+    .description("inspect and change the control plane's Raft group");
+  register(
+    raft.command("status").description("show the Raft state of each node"),
+    async (context) => {
+      const views = await context.during("querying every node", viewsOf(context));
+      if (!views.some(isView)) {
+        throw new CacheError("NO_LEADER", `no node responded: ${views.map(errorText).join("; ")}`);
+      }
+      return context.emit(views, () => {
+        const trouble = troubleOf(views);
+        const head = trouble === undefined ? [] : [context.colours.red(trouble)];
+        return [...head, raftTable(context, views)].join("\n\n");
+      });
+    },
+  );
   addVoterChanges(raft, register);
   addRecover(raft, register);
 }

@@ -124,6 +124,7 @@ export function regionTexts(settings: RegionSettingsView): [string, string][] {
   ];
   if (nextRegion !== null) texts.push(["next_region", nextRegion]);
   if (lostRegion !== null) texts.push(["lost_region", lostRegion]);
-  if (leftOut.length > 0) texts.push(["out of sync", `${leftOut.join(", ")}, until it has caught up`]);
+  if (leftOut.length > 0)
+    texts.push(["out of sync", `${leftOut.join(", ")}, until it has caught up`]);
   return texts;
 }

@@ -7,7 +7,7 @@ import { CacheError } from "../../src/sdk/index.js";
 import type { Context } from "../context.js";
 import { type ExitCode, exitCodes, UsageError } from "../exit-code.js";
 import { Replay } from "../load/cache-aside.js";
-import { roundedMs } from "../load/latency-histogram.js";
+import { percentileMs } from "../load/latency.js";
 import { giveUpMs } from "../load/persistent.js";
 import { TraceReader } from "../load/trace-reader.js";
 import { facts } from "../output/table.js";
@@ -86,8 +86,8 @@ function finish(context: Context, run: Replay): ExitCode {
   const hitRatio = requests === 0 ? 0 : Math.round((1e6 * hits) / requests) / 1e6;
   const { errors } = outcomes;
   const longestErrorMs = Math.round(outcomes.longestErrorMs);
-  const p50Ms = roundedMs(latencies.quantile(0.5));
-  const p99Ms = roundedMs(latencies.quantile(0.99));
+  const p50Ms = percentileMs(latencies, 50);
+  const p99Ms = percentileMs(latencies, 99);
   if (requests === 0) context.note("cachectl: the trace contains no keys");
   if (context.isInterrupted) context.note("cachectl: interrupted; results are partial");
   if (outcomes.lastError !== undefined) {

@@ -14,7 +14,9 @@ import { nodeNamed } from "./node-change.js";
 import { type BeginOptions, follow, pursue, unlessSo, withBeginOptions } from "./operation.js";
 
 export function addShard(program: Command, register: RegisterVerb): void {
-  const shard = program.command("shard").description("list, move, split, merge and fail over shards");
+  const shard = program
+    .command("shard")
+    .description("list, move, split, merge and fail over shards");
   register(shard.command("list").description("list shards"), async (context) => {
     const shards = await present(context, []);
     return context.emit(shards.map(shardRecord), () => shardTable(context, shards));

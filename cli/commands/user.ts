@@ -123,7 +123,8 @@ function nameOf(call: Call<unknown>): string {
 /** The role and namespaces behind the user's name. */
 function grantsOf(call: Call<unknown>): GrantView[] {
   const [, role = "", ...namespaces] = call.args;
-  if (!isRole(role)) throw new UsageError(`unknown role "${role}"; valid roles: ${roles.join(", ")}`);
+  if (!isRole(role))
+    throw new UsageError(`unknown role "${role}"; valid roles: ${roles.join(", ")}`);
   if (namespaces.length === 0) throw new UsageError(`missing namespaces: give ${namespacesHelp}`);
   return namespaces.map((one) => {
     const problem = grantProblem({ role, namespaces: one });

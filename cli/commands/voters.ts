@@ -36,19 +36,21 @@ export function addVoterChanges(raft: Command, register: RegisterVerb): void {
     const { view } = await leaderView(context);
     const left = view?.voters.filter((id) => id !== name) ?? [];
     if (left.length === 1 && view?.voters.includes(name)) {
-      await context.confirmed(`${left[0]} would be the only voter, a single point of failure. Continue?`);
+      await context.confirmed(
+        `${left[0]} would be the only voter, a single point of failure. Continue?`,
+      );
     }
     return change(context, { add: [], remove: [name], ...call.options });
   });
   const replace = forced(raft.command("replace").description("replace a voter with another node"));
-  replace
-    .argument("<node>", "voter to demote")
-    .requiredOption("--with <node>", "node to promote");
+  replace.argument("<node>", "voter to demote").requiredOption("--with <node>", "node to promote");
   register<Force & { with: string }>(replace, async (context, call) => {
     const { with: heir, force } = call.options;
     return change(context, { add: [heir], remove: [argument(call, 0)], force });
   });
-  const transfer = raft.command("transfer").description("transfer Raft leadership to another voter");
+  const transfer = raft
+    .command("transfer")
+    .description("transfer Raft leadership to another voter");
   register(transfer.argument("<node>", "node ID"), async (context, call) => {
     const lead = argument(call, 0);
     const work = context.client.admin.changeVoters({ lead });

@@ -2,8 +2,9 @@
 // stores a value on a miss. Requests for the same key run one at a time, as with single-flight
 // loading, so the hit ratio does not depend on the concurrency.
 
+import { createHistogram } from "node:perf_hooks";
 import type { NamespaceClient } from "../../src/sdk/index.js";
-import { LatencyHistogram } from "./latency-histogram.js";
+import { recordMs } from "./latency.js";
 import { Outcomes, persist } from "./persistent.js";
 import type { TraceReader } from "./trace-reader.js";
 
@@ -18,7 +19,7 @@ export type ReplayPlan = {
 
 /** The progress of a replay. Its counts grow while it runs. */
 export class Replay {
-  readonly latencies = new LatencyHistogram();
+  readonly latencies = createHistogram();
   readonly outcomes = new Outcomes();
   requests = 0;
   hits = 0;
@@ -71,6 +72,6 @@ export class Replay {
     );
     this.requests++;
     if (done && hit) this.hits++;
-    this.latencies.add(performance.now() - startedAt);
+    recordMs(this.latencies, performance.now() - startedAt);
   }
 }

@@ -1,8 +1,9 @@
 // The workload of `cachectl bench`: random reads and writes from concurrent workers for a fixed
 // time.
 
+import { createHistogram } from "node:perf_hooks";
 import { CacheError, type NamespaceClient } from "../../src/sdk/index.js";
-import { LatencyHistogram } from "./latency-histogram.js";
+import { recordMs } from "./latency.js";
 import { Outcomes, persist } from "./persistent.js";
 
 export type LoadPlan = {
@@ -21,7 +22,7 @@ const fillPatienceMs = 5000;
 
 /** A load and its measurements so far. */
 export class SteadyLoad {
-  readonly latencies = new LatencyHistogram();
+  readonly latencies = createHistogram();
   readonly outcomes = new Outcomes();
   operations = 0;
   #seconds = 0;
@@ -94,7 +95,7 @@ export class SteadyLoad {
       else await items.set(key, value, options());
     }, this.outcomes);
     this.operations++;
-    this.latencies.add(performance.now() - startedAt);
+    recordMs(this.latencies, performance.now() - startedAt);
   }
 }
 

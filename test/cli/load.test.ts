@@ -2,9 +2,10 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { createHistogram } from "node:perf_hooks";
 import { gzipSync } from "node:zlib";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { LatencyHistogram } from "../../cli/load/latency-histogram.js";
+import { percentileMs, recordMs } from "../../cli/load/latency.js";
 import { Outcomes, persist } from "../../cli/load/persistent.js";
 import { TraceReader } from "../../cli/load/trace-reader.js";
 import { durationText, sizeText, timeText } from "../../cli/output/table.js";
@@ -258,15 +259,24 @@ describe("a persistent request", () => {
 });
 
 describe("figures", () => {
-  it("are quantiles within two per cent", () => {
-    const latencies = new LatencyHistogram();
-    expect(latencies.quantile(0.5)).toBe(0);
-    for (let n = 1; n <= 10_000; n++) latencies.add(n / 100);
+  it("are percentiles in milliseconds, within 0.1 %", () => {
+    const latencies = createHistogram();
+    expect(percentileMs(latencies, 50)).toBe(0);
+    for (let n = 1; n <= 10_000; n++) recordMs(latencies, n / 100);
     expect(latencies.count).toBe(10_000);
-    expect(latencies.quantile(0.5)).toBeGreaterThan(50);
-    expect(latencies.quantile(0.5)).toBeLessThan(51.1);
-    expect(latencies.quantile(0.99)).toBeGreaterThan(99);
-    expect(latencies.quantile(1)).toBe(100);
+    for (const percent of [50, 99, 100]) {
+      expect(percentileMs(latencies, percent)).toBeGreaterThanOrEqual(percent);
+      expect(percentileMs(latencies, percent)).toBeLessThanOrEqual(percent * 1.001);
+    }
+  });
+
+  it.each([
+    [0, 0.001],
+    [0.1234, 0.123],
+  ])("count a latency of %d ms as %d ms", (ms, shown) => {
+    const latencies = createHistogram();
+    recordMs(latencies, ms);
+    expect(percentileMs(latencies, 50)).toBe(shown);
   });
 
   it("are written as people write them", () => {

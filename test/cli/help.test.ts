@@ -1,0 +1,46 @@
+// The layout of `cachectl --help`, for every command.
+import type { Command } from "commander";
+import { expect, it } from "vitest";
+import { makeProgram } from "../../cli/program.js";
+import type { Terminal } from "../../cli/terminal.js";
+import { clusterSettingHelp } from "../../src/model/cluster-settings.js";
+import { settingRows } from "../../src/model/namespace-config.js";
+import { cachectl } from "./run-cachectl.js";
+
+type Row = readonly [name: string, description: string];
+
+const namespaceRows = settingRows.map(([, { name, help }]): Row => [name, help]);
+const settingsOf: Readonly<Record<string, readonly Row[]>> = {
+  "namespace create": namespaceRows,
+  "namespace set": namespaceRows,
+  "cluster set": Object.entries(clusterSettingHelp),
+};
+
+/** Each command that `--help` lists, with the options and settings that it documents. */
+function pagesOf(command: Command, path: readonly string[]): [string, readonly Row[]][] {
+  const help = command.createHelp();
+  const options = help.visibleOptions(command).map((one): Row => [one.flags, one.description]);
+  const name = path.join(" ");
+  const inner = help.visibleCommands(command).filter((one) => command.commands.includes(one));
+  return [
+    [name, [...options, ...(settingsOf[name] ?? [])]],
+    ...inner.flatMap((one) => pagesOf(one, [...path, one.name()])),
+  ];
+}
+
+const pages = pagesOf(
+  makeProgram({} as Terminal, () => undefined),
+  [],
+);
+
+it("covers the commands that list settings", () => {
+  expect(pages.map(([name]) => name)).toEqual(expect.arrayContaining(Object.keys(settingsOf)));
+});
+
+it.each(pages)("`cachectl %s --help` separates names from descriptions", async (path, rows) => {
+  const { code, out } = await cachectl([...path.split(" ").filter(Boolean), "--help"]);
+  expect(code).toBe(0);
+  // Join wrapped lines, and mark the gap between the two columns.
+  const text = out.replace(/\n {3,}/g, " ").replace(/(?<=\S) {2,}/g, " | ");
+  for (const [name, description] of rows) expect(text).toContain(`\n  ${name} | ${description}`);
+});
