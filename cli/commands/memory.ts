@@ -39,7 +39,7 @@ async function show(context: Context, prefix: string | undefined): Promise<ExitC
   return context.emit(recordOf(report), () => {
     const text = memoryText(report, { isSingle: namespace !== undefined, prefix });
     if (report.silentNodes.length === 0) return text;
-    const missing = `No response from ${report.silentNodes.join(", ")}; their shards are not shown.`;
+    const missing = `No response from ${report.silentNodes.join(", ")}; their shards are omitted.`;
     return `${context.colours.red(missing)}\n\n${text}`;
   });
 }

@@ -1,4 +1,4 @@
-# A node of Holdfast, with cachectl. Build it from the root of the repository:
+# The Holdfast server image, including cachectl. Build it from the repository root:
 #   docker build -f ops/docker/Dockerfile -t holdfast .
 
 FROM node:22-bookworm-slim AS build
@@ -9,7 +9,7 @@ COPY . .
 RUN node scripts/prepare.mjs \
   && npm prune --omit=dev --ignore-scripts --no-audit --no-fund
 
-# Of Node.js only the program itself is needed, not npm.
+# The runtime image needs only the node binary, not npm.
 FROM debian:bookworm-slim
 COPY --from=build /usr/local/bin/node /usr/local/bin/node
 COPY --from=build /opt/holdfast/package.json /opt/holdfast/package.json
@@ -21,7 +21,7 @@ RUN useradd --uid 10001 --no-create-home --shell /usr/sbin/nologin holdfast \
   && ln -s /opt/holdfast/dist/src/server/main.js /usr/local/bin/holdfast \
   && ln -s /opt/holdfast/dist/cli/cachectl.js /usr/local/bin/cachectl
 
-# By number, so that Kubernetes can tell that it is not root.
+# A numeric user ID lets Kubernetes verify runAsNonRoot.
 USER 10001:10001
 VOLUME /var/lib/holdfast
 EXPOSE 7401 7501

@@ -1,13 +1,13 @@
-# Three nodes on one machine, to develop with: docker compose -f ops/docker/compose.yaml up
-# Applications in the same network connect to cache-1:7401. Whoever reaches that network may do
-# everything, since there is no TLS.
+# A three-node development cluster on one host: docker compose -f ops/docker/compose.yaml up
+# Applications on the same network connect to cache-1:7401. TLS and authentication are off, so
+# anyone on that network has full access.
 
 x-node: &node
   image: holdfast
   build:
     context: ../..
     dockerfile: ops/docker/Dockerfile
-  # The shell fills in the name of each container.
+  # The shell expands $HOSTNAME to each container's name.
   entrypoint: ["/bin/sh", "-c"]
   command:
     - exec holdfast --insecure
@@ -16,7 +16,7 @@ x-node: &node
       --voters cache-1@cache-1:7401,cache-2@cache-2:7401,cache-3@cache-3:7401
       --data /var/lib/holdfast --memory 256mb
   restart: unless-stopped
-  # Longer than a node takes to hand over and to write what it holds.
+  # Longer than a graceful shutdown takes to transfer primaries and write a checkpoint.
   stop_grace_period: 35s
 
 services:

@@ -1,18 +1,18 @@
-// Runs before a node in Kubernetes is stopped: `leave.mjs NAMESPACE STATEFULSET SECONDS`. If the
-// StatefulSet has got too small for this pod, it waits up to so many seconds while the controller
-// empties and removes the node, which then ends by itself. For any other stop it returns at once.
+// The Kubernetes preStop hook: `leave.mjs NAMESPACE STATEFULSET SECONDS`. If this pod is being
+// scaled away, it waits up to SECONDS while the controller drains and removes the node, which then
+// exits. For any other termination it returns immediately.
 import { spawnSync } from "node:child_process";
 import { readFile } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
 
 const [namespace, name, seconds] = process.argv.slice(2);
 const ordinal = Number(process.env.POD_NAME.slice(name.length + 1));
-/** With fewer replicas the cluster is stopped, and the controller removes nobody. */
+/** Fewer replicas than this mean a full stop, and the controller removes no nodes. */
 const founders = 3;
-/** A node that is not ready for so long hands nothing over. */
+/** A node that has been unready this long is not going to drain. */
 const notReadyMsMax = 20_000;
 
-/** undefined = Kubernetes does not say; the controller then removes the node once it has ended. */
+/** undefined = the API is unavailable; the controller then removes the node after it exits. */
 async function replicas() {
   const url = `https://kubernetes.default.svc/apis/apps/v1/namespaces/${namespace}/statefulsets/${name}`;
   for (let attempt = 0; attempt < 3; attempt++) {

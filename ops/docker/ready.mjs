@@ -1,5 +1,5 @@
-// Asks the node in this container whether it is ready, with or without TLS. Exits with 0 or 1.
-// `ready.mjs copies 20` waits up to 20 seconds until every shard has all its copies.
+// The container health check: queries this node's /readyz, with or without TLS, and exits with 0 or
+// 1. `ready.mjs copies 20` waits up to 20 seconds until every shard is fully replicated.
 import { get } from "node:http";
 import { get as getSecurely } from "node:https";
 import { setTimeout as delay } from "node:timers/promises";
@@ -9,7 +9,7 @@ const path = detail === undefined ? "/readyz" : `/readyz/${detail}`;
 /** The connection stays in this container, so the certificate's names do not matter. */
 const target = { host: "127.0.0.1", port: 7501, path, timeout: 2000, rejectUnauthorized: false };
 
-/** The status and text of the answer; without an answer the status is 0. */
+/** The response's status and body; the status is 0 if there is no response. */
 function ask(how) {
   return new Promise((resolve) => {
     const request = how(target, (response) => {
@@ -19,7 +19,7 @@ function ask(how) {
       });
       response.on("end", () => resolve({ status: response.statusCode, text }));
     });
-    request.on("timeout", () => request.destroy(new Error("no answer within 2 seconds")));
+    request.on("timeout", () => request.destroy(new Error("no response within 2 seconds")));
     request.on("error", ({ message }) => resolve({ status: 0, text: `${message}\n` }));
   });
 }

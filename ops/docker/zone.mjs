@@ -1,6 +1,6 @@
-// Runs before a node in Kubernetes: writes the zone of the machine to the file that it is given, as
-// a configuration for `holdfast --config`. Pods cannot see the labels of their machine otherwise. A
-// machine without that label is a zone of its own.
+// A Kubernetes init container: writes the host's zone label to the given file, in the format of
+// `holdfast --config`. Pods cannot otherwise see their host's labels. A host without the label is
+// its own zone.
 import { readFile, writeFile } from "node:fs/promises";
 
 const [file] = process.argv.slice(2);
@@ -10,7 +10,9 @@ const answer = await fetch(`https://kubernetes.default.svc/api/v1/nodes/${machin
   headers: { authorization: `Bearer ${token.trim()}` },
   signal: AbortSignal.timeout(10_000),
 });
-if (!answer.ok) throw new Error(`no labels of ${machine}: ${answer.status} ${await answer.text()}`);
+if (!answer.ok) {
+  throw new Error(`cannot read the labels of ${machine}: ${answer.status} ${await answer.text()}`);
+}
 const { metadata } = await answer.json();
 const zone = metadata.labels?.["topology.kubernetes.io/zone"] ?? machine;
 await writeFile(file, JSON.stringify({ zone }));

@@ -1,6 +1,6 @@
 apiVersion: v2
 name: holdfast
-description: A distributed cache cluster that grows and shrinks with its number of replicas
+description: A distributed, replicated cache that rebalances automatically when scaled
 type: application
 version: 0.4.0
 appVersion: "0.4.0"

@@ -1,73 +1,76 @@
-# Settings of the chart. docs/operations/kubernetes.md says how to install, scale and upgrade it.
+# Chart values. See docs/operations/kubernetes.md for installation, scaling and upgrades.
 
-# The image of ops/docker, in your registry.
+# The image built from ops/docker, in your registry.
 image: holdfast
 imagePullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# The name of the StatefulSet and its service; empty = that of the release. Fixed once installed.
+# Name of the StatefulSet and its Service; empty uses the release name. Immutable after
+# installation.
 name: ""
 
-# Three or more. New pods get their share, and superfluous ones give theirs back. 0 stops the
-# cluster and keeps everything: start it again with the number that it had.
+# Number of pods, at least 3. Shards are rebalanced automatically when it changes. 0 stops the
+# cluster and keeps its data; restart it with the previous number.
 replicas: 3
 
-# Shards of a new cluster: four or more for each pod that it may come to have. 16 are faster.
+# Initial shard count: at least four per pod at the largest expected size. 16 shards are faster.
 shards: 64
 
-# How long a superfluous pod may take to give its copies back.
+# Maximum time for a pod to drain on scale-down.
 leaveSeconds: 600
 
-# Memory for items of each node, in MiB. The container gets what a node needs beside it.
+# Item memory per node, in MiB. The container's limit adds the process overhead.
 memoryMb: 1024
-# A node uses one core for requests. There is no limit: throttling would make leases longer.
+# CPU request. A node serves requests on one core. No limit is set: throttling would lengthen
+# leases.
 cpu: "1"
 
-# A node writes its items here when it stops. Fixed once installed, as in every StatefulSet.
+# Volume size. A node writes a checkpoint of its items on shutdown. Immutable after installation.
 storage: 4Gi
-# Empty = the default class.
+# Empty uses the default storage class.
 storageClass: ""
 
 tls:
-  # false = anybody who reaches a pod may read and change everything.
+  # If false, anyone who can reach a pod has full read and write access.
   enabled: true
-  # Empty = the controller makes an authority, and issues and renews all certificates. Otherwise
-  # a secret with ca.pem, and node-POD.pem and node-POD.key for each pod.
+  # If empty, the controller creates a CA and issues and renews all certificates. Otherwise, a
+  # Secret with ca.pem, plus node-POD.pem and node-POD.key for each pod.
   nodesSecret: ""
-  # With nodesSecret: one with ca.pem, client-admin.pem and client-admin.key, for the controller.
+  # Required with nodesSecret: the controller's Secret with ca.pem, client-admin.pem and
+  # client-admin.key.
   adminSecret: ""
 clusterDomain: cluster.local
 
-# true = a pod's zone is the label topology.kubernetes.io/zone of its machine, which takes a
-# ClusterRole to read. false = each machine is a zone.
+# If true, a pod's zone is its host's topology.kubernetes.io/zone label; reading it requires a
+# ClusterRole. If false, each host is its own zone.
 zonesFromLabels: true
 
-# "[::]" where pods have IPv6 addresses.
+# Use "[::]" if pods have IPv6 addresses.
 listenHost: 0.0.0.0
 
-# A service NAME-redis on port 6379, for any client of Redis.
+# Create the Service NAME-redis on port 6379 for Redis clients.
 redis: false
 
-# More flags of `holdfast`, as ["--client-rate=20000"].
+# Additional `holdfast` flags, such as ["--client-rate=20000"].
 extraArgs: []
 
 prometheus:
-  # A PodMonitor of the Prometheus operator, with the job `holdfast`.
+  # Create a Prometheus Operator PodMonitor with the job name `holdfast`.
   podMonitor: false
-  # With TLS: a secret whose key `token` holds what `cachectl user token` prints.
+  # Required with TLS: a Secret whose `token` key holds the output of `cachectl user token`.
   tokenSecret: ""
-  # The rules of a PrometheusRule: --set-file prometheus.alerts=ops/prometheus/alerts.yml
+  # Alerting rules for a PrometheusRule: --set-file prometheus.alerts=ops/prometheus/alerts.yml
   alerts: ""
-  # By which your Prometheus selects both, as {release: kube-prometheus-stack}.
+  # Labels by which Prometheus selects both objects, such as {release: kube-prometheus-stack}.
   labels: {}
 
 networkPolicy:
-  # true = only the cluster's own pods and the peers below reach the nodes.
+  # If true, only the cluster's own pods and the peers below can reach the nodes.
   enabled: false
-  # Who may reach every port. Default: all pods of the namespace.
+  # Peers allowed on every port. Default: all pods in the namespace.
   clients:
     - podSelector: {}
-  # Who may reach the HTTP port, as [{namespaceSelector: {matchLabels: {name: monitoring}}}].
+  # Peers allowed on the HTTP port, e.g. [{namespaceSelector: {matchLabels: {name: monitoring}}}].
   monitoring: []
 
 podAnnotations: {}
@@ -76,5 +79,5 @@ nodeSelector: {}
 tolerations: []
 affinity: {}
 priorityClassName: ""
-# null where the platform chooses users itself, as OpenShift does.
+# User ID of the containers. Use null if the platform assigns one, as OpenShift does.
 user: 10001

@@ -1,6 +1,6 @@
 # Made from ops/helm and values.yaml; docs/operations/kubernetes.md says how to use it.
 ---
-# Whoever empties machines takes one node at a time, and waits until it is back with all copies.
+# Node drains evict one pod at a time, and wait until the cluster is fully replicated again.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -49,7 +49,7 @@ data:
   profiles.json: '{"cluster":{"ca":"/run/holdfast/admin/ca.pem","cert":"/run/holdfast/admin/client-admin.pem","endpoints":["cache.holdfast.svc:7401"],"key":"/run/holdfast/admin/client-admin.key"}}'
 
 ---
-# Lets pods read the labels of their machine, which name its zone.
+# Lets pods read the zone label of their Kubernetes node.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -135,7 +135,7 @@ subjects:
     name: "cache-controller"
     namespace: "holdfast"
 ---
-# Gives each pod a name, also before it is ready and while it ends: the nodes must find each other.
+# Headless service. Publishes DNS names for unready and terminating pods too, for peer discovery.
 apiVersion: v1
 kind: Service
 metadata:
@@ -157,7 +157,7 @@ spec:
       port: 7501
 
 ---
-# Removes the nodes of pods that were scaled away. The cluster serves without it.
+# Drains and removes nodes after a scale-down. The cluster keeps serving without it.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -241,7 +241,8 @@ metadata:
 spec:
   serviceName: "cache"
   replicas: 3
-  # The first pod is ready only when the others are there. Updates still go one by one.
+  # No pod becomes ready without a quorum, so they start in parallel. Updates are still one at a
+  # time.
   podManagementPolicy: Parallel
   selector:
     matchLabels:
@@ -252,7 +253,7 @@ spec:
         app: "cache"
     spec:
       serviceAccountName: "cache"
-      # For giving copies back, waiting for missing ones (20 s), and --stop-timeout (25 s).
+      # Covers draining, waiting for missing replicas (20 s), and --stop-timeout (25 s).
       terminationGracePeriodSeconds: 675
       enableServiceLinks: false
       securityContext:
@@ -262,7 +263,7 @@ spec:
         fsGroup: 10001
         seccompProfile:
           type: RuntimeDefault
-      # Two pods share a machine only if there are fewer machines than pods.
+      # Two pods share a host only if there are fewer hosts than pods.
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -370,16 +371,17 @@ spec:
               containerPort: 7401
             - name: http
               containerPort: 7501
-          # A started pod counts as ready only when every shard has all its copies and the votes bear
-          # another loss. So a rolling update never takes the last of either. A pod that is down holds
-          # up the update by itself, so the others wait for it for two minutes only.
+          # A new pod counts as started only once every shard is fully replicated and the Raft
+          # quorum tolerates another failure, so a rolling update never stops the last replica or
+          # breaks the quorum. A pod that is down already blocks the update, so the others wait only
+          # two minutes for it.
           startupProbe:
             httpGet:
               path: /readyz/copies?patience=120
               port: http
               scheme: HTTPS
             periodSeconds: 2
-            # A month, since a restart brings no other node back.
+            # One month: restarting this pod would not bring another node back.
             failureThreshold: 1296000
           readinessProbe:
             httpGet:
@@ -397,8 +399,8 @@ spec:
             failureThreshold: 6
           lifecycle:
             preStop:
-              # A pod that is scaled away waits until it is removed. Any other waits until there is a
-              # copy of everything that it leads; then it gets SIGTERM, and hands over to them.
+              # On scale-down, wait until the node is removed. Otherwise wait until all of its
+              # primaries have a backup; on SIGTERM it fails over to them.
               exec:
                 command:
                   - sh

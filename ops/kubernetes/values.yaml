@@ -1,4 +1,4 @@
-# The values with which holdfast.yaml is made from the chart in ops/helm.
+# The values used to generate holdfast.yaml from the chart in ops/helm.
 tls:
   nodesSecret: holdfast-tls
   adminSecret: holdfast-admin

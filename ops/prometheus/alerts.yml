@@ -1,4 +1,4 @@
-# Alerts of a Holdfast cluster. Each says in a sentence what to do.
+# Prometheus alerting rules for a Holdfast cluster. Each `runbook` annotation says what to do.
 groups:
   - name: holdfast
     rules:
@@ -7,107 +7,107 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} does not answer, or its cluster does without it"
-          runbook: Its shards serve elsewhere. If it runs, its page /readyz and its log say why. Otherwise start it again, or run `cachectl node remove` if it will not come back.
+          summary: "{{ $labels.instance }} is down, or disconnected from its cluster"
+          runbook: Its shards have failed over. If the process is running, check its /readyz endpoint and its log. Otherwise restart it, or run `cachectl node remove` if it will not return.
       - alert: HoldfastShardsDown
         expr: max(holdfast_shards_without_primary) > 0
         for: 30s
         labels: { severity: critical }
         annotations:
           summary: "{{ $value }} shards have no primary"
-          runbook: Run `cachectl status`, which names the shards and what they wait for, and start the nodes that had them.
+          runbook: Run `cachectl status` to see which shards are unavailable and why, then start the nodes that hosted them.
       - alert: HoldfastNoLeader
         expr: (sum(holdfast_raft_leader) or vector(0)) == 0
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: No node leads the control plane
-          runbook: Start the missing voters (`cachectl raft status` names them); without a majority nothing fails over.
+          summary: The control plane has no Raft leader
+          runbook: Start the missing voters (`cachectl raft status` lists them). Failover is impossible without a quorum.
       - alert: HoldfastCopiesMissing
         expr: max(holdfast_shards_lacking_copies) > 0
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} shards lack a copy"
-          runbook: Another failure may lose their items; bring the missing node back, or add one (`cachectl node add`).
+          summary: "{{ $value }} shards are under-replicated"
+          runbook: Another failure may lose their items. Restore the missing node, or add one (`cachectl node add`).
       - alert: HoldfastVotersMissing
         expr: max(holdfast_voters_missing) > 0
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} voters of the control plane are missing"
-          runbook: Once no majority is left, nothing fails over. Start them again, or run `cachectl node remove` if they will not come back.
+          summary: "{{ $value }} Raft voters are missing"
+          runbook: Failover stops if the quorum is lost. Restart them, or run `cachectl node remove` if they will not return.
       - alert: HoldfastUnhealthy
         expr: max(holdfast_healthy) == 0
         for: 15m
         labels: { severity: warning }
         annotations:
           summary: The cluster is unhealthy
-          runbook: Run `cachectl health`, which says why.
+          runbook: Run `cachectl health` to see the cause.
       - alert: HoldfastNodeOutside
         expr: holdfast_lease_held == 0
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} runs outside of its cluster"
-          runbook: Its page /readyz and its log say why. Look at firewalls, `--advertise`, `--peers` and certificates.
+          summary: "{{ $labels.instance }} is running but holds no lease from its cluster"
+          runbook: Check its /readyz endpoint and its log, then firewalls, `--advertise`, `--peers` and certificates.
       - alert: HoldfastClockWrong
         expr: abs(holdfast_time_seconds - timestamp(holdfast_time_seconds)) > 10
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "The clock of {{ $labels.instance }} is wrong by {{ $value | humanizeDuration }}"
-          runbook: Let the machine follow a time server, since certificates and tokens begin and end by its clock.
+          summary: "Clock skew on {{ $labels.instance }} is {{ $value | humanizeDuration }}"
+          runbook: Synchronize the host's clock with NTP. Certificate validity and token expiry depend on it.
       - alert: HoldfastWritesLost
         expr: max(increase(holdfast_cluster_events_total{kind="loss"}[10m])) > 0
         labels: { severity: warning }
         annotations:
-          summary: A failover has lost writes
-          runbook: Run `cachectl losses` for the shards; use write_concern=insync for namespaces that cannot bear it.
+          summary: Writes were lost in a failover
+          runbook: Run `cachectl losses` to see the affected shards. Set write_concern=insync on namespaces that cannot tolerate lost writes.
       - alert: HoldfastInvalidItemsDropped
         expr: increase(holdfast_invalid_items_dropped_total[10m]) > 0
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} dropped items with invalid tags that an older release stored"
-          runbook: Its log names the shards; fix the client that sends HOLDFAST.SET with empty, overlong or more than 16 tags.
+          runbook: Its log lists the shards. Fix the client that sends HOLDFAST.SET with empty, overlong or more than 16 tags.
       - alert: HoldfastMemoryShort
         expr: holdfast_memory_allowance < 1
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} evicts more than its namespaces ask for"
-          runbook: Add a node, or lower the budgets (`cachectl namespace set NAME max_bytes=…`).
+          summary: "{{ $labels.instance }} is low on memory and evicts before namespaces reach their limits"
+          runbook: Add a node, or lower the memory limits (`cachectl namespace set NAME max_bytes=…`).
       - alert: HoldfastSlowDisk
         expr: histogram_quantile(0.99, sum by (le, instance) (rate(holdfast_raft_sync_seconds_bucket[5m]))) > 0.25
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} takes {{ $value | humanizeDuration }} to sync its control log"
-          runbook: Move its data directory to a faster disk, since every failover waits for a majority of the voters' disks.
+          summary: "p99 Raft log fsync latency on {{ $labels.instance }} is {{ $value | humanizeDuration }}"
+          runbook: Move its data directory to a faster disk. Every failover waits for an fsync on a majority of the voters.
       - alert: HoldfastOverloaded
         expr: nodejs_eventloop_lag_p99_seconds{job="holdfast"} > 0.1
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} is overloaded"
-          runbook: Look for hot keys (`cachectl hotkeys`), then add a node or give this one more processor time.
+          summary: "{{ $labels.instance }} is overloaded (high event loop lag)"
+          runbook: Check for hot keys (`cachectl hotkeys`), then add a node or give this one more CPU.
       - alert: HoldfastRequestsFail
         expr: sum by (namespace) (rate(holdfast_request_failures_total[5m])) / sum by (namespace) (rate(holdfast_request_seconds_count[5m])) > 0.01
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value | humanizePercentage }} of the requests to {{ $labels.namespace }} fail"
-          runbook: The console shows since when; compare that with its events, and the clients' error codes with docs/reference/errors.md.
+          summary: "{{ $value | humanizePercentage }} of requests to namespace {{ $labels.namespace }} are failing"
+          runbook: Find the start time in the console and compare it with the event history. Look up the clients' error codes in docs/reference/errors.md.
       - alert: HoldfastCertificateExpires
         expr: holdfast_certificate_expires_seconds - time() < 14 * 86400
         labels: { severity: warning }
         annotations:
-          summary: "The certificate of {{ $labels.instance }}, or its authority, expires in {{ $value | humanizeDuration }}"
-          runbook: Put a new one in place (`holdfast cert node NAME`); the node reads it without a restart. Its log says if the authority ends first (docs/operations/security.md).
+          summary: "The TLS certificate or CA of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
+          runbook: Install a new certificate (`holdfast cert node NAME`); the node reloads it without a restart. Its log says if the CA expires first (docs/operations/security.md).
       - alert: HoldfastLogLost
         expr: rate(holdfast_log_lines_lost_total[5m]) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} cannot write its log"
-          runbook: Make room on the disk that `--log` names; the node itself goes on.
+          summary: "{{ $labels.instance }} is dropping log lines"
+          runbook: Free space on the disk that holds the `--log` file. The node keeps serving.

@@ -1,4 +1,4 @@
-// Past events, running operations and losses.
+// The console's Activity page: running operations, event history and lost writes.
 
 import { useState } from "preact/hooks";
 import type { EventView, LossView, OperationView } from "../api/console/view.js";
@@ -8,7 +8,7 @@ const kinds = {
   all: "All",
   failure: "Failures",
   move: "Moves",
-  policy: "Policies",
+  policy: "Settings",
   cluster: "Nodes",
   user: "Users",
 } as const;
@@ -30,7 +30,7 @@ export function ActivityPage({
       <section class="card" aria-labelledby="events">
         <h2 id="events">Events</h2>
         {events === null ? (
-          <p class="quiet">Only operators see the history of the cluster.</p>
+          <p class="quiet">Viewing the event history requires the operator role.</p>
         ) : (
           <>
             <div class="chips">
@@ -57,8 +57,8 @@ export function ActivityPage({
 export function Operations({ operations }: { readonly operations: readonly OperationView[] }) {
   return (
     <section class="card" aria-labelledby="operations">
-      <h2 id="operations">Under way</h2>
-      {operations.length === 0 && <p class="quiet">Nothing is being moved or emptied.</p>}
+      <h2 id="operations">Running operations</h2>
+      {operations.length === 0 && <p class="quiet">No operations are running.</p>}
       <ul class="operations">
         {operations.map(({ id, title, step, progress, detail }) => (
           <li key={id}>
@@ -77,7 +77,7 @@ export function Operations({ operations }: { readonly operations: readonly Opera
 /** The newest first, with a line for each day. */
 export function EventList({ events }: { readonly events: readonly EventView[] }) {
   const days = Map.groupBy([...events].reverse(), ({ time }) => dayText(time));
-  if (events.length === 0) return <p class="quiet">Nothing of this kind has happened.</p>;
+  if (events.length === 0) return <p class="quiet">No matching events.</p>;
   return (
     <>
       {[...days].map(([day, list]) => (
@@ -104,11 +104,11 @@ function Losses({ losses }: { readonly losses: readonly LossView[] }) {
   const real = losses.filter(({ lost }) => lost !== 0);
   return (
     <section class="card" aria-labelledby="losses">
-      <h2 id="losses">Losses</h2>
+      <h2 id="losses">Lost writes</h2>
       <p class={real.length === 0 ? "quiet" : ""}>
         {real.length === 0
-          ? "No failover has lost a write."
-          : "Failovers lost writes, or may have."}
+          ? "No writes were lost in failovers."
+          : "Some writes were, or may have been, lost in failovers."}
       </p>
       {real.length > 0 && (
         <div class="table">
@@ -116,9 +116,9 @@ function Losses({ losses }: { readonly losses: readonly LossView[] }) {
             <thead>
               <tr>
                 <th>Shards</th>
-                <th>When</th>
+                <th>Time</th>
                 <th>Lost</th>
-                <th>What it means</th>
+                <th>Details</th>
               </tr>
             </thead>
             <tbody>

@@ -1,4 +1,5 @@
-// The console's page: connects to a node, and shows what it sends.
+// The entry point of the web console (Preact): connects to a node, holds the views it sends, and
+// routes between pages.
 
 import { render } from "preact";
 import { useEffect, useReducer, useState } from "preact/hooks";
@@ -129,7 +130,7 @@ function Content({
   const { welcome, cluster, shards = [], namespaces = [], operations = [] } = views;
   const { events = null, losses = [], hotKeys = [] } = views;
   if (cluster === undefined || welcome === undefined) {
-    return state.kind === "refused" ? null : <p class="quiet">Looking at the cluster…</p>;
+    return state.kind === "refused" ? null : <p class="quiet">Loading…</p>;
   }
   const { mayOperate, seesAll } = welcome;
   return (

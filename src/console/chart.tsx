@@ -1,4 +1,4 @@
-// A small chart of the last hour. Pointing at it shows the value at that time.
+// A small SVG time series chart of up to one hour. Hovering shows the value at that time.
 
 import { useState } from "preact/hooks";
 import { latestAt, whenText } from "./traffic-log.js";
@@ -28,7 +28,7 @@ export function Chart({ title, values, beside, text, max, stepMs }: ChartProps) 
   const x = (index: number): number => (index / Math.max(1, values.length - 1)) * width;
   const when = whenText(values, at ?? last, stepMs);
   const most = present.length === 0 ? null : Math.max(...present);
-  const label = `${title} in the last ${spanText(values, stepMs)}: ${whenText(values, last, stepMs)} ${text(values[last] ?? null)}, at most ${text(most)}`;
+  const label = `${title} in the last ${spanText(values, stepMs)}: ${whenText(values, last, stepMs)} ${text(values[last] ?? null)}, maximum ${text(most)}`;
   return (
     <figure class="chart">
       <figcaption>
@@ -58,7 +58,7 @@ export function Chart({ title, values, beside, text, max, stepMs }: ChartProps) 
         <span>
           {spanText(values, stepMs) === "hour" ? "an hour" : spanText(values, stepMs)} ago
         </span>
-        {beside && <span class="thin">thin: {beside.name}</span>}
+        {beside && <span class="thin">thin line: {beside.name}</span>}
         <span>{text(most)} max</span>
       </div>
     </figure>

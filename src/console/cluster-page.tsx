@@ -1,4 +1,4 @@
-// The first page: whether the cluster is well, and where its shards are.
+// The console's Cluster page: traffic totals, the shard ring, nodes and recent events.
 
 import { useMemo, useState } from "preact/hooks";
 import type { EventView, NodeView, OperationView, ShardView } from "../api/console/view.js";
@@ -60,7 +60,7 @@ export function ClusterPage(props: ClusterPageProps) {
                 if (one !== undefined) setShard(one);
               }}
             />
-            <p class="legend">Outer band: who serves. Inner bands: who has the copies.</p>
+            <p class="legend">Outer ring: primaries. Inner rings: backups.</p>
             <ShardDetail
               {...{ shards, shard, silent, onShard: setShard }}
               onFailOver={mayOperate ? (one) => ask(failOver(one)) : undefined}
@@ -89,21 +89,21 @@ function Totals({ nodes, traffic }: Pick<ClusterPageProps, "nodes" | "traffic">)
   return (
     <section class="card charts" aria-label="All requests">
       <Chart
-        title="Requests a second"
+        title="Requests per second"
         values={rate}
         text={(one) => countText(one ?? 0)}
         {...{ stepMs }}
       />
       <Chart
-        title="99 % are faster than"
+        title="p99 latency"
         values={p99}
-        beside={{ name: "median", values: p50 }}
+        beside={{ name: "p50", values: p50 }}
         text={latencyText}
         {...{ stepMs }}
       />
       <Chart title="Hit ratio" values={hitRatio} max={1 / 1.08} text={shareText} {...{ stepMs }} />
       <Chart
-        title={`Memory in use, of ${bytesText(room)}`}
+        title={`Memory used (of ${bytesText(room)})`}
         values={bytes}
         text={(one) => bytesText(one ?? 0)}
         {...{ stepMs }}
@@ -116,7 +116,7 @@ function failOver({ id, primary, copies }: ShardView): Question {
   const to = copies[0] ?? "";
   return {
     title: `Fail over shard ${id}?`,
-    text: `${to} takes over from ${primary ?? "nobody"}. Requests wait for a moment; nothing is lost.`,
+    text: `${to} replaces ${primary ?? "the missing node"} as primary. Requests pause briefly; no data is lost.`,
     verb: "Fail over",
     wish: { kind: "fail-over", shard: id, to },
   };
@@ -124,14 +124,14 @@ function failOver({ id, primary, copies }: ShardView): Question {
 
 function drain({ id, state }: NodeView): Question {
   if (state === "DRAINING") {
-    const text = `${id} gets its share of the shards again.`;
+    const text = `Shards will be rebalanced onto ${id}.`;
     return {
-      title: `Take ${id} back?`,
+      title: `Reactivate ${id}?`,
       text,
-      verb: "Take back",
+      verb: "Reactivate",
       wish: { kind: "undrain", node: id },
     };
   }
-  const text = `All its shards move to other nodes while they serve. Afterwards ${id} can be stopped. You can take it back at any time.`;
+  const text = `All its replicas move to other nodes without downtime. ${id} can then be stopped. You can reactivate it at any time.`;
   return { title: `Drain ${id}?`, text, verb: "Drain", wish: { kind: "drain", node: id } };
 }

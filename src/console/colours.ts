@@ -1,4 +1,4 @@
-// Which colour stands for what: the nodes while they are few, else their zones or regions.
+// Assigns the console's colours: one per node in a small cluster, otherwise one per zone or region.
 
 import type { NodeView } from "../api/console/view.js";
 

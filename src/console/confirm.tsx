@@ -1,4 +1,5 @@
-// Asks before anything changes, and says how it went.
+// The console's confirmation dialog and namespace settings form. Both submit an action and show any
+// error.
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
@@ -64,7 +65,7 @@ function Buttons({
         Cancel
       </button>
       <button type="button" class="go" disabled={isBusy || isIdle} onClick={onGo}>
-        {isBusy ? "One moment…" : verb}
+        {isBusy ? "Working…" : verb}
       </button>
     </div>
   );
@@ -130,7 +131,7 @@ export function PolicyForm({
   };
   return (
     <Dialog
-      title={isChecked ? `Change the policy of ${name}?` : `Policy of ${name}`}
+      title={isChecked ? `Apply these changes to ${name}?` : `Settings of ${name}`}
       onClose={onClose}
     >
       {isChecked ? (
@@ -155,7 +156,7 @@ export function PolicyForm({
       )}
       {error !== "" && <p role="alert">{error}</p>}
       <Buttons
-        verb={isChecked ? "Change it" : "Check…"}
+        verb={isChecked ? "Apply" : "Review…"}
         isBusy={isBusy}
         isIdle={changes.length === 0}
         onClose={onClose}

@@ -1,4 +1,4 @@
-// Numbers, sizes and times as people read them at a glance.
+// Compact formatting of counts, sizes, latencies, percentages and times for the console.
 
 function brief(value: number): string {
   if (value >= 100 || value === 0) return value.toFixed(0);

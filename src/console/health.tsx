@@ -1,4 +1,5 @@
-// The lines above every page: whether the cluster is well, and whether the page still hears of it.
+// The components above every console page: cluster health, the connection banner and the sign-in
+// form.
 
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
@@ -14,17 +15,13 @@ export function Health({
   readonly shards: readonly ShardView[];
 }) {
   const isServing = shards.length > 0 && shards.every(({ serves }) => serves);
-  const title = isWell
-    ? "All is well"
-    : isServing
-      ? "Serving, but not whole"
-      : "Not all shards serve";
+  const title = isWell ? "Healthy" : isServing ? "Degraded" : "Shards unavailable";
   return (
     <div class={`health ${isWell ? "good" : isServing ? "fair" : "poor"}`} role="status">
       <h1>{title}</h1>
       <p>
         {isWell
-          ? `${plural(shards.length, "shard")} on ${plural(nodes.length, "node")}, each with ${plural(copies, "copy", "copies")}.`
+          ? `${plural(shards.length, "shard")} on ${plural(nodes.length, "node")}, replication factor ${copies}.`
           : withCode(problems.join(" "))}
       </p>
     </div>
@@ -41,8 +38,8 @@ export function Scope({ names }: { readonly names: readonly string[] }) {
   return (
     <p class="quiet">
       {names.length === 0
-        ? "Your roles show you no namespace yet."
-        : `You see what your roles allow: ${names.join(", ")}.`}
+        ? "Your roles do not grant access to any namespace."
+        : `Showing only the namespaces that your roles allow: ${names.join(", ")}.`}
     </p>
   );
 }
@@ -68,10 +65,8 @@ export function Banner({
   return (
     <div class="banner" role="alert">
       <span>
-        <b>{state.lost} no longer answers.</b>{" "}
-        {isBack
-          ? `This page goes on with ${node}.`
-          : "What you see is old. Looking for another node…"}
+        <b>{state.lost} is not responding.</b>{" "}
+        {isBack ? `Reconnected to ${node}.` : "The data shown is stale. Trying other nodes…"}
       </span>
       {isBack && (
         <button type="button" onClick={() => setClosed(state.lost)}>
@@ -100,7 +95,8 @@ export function SignIn({
     >
       <h1>Sign in</h1>
       <p>
-        This cluster asks who you are. <code>cachectl user token NAME</code> makes a token.
+        This cluster requires authentication. Create a token with{" "}
+        <code>cachectl user token NAME</code>.
       </p>
       <label>
         Token

@@ -1,4 +1,4 @@
-// The keys that alone take a large part of what their node can do.
+// The console's Hot keys page: keys that each use a large share of their node's capacity.
 
 import type { HotKeyView } from "../api/console/view.js";
 import { countText, shareText } from "./format.js";
@@ -8,23 +8,23 @@ export function HotKeysPage({ hotKeys }: { readonly hotKeys: readonly HotKeyView
     <section class="card" aria-labelledby="hot">
       <h2 id="hot">Hot keys</h2>
       {hotKeys.length === 0 ? (
-        <p class="quiet">No key takes a tenth or more of what its node can do.</p>
+        <p class="quiet">No key uses 10 % or more of its node's capacity.</p>
       ) : (
         <>
           <p class="quiet">
-            Each takes a tenth or more of what its node can do. Clients keep such keys near where
-            their namespace allows it, which takes the load off the node.
+            Each of these keys uses 10 % or more of its node's capacity. Clients offload them to
+            their near cache if the namespace allows it.
           </p>
           <div class="table">
             <table class="rows">
               <thead>
                 <tr>
                   <th>Key</th>
-                  <th>Load on its node</th>
-                  <th class="number">Reads a second</th>
-                  <th class="number">Answered near</th>
-                  <th class="number">Writes a second</th>
-                  <th>Where</th>
+                  <th>Node load</th>
+                  <th class="number">Reads/s</th>
+                  <th class="number">Near cache reads/s</th>
+                  <th class="number">Writes/s</th>
+                  <th>Location</th>
                 </tr>
               </thead>
               <tbody>
@@ -37,13 +37,13 @@ export function HotKeysPage({ hotKeys }: { readonly hotKeys: readonly HotKeyView
                       <meter min={0} max={1} value={Math.min(1, one.weight)} />
                       {shareText(one.weight)}
                     </td>
-                    <td class="number" data-name="Reads a second">
+                    <td class="number" data-name="Reads/s">
                       {countText(one.reads)}
                     </td>
-                    <td class="number" data-name="Answered near">
-                      {one.isKeptNear ? countText(one.nearReads) : "not allowed"}
+                    <td class="number" data-name="Near cache reads/s">
+                      {one.isKeptNear ? countText(one.nearReads) : "disabled"}
                     </td>
-                    <td class="number" data-name="Writes a second">
+                    <td class="number" data-name="Writes/s">
                       {countText(one.writes)}
                     </td>
                     <td>

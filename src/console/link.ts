@@ -1,5 +1,5 @@
-// The page's one connection: a stream from a node. When that node falls silent, the page says so
-// and goes on with another one.
+// The browser's connection to the cluster: one event stream from one node, with failover to another
+// node when heartbeats stop. Also sends actions and memory queries.
 
 import type { Action, Done, MemoryView, Views } from "../api/console/view.js";
 
@@ -91,7 +91,7 @@ export class Link {
         return (await response.json()) as Done;
       } catch {
         if (attempt === 3) {
-          const message = "No node has answered. The change may or may not have been made.";
+          const message = "No node responded. The change may or may not have been applied.";
           return { error: { code: "INDETERMINATE", message } };
         }
         await pause(1000);
@@ -111,7 +111,7 @@ export class Link {
       const answer = (await response.json()) as MemoryView & Done;
       return answer.error?.message ?? answer;
     } catch {
-      return "The node has not answered. The page asks again in a moment.";
+      return "The node did not respond. Retrying shortly.";
     }
   }
 
@@ -173,7 +173,7 @@ export class Link {
 
 async function refusalOf(response: Response): Promise<LinkState | undefined> {
   const { error } = (await response.json()) as Done;
-  const why = error?.message ?? `The node answered with status ${response.status}.`;
+  const why = error?.message ?? `The node returned HTTP status ${response.status}.`;
   if (response.status === 401) return { kind: "sign-in", why };
   // Another node may have room.
   return response.status === 503 ? undefined : { kind: "refused", why };

@@ -1,5 +1,5 @@
-// What fills each namespace's memory, and what more of it would bring. Nodes take samples only
-// while this page is shown.
+// The console's Memory page: what each namespace stores, and its estimated hit ratio at other
+// sizes. Nodes sample their items only while this page is open.
 
 import { useEffect, useState } from "preact/hooks";
 import type { GroupView, MemoryView, NamespaceMemoryView } from "../api/console/view.js";
@@ -42,7 +42,9 @@ export function MemoryPage({
       <section class="card" aria-labelledby="memory">
         <h2 id="memory">Memory</h2>
         {all.silentNodes.length > 0 && (
-          <p class="bad">{all.silentNodes.join(", ")} did not answer: their shards are missing.</p>
+          <p class="bad">
+            No response from {all.silentNodes.join(", ")}; their shards are omitted.
+          </p>
         )}
         {all.advice.map((advice) => (
           <Advice key={advice.from} {...{ advice, ask, mayOperate }} />
@@ -51,7 +53,7 @@ export function MemoryPage({
           <input
             class="search"
             type="search"
-            placeholder={`Find one of ${listed.length} namespaces`}
+            placeholder={`Search ${listed.length} namespaces`}
             aria-label="Find a namespace"
             value={wanted}
             onInput={(event) => setWanted(event.currentTarget.value)}
@@ -66,12 +68,12 @@ export function MemoryPage({
         <section class="card" aria-labelledby="contents">
           <h2 id="contents">{shown.name}</h2>
           <Curve namespace={shown} />
-          <h3>What fills it</h3>
+          <h3>Memory breakdown</h3>
           <input
             class="search"
             type="search"
-            placeholder="Only keys that begin with…"
-            aria-label="Only keys that begin with"
+            placeholder="Filter by key prefix…"
+            aria-label="Filter by key prefix"
             key={shown.name}
             defaultValue={prefix}
             onChange={(event) => setPrefix(event.currentTarget.value)}
@@ -111,7 +113,7 @@ function useReport(
 }
 
 function Waiting({ why }: { readonly why: MemoryView | string | undefined }) {
-  return typeof why === "string" ? <p class="bad">{why}</p> : <p class="quiet">Taking samples…</p>;
+  return typeof why === "string" ? <p class="bad">{why}</p> : <p class="quiet">Sampling…</p>;
 }
 
 function Advice({
@@ -124,12 +126,12 @@ function Advice({
   readonly mayOperate: boolean;
 }) {
   const title = `Move ${bytesText(bytes)} from ${from} to ${to}`;
-  const text = `${from} evicts what no longer fits, and ${to} fills as its items are loaded.`;
+  const text = `${from} evicts items to fit its new limit, and ${to} grows as items are loaded.`;
   const wish = { kind: "move-memory", from, to, bytes } as const;
   return (
     <p class="advice">
       <span>
-        <strong>{title}:</strong> {shareText(savedPart)} fewer loads in the two.
+        <strong>{title}:</strong> {shareText(savedPart)} fewer misses across both.
       </span>
       {mayOperate && (
         <button type="button" onClick={() => ask({ title: `${title}?`, text, verb: "Move", wish })}>
@@ -159,7 +161,7 @@ function Namespaces({
             <th class="number">Items</th>
             <th class="number">Never read</th>
             <th class="number">Hit ratio</th>
-            <th class="number">With twice as much</th>
+            <th class="number">At 2× memory</th>
           </tr>
         </thead>
         <tbody>
@@ -181,7 +183,7 @@ function Namespaces({
               <Figure name="Items" text={countText(items)} />
               <Figure name="Never read" text={shareText(contents?.live.unreadPart ?? null)} />
               <Figure name="Hit ratio" text={ratioText(curve[1]?.hitRatio)} />
-              <Figure name="With twice as much" text={ratioText(curve[3]?.hitRatio)} />
+              <Figure name="At 2× memory" text={ratioText(curve[3]?.hitRatio)} />
             </tr>
           ))}
         </tbody>
@@ -193,7 +195,7 @@ function Namespaces({
 function Curve({ namespace }: { readonly namespace: NamespaceMemoryView }) {
   const { curve, observedMs, maxBytes } = namespace;
   if (curve.length === 0) {
-    return <p class="quiet">No curve: it never evicts, or too little was read so far.</p>;
+    return <p class="quiet">No hit ratio estimate: eviction is off, or too few reads so far.</p>;
   }
   return (
     <>
@@ -231,7 +233,7 @@ function Contents({ namespace: { contents } }: { readonly namespace: NamespaceMe
           <table class="rows groups">
             <thead>
               <tr>
-                <th>Largest items (below 16 KB: of the sample)</th>
+                <th>Largest items (sampled below 16 KB)</th>
                 <th>Size</th>
                 <th class="number">Age</th>
                 <th class="number">Read</th>

@@ -1,4 +1,5 @@
-// The nodes by region and zone, each with what it leads, holds and has room for.
+// The console's node list, grouped by region and zone, with each node's primaries, backups and
+// memory usage.
 
 import type { NodeView, ShardView } from "../api/console/view.js";
 import type { ColourOf } from "./colours.js";
@@ -36,8 +37,8 @@ function loadsOf(shards: readonly ShardView[]): ReadonlyMap<string, Load> {
 
 /** A node's special state, in one word; empty = none. */
 function badgeOf({ answers, state, leads }: NodeView): string {
-  if (!answers) return "silent";
-  if (state === "FENCED") return "shut out";
+  if (!answers) return "unreachable";
+  if (state === "FENCED") return "fenced";
   if (state === "DRAINING") return "draining";
   return leads ? "leader" : "";
 }
@@ -115,10 +116,10 @@ function NodeTile({
       <span class="name">
         <i class={`dot c${colour ?? "x"}`} />
         {id}
-        {badge !== "" && <em class={badge.replace(" ", "-")}>{badge}</em>}
+        {badge !== "" && <em class={badge}>{badge}</em>}
       </span>
       <span class="load">
-        <b>{primaries}</b> led, <b>{copies}</b> {copies === 1 ? "copy" : "copies"}
+        <b>{primaries}</b> primary, <b>{copies}</b> backup
       </span>
       <span
         class="bar"
@@ -138,13 +139,13 @@ function NodeDetail({ node, onDrain }: { node: NodeView } & Pick<NodesProps, "on
   return (
     <div class="detail" role="status">
       <span>
-        <b>{id}</b> uses {usedBytes === null ? "an unknown part" : bytesText(usedBytes)} of{" "}
+        <b>{id}</b> uses {usedBytes === null ? "an unknown amount" : bytesText(usedBytes)} of{" "}
         {bytesText(memoryBytes)} of memory · {[...location, ""].join(" · ")}
-        {url && <a href={url}>its console</a>}
+        {url && <a href={url}>open console</a>}
       </span>
       {onDrain && (
         <button type="button" onClick={() => onDrain(node)}>
-          {state === "DRAINING" ? "Take back…" : "Drain…"}
+          {state === "DRAINING" ? "Reactivate…" : "Drain…"}
         </button>
       )}
     </div>

@@ -1,5 +1,5 @@
-// All shards on the ring of slots: the outer band shows who serves them, the inner ones who has the
-// other copies.
+// Draws all shards on the ring of hash slots. The outer band shows each shard's primary, the inner
+// bands its backups.
 
 import { memo } from "preact/compat";
 import type { ShardView } from "../api/console/view.js";
@@ -39,8 +39,8 @@ export function Ring({ shards, colourOf, chosen, shard, onShard }: RingProps) {
   const [large, small] = pointed
     ? [`Shard ${pointed.id}`, `on ${pointed.primary ?? "no node"}`]
     : led
-      ? [`${led.length}`, `led by ${chosen?.name}`]
-      : [`${shards.length}`, idle === 0 ? "shards, all serve" : `shards, ${idle} do not serve`];
+      ? [`${led.length}`, `primaries on ${chosen?.name}`]
+      : [`${shards.length}`, idle === 0 ? "shards, all serving" : `shards, ${idle} unavailable`];
   return (
     <svg class="ring" viewBox="0 0 400 400" role="img" aria-label={`${large} ${small}`}>
       <Arcs {...{ shards, colourOf, chosen, shard, onShard }} />

@@ -1,4 +1,4 @@
-// Where the copies of a shard are, in words.
+// Describes a shard's primary and backups in one sentence for the console.
 
 import type { ShardView } from "../api/console/view.js";
 import { plural } from "./format.js";
@@ -11,14 +11,14 @@ export function shardText(
   const answering = (nodes: readonly string[]) => nodes.filter((node) => !silent.has(node));
   const [there, coming] = [answering(copies), answering(joining)];
   const away = [...copies, ...joining].filter((node) => silent.has(node));
-  const served = serves ? `is served by ${primary}` : `waits for its primary ${primary}`;
+  const served = serves ? `is served by ${primary}` : `is waiting for its primary ${primary}`;
   const parts = [primary === null ? "has no primary" : served];
   if (there.length > 0) {
-    parts.push(`, with ${plural(there.length, "copy", "copies")} on ${there.join(", ")}`);
+    parts.push(`, with ${plural(there.length, "backup")} on ${there.join(", ")}`);
   }
   if (coming.length > 0) parts.push(`; ${coming.join(", ")} ${areOrIs(coming)} catching up`);
   if (away.length > 0) {
-    parts.push(`; ${away.join(", ")} ${away.length === 1 ? "does" : "do"} not answer`);
+    parts.push(`; ${away.join(", ")} ${areOrIs(away)} unreachable`);
   }
   return parts.join("");
 }

@@ -1,4 +1,5 @@
-// The last hour as the page knows it. The node sends only slots that are new or have changed.
+// The browser's buffer of the last hour of traffic statistics. The node sends only time slots that
+// are new or have changed.
 
 import type { TrafficRow, TrafficView } from "../api/console/view.js";
 

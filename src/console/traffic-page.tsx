@@ -1,4 +1,4 @@
-// The traffic and the policy of each namespace.
+// The console's Traffic page: request rate, latency, hit ratio and memory of each namespace.
 
 import { useState } from "preact/hooks";
 import type { NamespaceView } from "../api/console/view.js";
@@ -30,7 +30,7 @@ export function TrafficPage({
         <input
           class="search"
           type="search"
-          placeholder={`Find one of ${namespaces.length} namespaces`}
+          placeholder={`Search ${namespaces.length} namespaces`}
           aria-label="Find a namespace"
           value={wanted}
           onInput={(event) => setWanted(event.currentTarget.value)}
@@ -40,7 +40,7 @@ export function TrafficPage({
         <NamespaceCard key={namespace.name} {...{ namespace, series, onPolicy }} />
       ))}
       {hidden > 0 && <p class="quiet">{plural(hidden, "more namespace")} with fewer requests.</p>}
-      {matching.length === 0 && <p class="quiet">No namespace has such a name.</p>}
+      {matching.length === 0 && <p class="quiet">No matching namespace.</p>}
     </>
   );
 }
@@ -62,32 +62,32 @@ function NamespaceCard({
       <h2 id={id}>
         {name}
         <small>
-          {countText(items)} {items === 1 ? "item" : "items"} · evicts by {config["eviction"]} ·
-          writes {config["write_concern"]}
+          {countText(items)} {items === 1 ? "item" : "items"} · eviction {config["eviction"]} ·
+          write concern {config["write_concern"]}
           {failures > 0 && (
-            <em class="bad" title="Clients repeat what is worth it, so a call may have succeeded.">
+            <em class="bad" title="Clients retry transient errors, so calls may have succeeded.">
               {" "}
-              · {plural(failures, "failed attempt")} within an hour, the last {failedWhen}
+              · {plural(failures, "failed attempt")} in the last hour, most recently {failedWhen}
             </em>
           )}
         </small>
         {mayChange && (
           <button type="button" onClick={() => onPolicy(namespace)}>
-            Policy…
+            Settings…
           </button>
         )}
       </h2>
       <div class="charts">
         <Chart
-          title="Requests a second"
+          title="Requests per second"
           values={rate}
           text={(one) => countText(one ?? 0)}
           {...{ stepMs }}
         />
         <Chart
-          title="99 % are faster than"
+          title="p99 latency"
           values={p99}
-          beside={{ name: "median", values: p50 }}
+          beside={{ name: "p50", values: p50 }}
           text={latencyText}
           {...{ stepMs }}
         />
@@ -99,7 +99,7 @@ function NamespaceCard({
           {...{ stepMs }}
         />
         <Chart
-          title={`Memory, of ${bytesText(maxBytes)}`}
+          title={`Memory used (of ${bytesText(maxBytes)})`}
           values={bytes}
           max={maxBytes / 1.08}
           text={(one) => bytesText(one ?? 0)}

@@ -1,4 +1,5 @@
-// The three calls of Kubernetes' API that the controller makes, within one namespace.
+// A minimal Kubernetes API client for the controller: reads a StatefulSet's replica count, and
+// reads and updates Secrets, within one namespace.
 
 import { readFile } from "node:fs/promises";
 
@@ -35,7 +36,7 @@ export class KubernetesApi {
     const path = `/apis/apps/v1/namespaces/${this.#options.namespace}/statefulsets/${name}`;
     const { spec } = (await this.#call(path)) as { spec?: { replicas?: unknown } };
     if (typeof spec?.replicas === "number") return spec.replicas;
-    throw new Error(`GET ${path}: the answer has no spec.replicas`);
+    throw new Error(`GET ${path}: the response has no spec.replicas`);
   }
 
   async secret(name: string): Promise<Secret> {

@@ -1,6 +1,6 @@
-// Keeps the certificates of a StatefulSet in three secrets: NAME-authority, NAME-tls for the pods,
-// and NAME-admin. Helm cannot make them: its certificates have no URIs, and tools that render a
-// chart at every sync would get a new authority each time.
+// Issues and renews a StatefulSet's TLS certificates in three Secrets: NAME-authority (the CA),
+// NAME-tls (the pods) and NAME-admin. Helm cannot do this: its certificates have no URI SANs, and
+// tools that render the chart on every sync would create a new CA each time.
 
 import { X509Certificate } from "node:crypto";
 import type { KubernetesApi, Secret, SecretFiles } from "./api.js";
@@ -71,7 +71,7 @@ export class CertificateSecrets {
     const trusted = certificatesIn(bundle);
     const [first] = trusted;
     if (bundle === undefined || key === undefined || first === undefined) {
-      throw new Error(`secret ${secret.name} must be empty, or have ca.pem and ca.key in PEM form`);
+      throw new Error(`secret ${secret.name} must be empty, or contain ca.pem and ca.key as PEM`);
     }
     const { bundle: published, at } = this.#published;
     const hasSpread = published === bundle && this.#options.now() >= at + spreadMs;

@@ -1,5 +1,5 @@
-// The loop beside a StatefulSet. It compares what is wanted with what is there, again and again,
-// so it may be restarted at any time; the cluster serves without it.
+// The Kubernetes controller's reconciliation loop: issues certificates and removes nodes after a
+// scale-down. It can be restarted at any time, and the cluster keeps serving without it.
 
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";

@@ -1,5 +1,6 @@
-// Removes the nodes whose pods a StatefulSet no longer wants. Such a pod waits in its preStop hook
-// (ops/docker/leave.mjs) while its copies and its vote go to the others. Scaling up needs no help.
+// Drains and removes the nodes whose pods a StatefulSet has scaled away. Each such pod waits in its
+// preStop hook (ops/docker/leave.mjs) while its replicas and its Raft vote move to other nodes.
+// Scaling up needs no controller.
 
 import type { AdminClient, NodeView } from "../sdk/index.js";
 

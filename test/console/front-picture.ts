@@ -42,7 +42,7 @@ const { leader } = await cluster.client.admin.status();
 cluster.program(leader === "n2" ? "n3" : "n2").kill();
 const killedAt = performance.now();
 await page.getByText("failed over from").first().waitFor();
-await page.getByText("do not serve").first().waitFor({ state: "hidden" });
+await page.getByText("unavailable").first().waitFor({ state: "hidden" });
 const seconds = (performance.now() - killedAt) / 1000;
 await page.screenshot({ path: file });
 isOver = true;

@@ -70,7 +70,7 @@ describe.skipIf(noBrowser !== undefined)("the console's page", () => {
     await page.getByRole("cell", { name: "user:4711:cart" }).waitFor();
     await page.goto(`${url}/#cluster`);
     await page.getByRole("button", { name: "n42" }).press("Enter");
-    await page.getByRole("img", { name: "led by n42" }).waitFor();
+    await page.getByRole("img", { name: "primaries on n42" }).waitFor();
     expect(faults).toEqual([]);
     await page.close();
   });
@@ -122,11 +122,11 @@ describe.skipIf(noBrowser !== undefined)("the console's page", () => {
     const source = new SimulatedSource(3, 16);
     const { url } = await serve(source);
     const { page } = await open(`${url}/#traffic`);
-    await page.getByRole("button", { name: "Policy…" }).first().click();
-    await page.getByLabel("eviction").selectOption("lru");
-    await page.getByRole("button", { name: "Check…" }).click();
+    await page.getByRole("button", { name: "Settings…" }).first().click();
+    await page.getByRole("dialog").getByLabel("eviction").selectOption("lru");
+    await page.getByRole("button", { name: "Review…" }).click();
     await page.getByText("adaptive → lru").waitFor();
-    await page.getByRole("button", { name: "Change it" }).click();
+    await page.getByRole("button", { name: "Apply" }).click();
     await page.getByRole("dialog").waitFor({ state: "hidden" });
     const change = { namespace: "sessions", version: 5, config: { eviction: "lru" } };
     expect(source.asked).toEqual([
@@ -143,7 +143,7 @@ describe.skipIf(noBrowser !== undefined)("the console's page", () => {
     const { url } = await serve(source, { ...openGuard, view });
     const { page } = await open(url);
     await page.locator("code", { hasText: /^cachectl raft status$/ }).waitFor();
-    await page.getByText("You see what your roles allow").waitFor();
+    await page.getByText("Showing only the namespaces that your roles allow").waitFor();
     await page.close();
   });
 
@@ -181,8 +181,8 @@ describe.skipIf(noBrowser !== undefined)("the console's page", () => {
     await eventually(() => expect(first.watchers).toBe(1));
     await page.getByRole("heading", { level: 1 }).waitFor();
     await from.http.close();
-    await page.getByRole("alert").getByText("n1 no longer answers.").waitFor();
-    await page.getByRole("alert").getByText("This page goes on with n2.").waitFor();
+    await page.getByRole("alert").getByText("n1 is not responding.").waitFor();
+    await page.getByRole("alert").getByText("Reconnected to n2.").waitFor();
     expect(second.watchers).toBe(1);
     await page.close();
   });

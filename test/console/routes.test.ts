@@ -125,18 +125,22 @@ it("refuses pages of other sites, and names that lead here from elsewhere", asyn
 it("says what is wrong with an action", async () => {
   const requestId = "0123456789abcdef";
   const wrong = {
-    "the action is no JSON": "{",
-    "the action is no object": "null",
-    "requestId must be random": JSON.stringify({ kind: "drain", node: "n2", requestId: "1" }),
-    '"explode" is no action': JSON.stringify({ kind: "explode", requestId }),
-    "shard must be a whole number": JSON.stringify({ kind: "fail-over", shard: "1", requestId }),
+    "the action is not valid JSON": "{",
+    "expected a JSON object": "null",
+    "requestId must have at least": JSON.stringify({ kind: "drain", node: "n2", requestId: "1" }),
+    'unknown action "explode"': JSON.stringify({ kind: "explode", requestId }),
+    "shard must be a non-negative integer": JSON.stringify({
+      kind: "fail-over",
+      shard: "1",
+      requestId,
+    }),
     "config must name": JSON.stringify({
       kind: "set-policy",
       namespace: "a",
       version: 1,
       requestId,
     }),
-    "the action is too long": "x".repeat(20_000),
+    "the action exceeds": "x".repeat(20_000),
   };
   for (const [message, body] of Object.entries(wrong)) {
     const { status, text } = await ask("POST", "/console/action", own(), { body });

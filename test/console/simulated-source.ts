@@ -131,7 +131,7 @@ export class SimulatedSource implements ConsoleSource {
           shards: "Shard 12",
           time: Date.now() - 1_900_000,
           lost: 3,
-          text: "3 writes that only n3 had are lost.",
+          text: "3 writes that n3 had not replicated were lost.",
         },
       ],
       hotKeys: [
@@ -181,23 +181,27 @@ export class SimulatedSource implements ConsoleSource {
       by,
     });
     return [
-      event(1500, "cluster", `The cluster began with ${this.shards.length} shards, 2 copies.`),
+      event(
+        1500,
+        "cluster",
+        `The cluster was bootstrapped with ${this.shards.length} shards, 2 copies.`,
+      ),
       event(1490, "policy", "Namespace sessions was created.", "ada"),
       event(
         32,
         "failure",
-        "n3 was shut out: it has been silent for 1.2 s. What it led serves elsewhere.",
+        "n3 was fenced: it has been silent for 1.2 s. Its shards fail over to other nodes.",
       ),
       event(32, "failure", `${shards} failed over from n3 to n1: it has been silent for 1.2 s.`),
-      event(31, "cluster", "n3 came back and takes part again."),
+      event(31, "cluster", "n3 rejoined the cluster."),
       event(
         30,
         "failure",
         "Shard 12 lost writes on n3: 3 unreplicated records of epoch 88 were lost.",
       ),
       event(26, "move", `n1 handed ${shards} over to n3, without loss.`),
-      event(9, "policy", "The policy of sessions changed.", "ada"),
-      event(2, "cluster", "n3 is being emptied: asked for on the console.", "ada"),
+      event(9, "policy", "Settings of sessions changed.", "ada"),
+      event(2, "cluster", "n3 is draining: asked for on the console.", "ada"),
     ];
   }
 }

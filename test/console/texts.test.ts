@@ -20,9 +20,9 @@ it.each([
   [
     { kind: "hand-over", shards: [4] as never, from: "n1", to: "n2" },
     "move",
-    "n1 handed shard 4 over to n2, without loss.",
+    "Shard 4 switched primary from n1 to n2 without loss.",
   ],
-  [{ kind: "namespace-set", to: "a" }, "policy", "The policy of a changed."],
+  [{ kind: "namespace-set", to: "a" }, "policy", "Settings of a changed."],
   [{ kind: "of-a-later-release", reason: "x" }, "cluster", "of-a-later-release: x."],
 ] as const)("explains %o", (given, kind, text) => {
   expect(eventText({ ...row, ...given })).toEqual({ kind, text });
@@ -49,12 +49,14 @@ it("says of a shard's copies who catches up, and who is gone", () => {
     joining: ["n3"],
     serves: true,
   };
-  expect(shardText(shard, new Set())).toBe("is served by n1, with 1 copy on n2; n3 is catching up");
+  expect(shardText(shard, new Set())).toBe(
+    "is served by n1, with 1 backup on n2; n3 is catching up",
+  );
   expect(shardText(shard, new Set(["n3"]))).toBe(
-    "is served by n1, with 1 copy on n2; n3 does not answer",
+    "is served by n1, with 1 backup on n2; n3 is unreachable",
   );
   expect(shardText({ ...shard, serves: false }, new Set(["n1", "n2", "n3"]))).toBe(
-    "waits for its primary n1; n2, n3 do not answer",
+    "is waiting for its primary n1; n2, n3 are unreachable",
   );
 });
 
@@ -85,7 +87,7 @@ it("puts the unknown losses of one failover into one row", () => {
     ["Shard 4", 2],
     ["Shard 5", null],
   ]);
-  expect(lossViews(state).at(-1)?.text).toContain("began empty");
+  expect(lossViews(state).at(-1)?.text).toContain("started empty");
 });
 
 it("shows the memory of the slot before until a node has reported the present one", () => {

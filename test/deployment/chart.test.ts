@@ -86,11 +86,11 @@ describe.skipIf(!hasHelm)("the chart (needs helm in PATH or HELM_BIN)", () => {
   it.each([
     [{ release: "a".repeat(53) }, /at most 52/],
     [{ release: "shop.cache" }, /set name to/],
-    [{ release: "1st" }, /beginning with a letter/],
+    [{ release: "1st" }, /starting with a letter/],
     [{ set: ["replicas=1"] }, /3 or more/],
     [{ set: ["replicaCount=6"] }, /replicaCount/],
     [{ set: ["memoryMb=1gb"] }, /memoryMb/],
-    [{ set: ["podLabels.app=shop"] }, /must not have `app`/],
+    [{ set: ["podLabels.app=shop"] }, /must not contain `app`/],
     [{ set: ["tls.nodesSecret=own"] }, /tls.adminSecret/],
     [{ set: ["prometheus.podMonitor=true"] }, /prometheus.tokenSecret/],
     [{ set: ["prometheus.alerts=alerts.yml"] }, /--set-file/],

@@ -110,7 +110,9 @@ describe("certificates", () => {
     const empty = await api.secret("cache-authority");
     server.createSecret("cache-authority", { "tls.crt": "of another tool" });
     await expect(empty.replace({})).rejects.toThrow("409");
-    await expect(controller().step(3)).rejects.toThrow("must be empty, or have ca.pem and ca.key");
+    await expect(controller().step(3)).rejects.toThrow(
+      "must be empty, or contain ca.pem and ca.key",
+    );
   });
 
   it("are out of the reach of nodes, which may only read the number of replicas", async () => {

@@ -14,7 +14,7 @@ it.skipIf(noBrowser !== undefined)(
     try {
       const page = await browser.newPage();
       await page.goto(`http://${cluster.httpOf("n1")}/#traffic`);
-      await page.getByRole("heading", { name: "All is well" }).waitFor();
+      await page.getByRole("heading", { name: "Healthy" }).waitFor();
       await page.getByRole("heading", { name: "default 1 item" }).waitFor();
       // Only recent reads count as "now", however long the browser took to start.
       await eventually(async () => {
@@ -22,17 +22,17 @@ it.skipIf(noBrowser !== undefined)(
         expect(await page.getByRole("img", { name: /^Hit ratio .* now 100 %/ }).count()).toBe(1);
       });
       cluster.signal("n1", "SIGKILL");
-      await page.getByRole("alert").getByText("no longer answers").waitFor();
+      await page.getByRole("alert").getByText("is not responding").waitFor();
       await page
         .getByRole("alert")
-        .getByText(/This page goes on with n[23]\./)
+        .getByText(/Reconnected to n[23]\./)
         .waitFor();
       await page.getByRole("link", { name: "Activity" }).click();
       await page
         .getByText(/shards? .*failed over from n1 to n[23]/i)
         .first()
         .waitFor();
-      expect(await page.getByRole("heading", { level: 1 }).textContent()).not.toBe("All is well");
+      expect(await page.getByRole("heading", { level: 1 }).textContent()).not.toBe("Healthy");
     } finally {
       await browser.close();
     }

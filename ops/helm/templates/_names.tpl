@@ -1,11 +1,11 @@
 {{/*
-The name of everything. Kubernetes adds 11 characters to that of a StatefulSet for a label of 63,
-and a service's name is one DNS label. Cutting a name short could give two releases the same.
+The base name of all objects. Kubernetes appends 11 characters to a StatefulSet's name in a label
+limited to 63, and a Service name is one DNS label. Truncating could make two releases collide.
 */}}
 {{- define "holdfast.name" -}}
 {{- $name := .Values.name | default .Release.Name -}}
 {{- if not (regexMatch "^[a-z]([a-z0-9-]{0,50}[a-z0-9])?$" $name) -}}
-{{- fail (printf "%q cannot name a StatefulSet and its service: set name to at most 52 of a-z 0-9 -, beginning with a letter" $name) -}}
+{{- fail (printf "invalid StatefulSet name %q: set name to at most 52 characters of a-z 0-9 -, starting with a letter" $name) -}}
 {{- end -}}
 {{- $name -}}
 {{- end -}}
@@ -24,7 +24,7 @@ labels:
 {{- .Values.tls.nodesSecret | default (printf "%s-tls" (include "holdfast.name" .)) -}}
 {{- end -}}
 
-{{/* Not empty if the controller makes the certificates. */}}
+{{/* Non-empty if the controller issues the certificates. */}}
 {{- define "holdfast.issues" -}}
 {{- if and .Values.tls.enabled (not .Values.tls.nodesSecret) -}}yes{{- end -}}
 {{- end -}}

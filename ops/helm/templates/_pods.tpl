@@ -1,4 +1,4 @@
-{{/* What the pods of nodes and of the controller have in common. */}}
+{{/* Pod settings shared by the cache nodes and the controller. */}}
 {{- define "holdfast.pod" -}}
 enableServiceLinks: false
 securityContext:
@@ -27,7 +27,7 @@ securityContext:
     drop: ["ALL"]
 {{- end -}}
 
-{{/* For all but the node itself: namespaces with a quota refuse containers without. */}}
+{{/* For auxiliary containers: namespaces with a ResourceQuota reject containers without these. */}}
 {{- define "holdfast.smallResources" -}}
 resources:
   requests:

@@ -39,7 +39,7 @@ subjects:
 {{- if .Values.zonesFromLabels }}
 {{- $role := printf "holdfast-zones:%s:%s" .Release.Namespace $name }}
 ---
-# Lets pods read the labels of their machine, which name its zone.
+# Lets pods read the zone label of their Kubernetes node.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -2,9 +2,9 @@
 {{- $issues := include "holdfast.issues" . }}
 {{- $admin := printf "%s-admin" $name }}
 {{- if and .Values.tls.enabled (not $issues) }}
-{{- $admin = required "with tls.nodesSecret, the controller needs tls.adminSecret" .Values.tls.adminSecret }}
+{{- $admin = required "tls.adminSecret is required when tls.nodesSecret is set" .Values.tls.adminSecret }}
 {{- end }}
-# Removes the nodes of pods that were scaled away. The cluster serves without it.
+# Drains and removes nodes after a scale-down. The cluster keeps serving without it.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -86,7 +86,8 @@ data:
 {{- if $issues }}
 {{- range list "-authority" "-tls" "-admin" }}
 ---
-# The controller fills it. Since it exists already, the controller needs no right to create secrets.
+# Populated by the controller. It is created here so that the controller needs no `create`
+# permission.
 apiVersion: v1
 kind: Secret
 metadata:

@@ -1,6 +1,6 @@
 {{- if .Values.networkPolicy.enabled }}
 {{- $name := include "holdfast.name" . }}
-# Only about what comes in, so DNS and Kubernetes' API stay within reach.
+# Restricts ingress only, so DNS and the Kubernetes API remain reachable.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -17,7 +17,7 @@ spec:
               - key: app
                 operator: In
                 values: [{{ quote $name }}, {{ $name }}-controller]
-    {{- /* A rule with an empty `from` would let everybody in. */}}
+    {{- /* A rule with an empty `from` would allow all sources. */}}
     {{- with .Values.networkPolicy.clients }}
     - from: {{ toJson . }}
     {{- end }}

@@ -1,7 +1,7 @@
 {{- $name := include "holdfast.name" . }}
 {{- if .Values.prometheus.podMonitor }}
 ---
-# Of pods, not of services: each node is one target, however many services it stands behind.
+# A PodMonitor rather than a ServiceMonitor, so that each node is scraped exactly once.
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
@@ -15,7 +15,7 @@ spec:
       app: {{ $name | quote }}
   podMetricsEndpoints:
     - port: http
-      # Holdfast's label `namespace` must not give way to that of Kubernetes.
+      # Keep Holdfast's `namespace` label instead of the Kubernetes one.
       honorLabels: true
       relabelings:
         - action: replace
@@ -36,7 +36,7 @@ spec:
             key: ca.pem
       authorization:
         credentials:
-          name: {{ required "with TLS, /metrics needs prometheus.tokenSecret" .Values.prometheus.tokenSecret | quote }}
+          name: {{ required "prometheus.tokenSecret is required to scrape /metrics with TLS" .Values.prometheus.tokenSecret | quote }}
           key: token
       {{- end }}
 {{- end }}
@@ -51,5 +51,5 @@ metadata:
     {{- end }}
 spec:
   groups:
-    {{- required "prometheus.alerts must be the text of a file of rules: use --set-file" (fromYaml .).groups | toYaml | nindent 4 }}
+    {{- required "prometheus.alerts must be the contents of a rules file: use --set-file" (fromYaml .).groups | toYaml | nindent 4 }}
 {{- end }}

@@ -1,5 +1,5 @@
 {{- $name := include "holdfast.name" . }}
-# Gives each pod a name, also before it is ready and while it ends: the nodes must find each other.
+# Headless service. Publishes DNS names for unready and terminating pods too, for peer discovery.
 apiVersion: v1
 kind: Service
 metadata:

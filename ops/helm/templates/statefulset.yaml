@@ -4,12 +4,12 @@
 {{- $memory := int .Values.memoryMb }}
 {{- $limit := add $memory 320 (min (div $memory 4) 256) }}
 {{- if has (int .Values.replicas) (list 1 2) }}
-{{- fail "replicas must be 3 or more, since three pods found the cluster, or 0 to stop it" }}
+{{- fail "replicas must be 3 or more (three pods bootstrap the cluster), or 0 to stop it" }}
 {{- end }}
 {{- if hasKey .Values.podLabels "app" }}
-{{- fail "podLabels must not have `app`: the StatefulSet finds its pods by it" }}
+{{- fail "podLabels must not contain `app`: the StatefulSet's selector uses it" }}
 {{- end }}
-{{- /* Nothing but `replicas` may depend on the number: scaling must restart no pod. */}}
+{{- /* Only `replicas` may depend on the replica count, so that scaling restarts no pod. */}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -17,7 +17,8 @@ metadata:
 spec:
   serviceName: {{ $name | quote }}
   replicas: {{ int .Values.replicas }}
-  # The first pod is ready only when the others are there. Updates still go one by one.
+  # No pod becomes ready without a quorum, so they start in parallel. Updates are still one at a
+  # time.
   podManagementPolicy: Parallel
   selector:
     matchLabels:
@@ -34,13 +35,13 @@ spec:
       {{- end }}
     spec:
       serviceAccountName: {{ $name | quote }}
-      # For giving copies back, waiting for missing ones (20 s), and --stop-timeout (25 s).
+      # Covers draining, waiting for missing replicas (20 s), and --stop-timeout (25 s).
       terminationGracePeriodSeconds: {{ add (int .Values.leaveSeconds) 75 }}
       {{- include "holdfast.pod" . | nindent 6 }}
       {{- with .Values.affinity }}
       affinity: {{ toJson . }}
       {{- end }}
-      # Two pods share a machine only if there are fewer machines than pods.
+      # Two pods share a host only if there are fewer hosts than pods.
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -142,16 +143,17 @@ spec:
             - name: redis
               containerPort: 6379
             {{- end }}
-          # A started pod counts as ready only when every shard has all its copies and the votes bear
-          # another loss. So a rolling update never takes the last of either. A pod that is down holds
-          # up the update by itself, so the others wait for it for two minutes only.
+          # A new pod counts as started only once every shard is fully replicated and the Raft
+          # quorum tolerates another failure, so a rolling update never stops the last replica or
+          # breaks the quorum. A pod that is down already blocks the update, so the others wait only
+          # two minutes for it.
           startupProbe:
             httpGet:
               path: /readyz/copies?patience=120
               port: http
               scheme: {{ $scheme }}
             periodSeconds: 2
-            # A month, since a restart brings no other node back.
+            # One month: restarting this pod would not bring another node back.
             failureThreshold: 1296000
           readinessProbe:
             httpGet:
@@ -169,8 +171,8 @@ spec:
             failureThreshold: 6
           lifecycle:
             preStop:
-              # A pod that is scaled away waits until it is removed. Any other waits until there is a
-              # copy of everything that it leads; then it gets SIGTERM, and hands over to them.
+              # On scale-down, wait until the node is removed. Otherwise wait until all of its
+              # primaries have a backup; on SIGTERM it fails over to them.
               exec:
                 command:
                   - sh
@@ -202,7 +204,7 @@ spec:
             secretName: {{ include "holdfast.nodesSecret" . | quote }}
             defaultMode: 288 # 0440
         {{- end }}
-  {{- /* No labels: Kubernetes refuses any change here. */}}
+  {{- /* No labels: volumeClaimTemplates are immutable. */}}
   volumeClaimTemplates:
     - metadata:
         name: data
@@ -215,7 +217,7 @@ spec:
           requests:
             storage: {{ .Values.storage | quote }}
 ---
-# Whoever empties machines takes one node at a time, and waits until it is back with all copies.
+# Node drains evict one pod at a time, and wait until the cluster is fully replicated again.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

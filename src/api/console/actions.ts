@@ -1,4 +1,5 @@
-// Reads what a page of the console asks for. Only complete, well-formed actions get through.
+// Parses, validates and authorizes the actions that the web console submits: failover, drain,
+// memory moves and namespace changes.
 
 import type { IncomingMessage } from "node:http";
 import type { Permission } from "../../model/access.js";
@@ -24,16 +25,18 @@ export async function readAction(request: IncomingMessage): Promise<Action> {
   let length = 0;
   for await (const part of request as AsyncIterable<Buffer>) {
     length += part.length;
-    if (length > limits.consoleActionBytesMax) throw wrong("the action is too long");
+    if (length > limits.consoleActionBytesMax) {
+      throw wrong(`the action exceeds ${limits.consoleActionBytesMax} bytes`);
+    }
     parts.push(part);
   }
   let fields: unknown;
   try {
     fields = JSON.parse(Buffer.concat(parts).toString("utf8"));
   } catch {
-    throw wrong("the action is no JSON");
+    throw wrong("the action is not valid JSON");
   }
-  if (typeof fields !== "object" || fields === null) throw wrong("the action is no object");
+  if (typeof fields !== "object" || fields === null) throw wrong("expected a JSON object");
   return actionOf(fields as Readonly<Record<string, unknown>>);
 }
 
@@ -41,15 +44,15 @@ function actionOf(fields: Readonly<Record<string, unknown>>): Action {
   const text = (name: string): string => {
     const value = fields[name];
     if (typeof value === "string" && value.length <= 256) return value;
-    throw wrong(`${name} must be text of at most 256 characters`);
+    throw wrong(`${name} must be a string of at most 256 characters`);
   };
   const whole = (name: string): number => {
     const value = fields[name];
     if (typeof value === "number" && Number.isSafeInteger(value) && value >= 0) return value;
-    throw wrong(`${name} must be a whole number`);
+    throw wrong(`${name} must be a non-negative integer`);
   };
   const requestId = text("requestId");
-  if (requestId.length < 16) throw wrong("requestId must be random, of at least 16 characters");
+  if (requestId.length < 16) throw wrong("requestId must have at least 16 random characters");
   const kind = text("kind");
   switch (kind) {
     case "fail-over":
@@ -65,7 +68,7 @@ function actionOf(fields: Readonly<Record<string, unknown>>): Action {
       return { requestId, kind, ...named, config: textsOf(fields["config"]), isTrial };
     }
     default:
-      throw wrong(`"${kind}" is no action; known are ${actionKinds}`);
+      throw wrong(`unknown action "${kind}"; valid actions: ${actionKinds}`);
   }
 }
 
@@ -75,7 +78,7 @@ function textsOf(value: unknown): Record<string, string> {
   return Object.fromEntries(
     entries.map(([name, one]) => {
       if (typeof one === "string") return [name, one];
-      throw wrong(`the setting ${name.slice(0, 100)} must be text`);
+      throw wrong(`the value of setting ${name.slice(0, 100)} must be a string`);
     }),
   );
 }
@@ -87,8 +90,8 @@ export function demandAllowed(action: Action, viewer: Viewer): void {
       ? viewer.mayChange(action.namespace)
       : viewer.mayOperate;
   if (isAllowed) return;
-  const who = viewer.name ?? "nobody in particular";
-  throw new CacheError("PERMISSION_DENIED", `${who} may not do this; it needs the role operator`);
+  const who = viewer.name ?? "an anonymous user";
+  throw new CacheError("PERMISSION_DENIED", `${who} needs the operator role for this action`);
 }
 
 function wrong(message: string): CacheError {

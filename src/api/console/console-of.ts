@@ -1,4 +1,4 @@
-// Assembles the console of a running node.
+// Wires the web console to a running node: traffic history, cluster watch and admin backend.
 
 import type { NodeDriver } from "../../driver/node.js";
 import { releaseVersion } from "../../platform/release.js";

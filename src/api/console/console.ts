@@ -1,5 +1,5 @@
-// The console's part of a node's HTTP door: the page for everybody, its data and actions for those
-// who may see and do that.
+// The HTTP routes of the web console. Static files are public; the event stream, memory reports and
+// actions require authorization.
 
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { utf8 } from "../../base/bytes.js";
@@ -77,7 +77,7 @@ export class Console {
     }
     try {
       if (method !== (path === actionPath ? "POST" : "GET")) {
-        throw new CacheError("INVALID_ARGUMENT", `${method} is not for ${path}`);
+        throw new CacheError("INVALID_ARGUMENT", `method ${method} is not allowed for ${path}`);
       }
       const viewer = this.#viewerOf(request);
       if (path === streamPath) this.#stream(response, viewer);
@@ -114,7 +114,7 @@ export class Console {
 
   #stream(response: ServerResponse, viewer: () => Viewer): void {
     if (this.#open >= limits.consolePagesMax) {
-      const text = `${limits.consolePagesMax} pages are open here; close one, or use another node`;
+      const text = `${limits.consolePagesMax} consoles are open; close one, or use another node`;
       throw new CacheError("OVERLOADED", text);
     }
     this.#open++;
@@ -131,7 +131,7 @@ export class Console {
     // The sizes of prefixes would spell out keys.
     const isAllowed = prefix.length > 0 ? viewer.reads(namespace) : viewer.sees(namespace);
     if (namespace !== "" && !isAllowed) {
-      const text = `${viewer.name} may not see this; keys need the role reader on their namespace`;
+      const text = `permission denied for ${viewer.name}; viewing keys requires the reader role`;
       throw new CacheError("PERMISSION_DENIED", text);
     }
     this.#source.memory({ namespace, prefix }, (report) => {
@@ -143,7 +143,7 @@ export class Console {
   async #act(request: IncomingMessage, response: ServerResponse, viewer: Viewer): Promise<void> {
     // Forms of other sites cannot send this type.
     if (!/^application\/json\b/.test(request.headers["content-type"] ?? "")) {
-      throw new CacheError("INVALID_ARGUMENT", "an action is sent as application/json");
+      throw new CacheError("INVALID_ARGUMENT", "Content-Type must be application/json");
     }
     const action = await readAction(request);
     demandAllowed(action, viewer);
@@ -164,7 +164,7 @@ function sendFile(
   if (method !== "GET" && method !== "HEAD") {
     response.writeHead(405, { allow: "GET" }).end("only GET is allowed\n");
   } else if (file === undefined) {
-    response.writeHead(404).end("this build has no console\n");
+    response.writeHead(404).end("this build does not include the console\n");
   } else if (headers["if-none-match"] === file.tag) {
     response.writeHead(304, { etag: file.tag }).end();
   } else {

@@ -1,4 +1,4 @@
-// Explains the rows of the history, each in one sentence for people who do not know the protocol.
+// Turns each entry of the cluster's event history into one sentence for the web console.
 
 import type { HistoryRow } from "../../control/state/control-state.js";
 import type { HistoryKind } from "../../control/state/history.js";
@@ -27,28 +27,26 @@ export function shardsText(shards: readonly number[]): string {
   return `${shards.length} shards (${rangesOf(shards)})`;
 }
 
-const isOne = (row: Row): boolean => row.shards.length === 1;
 const because = ({ reason }: Row): string => (reason === "" ? "" : `: ${reason}`);
-const whose = (row: Row): string => (isOne(row) ? "its" : "their");
 
 const tellings: Readonly<Record<HistoryKind, Telling>> = {
-  bootstrap: ["cluster", ({ reason }) => `The cluster began with ${reason}.`],
+  bootstrap: ["cluster", ({ reason }) => `The cluster was bootstrapped with ${reason}.`],
   register: [
     "cluster",
-    (row) =>
-      `${row.to} ${row.from === "" ? "joined the cluster" : "started again"}${because(row)}.`,
+    (row) => `${row.to} ${row.from === "" ? "joined the cluster" : "restarted"}${because(row)}.`,
   ],
   fence: [
     "failure",
-    (row) => `${row.from} was shut out${because(row)}. What it led serves elsewhere.`,
+    (row) => `${row.from} was fenced${because(row)}. Its shards fail over to other nodes.`,
   ],
-  unfence: ["cluster", ({ to }) => `${to} came back and takes part again.`],
-  drain: ["cluster", (row) => `${row.from || row.to} is being emptied${because(row)}.`],
-  undrain: ["cluster", (row) => `${row.from || row.to} takes shards again${because(row)}.`],
-  leave: ["cluster", (row) => `${row.from || row.to} left the cluster for good${because(row)}.`],
+  unfence: ["cluster", ({ to }) => `${to} rejoined the cluster.`],
+  drain: ["cluster", (row) => `${row.from || row.to} is draining${because(row)}.`],
+  undrain: ["cluster", (row) => `${row.from || row.to} was reactivated${because(row)}.`],
+  leave: ["cluster", (row) => `${row.from || row.to} was removed from the cluster${because(row)}.`],
   install: [
     "cluster",
-    (row, shards) => `${shards} got ${row.to || "a node"} as ${whose(row)} primary${because(row)}.`,
+    (row, shards) =>
+      `${row.to || "A node"} became primary of ${shards.toLowerCase()}${because(row)}.`,
   ],
   failover: [
     "failure",
@@ -62,16 +60,13 @@ const tellings: Readonly<Record<HistoryKind, Telling>> = {
   promotion: [
     "failure",
     (row, shards) =>
-      `${shards} went on from an older copy on ${row.to}, since no other was left${because(row)}.`,
+      `${shards} failed over to a stale replica on ${row.to}; no other was left${because(row)}.`,
   ],
   "hand-over": [
     "move",
-    (row, shards) => `${row.from} handed ${shards.toLowerCase()} over to ${row.to}, without loss.`,
+    (row, shards) => `${shards} switched primary from ${row.from} to ${row.to} without loss.`,
   ],
-  "hand-over-aborted": [
-    "move",
-    (row, shards) => `${shards} stayed with ${row.from}${because(row)}.`,
-  ],
+  "hand-over-aborted": ["move", (row, shards) => `${shards} stayed on ${row.from}${because(row)}.`],
   move: ["move", (row, shards) => `${shards} moved from ${row.from} to ${row.to}${because(row)}.`],
   "move-aborted": [
     "move",
@@ -79,35 +74,35 @@ const tellings: Readonly<Record<HistoryKind, Telling>> = {
   ],
   split: ["move", (row) => `Shard ${row.shards[0]} was split in two${because(row)}.`],
   "split-aborted": ["move", (row, shards) => `${shards} was not split${because(row)}.`],
-  merge: ["move", (row) => `Shards ${row.shards.join(" and ")} became one${because(row)}.`],
+  merge: ["move", (row) => `Shards ${row.shards.join(" and ")} were merged${because(row)}.`],
   "merge-aborted": [
     "move",
-    (row) => `Shards ${row.shards.join(" and ")} stay apart${because(row)}.`,
+    (row) => `Shards ${row.shards.join(" and ")} were not merged${because(row)}.`,
   ],
   renumber: ["move", ({ shards }) => `Shard ${shards[0]} is now shard ${shards[1]}.`],
   loss: ["failure", (row, shards) => `${shards} lost writes on ${row.from}${because(row)}.`],
-  recovery: ["failure", (row) => `The cluster was recovered by hand${because(row)}.`],
+  recovery: ["failure", (row) => `The cluster was recovered manually${because(row)}.`],
   upgrade: ["cluster", ({ reason }) => `The cluster was upgraded to ${reason}.`],
-  settings: ["policy", ({ reason }) => `Settings of the cluster changed: ${reason}.`],
+  settings: ["policy", ({ reason }) => `Cluster settings changed: ${reason}.`],
   regions: [
     "failure",
     ({ from, to, reason }) =>
       to === ""
         ? `Writes survive the loss of a region again, with ${from.replaceAll(",", ", ")}.`
-        : `In-sync writes go on without ${to.replaceAll(",", ", ")}: ${reason}.`,
+        : `In-sync writes continue without ${to.replaceAll(",", ", ")}: ${reason}.`,
   ],
-  leader: ["cluster", ({ to }) => `${to || "A node"} leads the control plane.`],
-  voters: ["cluster", ({ to }) => `These vote in the control plane: ${to.replaceAll(",", ", ")}.`],
+  leader: ["cluster", ({ to }) => `${to || "A node"} became the Raft leader.`],
+  voters: ["cluster", ({ to }) => `The Raft voters are now ${to.replaceAll(",", ", ")}.`],
   "namespace-create": ["policy", ({ to }) => `Namespace ${to} was created.`],
-  "namespace-set": ["policy", (row) => `The policy of ${row.to} changed${because(row)}.`],
+  "namespace-set": ["policy", (row) => `Settings of ${row.to} changed${because(row)}.`],
   "memory-move": ["policy", (row) => `Memory moved from ${row.from} to ${row.to}${because(row)}.`],
-  "namespace-flush": ["policy", ({ to }) => `All items of ${to} were dropped.`],
+  "namespace-flush": ["policy", ({ to }) => `Namespace ${to} was flushed.`],
   "namespace-delete": ["policy", ({ from }) => `Namespace ${from} was deleted.`],
   "user-create": ["user", (row) => `User ${row.to} was created${because(row)}.`],
   "user-delete": ["user", ({ from }) => `User ${from} was deleted.`],
-  "user-grant": ["user", (row) => `User ${row.to} got a role${because(row)}.`],
-  "user-revoke": ["user", (row) => `User ${row.to} lost access${because(row)}.`],
-  "user-token": ["user", (row) => `User ${row.to} got a token.`],
+  "user-grant": ["user", (row) => `User ${row.to} was granted a role${because(row)}.`],
+  "user-revoke": ["user", (row) => `Access of user ${row.to} was revoked${because(row)}.`],
+  "user-token": ["user", (row) => `A token was created for user ${row.to}.`],
 };
 
 /** A row that a later release wrote may be of a kind that this one does not know. */

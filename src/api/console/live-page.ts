@@ -1,5 +1,5 @@
-// The stream of server-sent events to one open page. It sends what has changed, and a sign of life
-// twice a second, so that the page notices at once when this node is gone.
+// The server-sent event stream to one open console tab. It sends changed views, plus a heartbeat
+// twice a second so that the browser quickly detects a dead node.
 
 import type { ServerResponse } from "node:http";
 import type { ConsoleSource, Viewer } from "./source.js";

@@ -1,4 +1,4 @@
-// The report on memory as the console's page shows it.
+// Converts a memory report into the view that the console's Memory page displays.
 
 import {
   type ItemGroup,

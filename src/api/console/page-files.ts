@@ -1,4 +1,4 @@
-// The files of the console's page, as the build has made them.
+// Loads and caches the console's built static files (HTML, JavaScript, CSS), with their ETags.
 
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";

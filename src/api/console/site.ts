@@ -1,5 +1,6 @@
-// Which pages may talk to a node's console: its own, and those of the same cluster's other nodes. A
-// page of any other site could otherwise use the access of whoever has it open.
+// Protects the console against CSRF and DNS rebinding: checks the Host and Origin headers, and
+// builds the Content Security Policy. Only pages served by nodes of this cluster are accepted,
+// since any other site could act with its visitor's access.
 
 import type { IncomingHttpHeaders } from "node:http";
 import type { Socket } from "node:net";
@@ -50,13 +51,13 @@ export function connectionOf(socket: Socket): Pick<Visit, "isSecure" | "isLocal"
 export function strangerOf(visit: Visit, mustName: boolean): string | undefined {
   const { host = "", origin, "sec-fetch-site": site } = visit.headers;
   if (!visit.isSecure && !isOwnHost(host, visit)) {
-    return `"${host.slice(0, 100)}" is no name of this cluster; use a node's address or localhost`;
+    return `unknown host "${host.slice(0, 100)}"; use a node's address or localhost`;
   }
   if (origin === undefined) {
     const isOurs = site === undefined || site === "same-origin" || site === "none";
-    return mustName || !isOurs ? "pages of other sites may not do this" : undefined;
+    return mustName || !isOurs ? "cross-site requests are not allowed" : undefined;
   }
-  return isOwnOrigin(origin, visit) ? undefined : "pages of other sites may not do this";
+  return isOwnOrigin(origin, visit) ? undefined : "cross-site requests are not allowed";
 }
 
 /**

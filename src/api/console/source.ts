@@ -1,4 +1,5 @@
-// The facts and actions that the console's door needs of the cluster, provided by a node.
+// The console's backend: the interface through which its HTTP routes read cluster state and run
+// actions, and the implementation on a real node.
 
 import { after } from "../../base/time.js";
 import { CacheError } from "../../model/cache-error.js";

@@ -1,5 +1,5 @@
-// The messages from a node to the console's page, and the page's requests. Both sides use these
-// types.
+// The types of the JSON messages between a node and the console's web page. Server and browser code
+// both import them.
 
 /** Sent first, and again when the caller's roles change. */
 export type Welcome = {

@@ -1,4 +1,5 @@
-// Makes what the console's page shows from what its node knows of the cluster.
+// Builds the console's views (cluster, shards, traffic, namespaces, operations, losses, hot keys)
+// from the node's knowledge of the cluster.
 
 import type { ControlState, HistoryRow, LossRecord } from "../../control/state/control-state.js";
 import { healthOf } from "../../model/cluster-health.js";
@@ -160,12 +161,12 @@ export function operationViews({ reports }: Watched, state: ControlState): Opera
   const all = operationMessages({ ids: [], ended: false }, state, reports);
   return all.slice(0, operationsMax).map(({ id, kind, shard, from, to, node, step, progress }) => {
     const titles: Readonly<Record<string, string>> = {
-      "hand-over": `Handing shard ${shard} over to ${to?.node}`,
+      "hand-over": `Failing over shard ${shard} to ${to?.node}`,
       move: `Moving shard ${shard} from ${from?.node} to ${to?.node}`,
       split: `Splitting shard ${shard}`,
       merge: `Merging shard ${shard} with its neighbour`,
-      drain: `Emptying ${node}`,
-      rebalance: "Balancing the load",
+      drain: `Draining ${node}`,
+      rebalance: "Rebalancing",
     };
     const isTogether = kind === "drain" || kind === "rebalance";
     const { moves, movesTotal, bytes, bytesTotal } = progress ?? {};
@@ -210,15 +211,16 @@ export function lossViews({ losses, history }: ControlState): LossView[] {
 
 function lossText({ clean, lostCount, from, keptThrough }: LossRecord): string {
   const whose = from?.node ?? "the former primary";
-  if (clean) return "Nothing was lost: the new primary had everything.";
-  if (keptThrough === 0) return "All items are lost: no copy was left, and the shard began empty.";
+  if (clean) return "No writes were lost: the new primary was fully in sync.";
+  if (keptThrough === 0)
+    return "All items were lost: no replica survived; the shard started empty.";
   if (lostCount === "unknown") {
-    const later = `If it returns with its memory, it tells how many; if it was killed, nobody can.`;
-    return `The last writes that only ${whose} had may be missing. ${later}`;
+    const later = `The count is known only if it rejoins with its data intact.`;
+    return `Recent writes that ${whose} had not replicated may be lost. ${later}`;
   }
-  if (lostCount === 0) return `Nothing was lost: ${whose} came back and had nothing more.`;
+  if (lostCount === 0) return `No writes were lost: ${whose} had replicated all of them.`;
   const what = lostCount === 1 ? "One write" : `${lostCount} writes`;
-  return `${what} that only ${whose} had ${lostCount === 1 ? "is" : "are"} lost.`;
+  return `${what} that ${whose} had not replicated ${lostCount === 1 ? "was" : "were"} lost.`;
 }
 
 const utf8 = new TextDecoder("utf-8", { fatal: true });
