@@ -113,10 +113,7 @@ describe("a backup", () => {
     await recoverStore(file, join(folder, "from-the-pipe"), nodeId("n1"));
     expect(lstatSync(pipe).isFIFO()).toBe(true);
     const { code, err } = await cachectl([...at, "backup", join(folder, "nowhere", "file")]);
-    expect([code, err]).toEqual([
-      1,
-      expect.stringMatching(/nowhere\/file cannot be written: ENOENT/),
-    ]);
+    expect([code, err]).toEqual([1, expect.stringMatching(/cannot write .*nowhere\/file: ENOENT/)]);
   });
 
   it("is told from any other file, and from one that is damaged", async () => {

@@ -115,7 +115,7 @@ it("advises a move that saves loads, with the command that makes it", async () =
     .namespaces;
   expect(Math.abs(1 - before - (curve[1]?.hitRatio ?? 0))).toBeLessThan(0.05);
   const { out } = await memory("-n", "users");
-  const command = /Move \d+kb from \w+ to users: \d+ % fewer loads.*\n +cachectl memory (.*)/.exec(
+  const command = /Move \d+kb from \w+ to users: \d+ % fewer misses.*\n +cachectl memory (.*)/.exec(
     out,
   );
   expect((await memory(...(command?.[1] ?? out).split(" "))).out).toMatch(/^moved /);
