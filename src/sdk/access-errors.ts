@@ -1,5 +1,5 @@
-// Errors about credentials or roles. They last until an operator acts, so they are no outage that
-// the client may bridge without telling the application.
+// Recognizes authentication and authorization errors. They persist until an operator acts, so the
+// client must report them instead of falling back as it does during an outage.
 
 import { CacheError } from "../model/cache-error.js";
 

@@ -1,5 +1,5 @@
-// The client of a cluster. It owns the channels, the topology and the running operations, and
-// creates the namespaces and the operators' client.
+// `connect` and `CacheClient`, the entry point of the SDK. The client owns the connections, the
+// shard map and the in-flight operations, and creates the namespace and admin clients.
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { Client } from "@grpc/grpc-js";
@@ -48,7 +48,7 @@ import { WatchedNamespace, type WatchedParts } from "./telemetry/watched-namespa
 const turn = new Turn();
 const now = (): number => turn.now();
 
-/** The clock is read again after this many near-cache answers in one turn. */
+/** The clock is read again after this many near cache hits in one event loop turn. */
 const nearAnswersPerLook = 64;
 
 /** Memory for the hot keys of one namespace, if the application has no near cache. */
@@ -68,7 +68,7 @@ function dialingOf({ proxy, security }: ClientSettings): Pick<ChannelPoolParts, 
   });
   return {
     make: (address, signal) => channelTo(address, { proxy, secure, signal }),
-    // Only gRPC knows the way through the environment's proxy.
+    // Only gRPC can connect through the proxy named in the environment.
     socket: proxy ? undefined : socket,
   };
 }
@@ -93,7 +93,7 @@ function nearCacheOf(
   });
 }
 
-/** Milliseconds in which a node answers if it can be reached at all. */
+/** Milliseconds within which a reachable node responds. */
 const answerMsMax = 1000;
 
 async function sleep(ms: number, signal?: AbortSignal): Promise<void> {
@@ -101,11 +101,13 @@ async function sleep(ms: number, signal?: AbortSignal): Promise<void> {
   await delay(ms, undefined, signal === undefined ? {} : { signal }).catch(() => undefined);
 }
 
-/** The API that applications use. The fake in `holdfast/testing` implements it too. */
+/**
+ * The application API of {@link CacheClient}. `FakeCache` in `holdfast/testing` implements it too.
+ */
 export type Cache = AsyncDisposable &
   Pick<CacheClient, "namespace" | "invalidateTags" | "session" | "on" | "close">;
 
-/** A client of one cluster. Close it when you no longer need it. */
+/** A client of one cluster, usually created by {@link connect}. Close it when you are done. */
 export class CacheClient implements AsyncDisposable {
   readonly #settings: ClientSettings;
   readonly #health = new NodeHealth();
@@ -130,9 +132,10 @@ export class CacheClient implements AsyncDisposable {
   #present: ReadonlySet<string> = new Set();
   /** Addresses with a connection, or with one that is about to be made. */
   readonly #prepared = new Set<string>();
-  /** The operators' client: status, nodes, shards, namespaces, history. */
+  /** The admin API: cluster status, nodes, shards, namespaces, users and history. */
   readonly admin: AdminClient;
 
+  /** Creates an unconnected client; call {@link start} next. Prefer {@link connect}. */
   constructor(options: ConnectOptions = {}) {
     const settings = resolveOptions(options);
     this.#settings = settings;
@@ -202,10 +205,10 @@ export class CacheClient implements AsyncDisposable {
   }
 
   /**
-   * Fetches the topology and starts to follow it.
-   * @param options with `retry` it keeps trying for `timeoutMs` while no endpoint can be reached,
-   * since the cluster may still be starting. Default: true
-   * @throws {CacheError} NO_PRIMARY when no endpoint can be reached
+   * Fetches the shard map and subscribes to its changes. {@link connect} calls this for you.
+   * @param options `retry` keeps trying for `timeoutMs` while no endpoint is reachable, since the
+   * cluster may still be starting. Default: true
+   * @throws {CacheError} NO_PRIMARY if no endpoint is reachable
    */
   async start({ retry = true }: { readonly retry?: boolean | undefined } = {}): Promise<void> {
     const { timeoutMs } = this.#settings;
@@ -303,7 +306,7 @@ export class CacheClient implements AsyncDisposable {
     }
   }
 
-  /** The near cache's counters so far; undefined without a near cache. */
+  /** The near cache's statistics; undefined if the near cache is disabled. */
   get near(): NearStats | undefined {
     return this.#near?.stats();
   }
@@ -313,12 +316,12 @@ export class CacheClient implements AsyncDisposable {
     return this.#settings.endpoints;
   }
 
-  /** The shard map as this client knows it now. */
+  /** The client's current shard map. */
   get map(): ClusterMap {
     return this.#router.map;
   }
 
-  /** Calls `listener` for every event of this name until the returned function is called. */
+  /** Subscribes to a client event. Returns a function that unsubscribes. */
   on<Name extends keyof ClientEvents>(
     name: Name,
     listener: (event: ClientEvents[Name]) => void,
@@ -326,14 +329,14 @@ export class CacheClient implements AsyncDisposable {
     return this.#events.on(name, listener);
   }
 
-  /** The address of a node, "host:port", or undefined when the map does not contain it. */
+  /** Returns a node's address, "host:port", or undefined if the node is not in the shard map. */
   addressOf(node: string): string | undefined {
     return this.#router.map.nodes.get(node as NodeId)?.address;
   }
 
-  /** A namespace with values of bytes. It need not exist before the first operation. */
+  /** Returns a client for a namespace with byte values. Sends no request and creates nothing. */
   namespace(name: string): NamespaceClient<Uint8Array>;
-  /** A namespace with a codec that translates its values. */
+  /** Returns a client for a namespace whose values are serialized by `codec`. */
   namespace<Value>(name: string, options: { readonly codec: Codec<Value> }): NamespaceClient<Value>;
   namespace<Value>(
     name: string,
@@ -345,11 +348,10 @@ export class CacheClient implements AsyncDisposable {
   }
 
   /**
-   * Invalidates every item with one of these tags, in all namespaces. For a single namespace, use
-   * `namespace(name).invalidateTags`. The receipt has a line for every shard of every namespace,
-   * but its id covers one namespace only.
-   * @throws {CacheError} INDETERMINATE when only some of the items may have been invalidated;
-   * repeat the call
+   * Invalidates every item that has one of these tags, in all namespaces. For one namespace, use
+   * `namespace(name).invalidateTags`. The receipt lists every shard of every namespace, but its
+   * `id` traces only one namespace.
+   * @throws {CacheError} INDETERMINATE if the invalidation may be partial; repeat the call
    */
   async invalidateTags(tags: readonly string[], options: InvalidateOptions = {}): Promise<Receipt> {
     checkInvalidateOptions(options);
@@ -369,17 +371,17 @@ export class CacheClient implements AsyncDisposable {
   }
 
   /**
-   * A session of one user: read-your-writes and monotonic reads from any copy.
-   * @param token the token of an earlier session to continue. Default: a new session
-   * @throws {CacheError} INVALID_ARGUMENT when the token is malformed
+   * Creates a session, which gives one user read-your-writes and monotonic reads from any replica.
+   * @param token the token of an earlier session to resume. Default: a new session
+   * @throws {CacheError} INVALID_ARGUMENT if the token is malformed
    */
   session(token?: string): Session {
     return new Session(this.#parts, token);
   }
 
   /**
-   * Closes all connections once the writes that are under way have ended, but after 3 seconds in
-   * any case. Operations that still run fail with SHUTTING_DOWN.
+   * Waits up to 3 seconds for in-flight writes, then closes all connections. Operations that are
+   * still running fail with SHUTTING_DOWN.
    */
   close(): Promise<void> {
     return this.#underWay.end()?.then(() => this.#end()) ?? this.#end();
@@ -397,17 +399,17 @@ export class CacheClient implements AsyncDisposable {
     return Promise.resolve();
   }
 
-  /** The same as {@link close}. */
+  /** Calls {@link close}; supports `await using`. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
 }
 
 /**
- * Connects to a cluster and resolves once the topology is known. While no endpoint can be reached,
- * it keeps trying for `timeoutMs`, so an application may start before its cache does.
- * @throws {CacheError} INVALID_ARGUMENT when an option is malformed
- * @throws {CacheError} NO_PRIMARY when no endpoint can be reached
+ * Connects to a cluster and resolves once the shard map is known. Retries for `timeoutMs` while no
+ * endpoint is reachable, so an application may start before the cluster does.
+ * @throws {CacheError} INVALID_ARGUMENT if an option is invalid
+ * @throws {CacheError} NO_PRIMARY if no endpoint is reachable
  */
 export function connect(options: ConnectOptions = {}): Promise<CacheClient> {
   const name = typeof options === "object" && options !== null ? sharedName(options) : undefined;

@@ -1,5 +1,5 @@
-// The options of a single call. They are checked before anything is sent, so that a mistake has no
-// effect. The caller's signal and callbacks may be shared by many calls, and callbacks may throw.
+// The per-call options (timeout, abort signal, retry callback) and their validation, which runs
+// before anything is sent. Many calls may share one signal, and callbacks may throw.
 
 import { CacheError } from "../model/cache-error.js";
 import { tell } from "./events.js";
@@ -7,14 +7,14 @@ import type { Names } from "./unheeded-options.js";
 
 /** Options of a single operation. */
 export type CallOptions = {
-  /** Milliseconds in total, retries included; at most 60,000. Default: the client's. */
+  /** Timeout in milliseconds, including retries; capped at 60,000. Default: the client's. */
   readonly timeoutMs?: number | undefined;
   /**
-   * Aborts the operation. A write may or may not have taken effect. The error's `cause` is the
-   * signal's reason.
+   * Aborts the operation. An aborted write may or may not have been applied. The error's `cause` is
+   * the signal's reason.
    */
   readonly signal?: AbortSignal | undefined;
-  /** Called after every failed or overdue attempt that is followed by another. */
+  /** Called before each retry with the error of the attempt that failed or timed out. */
   readonly onRetry?: ((error: CacheError) => void) | undefined;
 };
 
@@ -29,22 +29,24 @@ export const callNames: Names<CallOptions> = { timeoutMs: true, signal: true, on
  */
 export function timeoutOf({ timeoutMs }: CallOptions): number | undefined {
   if (timeoutMs === undefined || (typeof timeoutMs === "number" && timeoutMs > 0)) return timeoutMs;
-  throw invalid(`timeoutMs is a number above 0, not ${JSON.stringify(timeoutMs)}`);
+  throw invalid(`timeoutMs must be a number above 0, not ${JSON.stringify(timeoutMs)}`);
 }
 
 /** @throws {CacheError} INVALID_ARGUMENT naming the invalid option */
 export function checkCallOptions(options: CallOptions): void {
   if (options === noOptions) return;
   if (typeof options !== "object" || options === null) {
-    throw invalid(`options are an object, as { ttl: "10m" }; not ${JSON.stringify(options)}`);
+    throw invalid(
+      `options must be an object such as { ttl: "10m" }, not ${JSON.stringify(options)}`,
+    );
   }
   timeoutOf(options);
   const { signal, onRetry } = options;
   if (signal !== undefined && typeof signal?.addEventListener !== "function") {
-    throw invalid("signal is an AbortSignal, as that of an AbortController");
+    throw invalid("signal must be an AbortSignal, such as new AbortController().signal");
   }
   if (onRetry !== undefined && typeof onRetry !== "function") {
-    throw invalid(`onRetry is a function, not ${JSON.stringify(onRetry)}`);
+    throw invalid(`onRetry must be a function, not ${JSON.stringify(onRetry)}`);
   }
 }
 

@@ -1,4 +1,4 @@
-// What the options of all workers have in common.
+// Option validation shared by the worker programs. It keeps passwords out of error messages.
 
 import { redactedIn } from "../base/redaction.js";
 import { CacheError } from "../model/cache-error.js";
@@ -25,12 +25,12 @@ export function checkedOptions<Options, Settings>(
  */
 export function unknownFieldName(given: object, name: string): string {
   const hasValue = (given as Readonly<Record<string, unknown>>)[name] !== null;
-  return hasValue ? name : "(a field without a value; quote text that has commas)";
+  return hasValue ? name : "(a field without a value; quote values that contain commas)";
 }
 
 /** The field `endpoints_only`, which is text if an environment variable gave it. */
 export function endpointsOnlyOf(given: unknown): boolean | undefined {
   if (given === undefined || typeof given === "boolean") return given;
   if (given === "true" || given === "false") return given === "true";
-  throw new CacheError("INVALID_ARGUMENT", "endpoints_only is true or false");
+  throw new CacheError("INVALID_ARGUMENT", "endpoints_only must be true or false");
 }

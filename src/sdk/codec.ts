@@ -1,27 +1,30 @@
-// Codecs translate an application's values to bytes and back. A namespace client has one codec.
+// Codecs serialize application values to bytes and back: `bytes`, `text` and `json`. Each namespace
+// client has one codec.
 
 import { fromUtf8, utf8 } from "../base/bytes.js";
 import { demand, textProblem } from "../model/argument-check.js";
 import { CacheError } from "../model/cache-error.js";
 
-/** Translates values of one type to bytes and back. */
+/** Serializes values of one type to bytes and back. */
 export type Codec<Value> = {
+  /** Serializes a value. */
   readonly encode: (value: Value) => Uint8Array;
+  /** Deserializes the bytes that `encode` produced. */
   readonly decode: (bytes: Uint8Array) => Value;
   /**
-   * Like `decode` of `frame[from, to)`, for codecs that need no copy of the bytes. The result must
-   * not refer to the frame, which is reused. Default: `decode` of a copy.
+   * An optional zero-copy `decode` of the bytes from `from` up to, but excluding, `to`. The result
+   * must not reference `frame`, which is reused. Default: `decode` of a copy.
    */
   readonly decodeRange?: ((frame: Buffer, from: number, to: number) => Value) | undefined;
 };
 
-/** Values are bytes already, and stay as they are. */
+/** The identity codec for `Uint8Array` values. It is the default. */
 export const bytes: Codec<Uint8Array> = { encode: (value) => value, decode: (value) => value };
 
-/** Values are text, stored as UTF-8. Text with half a surrogate pair is refused. */
+/** A codec for strings, stored as UTF-8. Rejects strings with an unpaired surrogate. */
 export const text: Codec<string> = {
   encode: (value) => {
-    if (typeof value !== "string") throw new TypeError(`a text is a string, not ${typeof value}`);
+    if (typeof value !== "string") throw new TypeError(`expected a string, not ${typeof value}`);
     demand(textProblem("value", value));
     return utf8(value);
   },
@@ -29,7 +32,7 @@ export const text: Codec<string> = {
   decodeRange: (frame, from, to) => frame.toString("utf8", from, to),
 };
 
-/** Values are stored as JSON in UTF-8: `null` is allowed, `undefined` is not. */
+/** Returns a codec that stores values as UTF-8 JSON. `null` is allowed, `undefined` is not. */
 export function json<Value>(): Codec<Value> {
   // Always the same object: the near cache tells codecs apart by identity.
   return anyJson as Codec<Value>;
@@ -46,7 +49,7 @@ const anyJson: Codec<unknown> = {
     const written = JSON.stringify(value) as string | undefined;
     if (written !== undefined) return utf8(written);
     const hint = value === undefined ? "; use null, or delete the key" : "";
-    throw new CacheError("INVALID_ARGUMENT", `JSON has no form for ${typeof value}${hint}`);
+    throw new CacheError("INVALID_ARGUMENT", `cannot serialize ${typeof value} as JSON${hint}`);
   },
   decode: (stored): unknown => JSON.parse(fromUtf8(stored)),
   decodeRange: (frame, from, to): unknown => JSON.parse(frame.toString("utf8", from, to)),

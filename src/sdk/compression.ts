@@ -1,24 +1,25 @@
-// A codec that compresses the large values of another one. A compressed value has a head that no
-// text begins with, so values that were written without it stay readable:
+// A codec wrapper that compresses large values. Compressed values start with a header that is not
+// valid UTF-8, so uncompressed values remain readable. Header layout, by byte offset:
 //
-//   0 the mark F5 48 46 5A   4 the algorithm   5 the length when unpacked (u32, little-endian)
+//   0 magic F5 48 46 5A   4 algorithm   5 uncompressed length (u32, little-endian)
 
 import * as zlib from "node:zlib";
 import { CacheError } from "../model/cache-error.js";
 import type { Codec } from "./codec.js";
 
-/** `zstd` needs Node.js 22.15 in every process that reads or writes the values. */
+/** A compression algorithm. `zstd` requires Node.js 22.15 or newer in all readers and writers. */
 export type CompressionAlgorithm = "brotli" | "deflate" | "zstd";
 
+/** Options of {@link compressed}. */
 export type CompressionOptions = {
-  /** For writing; all are read. Default: `brotli`. */
+  /** The algorithm for writing; values of every algorithm can be read. Default: `brotli`. */
   readonly algorithm?: CompressionAlgorithm | undefined;
   /**
-   * Smaller values are stored as they are. Default: 1024. With `Infinity` nothing is compressed but
-   * everything is read: deploy that first while other processes have no such codec yet.
+   * Values below this size in bytes are stored uncompressed. Default: 1024. `Infinity` compresses
+   * nothing but still decompresses: deploy that first while other processes lack this codec.
    */
   readonly minBytes?: number | undefined;
-  /** The largest value when unpacked. A larger one is neither written nor read. Default: 64 MiB. */
+  /** The maximum uncompressed size in bytes, for both writes and reads. Default: 64 MiB. */
   readonly maxBytes?: number | undefined;
 };
 
@@ -64,9 +65,9 @@ const methods: Readonly<Record<CompressionAlgorithm, Method>> = {
 };
 
 /**
- * The codec with compression of the values that are large enough and shrink by an eighth or more.
- * Create it once: the near cache tells codecs apart by identity.
- * @throws {CacheError} INVALID_ARGUMENT for a wrong option, and for `zstd` where Node.js lacks it
+ * Wraps a codec to compress values of at least `minBytes` that shrink by an eighth or more. Create
+ * it once and reuse it: the near cache distinguishes codecs by identity.
+ * @throws {CacheError} INVALID_ARGUMENT if an option is invalid, or Node.js lacks `zstd`
  */
 export function compressed<Value>(
   codec: Codec<Value>,
@@ -76,12 +77,12 @@ export function compressed<Value>(
   if (typeof codec?.encode !== "function")
     throw invalid("compressed needs a codec, such as json()");
   if (!Object.hasOwn(methods, algorithm)) {
-    throw invalid(`algorithm is brotli, deflate or zstd, not ${String(algorithm)}`);
+    throw invalid(`algorithm must be brotli, deflate or zstd, not ${String(algorithm)}`);
   }
   if (typeof minBytes !== "number" || !(minBytes >= 0))
-    throw invalid("minBytes is a number from 0");
+    throw invalid(`minBytes must be a number of at least 0, not ${minBytes}`);
   if (!Number.isInteger(maxBytes) || maxBytes < 1 || maxBytes >= 2 ** 31) {
-    throw invalid("maxBytes is a whole number from 1 to below 2 GiB");
+    throw invalid(`maxBytes must be an integer of at least 1 and below 2 GiB, not ${maxBytes}`);
   }
   if (algorithm === "zstd") zstd("zstdCompressSync");
   const method = methods[algorithm];
@@ -131,20 +132,20 @@ function unpacked(stored: Uint8Array, maxBytes: number): Uint8Array {
   const length = new DataView(stored.buffer, stored.byteOffset).getUint32(mark.length + 1, true);
   const body = stored.subarray(headBytes);
   if (length > maxBytes)
-    throw new Error(`unpacked it has ${length} bytes; maxBytes is ${maxBytes}`);
+    throw new Error(`its uncompressed size of ${length} bytes exceeds maxBytes (${maxBytes})`);
   const method = Object.values(methods).find((one) => one.id === id);
   if (method === undefined && id !== verbatim) {
-    throw new Error(`it was compressed by algorithm ${id}, which this client does not know`);
+    throw new Error(`unknown compression algorithm ${id}; upgrade the client`);
   }
   let plain: Uint8Array;
   try {
-    // The head may lie, so it is also the bound.
+    // The header may be wrong, so its length also limits the output.
     plain = method?.unpack(body, { maxOutputLength: Math.max(1, length) }) ?? body;
   } catch (cause) {
     if (cause instanceof CacheError) throw new Error(cause.message, { cause });
-    throw new Error("it is compressed, but damaged", { cause });
+    throw new Error("the compressed data is corrupt", { cause });
   }
-  if (plain.length !== length) throw new Error("it is compressed, but damaged");
+  if (plain.length !== length) throw new Error("the compressed data is corrupt");
   return new Uint8Array(plain);
 }
 

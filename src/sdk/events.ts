@@ -1,36 +1,37 @@
-// The events of a client, for logs and metrics. The client works the same without listeners.
+// The events that a client emits for logging and monitoring. Listeners do not affect its behavior.
 
 import { CacheError } from "../model/cache-error.js";
 import type { OperationKind } from "./call/operation.js";
 import type { ClusterMap } from "./map/shard-view.js";
 
-/** The events of a client, by name, and their data. */
+/** The payloads of the client's events, by event name. Subscribe with `client.on`. */
 export type ClientEvents = {
-  /** The client has learned a newer shard map. */
+  /** The client received a newer shard map. */
   readonly topology: { readonly map: ClusterMap };
-  /** A node was silent or cannot be reached. Others are asked first for a while. */
+  /** A node is unresponsive or unreachable. The client prefers other nodes for a while. */
   readonly suspect: { readonly address: string };
-  /** A call of the application has ended: how long it took, and what it found. */
+  /** An application call has finished, successfully or not. */
   readonly call: {
     readonly operation: string;
     readonly namespace: string;
-    /** How many keys it had, if it takes a list. */
+    /** The number of keys, for multi-key calls. */
     readonly keys?: number | undefined;
+    /** The latency in milliseconds, including retries. */
     readonly durationMs: number;
     /**
-     * How many keys had a value. A value that `getOrLoad` has loaded itself does not count.
-     * undefined = the call reads none, or has failed.
+     * The number of keys that were cache hits; values loaded by this `getOrLoad` call do not count.
+     * Undefined for writes and failed calls.
      */
     readonly hits: number | undefined;
-    /** undefined = it has succeeded. */
+    /** The error; undefined on success. */
     readonly error: unknown;
   };
-  /** An attempt failed or is overdue, and another one follows. */
+  /** An attempt failed or timed out, and the client is retrying. */
   readonly retry: { readonly operation: OperationKind; readonly error: CacheError };
   /**
-   * A node says that this key alone makes up a large part of its work. The client helps for half a
-   * minute or more: if `isKept`, this process answers reads that may be a little old. Otherwise the
-   * key is written too often for that, and these reads are spread over the nodes.
+   * A node reported a hot key. For at least 30 seconds, the client offloads the key's reads that
+   * tolerate staleness. If `isKept`, it serves them from process memory. Otherwise the key is
+   * written too often for that, and it spreads them over the nodes.
    */
   readonly hotKey: {
     readonly namespace: string;
@@ -38,8 +39,9 @@ export type ClientEvents = {
     readonly isKept: boolean;
   };
   /**
-   * `getOrLoad` succeeded despite a problem: it loaded without the cache, could not store the
-   * value, found one that the codec cannot read, or served a stale one after a failed load.
+   * `getOrLoad` succeeded despite an error. It bypassed the cache (`no-cache`), could not store the
+   * value (`not-stored`), could not decode the cached value (`unreadable`), or returned a stale
+   * value after a failed load (`served-stale`).
    */
   readonly loadTrouble: {
     readonly namespace: string;
@@ -81,7 +83,7 @@ export class Events {
   on<Name extends keyof ClientEvents>(name: Name, listener: Listener<Name>): () => void {
     if (!Object.hasOwn(this.#listeners, name) || typeof listener !== "function") {
       const names = Object.keys(this.#listeners).join(", ");
-      throw new CacheError("INVALID_ARGUMENT", `on takes one of ${names} and a function`);
+      throw new CacheError("INVALID_ARGUMENT", `on() requires one of ${names} and a function`);
     }
     const listeners: Set<Listener<Name>> = this.#listeners[name];
     listeners.add(listener);

@@ -1,5 +1,5 @@
-// The items of the in-memory fake. It answers a session's operations like a cluster with one node
-// and no limits, at a time that the test sets.
+// The in-memory store behind `FakeCache`. It executes operations like a single-node cluster without
+// memory limits, on a clock that the test controls.
 
 import { fromUtf8, utf8 } from "../base/bytes.js";
 import { cache } from "../gen/messages.js";
@@ -84,7 +84,7 @@ export class FakeStore {
     if (fill) return { fill: this.#fill(fill) };
     if (limit) return { limit: this.#coordinate(limit, limitQuestion(limit)) };
     if (lock) return { lock: this.#coordinate(lock, lockQuestion(lock)) };
-    throw new CacheError("UNIMPLEMENTED", `the fake does not know ${operation.operation}`);
+    throw new CacheError("UNIMPLEMENTED", `FakeCache does not support ${operation.operation}`);
   }
 
   /**

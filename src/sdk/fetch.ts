@@ -1,5 +1,5 @@
-// The client for runtimes that have `fetch` and no sockets: edge functions, workers and browsers'
-// servers. It is small, needs none of Node's modules, and has the names and types of the SDK.
+// `holdfast/fetch`: a small HTTP client for runtimes that have `fetch` but no sockets, such as edge
+// functions. It uses no Node.js modules and mirrors the SDK's names and types.
 
 import type { Codec } from "./codec.js";
 import { FetchCalls, type FetchOptions } from "./fetch/fetch-calls.js";
@@ -23,7 +23,7 @@ export type { Receipt, ShardReceipt } from "./receipt.js";
 export type { SetOptions } from "./set-fields.js";
 export { tagHeaders } from "./tag-headers.js";
 
-/** A client of one cluster. It holds no connection, so there is nothing to close. */
+/** An HTTP client of one cluster. It holds no connections, so it needs no closing. */
 export class FetchCache {
   readonly #calls: FetchCalls;
 
@@ -32,9 +32,9 @@ export class FetchCache {
     this.#calls = new FetchCalls(options);
   }
 
-  /** A namespace with values of bytes. */
+  /** Returns a client for a namespace with byte values. */
   namespace(name: string): FetchNamespace<Uint8Array>;
-  /** A namespace with a codec that translates its values. */
+  /** Returns a client for a namespace whose values are serialized by `codec`. */
   namespace<Value>(name: string, options: { readonly codec: Codec<Value> }): FetchNamespace<Value>;
   namespace<Value>(
     name: string,
@@ -45,8 +45,8 @@ export class FetchCache {
   }
 
   /**
-   * Invalidates every item with one of these tags, in all namespaces that the user may see. The
-   * receipt's id covers one namespace only.
+   * Invalidates every item that has one of these tags, in all namespaces visible to the user. The
+   * receipt's `id` traces only one namespace.
    */
   async invalidateTags(tags: readonly string[], options: InvalidateOptions = {}): Promise<Receipt> {
     let whole: Receipt = { id: "", shards: [], appliedMs: {}, mapVersion: 0 };
@@ -60,7 +60,10 @@ export class FetchCache {
   }
 }
 
-/** @throws {CacheError} INVALID_ARGUMENT when an endpoint is no URL */
+/**
+ * Creates an HTTP client. Sends no request.
+ * @throws {CacheError} INVALID_ARGUMENT if an endpoint is not an HTTP or HTTPS URL
+ */
 export function connect(options: FetchOptions): FetchCache {
   return new FetchCache(options);
 }

@@ -1,5 +1,5 @@
-// `fetch` rejects a URL with credentials, and quotes it in its error. They are moved into a header
-// before the URL is used or shown. Runs in edge runtimes too.
+// Moves the credentials of a URL into a Basic authentication header, because `fetch` rejects such
+// URLs and quotes them in its error. Also runs in edge runtimes.
 
 export type HttpTarget = {
   /** Without user and password. */

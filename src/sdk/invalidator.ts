@@ -1,5 +1,5 @@
-// Invalidations by key, tag or namespace. They affect many shards, so any node accepts them and
-// fans them out. A repeated invalidation removes too much at worst, so it needs no identity.
+// Sends invalidations by key, tag or namespace, and retries them. Any node accepts one and fans it
+// out to the shards. Repeating one at worst removes extra items, so they are not deduplicated.
 
 import { cache } from "../gen/messages.js";
 import { cacheServiceDefinition } from "../gen/services.js";
@@ -32,7 +32,7 @@ export type InvalidatorParts = GuardParts & {
 /** Milliseconds for one node, which may have to wait for a failover. */
 const tryTimeoutMs = 2000;
 const lastAttemptMs = 100;
-/** The time-out for `wait: "all"`: a silent near cache has expired by then. */
+/** The timeout for `wait: "all"`: the values of an unresponsive near cache expire by then. */
 const everybodyTimeoutMs = 4000;
 /** A node passes so many keys on to their primaries. More are sent to each primary directly. */
 const passedOnMax = 16;
@@ -52,13 +52,16 @@ type InvalidateWait = "primary" | "in-sync" | "region" | "all";
 /** Options of invalidations. */
 export type InvalidateOptions = CallOptions & {
   /**
-   * Makes items stale instead of removing them. `getOrLoad` may still return them within their
-   * grace while one caller loads a new value. Default: false.
+   * Marks items stale instead of removing them. `getOrLoad` may return them during their grace
+   * period while one caller reloads them (stale-while-revalidate). Default: false.
    */
   readonly soft?: boolean | undefined;
   /**
-   * Whom the call waits for: the primaries, every in-sync copy (the default), every copy in the
-   * client's region, or every copy and every near cache.
+   * Who must apply the invalidation before the call resolves:
+   * - `primary`: the primary of each affected shard
+   * - `in-sync` (default): every in-sync replica
+   * - `region`: every replica in the client's region
+   * - `all`: every replica and every near cache
    */
   readonly wait?: InvalidateWait | undefined;
 };
@@ -68,7 +71,7 @@ export function checkInvalidateOptions(options: InvalidateOptions): void {
   checkCallOptions(options);
   const { wait = "in-sync" } = options;
   if (Object.hasOwn(waits, wait)) return;
-  const text = `wait is one of ${Object.keys(waits).join(", ")}; not ${JSON.stringify(wait)}`;
+  const text = `wait must be one of ${Object.keys(waits).join(", ")}, not ${JSON.stringify(wait)}`;
   throw new CacheError("INVALID_ARGUMENT", text);
 }
 
@@ -130,8 +133,8 @@ export class Invalidator {
   }
 
   /**
-   * The node for the next attempt; at first, the primary of the first key. While the client's
-   * region is cut off, it is the node that answers for the region.
+   * The node for the next attempt, initially the primary of the first key. While the client's
+   * region is partitioned, it is the region's entry node.
    */
   #addressFor(key: Uint8Array | undefined, tried: ReadonlySet<string>): string {
     const { router, now, reachability, detours } = this.#parts;
@@ -215,7 +218,7 @@ export async function inEach(
   return merged(receipts);
 }
 
-/** The error to tell when parts of an invalidation failed. @param isBegun whether others worked */
+/** The error to report for a partial failure. @param isBegun whether other parts succeeded */
 function worst(errors: readonly unknown[], isBegun: boolean): unknown {
   const cacheErrors = errors.filter((error) => error instanceof CacheError);
   const [first] = cacheErrors;
@@ -238,7 +241,7 @@ function together(first: CacheError, all: readonly CacheError[]): CacheError {
 
 function final(error: CacheError, uncertain: boolean): CacheError {
   if (!uncertain || error.outcome === "indeterminate") return error;
-  const text = `the invalidation may have reached some shards only: ${error.message}`;
+  const text = `the invalidation may have reached only some shards: ${error.message}`;
   return new CacheError("INDETERMINATE", text, { cause: error, details: error.details });
 }
 

@@ -1,5 +1,5 @@
-// Checks the arguments that describe items (keys, values, TTLs, write concerns) and converts them
-// to the wire's form.
+// Validates item arguments (keys, values, TTLs, tags, write concerns) and converts them to their
+// wire format.
 
 import { utf8 } from "../base/bytes.js";
 import { cache } from "../gen/messages.js";
@@ -20,10 +20,13 @@ import { parseDuration } from "../model/quantity.js";
 import { slotOf, slotOfAscii } from "../model/slot.js";
 import { bytes, type Codec, makesNewBytes } from "./codec.js";
 
-/** A key: text (as UTF-8) or bytes, 1 B – 64 KiB. */
+/** A key of 1 byte to 64 KiB: a string, encoded as UTF-8, or bytes. */
 export type Key = string | Uint8Array;
 
-/** How long an item lives: milliseconds, text such as "10m", "none", or "default". */
+/**
+ * A time to live: milliseconds (not seconds), a string such as "10m", "none" for no expiry, or
+ * "default" for the namespace's `ttl_default`. Capped at 10 years.
+ */
 export type Ttl = TtlChoice | string;
 
 const writeConcerns = {
@@ -59,7 +62,7 @@ export function keyBytes(key: Key): Uint8Array {
 export function checkedKey(key: Key): Uint8Array {
   if (typeof key !== "string" && !isByteArray(key)) {
     const given = ArrayBuffer.isView(key) ? (key as object).constructor.name : String(key);
-    throw new CacheError("INVALID_ARGUMENT", `a key is text or bytes, not ${given}`);
+    throw new CacheError("INVALID_ARGUMENT", `a key must be a string or Uint8Array, not ${given}`);
   }
   if (typeof key === "string") demand(textProblem("key", key));
   const encoded = typeof key === "string" ? utf8(key) : key;
@@ -102,9 +105,9 @@ function lentForm<Value>(codec: Codec<Value>, value: Value): Uint8Array {
     if (error instanceof CacheError) throw error;
     cause = error;
   }
-  const hint = codec.encode === bytes.encode ? "; see the codecs text and json()" : "";
+  const hint = codec.encode === bytes.encode ? "; use the codec text or json()" : "";
   const why = cause === undefined ? hint : `: ${String(cause)}`;
-  const text = `the codec makes no bytes of a value that is ${typeof value}${why}`;
+  const text = `the codec cannot encode a value of type ${typeof value}${why}`;
   throw new CacheError("INVALID_ARGUMENT", text, { cause });
 }
 
@@ -135,8 +138,8 @@ export function keepingTime(name: string, given: number | string, min: number): 
 export function durationOf(name: string, given: number | string, min: number, max: number): number {
   const ms = typeof given === "string" ? parsed(given) : given;
   if (ms !== undefined) return wholeNumber(name, ms, min, max);
-  const text = `${name} is ${JSON.stringify(given)}; allowed are milliseconds, or text as "10m"`;
-  throw new CacheError("INVALID_ARGUMENT", text);
+  const text = `${name} must be milliseconds or a string such as "10m"`;
+  throw new CacheError("INVALID_ARGUMENT", `${text}, not ${JSON.stringify(given)}`);
 }
 
 /** The durations that calls name again and again; cleared when full. */
@@ -159,7 +162,7 @@ function parsed(text: string): number | undefined {
  */
 export function tagList(tags: readonly string[], most?: number): string[] {
   if (!Array.isArray(tags) || !tags.every((tag) => typeof tag === "string")) {
-    const text = `tags is a list of texts, as ["org:7"]; not ${JSON.stringify(tags)}`;
+    const text = `tags must be an array of strings, not ${JSON.stringify(tags)}`;
     throw new CacheError("INVALID_ARGUMENT", text);
   }
   demand(tagsProblem(tags, most));
@@ -181,7 +184,7 @@ export function wholeNumber(name: string, value: number, min: number, max: numbe
  */
 export function listOf<One>(name: string, list: readonly One[]): readonly One[] {
   if (Array.isArray(list)) return list;
-  throw new CacheError("INVALID_ARGUMENT", `${name} is a list, not ${JSON.stringify(list)}`);
+  throw new CacheError("INVALID_ARGUMENT", `${name} must be an array, not ${JSON.stringify(list)}`);
 }
 
 /**
@@ -192,7 +195,7 @@ export function concernOf(writeConcern: WriteConcern | undefined): number {
   if (writeConcern === undefined) return 0;
   if (Object.hasOwn(writeConcerns, writeConcern)) return writeConcerns[writeConcern];
   const allowed = Object.keys(writeConcerns).join(", ");
-  const text = `writeConcern is one of ${allowed}; not ${JSON.stringify(writeConcern)}`;
+  const text = `writeConcern must be one of ${allowed}, not ${JSON.stringify(writeConcern)}`;
   throw new CacheError("INVALID_ARGUMENT", text);
 }
 

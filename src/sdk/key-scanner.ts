@@ -1,5 +1,5 @@
-// Lists the keys of a namespace, page by page. Any node can answer, so a page is asked for again at
-// another one when a node fails.
+// Scans the keys of a namespace page by page. Any node can serve a page, so a failed request is
+// retried at another node.
 
 import { cacheServiceDefinition } from "../gen/services.js";
 import { demand, numberProblem } from "../model/argument-check.js";
@@ -12,16 +12,16 @@ import { type CallOptions, timeoutOf } from "./call-options.js";
 import type { InvalidatorParts } from "./invalidator.js";
 import { type Key, keyBytes } from "./item-fields.js";
 
-/** Which keys to list. */
+/** Options of `keys`. */
 export type KeysOptions = CallOptions & {
-  /** Only keys that begin like this. Default: all. */
+  /** Lists only keys with this prefix. Default: all keys. */
   readonly prefix?: Key | undefined;
   /**
-   * Only keys that match: `*` stands for any characters, `?` for one byte, `[a-c]` for one of a
-   * set. Default: all.
+   * Lists only keys that match this glob: `*` matches any bytes, `?` one byte, and `[a-c]` one byte
+   * of a set. Default: all keys.
    */
   readonly pattern?: Key | undefined;
-  /** About how many keys to ask for at once, at most 10,000. Default: 1000. */
+  /** The approximate number of keys per request, at most 10,000. Default: 1,000. */
   readonly pageSize?: number | undefined;
 };
 

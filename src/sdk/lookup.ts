@@ -1,31 +1,34 @@
-// What a read returns: the value alone, or with its version, age and remaining time to live.
+// Builds the results of reads: the value alone for `get`, or with its version, age and remaining
+// TTL for `lookup`.
 
 import { cache } from "../gen/messages.js";
 import { type ReplyFrame, resultStatus } from "../wire/reply-frames.js";
 import type { NearFields } from "./near/near-item.js";
 
-/** The result of a `lookup`. */
+/** The result of `lookup`: a hit with the item's metadata, or a miss. */
 export type Lookup<Value> =
   | {
       readonly status: "HIT";
       readonly value: Value;
-      /** Grows with every write of the key. */
+      /** Increases with every write of the key. Pass it as `ifVersion` for a compare-and-set. */
       readonly version: number;
-      /** Milliseconds until the item expires; undefined = never. */
+      /** Milliseconds until the item expires; undefined if it never does. */
       readonly ttlMs: number | undefined;
+      /** Milliseconds since the item was written. */
       readonly ageMs: number;
-      /** The node that answered. */
+      /** The id of the node that served the read. */
       readonly node: string;
       /**
-       * Whether the region is cut off and the value may be older than allowed. Only in namespaces
-       * with `stale_if_cut_off`.
+       * Whether the value may exceed the staleness bound because the region is partitioned. Only in
+       * namespaces with `stale_if_cut_off`.
        */
       readonly isStale?: boolean;
     }
   | {
       readonly status: "MISS";
-      /** Pass it to the `set` of a newly loaded value, so that a later invalidation wins. */
+      /** Pass it to `set` with the loaded value, so that an invalidation since the miss wins. */
       readonly loadStamp: number;
+      /** The id of the node that served the read. */
       readonly node: string;
     };
 

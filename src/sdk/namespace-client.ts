@@ -1,5 +1,5 @@
-// One namespace as applications use it: reads and writes of items, one or many at a time, and
-// invalidation by key, by tag or as a whole.
+// `NamespaceClient`, the main application API: reads, writes, `getOrLoad`, invalidation, locks and
+// rate limits on the items of one namespace.
 
 import { cache } from "../gen/messages.js";
 import { demand, namespaceProblem, type Problem } from "../model/argument-check.js";
@@ -73,16 +73,16 @@ import { type Names, warnOfOptions } from "./unheeded-options.js";
 
 /** Options of reads. */
 export type GetOptions = CallOptions & {
-  /** Default: the namespace's `read_mode`; in a session's namespace: session. */
+  /** The read consistency. Default: the namespace's `read_mode`, or `session` in a session. */
   readonly readMode?: ReadMode | undefined;
-  /** How old the answer may be, in milliseconds. Makes the read a bounded one. */
+  /** The maximum staleness in milliseconds. Implies `readMode: "bounded"`. */
   readonly maxStalenessMs?: number | undefined;
 };
 
-/** The result of a `touch`. */
+/** The result of `touch`: whether the item existed, and its new TTL (undefined: no expiry). */
 export type TouchResult = { readonly touched: boolean; readonly ttlMs: number | undefined };
 
-/** The result of an `increment`. */
+/** The result of `increment`: the new value, version and remaining TTL (undefined: no expiry). */
 export type IncrementResult = {
   readonly value: number;
   readonly version: number;
@@ -107,9 +107,9 @@ const getNames: Names<GetOptions> = { ...callNames, readMode: true, maxStaleness
 const incrementNames = { ...writeNames, initial: true };
 
 /**
- * One namespace. All methods reject with {@link CacheError} only, except `getOrLoad` and
- * `getOrLoadMany`: they also pass on the loader's errors and, like `fetch`, the reason of an
- * aborted signal.
+ * Reads and writes the items of one namespace. Methods reject only with {@link CacheError}, except
+ * that `getOrLoad`, `getOrLoadMany` and `lock` also pass on errors of the application's function
+ * and, like `fetch`, the reason of an aborted signal.
  */
 export class NamespaceClient<Value> {
   readonly #parts: NamespaceParts;
@@ -141,7 +141,10 @@ export class NamespaceClient<Value> {
    */
   constructor(name: string, codec: Codec<Value>, parts: NamespaceParts, seen?: SeenSlots) {
     if (typeof name !== "string") {
-      throw new CacheError("INVALID_ARGUMENT", `a namespace's name is text, not ${typeof name}`);
+      throw new CacheError(
+        "INVALID_ARGUMENT",
+        `a namespace name must be a string, not ${typeof name}`,
+      );
     }
     this.#name = name;
     this.#misnamed = namespaceProblem(name);
@@ -161,7 +164,7 @@ export class NamespaceClient<Value> {
     return this.#name;
   }
 
-  /** The value of a key, or undefined when there is none. */
+  /** Returns the value of a key, or undefined on a miss. */
   get(key: Key, options: GetOptions = noOptions): Promise<Value | undefined> {
     if (options !== noOptions) warnOfOptions("get", options, getNames);
     return this.#get(key, options);
@@ -176,7 +179,7 @@ export class NamespaceClient<Value> {
     });
   }
 
-  /** Reads a value with its version, age and remaining time to live. */
+  /** Like {@link get}, but also returns the item's version, age and remaining TTL. */
   lookup(key: Key, options: GetOptions = noOptions): Promise<Lookup<Value>> {
     if (options !== noOptions) warnOfOptions("get", options, getNames);
     const kept = this.#nearValue(key, options);
@@ -186,19 +189,22 @@ export class NamespaceClient<Value> {
     });
   }
 
-  /** The values of many keys, in their order; undefined for misses. Rejects if one read fails. */
+  /** Returns the values in key order, with undefined for misses. Rejects if any read fails. */
   getMany(keys: readonly Key[], options: GetOptions = noOptions): Promise<(Value | undefined)[]> {
     if (options !== noOptions) warnOfOptions("get", options, getNames);
     return inPortions(keys, (some) => Promise.all(some.map((key) => this.#get(key, options))));
   }
 
   /**
-   * Returns the value of a key. On a miss, it calls `loader` and stores the result. When many
-   * callers miss a key at once, in any process, one of them loads it and the others get its result.
-   * A loaded value is not stored if an invalidation or a write came after the load began. undefined
-   * = the origin has no such value.
-   * An error of the loader rejects the call, unless there is a stale value. If the cache fails,
-   * this process loads the value by itself (unless `strict` is set).
+   * Returns the cached value, or on a miss calls `loader` and caches the result (cache-aside).
+   * Resolves to undefined if the origin has no such value.
+   *
+   * Prevents cache stampedes: of all concurrent callers in all processes, one loads the value and
+   * the others receive its result. The value is not stored if the key was written or invalidated
+   * after the load began.
+   *
+   * A loader error rejects the call unless a stale value is available. If the cache is unavailable,
+   * this process calls the loader directly, unless `strict` is set.
    */
   getOrLoad(
     key: Key,
@@ -212,8 +218,8 @@ export class NamespaceClient<Value> {
   }
 
   /**
-   * Like {@link getOrLoad} for many keys, with one request to each node and one call of `loader`
-   * for all keys that this caller has to load. Returns the values in the order of the keys.
+   * Like {@link getOrLoad} for many keys, with one request per node and one `loader` call for all
+   * keys that this caller must load. Returns the values in key order.
    */
   getOrLoadMany<Name extends Key>(
     keys: readonly Name[],
@@ -275,8 +281,8 @@ export class NamespaceClient<Value> {
   }
 
   /**
-   * Writes many items. Each has its own result or error, in the order given.
-   * @throws {CacheError} INVALID_ARGUMENT only when `entries` is not iterable
+   * Writes many items, not atomically. Returns a result or an error for each, in order.
+   * @throws {CacheError} INVALID_ARGUMENT only if `entries` is not iterable
    */
   async setMany(
     entries: Iterable<readonly [Key, Value]>,
@@ -284,7 +290,7 @@ export class NamespaceClient<Value> {
   ): Promise<(SetResult | CacheError)[]> {
     if (options !== noOptions) warnOfOptions("set", options, setNames);
     if (typeof entries?.[Symbol.iterator] !== "function" || typeof entries === "string") {
-      throw new CacheError("INVALID_ARGUMENT", "entries are pairs, as [[key, value]] or a Map");
+      throw new CacheError("INVALID_ARGUMENT", "entries must be [key, value] pairs or a Map");
     }
     const settled = await inPortions([...entries], (some) =>
       Promise.allSettled(some.map((entry) => this.#setPair(entry, options))),
@@ -294,7 +300,7 @@ export class NamespaceClient<Value> {
 
   async #setPair(entry: readonly [Key, Value], options: SetOptions): Promise<SetResult> {
     if (Array.isArray(entry)) return this.#set(entry[0], entry[1], options);
-    const text = `an entry is a pair, as [key, value], not ${JSON.stringify(entry)}`;
+    const text = `an entry must be a [key, value] pair, not ${JSON.stringify(entry)}`;
     throw new CacheError("INVALID_ARGUMENT", text);
   }
 
@@ -319,7 +325,7 @@ export class NamespaceClient<Value> {
     });
   }
 
-  /** Renews an item's expiry with `options.ttl`, by default the namespace's. */
+  /** Resets an item's TTL to `options.ttl`. Default: the namespace's `ttl_default`. */
   touch(key: Key, options: WriteOptions = noOptions): Promise<TouchResult> {
     if (options !== noOptions) warnOfOptions("touch", options, writeNames);
     return this.#run(options, () => {
@@ -334,9 +340,9 @@ export class NamespaceClient<Value> {
   }
 
   /**
-   * Adds `delta` to a decimal integer. An absent item starts at `initial`, by default 0. `ttl`
-   * counts from the increment that creates the item; later ones do not renew it. So a counter with
-   * a `ttl` is a fixed window that begins with its first event.
+   * Atomically adds `delta` to an integer stored as decimal text. A missing item starts at
+   * `initial` (default: 0). `ttl` applies only when the item is created, so a counter with a `ttl`
+   * is a fixed window that starts at its first increment.
    */
   increment(
     key: Key,
@@ -359,15 +365,17 @@ export class NamespaceClient<Value> {
     });
   }
 
-  /** Counts an event of this key, unless `max` have passed within the last period. */
+  /** Applies a sliding-window rate limit: allows at most `max` events for the key in any `per`. */
   limit(key: Key, options: LimitOptions): Promise<LimitResult> {
     return takeLimit(this.#ask(), key, options);
   }
 
   /**
-   * Does the work while no other caller of this key does any, in any process. Needs a namespace
-   * with `eviction=none write_concern=insync min_in_sync=2`. A process that was stopped for a while
-   * cannot know that it has lost the lock: let the database check `fence`.
+   * Runs `work` under a distributed lock. Requires a namespace with `eviction=none
+   * write_concern=insync min_in_sync=2`. A paused process cannot notice that it has lost the lock,
+   * so have the database check the fencing token `fence`.
+   * @throws {CacheError} DEADLINE_EXCEEDED if the lock is not acquired within `wait`
+   * @throws {CacheError} CONFLICT if the lock was lost while `work` ran
    */
   async lock<Result>(
     key: Key,
@@ -378,8 +386,8 @@ export class NamespaceClient<Value> {
   }
 
   /**
-   * Does the work in one process of all that call this, until its signal is aborted; then another
-   * one takes over. Needs the same settings as {@link lock}.
+   * Joins a leader election: `work` runs in one of the participating processes until its signal is
+   * aborted, and then another takes over. Requires the same namespace settings as {@link lock}.
    */
   leader(
     key: Key,
@@ -393,25 +401,25 @@ export class NamespaceClient<Value> {
     return { namespace: this.#name, run: (options, make) => this.#run(options, make) };
   }
 
-  /** Removes the items of these keys. @throws {CacheError} INDETERMINATE when shards were missed */
+  /** Invalidates these keys. @throws {CacheError} INDETERMINATE if it may be partial; retry */
   async invalidateKeys(keys: readonly Key[], options: InvalidateOptions = {}): Promise<Receipt> {
     return this.#invalidate({ keys: listOf("keys", keys).map(keyBytes), tags: [] }, options);
   }
 
-  /** Removes every item that has one of these tags. */
+  /** Invalidates every item in this namespace that has one of these tags. */
   async invalidateTags(tags: readonly string[], options: InvalidateOptions = {}): Promise<Receipt> {
     const all = tagList(tags, Number.POSITIVE_INFINITY);
     return this.#invalidate({ keys: [], tags: all }, options);
   }
 
-  /** Removes every item of the namespace. */
+  /** Invalidates every item in this namespace. */
   async invalidateAll(options: InvalidateOptions = {}): Promise<Receipt> {
     return this.#forgetting({ keys: [], tags: [] }, options);
   }
 
   /**
-   * Lists the keys as text, or as bytes where they are not UTF-8. Keys that are there all the while
-   * come once, or more often if a shard is split meanwhile; others may be missing.
+   * Scans the keys, as strings or, if not valid UTF-8, as bytes. A key that exists throughout the
+   * scan is returned once, or more often if a shard is split. Other keys may be missed.
    */
   async *keys(options: KeysOptions = {}): AsyncGenerator<Key, void, undefined> {
     demand(this.#misnamed);
@@ -556,7 +564,7 @@ export class NamespaceClient<Value> {
     if (this.#seen !== undefined) return { seen: this.#seen };
     // The namespace wants it: the whole client is then one session.
     if (asked === undefined) return {};
-    throw new CacheError("INVALID_ARGUMENT", "readMode session is for namespaces of a session");
+    throw new CacheError("INVALID_ARGUMENT", "readMode session requires client.session()");
   }
 
   #copyFields(
@@ -632,12 +640,12 @@ function forgetting(seen: SeenSlots, slot: Slot, reject: (error: CacheError) => 
 function askedMode(options: GetOptions): ReadMode | undefined {
   const { readMode, maxStalenessMs } = options;
   if (readMode !== undefined && !Object.hasOwn(readModes, readMode)) {
-    const text = `readMode is one of ${Object.keys(readModes).join(", ")}; not ${readMode}`;
+    const text = `readMode must be one of ${Object.keys(readModes).join(", ")}, not ${readMode}`;
     throw new CacheError("INVALID_ARGUMENT", text);
   }
   if (maxStalenessMs === undefined) return readMode;
   if (readMode !== undefined && readMode !== "bounded") {
-    throw new CacheError("INVALID_ARGUMENT", `maxStalenessMs does not go with ${readMode} reads`);
+    throw new CacheError("INVALID_ARGUMENT", `maxStalenessMs conflicts with readMode ${readMode}`);
   }
   wholeNumber("maxStalenessMs", maxStalenessMs, 1, limits.ttlMsMax);
   return "bounded";

@@ -1,4 +1,4 @@
-// `process.nextTick` as it was when this module was loaded. Test runners replace it while they fake
-// timers, and the client would wait for a tick that the test has to make.
+// Captures `process.nextTick` at module load. Fake timers in test runners replace it, which would
+// stall the client.
 
 export const nextTick: typeof process.nextTick = process.nextTick.bind(process);

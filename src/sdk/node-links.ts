@@ -1,4 +1,5 @@
-// A worker's streams to all nodes of the cache: it reports what it can do, and gets tasks.
+// Keeps a stream open from a worker to every cache node. The worker reports its status and
+// capabilities on it, and receives tasks.
 
 import type { Client, ClientDuplexStream } from "@grpc/grpc-js";
 import type { cache } from "../gen/messages.js";

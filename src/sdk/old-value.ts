@@ -1,6 +1,5 @@
-// What becomes of an item whose new value can never be stored, for example because it has grown too
-// large. If the old value stayed, readers would get it for as long as it lives, although the
-// application makes a new one every time.
+// Removes an item's old value when the new one can never be stored, for example because it is too
+// large. Otherwise readers would get the outdated value until it expires.
 
 import { CacheError } from "../model/cache-error.js";
 
@@ -22,11 +21,11 @@ export async function withoutOld(
   mayDrop: boolean,
   remove: () => Promise<unknown>,
 ): Promise<CacheError> {
-  let fate = "the old value stays, since the cache may have the only copy";
+  let fate = "the old value was kept, since the cache may have the only copy";
   if (mayDrop) {
     fate = await remove().then(
       () => "the old value was removed",
-      (reason: unknown) => `the old value may still be there: ${reason}`,
+      (reason: unknown) => `removing the old value failed: ${reason}`,
     );
   }
   return new CacheError(code, `${message}; ${fate}`, { cause, details });

@@ -1,4 +1,4 @@
-// The options of `connect`, checked and completed with defaults in one place.
+// The options of `connect`, with their validation, environment variables and defaults.
 
 import { randomBytes } from "node:crypto";
 import { redacted } from "../base/redaction.js";
@@ -14,83 +14,82 @@ import { type SecurityOptions, securityOf } from "./security-options.js";
 import type { OpenTelemetry } from "./telemetry/open-telemetry.js";
 import { type Names, warnOfOptions } from "./unheeded-options.js";
 
-/** The default endpoints: the local cluster of `npm start`. */
+/** The default endpoints: the local cluster that `npm start` runs. */
 export const defaultEndpoints: readonly string[] = [
   "127.0.0.1:7401",
   "127.0.0.1:7402",
   "127.0.0.1:7403",
 ];
 
-/** Options of the near cache. */
+/** Options of the near cache, an in-process cache that the cluster keeps invalidated. */
 export type NearOptions = {
-  /** Memory for the values, by their stored size: bytes, or text such as "64mb". */
+  /** The memory limit, counting values at their encoded size: bytes, or a string such as "64mb". */
   readonly maxBytes: number | string;
   /**
-   * How old an answer may be when the network fails, 250 to 1,000 ms. Usually, an answer is only as
-   * old as the network's delay. Default: 1,000.
+   * The maximum staleness during a network failure, from 250 to 1,000 milliseconds. Normally,
+   * values lag only by the network latency. Default: 1,000.
    */
   readonly maxStalenessMs?: number | undefined;
-  /** The namespaces to keep. Default: all whose `near_allowed` is true. */
+  /** The namespaces to cache. Default: all that have `near_allowed=true`. */
   readonly namespaces?: readonly string[] | undefined;
 };
 
 /** Options of `connect`. */
 export type ConnectOptions = SecurityOptions & {
   /**
-   * Nodes to connect to first, each "host:port". Any part of the cluster is enough. Default:
-   * those of HOLDFAST_ENDPOINTS in the environment, separated by commas, or 127.0.0.1:7401–7403.
+   * Seed nodes, each "host:port"; the client discovers the others. Default: the comma-separated
+   * list in `HOLDFAST_ENDPOINTS`, or ports 7401 to 7403 on 127.0.0.1.
    */
   readonly endpoints?: readonly string[] | undefined;
   /**
-   * Whether to connect to the endpoints only, and never to the addresses that nodes advertise: for
-   * tunnels, port-forwards and mapped ports. Default: HOLDFAST_ENDPOINTS_ONLY, or false.
+   * Connects only to `endpoints`, never to the addresses that nodes advertise. Use it with tunnels,
+   * port forwarding and mapped ports. Default: `HOLDFAST_ENDPOINTS_ONLY`, or false.
    */
   readonly endpointsOnly?: boolean | undefined;
-  /** The region where this client runs. Default: none. */
+  /** The client's region. Default: in a multi-region cluster, the one with the lowest latency. */
   readonly region?: string | undefined;
   /**
-   * The zone where this client runs. Its nodes are preferred when any node can answer. Default:
-   * none.
+   * The client's zone. Its nodes are preferred for requests that any node can serve. Default: none.
    */
   readonly zone?: string | undefined;
-  /** Milliseconds for one operation, retries included. Default: 5,000. */
+  /** Timeout of one operation in milliseconds, including retries. Default: 5,000. */
   readonly timeoutMs?: number | undefined;
-  /** Milliseconds that a node may stay silent before another one is tried. Default: 600. */
+  /** Milliseconds to wait for a node's response before trying another node. Default: 600. */
   readonly tryTimeoutMs?: number | undefined;
   /**
-   * The most attempts of one operation, the first included. Default: 100, so that usually the
-   * deadline ends it.
+   * The maximum number of attempts per operation, including the first. Default: 100, so the timeout
+   * usually applies first.
    */
   readonly attemptsMax?: number | undefined;
   /**
-   * A name for this client in logs and in traces of invalidations, 1–39 characters. A unique part
-   * is always added for the identity of its writes. Default: the unique part alone.
+   * The client's name in logs and invalidation traces, 1 to 39 characters. A random suffix is
+   * always appended for deduplicating writes. Default: the random part alone.
    */
   readonly clientId?: string | undefined;
   /**
-   * Enables the near cache: values are served from this process until they change. All readers
-   * share the same value, so do not modify it in place. Default: none.
+   * Enables the near cache, which serves values from process memory until they change. All readers
+   * share the same object, so do not mutate returned values. Default: disabled.
    */
   readonly near?: NearOptions | undefined;
   /**
-   * Whether to keep the values of hot keys in this process, for reads that allow an age. It takes a
-   * few megabytes while there are such keys. Default: true.
+   * Caches hot keys in process memory for reads that tolerate staleness. Uses a few megabytes while
+   * there are hot keys. Default: true.
    */
   readonly hotKeys?: boolean | undefined;
   /**
-   * Whether to use the proxy that `grpc_proxy`, `https_proxy` or `http_proxy` names in the
-   * environment, except for hosts in `no_proxy`. Default: false.
+   * Connects through the proxy in the environment variable `grpc_proxy`, `https_proxy` or
+   * `http_proxy`, except to hosts in `no_proxy`. Default: false.
    */
   readonly proxy?: boolean | undefined;
   /**
-   * The module `@opentelemetry/api`. Calls then have spans and metrics, and nodes name their traces
-   * in the log. Default: none.
+   * The `@opentelemetry/api` module. Enables OpenTelemetry spans and metrics for calls, and trace
+   * ids in node logs. Default: disabled.
    */
   readonly telemetry?: OpenTelemetry | undefined;
   /**
-   * Whether all calls of `connect` with the same options get one client, which closes when all of
-   * them have closed it. So modules that are loaded again add no connections. Default: true, unless
-   * NODE_ENV is `test`.
+   * Shares one client among all `connect` calls with the same options, so that hot module reloading
+   * adds no connections. It closes when every caller has closed it. Default: true, unless
+   * `NODE_ENV` is `test`.
    */
   readonly shared?: boolean | undefined;
 };
@@ -149,7 +148,7 @@ const timerMsMax = 2 ** 31 - 1;
 export function resolveOptions(options: ConnectOptions): ClientSettings {
   if (typeof options !== "object" || options === null) {
     throw invalid(
-      `options are an object, as { endpoints: ["host:7401"] }; not ${redacted(String(options))}`,
+      `expected options such as { endpoints: ["host:7401"] }, not ${redacted(String(options))}`,
     );
   }
   warnOfOptions("connect", options, connectNames);
@@ -185,20 +184,25 @@ export function resolveOptions(options: ConnectOptions): ClientSettings {
 
 function nearSettings(options: NearOptions): NearSettings {
   if (typeof options !== "object" || options === null) {
-    throw invalid(`near is an object, as { maxBytes: "64mb" }; not ${JSON.stringify(options)}`);
+    throw invalid(
+      `near must be an object such as { maxBytes: "64mb" }, not ${JSON.stringify(options)}`,
+    );
   }
   const { maxBytes, maxStalenessMs, namespaces = [] } = options;
   const bytes = typeof maxBytes === "string" ? parseSize(maxBytes) : maxBytes;
   if (bytes === undefined || !Number.isSafeInteger(bytes) || bytes <= 0) {
-    throw invalid(`near.maxBytes is a size above 0, as "64mb", not ${JSON.stringify(maxBytes)}`);
+    throw invalid(
+      `near.maxBytes must be a size above 0 such as "64mb", not ${JSON.stringify(maxBytes)}`,
+    );
   }
   const { nearStalenessMs: most } = limits;
   const staleness = maxStalenessMs ?? most;
   if (!(staleness >= nearStalenessMsMin && staleness <= most)) {
     const range = `${nearStalenessMsMin} to ${most}`;
-    throw invalid(`near.maxStalenessMs is a number from ${range}, not ${staleness}`);
+    throw invalid(`near.maxStalenessMs must be a number from ${range}, not ${staleness}`);
   }
-  if (!Array.isArray(namespaces)) throw invalid(`near.namespaces is a list, as ["users"]`);
+  if (!Array.isArray(namespaces))
+    throw invalid(`near.namespaces must be an array such as ["users"]`);
   const problem = namespaces.map(namespaceNameProblem).find((text) => text !== undefined);
   if (problem !== undefined) throw invalid(`near.namespaces: ${problem}`);
   return { maxBytes: bytes, maxStalenessMs: staleness, namespaces };
@@ -215,10 +219,10 @@ function endpointsOnlyOf(env: Readonly<Record<string, string | undefined>>): boo
   const text = env["HOLDFAST_ENDPOINTS_ONLY"]?.trim() ?? "";
   if (/^(?:1|true|on|yes)$/i.test(text)) return true;
   if (/^(?:0|false|off|no|)$/i.test(text)) return false;
-  throw invalid(`HOLDFAST_ENDPOINTS_ONLY is true or false, not ${JSON.stringify(text)}`);
+  throw invalid(`HOLDFAST_ENDPOINTS_ONLY must be true or false, not ${JSON.stringify(text)}`);
 }
 
-/** Whether the text is "host:port" with a port from 1 to 65,535. An IPv6 host needs brackets. */
+/** Returns whether the string is "host:port" with a valid port. IPv6 hosts need brackets. */
 export function isEndpoint(text: string): boolean {
   const match = /^(?:\[[0-9a-fA-F:.]+\]|[^\s:/@[\]]+):([0-9]{1,5})$/.exec(text);
   const port = Number(match?.[1] ?? 0);
@@ -235,7 +239,7 @@ export function endpointsProblem(endpoints: readonly string[]): string | undefin
 }
 
 function checkedEndpoints(endpoints: readonly string[]): readonly string[] {
-  if (!Array.isArray(endpoints)) throw invalid(`endpoints is a list, as ["host:7401"]`);
+  if (!Array.isArray(endpoints)) throw invalid(`endpoints must be an array such as ["host:7401"]`);
   if (endpoints.length === 0) throw invalid("endpoints must name at least one host:port");
   const problem = endpointsProblem(endpoints);
   if (problem !== undefined) throw invalid(`endpoint ${problem}`);
@@ -244,13 +248,13 @@ function checkedEndpoints(endpoints: readonly string[]): readonly string[] {
 
 function checkedSwitch(name: string, value: boolean): boolean {
   if (typeof value === "boolean") return value;
-  throw invalid(`${name} is true or false, not ${JSON.stringify(value)}`);
+  throw invalid(`${name} must be true or false, not ${JSON.stringify(value)}`);
 }
 
 function checkedTelemetry(api: OpenTelemetry | undefined): OpenTelemetry | undefined {
   const isApi = typeof api?.trace?.getTracer === "function" && api.metrics !== undefined;
   if (api === undefined || isApi) return api;
-  throw invalid(`telemetry is the module "@opentelemetry/api", as import * as api gives it`);
+  throw invalid(`telemetry must be the module from: import * as api from "@opentelemetry/api"`);
 }
 
 function positive(name: string, value: number, max: number): number {

@@ -1,5 +1,6 @@
-// What a worker of origins and applications that cache the results of queries agree on: the names
-// of the tags, and a board on which the worker writes which tables it follows, and how far.
+// The contract between the PostgreSQL CDC worker and the query cache adapters: the tag names for
+// tables and rows, and the "board", a cache item in which the worker publishes the tables that it
+// tracks.
 
 /** The namespace of the results and of the boards. */
 export const queriesName = "queries";

@@ -1,19 +1,22 @@
-// The receipt of an invalidation. It shows for each shard what the invalidation reached.
+// Invalidation receipts and traces, which show the shards, replicas and near caches that have
+// applied an invalidation.
 
 import { cache } from "../gen/messages.js";
 import { type Epoch, epoch, type ShardId, shardId } from "../model/ids.js";
 import type { SlotRange } from "../model/shard-map.js";
 import { slotRangeOf } from "./map/wire-records.js";
 
-/** One shard's part of a receipt. */
+/** The result of an invalidation on one shard. */
 export type ShardReceipt = {
   readonly shard: ShardId;
+  /** The range of hash slots, inclusive. */
   readonly slots: SlotRange;
   readonly epoch: Epoch;
-  /** The invalidation's last record. Every later read of the shard sees its effect. */
+  /** The sequence number of the invalidation's last record. Later reads of the shard reflect it. */
   readonly sequence: number;
-  /** Copies that had applied it when the reply was sent. */
+  /** The number of replicas that had applied it when the response was sent. */
   readonly achieved: number;
+  /** Whether the shard applied it (`DONE`), did not (`REFUSED`), or may have. */
   readonly outcome: "DONE" | "REFUSED" | "INDETERMINATE";
   /** With `wait: "region"` or `"all"`: the nodes and near caches that did not confirm it. */
   readonly missing: readonly string[];
@@ -21,13 +24,15 @@ export type ShardReceipt = {
 
 /** The result of an invalidation. */
 export type Receipt = {
-  /** For `admin.traceInvalidation`. If it took several requests, the last one's id. */
+  /** The id for `admin.traceInvalidation`. If several requests were needed, that of the last. */
   readonly id: string;
+  /** The result on each affected shard. */
   readonly shards: readonly ShardReceipt[];
-  /** For each node that reported, the milliseconds until it had applied the whole invalidation. */
+  /** By node id, the milliseconds until that node had applied the whole invalidation, if known. */
   readonly appliedMs: Readonly<Record<string, number>>;
-  /** The same for regions: until the last node there that reported had applied it. */
+  /** By region, the largest `appliedMs` of its nodes. */
   readonly regionsMs?: Readonly<Record<string, number>>;
+  /** The version of the shard map at the responding node. */
   readonly mapVersion: number;
 };
 
@@ -65,7 +70,7 @@ export function withRegions(
   return { ...receipt, regionsMs };
 }
 
-/** Which copies and near caches have applied an invalidation so far. */
+/** The replicas and near caches that have applied an invalidation so far. */
 export type InvalidationTrace = {
   readonly namespace: string;
   /** Milliseconds since the invalidation began. */

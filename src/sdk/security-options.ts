@@ -1,20 +1,22 @@
-// The options `tls` and `token`, completed from the environment and checked.
+// The `tls` and `token` options, with their validation and environment variables.
 
 import { CacheError } from "../model/cache-error.js";
 import { tokenIn } from "../model/user.js";
 import type { SecuritySettings, TlsOptions, TokenSource } from "./call/secure-channel.js";
 import { unknownFieldName } from "./checked-options.js";
 
+/** The encryption and authentication options of `connect`. */
 export type SecurityOptions = {
   /**
-   * TLS for all connections. `true` = with the system's authorities; `false` = none, whatever the
-   * environment says. Default: `HOLDFAST_CA` names the authority's file; without it, TLS is used
-   * only with a token.
+   * Enables TLS for all connections. `true` trusts the CA in `HOLDFAST_CA`, or else the root CAs of
+   * Node.js; an object sets the CA and an mTLS certificate; `false` disables TLS regardless of the
+   * environment. Default: enabled if `HOLDFAST_CA` or a token is set.
    */
   readonly tls?: boolean | TlsOptions | undefined;
   /**
-   * The token that names the user, or a function that returns it. A function is asked before every
-   * call, so a new token needs no restart. Default: `HOLDFAST_TOKEN`.
+   * The user's authentication token, or a function that returns it. The function is called for
+   * every new request or stream, so tokens can be rotated without a restart. Requires TLS. Default:
+   * `HOLDFAST_TOKEN`.
    */
   readonly token?: TokenSource | undefined;
 };
@@ -31,22 +33,22 @@ export function securityOf(
 ): SecuritySettings | undefined {
   if (tls === false) {
     if (token === undefined) return undefined;
-    throw invalid("a token needs TLS; without it, anybody on the way could read it");
+    throw invalid("a token needs TLS, or it would be sent in plaintext; remove tls: false");
   }
   const ca = env["HOLDFAST_CA"] || undefined;
   const given = typeof tls === "object" && tls !== null ? checkedTls(tls) : {};
   if (tls !== undefined && typeof tls !== "boolean" && typeof tls !== "object") {
-    throw invalid('tls is true, false or an object, as { ca: "ca.pem" }');
+    throw invalid('tls must be true, false or an object such as { ca: "ca.pem" }');
   }
   // A certificate names a user, too, and a token would override it.
   const fallback = given.cert === undefined ? env["HOLDFAST_TOKEN"] || undefined : undefined;
   const secret = token === undefined ? fallback : token;
   if (typeof secret === "string" && tokenIn(secret) === undefined) {
     const origin = token === undefined ? "HOLDFAST_TOKEN" : "token";
-    throw invalid(`${origin} is no token of Holdfast: these begin with hf_ and have 59 characters`);
+    throw invalid(`${origin} is not a Holdfast token: expected 59 characters starting with hf_`);
   }
   if (secret !== undefined && typeof secret !== "string" && typeof secret !== "function") {
-    throw invalid("token is text, or a function that returns it");
+    throw invalid("token must be a string, or a function that returns one");
   }
   if (tls === undefined && ca === undefined && secret === undefined) return undefined;
   return { tls: { ...given, ca: given.ca ?? ca }, token: secret };
@@ -55,14 +57,16 @@ export function securityOf(
 function checkedTls(tls: TlsOptions): TlsOptions {
   for (const [name, value] of Object.entries(tls)) {
     if (!tlsFields.has(name)) {
-      throw invalid(`tls.${unknownFieldName(tls, name)} is unknown; known are ca, cert and key`);
+      throw invalid(
+        `tls.${unknownFieldName(tls, name)} is unknown; valid fields are ca, cert and key`,
+      );
     }
     if (value !== undefined && typeof value !== "string") {
-      throw invalid(`tls.${name} is text in PEM form, or the path of a file with it`);
+      throw invalid(`tls.${name} must be a PEM string or the path of a PEM file`);
     }
   }
   if ((tls.cert === undefined) !== (tls.key === undefined)) {
-    throw invalid("tls.cert and tls.key belong together");
+    throw invalid("tls.cert and tls.key must be set together");
   }
   return tls;
 }

@@ -1,5 +1,5 @@
-// A user's session. Its reads are never older than its own writes and earlier reads, whichever copy
-// answers. Its token can travel with the user from one process to another.
+// Sessions give one user read-your-writes and monotonic reads from any replica. A token carries the
+// session from one process to another.
 
 import { DecodeError } from "../base/binary.js";
 import { CacheError } from "../model/cache-error.js";
@@ -9,7 +9,7 @@ import { SeenSlots } from "./map/seen-slots.js";
 import type { NamespaceClient } from "./namespace-client.js";
 import { WatchedNamespace, type WatchedParts } from "./telemetry/watched-namespace.js";
 
-/** A session of one user, created by `CacheClient.session`. */
+/** Read-your-writes and monotonic reads for one user. Created by `CacheClient.session`. */
 export class Session {
   readonly #parts: WatchedParts;
   readonly #seen: SeenSlots;
@@ -27,17 +27,18 @@ export class Session {
     );
   }
 
-  /** The session's knowledge: letters, digits, "-" and "_" only, so it fits into a cookie. */
+  /** The session's current state, for resuming it elsewhere. Base64url, so it is cookie-safe. */
   get token(): string {
     return Buffer.from(this.#seen.token.bytes()).toString("base64url");
   }
 
   /**
-   * A namespace as this session sees it. If a failover lost a write that the session saw, one read
-   * fails with WRITE_LOST. After that, the session continues from the present state.
+   * Returns a client for a namespace with session consistency. If a failover lost a write that the
+   * session had seen, one read fails with WRITE_LOST; the session then continues from the current
+   * state.
    */
   namespace(name: string): NamespaceClient<Uint8Array>;
-  /** A namespace with a codec that translates its values. */
+  /** Returns a client with session consistency whose values are serialized by `codec`. */
   namespace<Value>(name: string, options: { readonly codec: Codec<Value> }): NamespaceClient<Value>;
   namespace<Value>(
     name: string,
@@ -50,15 +51,22 @@ export class Session {
 
 function tokenOf(text: string): SessionToken {
   if (typeof text !== "string") {
-    throw new CacheError("INVALID_ARGUMENT", `a session's token is text, not ${typeof text}`);
+    throw new CacheError(
+      "INVALID_ARGUMENT",
+      `a session token must be a string, not ${typeof text}`,
+    );
   }
   const read = Buffer.from(text, "base64url");
   try {
     // `Buffer.from` silently skips characters that are not base64url.
-    if (read.toString("base64url") !== text) throw new DecodeError("characters that none has");
+    if (read.toString("base64url") !== text) throw new DecodeError("invalid base64url");
     return SessionToken.read(read);
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
-    throw new CacheError("INVALID_ARGUMENT", "this is no session's token", { cause: error });
+    throw new CacheError(
+      "INVALID_ARGUMENT",
+      "malformed session token; pass session.token unchanged",
+      { cause: error },
+    );
   }
 }

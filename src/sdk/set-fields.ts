@@ -1,4 +1,4 @@
-// The options of writes, and the request fields that only some sets need.
+// The options of writes, and the encoding of the less common ones, such as tags and conditions.
 
 import { cache } from "../gen/messages.js";
 import { CacheError } from "../model/cache-error.js";
@@ -11,39 +11,41 @@ import type { Names } from "./unheeded-options.js";
 
 /** Options of every write. */
 export type WriteOptions = CallOptions & {
-  /** Default: the namespace's. */
+  /** When the write is acknowledged. Default: the namespace's `write_concern`. */
   readonly writeConcern?: WriteConcern | undefined;
-  /** Default: the namespace's. */
+  /** The time to live: milliseconds, or a string such as "10m". Default: the namespace's. */
   readonly ttl?: Ttl | undefined;
 };
 
 /** Options of {@link NamespaceClient.set}, with at most one condition. */
 export type SetOptions = WriteOptions & {
-  /** At most 16, each 1–256 bytes. */
+  /** Tags for `invalidateTags`: at most 16, each 1 to 256 bytes. Default: none. */
   readonly tags?: readonly string[] | undefined;
+  /** Writes only if the key does not exist, like `SET NX` in Redis. */
   readonly ifAbsent?: boolean | undefined;
+  /** Writes only if the key exists, like `SET XX` in Redis. */
   readonly ifPresent?: boolean | undefined;
-  /** Write only if the present item has this version. */
+  /** Writes only if the existing item has this version (compare-and-set). */
   readonly ifVersion?: number | undefined;
-  /** Write only if no value with a higher source version is present. */
+  /** The value's version in its source. Writes only if the existing item's is not higher. */
   readonly sourceVersion?: number | undefined;
-  /** Milliseconds for which an expired value may be served. Default: the namespace's. */
+  /** Milliseconds for which the value may be served stale after expiry. Default: `ttl_grace`. */
   readonly graceMs?: number | undefined;
-  /** Shortens the ttl by a random part of up to this many percent. Default: the namespace's. */
+  /** Shortens the TTL by a random amount up to this percentage. Default: `ttl_jitter_pct`. */
   readonly ttlJitterPct?: number | undefined;
-  /** The `loadStamp` of the miss that made the caller load this value. */
+  /** The `loadStamp` of the preceding miss. The write is skipped if an invalidation came since. */
   readonly loadStamp?: number | undefined;
   /**
-   * With `loadStamp`: only invalidations of the tags or the namespace refuse the value. By default
-   * a later delete of the key does too, and so may deletes of other keys, which matters for old
-   * stamps. May be ignored below cluster version 4.
+   * With `loadStamp`: only tag and namespace invalidations prevent the write. By default, a later
+   * delete of the key does too, and so may deletes of other keys, which matters for old stamps. May
+   * be ignored below cluster version 4. Default: false.
    */
   readonly ignoreDeletes?: boolean | undefined;
   /**
-   * Removes the old value if this one can never be stored, for example because it is too large. The
-   * call rejects all the same. Without effect where the cache may have the only copy of an item: in
-   * namespaces with `eviction=none` or `write_policy=write_behind`. Not together with a condition.
-   * Default: false, a refused set changes nothing.
+   * Deletes the old value if the new one can never be stored, for example because it is too large.
+   * The call still rejects. Has no effect in namespaces with `eviction=none` or
+   * `write_policy=write_behind`, where the cache may hold the only copy. Cannot be combined with a
+   * condition. Default: false.
    */
   readonly orDelete?: boolean | undefined;
 };
@@ -83,7 +85,10 @@ export function rareFields(options: SetOptions): Encoded {
 /** @throws {CacheError} INVALID_ARGUMENT when it cannot be a load stamp */
 export function loadStampOf({ loadStamp = 0 }: SetOptions): number {
   if (Number.isSafeInteger(loadStamp) && loadStamp >= 0) return loadStamp;
-  throw new CacheError("INVALID_ARGUMENT", `loadStamp is the one of a miss, not ${loadStamp}`);
+  throw new CacheError(
+    "INVALID_ARGUMENT",
+    `loadStamp must come from a miss of lookup(), not ${loadStamp}`,
+  );
 }
 
 export function hasCondition(options: SetOptions): boolean {
@@ -104,9 +109,13 @@ function conditionOf(options: SetOptions): cache.v1.Condition.$Shape | undefined
   if (sourceVersion !== undefined) {
     named.push({ sourceVersion: version("sourceVersion", sourceVersion) });
   }
-  if (named.length > 1) throw new CacheError("INVALID_ARGUMENT", "a set has one condition at most");
+  if (named.length > 1)
+    throw new CacheError(
+      "INVALID_ARGUMENT",
+      "use at most one of ifAbsent, ifPresent, ifVersion and sourceVersion",
+    );
   if (options.orDelete) {
-    throw new CacheError("INVALID_ARGUMENT", "orDelete does not go with a condition");
+    throw new CacheError("INVALID_ARGUMENT", "orDelete cannot be combined with a condition");
   }
   return named[0];
 }

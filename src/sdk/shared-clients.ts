@@ -1,6 +1,5 @@
-// One client for all calls of `connect` with the same options. Tools for development load modules
-// again after each change, frameworks load some of them several times, and every copy connects.
-// Such clients would pile up, since nobody closes them.
+// Shares one reference-counted client among `connect` calls with the same options. Hot reloading
+// and frameworks evaluate modules repeatedly, which would otherwise leak a client each time.
 
 import type { ConnectOptions } from "./options.js";
 

@@ -1,5 +1,5 @@
-// A value together with the bytes that the cache stores for it. Callers may share one read or load,
-// but never its result, since one of them may change it: each gets a value made from these bytes.
+// A loaded value together with its encoded bytes. Callers that share a load each get their own
+// decoded copy, so that one caller's mutation cannot affect another.
 
 import { demand, valueProblem } from "../model/argument-check.js";
 import { type Codec, makesNewBytes } from "./codec.js";

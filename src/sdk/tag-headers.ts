@@ -1,7 +1,7 @@
-// The headers by which caches in front of an application know the tags of a page, so that they can
-// forget it when one of them is invalidated.
+// Builds the HTTP response headers that give a page's tags to a CDN or reverse proxy, so that the
+// page can be purged when a tag is invalidated.
 
-// The client for `fetch` has this function, too.
+// `holdfast/fetch` exports this too, so it must not use Node.js modules.
 import { CacheError } from "./fetch/fetch-error.js";
 
 /** Fastly and Cloudflare refuse longer ones. */
@@ -9,22 +9,24 @@ const headerLengthMax = 16 * 1024;
 /** Characters that separate tags, or that a header cannot have. */
 const unsafe = /[^\x21-\x7e]|[%,]/gu;
 
-/** A tag as caches in front know it. The same for every program. */
+/** Encodes a tag as a surrogate key. The application and the purger must agree on this. */
 export function surrogateKeyOf(tag: string): string {
   return tag.replace(unsafe, (sign) => encodeURIComponent(sign));
 }
 
 /**
- * Headers for the answer that shows values with these tags: `Surrogate-Key` for Varnish, nginx and
- * Fastly, `Cache-Tag` for Cloudflare. `holdfast purge` removes the page when one is invalidated.
- * @throws {CacheError} INVALID_ARGUMENT when it is no list of tags, or they do not fit
+ * Returns HTTP headers for a response built from values with these tags: `Surrogate-Key` for
+ * Varnish, nginx and Fastly, and `Cache-Tag` for Cloudflare. `holdfast purge` then purges the page
+ * when one of the tags is invalidated.
+ * @throws {CacheError} INVALID_ARGUMENT if a tag is empty or not a string, or the header would
+ * exceed 16 KiB
  */
 export function tagHeaders(tags: readonly string[]): {
   readonly "surrogate-key": string;
   readonly "cache-tag": string;
 } {
   if (!Array.isArray(tags) || !tags.every((tag) => typeof tag === "string" && tag !== "")) {
-    const text = `tags is a list of texts, as ["product:7"]; not ${JSON.stringify(tags)}`;
+    const text = `tags must be an array of non-empty strings, not ${JSON.stringify(tags)}`;
     throw new CacheError("INVALID_ARGUMENT", text);
   }
   const keys = [...new Set(tags.map(surrogateKeyOf))];
@@ -32,6 +34,6 @@ export function tagHeaders(tags: readonly string[]): {
   if (length <= headerLengthMax) {
     return { "surrogate-key": keys.join(" "), "cache-tag": keys.join(",") };
   }
-  const text = `${keys.length} tags have ${length} characters; caches take ${headerLengthMax}`;
-  throw new CacheError("INVALID_ARGUMENT", `${text}: use a tag for all of them`);
+  const text = `${keys.length} tags need ${length} header bytes; the limit is ${headerLengthMax}`;
+  throw new CacheError("INVALID_ARGUMENT", `${text}; use fewer, broader tags`);
 }

@@ -1,5 +1,5 @@
-// `holdfast/testing`: an in-memory cache for an application's own tests. It uses the real client,
-// except for the network. Time advances only when the test says so.
+// `holdfast/testing`: an in-memory fake cache for application tests. It runs the real client code
+// without a network, on a clock that the test advances.
 
 import { cache } from "../gen/messages.js";
 import { CacheError, type ErrorCode } from "../model/cache-error.js";
@@ -37,7 +37,7 @@ import { WatchedNamespace, type WatchedParts } from "./telemetry/watched-namespa
 
 /** Options of a {@link FakeCache}. */
 export type FakeCacheOptions = {
-  /** The namespaces that exist. Default: `default`, and any other as soon as it is used. */
+  /** The namespaces that exist. Default: `default`, and others are created on first use. */
   readonly namespaces?: readonly string[] | undefined;
 };
 
@@ -45,12 +45,12 @@ const node = "fake";
 const { LOADING } = cache.v1.GetResponse.Status;
 
 /**
- * An in-memory cache with the API of a real client. It refuses what a node refuses, but it never
- * runs out of room and adds no jitter to a ttl.
- * Items and load leases follow the fake's own time, which {@link advance} moves: `ttl`, `grace`,
- * ages, and how long one caller's load blocks others. Limits on the application's own work use the
- * real clock, as in a real client: `softTimeout` and `hardTimeout` of `getOrLoad`, and any
- * AbortSignal. To test those, use a few milliseconds and wait.
+ * An in-memory fake with the API of a real client. It validates requests as a node does, but never
+ * evicts and adds no TTL jitter.
+ *
+ * TTLs, grace periods, item ages and load leases follow a fake clock, which {@link advance} moves.
+ * `softTimeout`, `hardTimeout` and abort signals use the real clock; to test them, set a few
+ * milliseconds and wait.
  */
 export class FakeCache implements Cache {
   readonly #store: FakeStore;
@@ -91,28 +91,31 @@ export class FakeCache implements Cache {
   }
 
   /**
-   * Advances the cache's time by milliseconds, or by text such as "10m". Does not affect the
-   * time-outs of loaders: see {@link FakeCache}.
-   * @throws {CacheError} INVALID_ARGUMENT when it is not a duration
+   * Advances the fake clock by milliseconds, or by a string such as "10m". Loader timeouts are not
+   * affected; see {@link FakeCache}.
+   * @throws {CacheError} INVALID_ARGUMENT if the duration is invalid
    */
   advance(duration: number | string): void {
     const ms = typeof duration === "string" ? parseDuration(duration) : duration;
     if (ms === undefined || !(ms >= 0)) {
-      throw new CacheError("INVALID_ARGUMENT", `no duration: ${JSON.stringify(duration)}`);
+      throw new CacheError("INVALID_ARGUMENT", `invalid duration: ${JSON.stringify(duration)}`);
     }
     this.#store.now += ms;
     this.#wake();
   }
 
   /**
-   * Makes every operation fail with this code; undefined = works again. As with a real client,
-   * `getOrLoad` bypasses the cache after five failures in a row, for one second of the fake's time.
+   * Makes every operation fail with this error code; undefined restores normal operation. As in a
+   * real client, the circuit breaker of `getOrLoad` opens after five consecutive failures and
+   * bypasses the cache for one second of fake time.
    */
   refuse(code: ErrorCode | undefined): void {
     this.#refusal = code;
   }
 
+  /** Returns a client for a namespace with byte values. */
   namespace(name: string): NamespaceClient<Uint8Array>;
+  /** Returns a client for a namespace whose values are serialized by `codec`. */
   namespace<Value>(name: string, options: { readonly codec: Codec<Value> }): NamespaceClient<Value>;
   namespace<Value>(
     name: string,
@@ -122,17 +125,19 @@ export class FakeCache implements Cache {
     return new WatchedNamespace(name, options.codec, this.#parts);
   }
 
-  /** Removes every item with one of these tags, in all existing namespaces. */
+  /** Invalidates every item that has one of these tags, in all namespaces. */
   invalidateTags(tags: readonly string[], options: InvalidateOptions = {}): Promise<Receipt> {
     return inEach(this.#store.namespaces, (name) =>
       this.namespace(name).invalidateTags(tags, options),
     );
   }
 
+  /** Creates a session, or resumes the one with this token. */
   session(token?: string): Session {
     return new Session(this.#parts, token);
   }
 
+  /** Subscribes to a client event. Returns a function that unsubscribes. */
   on<Name extends keyof ClientEvents>(
     name: Name,
     listener: (event: ClientEvents[Name]) => void,
@@ -140,11 +145,13 @@ export class FakeCache implements Cache {
     return this.#events.on(name, listener);
   }
 
+  /** Waits for in-flight writes. Later operations fail with SHUTTING_DOWN. */
   async close(): Promise<void> {
     await this.#underWay.end();
     this.#refusal = "SHUTTING_DOWN";
   }
 
+  /** Calls {@link close}; supports `await using`. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
@@ -225,7 +232,7 @@ export class FakeCache implements Cache {
 
   #demandWorking(): void {
     if (this.#refusal === undefined) return;
-    throw new CacheError(this.#refusal, "the test makes every operation fail");
+    throw new CacheError(this.#refusal, "simulated failure, set by FakeCache.refuse()");
   }
 }
 

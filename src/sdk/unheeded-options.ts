@@ -1,5 +1,5 @@
-// Warns of options that have no effect, and of times to live that are probably meant in seconds.
-// The compiler tells TypeScript callers of the first. Others would never hear of it.
+// Emits process warnings for unknown options, which JavaScript callers would not otherwise notice,
+// and for TTLs so small that they were probably meant as seconds.
 
 /** Every option of a type. */
 export type Names<Options> = { readonly [Name in keyof Required<Options>]: true };
@@ -16,7 +16,7 @@ export function warnOfOptions(method: string, options: object | null, names: obj
   for (const name in options) {
     if (name in names) continue;
     const takes = Object.keys(names).join(", ");
-    warnOnce(`${method} ${name}`, `${method} ignores the option ${name}; it takes ${takes}`);
+    warnOnce(`${method} ${name}`, `${method} ignores the option ${name}; valid options: ${takes}`);
   }
   const { ttl } = options as { readonly ttl?: unknown };
   if (typeof ttl !== "number" || ttl <= 0 || ttl >= secondMs) return;

@@ -50,7 +50,7 @@ describe.each(["UNAUTHENTICATED", "PERMISSION_DENIED"] as const)("%s", (code) =>
     await run();
     await run();
     const texts = warn.mock.calls.map(([text]) => `${text}`);
-    expect(texts.filter((text) => text.includes("every operation fail"))).toHaveLength(1);
+    expect(texts.filter((text) => text.includes("simulated failure"))).toHaveLength(1);
   });
 
   it("fails the request of a session or a rate limit", async () => {

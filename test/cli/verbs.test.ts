@@ -176,7 +176,7 @@ describe("namespace", () => {
     const args = [...at, "namespace", "create", "users", "--wait", "--timeout", "300ms"];
     const { code, err } = await cachectl(args);
     expect(code).toBe(1);
-    expect(err).toMatch(/not every shard runs version 101 of users yet \[DEADLINE_EXCEEDED\]/);
+    expect(err).toMatch(/all shards to apply version 101 of users \[DEADLINE_EXCEEDED\]/);
     expect(cluster.namespaces.has("users")).toBe(true);
   });
 

@@ -39,7 +39,7 @@ describe("the fake", () => {
     expect(await items.lookup("a")).toMatchObject({ ttlMs: 60_000, ageMs: 540_000 });
     cache.advance(60_000);
     expect(await items.get("a")).toBeUndefined();
-    expect(() => cache.advance("soon")).toThrow(/no duration/);
+    expect(() => cache.advance("soon")).toThrow(/invalid duration/);
   });
 
   it("keeps others off a load for its hardTimeout on the fake's clock", async () => {

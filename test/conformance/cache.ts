@@ -103,7 +103,7 @@ export function cacheConformance(open: () => Cache, pass: (ms: number) => void =
     const [pair] = await cache.setMany([wrong(null)]);
     expect(pair).toMatchObject({ code: "INVALID_ARGUMENT" });
     expect(() => open().on(wrong("bogus"), () => {})).toThrow(/one of topology/);
-    expect(() => open().session(wrong(5))).toThrow(/is text/);
+    expect(() => open().session(wrong(5))).toThrow(/must be a string/);
   });
 
   it("rejects what its codec cannot read, and knows that nothing was changed", async () => {
@@ -346,7 +346,7 @@ export function cacheConformance(open: () => Cache, pass: (ms: number) => void =
     expect(await code(items().set("k", "v", { ttl: -1 }))).toBe("INVALID_ARGUMENT");
     expect(await code(items().get("k", { readMode: "session" }))).toBe("INVALID_ARGUMENT");
     expect(await code(items().get("k", { signal }))).toBe("DEADLINE_EXCEEDED");
-    const message = "called off by the caller before it began";
+    const message = "aborted by the caller before it was sent";
     const reason = { message, cause: { message: "enough" } };
     await expect(items().get("k", { signal })).rejects.toMatchObject(reason);
     const never = { timeoutMs: Number.NaN };

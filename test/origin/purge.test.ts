@@ -277,10 +277,10 @@ describe("tagHeaders", () => {
       "surrogate-key": "product:7 a%20b%2Cc %C3%BC",
       "cache-tag": "product:7,a%20b%2Cc,%C3%BC",
     });
-    expect(() => tagHeaders("product:7" as never)).toThrow("a list of texts");
-    expect(() => tagHeaders([""])).toThrow("a list of texts");
+    expect(() => tagHeaders("product:7" as never)).toThrow("an array of non-empty strings");
+    expect(() => tagHeaders([""])).toThrow("an array of non-empty strings");
     const long = Array.from({ length: 2000 }, (_, at) => `product:${at}`);
-    expect(() => tagHeaders(long)).toThrow("use a tag for all of them");
+    expect(() => tagHeaders(long)).toThrow("use fewer, broader tags");
   });
 
   it("is read back from values of the cluster", async () => {

@@ -125,10 +125,14 @@ describe.each(["the client", "the fake cache"])("%s", (which) => {
     await refused(items.getOrLoad("k", never, jitter), "INVALID_ARGUMENT", message);
     await refused(items.getOrLoadMany(["k"], neverMany, jitter), "INVALID_ARGUMENT", message);
     const soon = items.getOrLoad("k", ({ notFound }) => notFound({ ttl: "soon" }));
-    await expect(soon).rejects.toThrow(/^ttl is "soon"; allowed are/);
+    await expect(soon).rejects.toThrow(/^ttl must be milliseconds .*, not "soon"/);
     await refused(items.get("k", { maxStalenessMs: 0.5 }), "INVALID_ARGUMENT", /whole numbers/);
     const word = "now" as unknown as object;
-    await refused(items.getOrLoad("k", never, word), "INVALID_ARGUMENT", /^options are an object/);
+    await refused(
+      items.getOrLoad("k", never, word),
+      "INVALID_ARGUMENT",
+      /^options must be an object/,
+    );
   });
 
   it("refuses a value that would not come back as it was given", async () => {

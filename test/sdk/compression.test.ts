@@ -24,11 +24,11 @@ describe.each(algorithms)("with %s", (algorithm) => {
 
   it("a value that is cut off or lies about its size is refused", () => {
     const stored = codec.encode(page);
-    expect(() => codec.decode(stored.subarray(0, -4))).toThrow("damaged");
+    expect(() => codec.decode(stored.subarray(0, -4))).toThrow("corrupt");
     const bomb = compressed(bytes, { algorithm }).encode(new Uint8Array(2 ** 22));
     expect(() => compressed(bytes, { maxBytes: 2 ** 20 }).decode(bomb)).toThrow("maxBytes");
     new DataView(bomb.buffer).setUint32(5, 100, true);
-    expect(() => compressed(bytes).decode(bomb)).toThrow("damaged");
+    expect(() => compressed(bytes).decode(bomb)).toThrow("corrupt");
   });
 });
 

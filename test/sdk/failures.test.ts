@@ -120,7 +120,7 @@ describe("a node that hangs", () => {
     await expect(invalidate()).rejects.toMatchObject({ code: "DEADLINE_EXCEEDED" });
     await expect(invalidate()).rejects.toMatchObject({
       code: "NO_PRIMARY",
-      message: expect.stringMatching(/^no node answers; /),
+      message: expect.stringMatching(/^no node responds; /),
     });
   });
 
@@ -221,7 +221,7 @@ describe("a node that hangs", () => {
     );
     open();
     expect(await asked).toBe("v");
-    expect(events[0]).toMatch(/has not answered for \d+ ms/);
+    expect(events[0]).toMatch(/has not responded for \d+ ms/);
   });
 
   it("makes a write indeterminate when the deadline passes", async () => {
@@ -281,7 +281,7 @@ describe("a node that hangs", () => {
     const reason = new AbortController();
     const asked = items.get("a", { signal: reason.signal });
     reason.abort(new Error("enough"));
-    await expect(asked).rejects.toMatchObject({ message: expect.stringContaining("called off") });
+    await expect(asked).rejects.toMatchObject({ message: expect.stringContaining("aborted") });
   });
 });
 

@@ -121,18 +121,18 @@ it("leaves a proxy whose node is gone, and takes no other page for an answer", a
       .namespace("default")
       .get("absent");
   expect(await get(502)).toBeUndefined();
-  await expect(get(200)).rejects.toThrow("no answer of Holdfast (HTTP 200)");
+  await expect(get(200)).rejects.toThrow("not from Holdfast (HTTP 200)");
 });
 
 it("says what is wrong with an argument", async () => {
   const items = here().namespace("default", { codec: text });
   await expect(items.get("")).rejects.toMatchObject({ code: "INVALID_ARGUMENT" });
-  await expect(items.set("a", 1 as never)).rejects.toThrow("a text is a string, not number");
+  await expect(items.set("a", 1 as never)).rejects.toThrow("expected a string, not number");
   await expect(items.set("a", "b", { ttl: "soon" })).rejects.toThrow('ttl is "soon"');
-  await expect(items.set("a", "b", { tags: "t" as never })).rejects.toThrow("a list of texts");
+  await expect(items.set("a", "b", { tags: "t" as never })).rejects.toThrow("an array of strings");
   await expect(here().namespace("nowhere").get("a")).rejects.toMatchObject({
     code: "UNKNOWN_NAMESPACE",
     outcome: "refused",
   });
-  expect(() => connect({ endpoints: ["127.0.0.1:7501"] })).toThrow("endpoints are URLs");
+  expect(() => connect({ endpoints: ["127.0.0.1:7501"] })).toThrow("endpoints must be HTTP URLs");
 });

@@ -23,12 +23,16 @@ it("rejects by a code what no codec, option or key can mean", async () => {
   expect(await refused(items.set("k", undefined))).toMatch(/^INVALID_ARGUMENT: .*undefined/);
   expect(await refused(items.set("k", 1n))).toMatch(/^INVALID_ARGUMENT: .*BigInt/);
   const quorum = { writeConcern: "quorum" as "insync" };
-  expect(await refused(items.set("k", 1, quorum))).toMatch(/async, coherent, insync; not "quorum"/);
+  expect(await refused(items.set("k", 1, quorum))).toMatch(/async, coherent, insync, not "quorum"/);
   expect(await refused(items.getOrLoad("k", () => 1, quorum))).toMatch(/^INVALID_ARGUMENT/);
   const nearest = { readMode: "nearest" as "any" };
-  expect(await refused(items.get("k", nearest))).toMatch(/^INVALID_ARGUMENT: readMode is one of/);
+  expect(await refused(items.get("k", nearest))).toMatch(
+    /^INVALID_ARGUMENT: readMode must be one of/,
+  );
   const none = null as unknown as string;
-  expect(await refused(items.getOrLoad(none, () => 1))).toMatch(/^INVALID_ARGUMENT: a key is text/);
+  expect(await refused(items.getOrLoad(none, () => 1))).toMatch(
+    /^INVALID_ARGUMENT: a key must be a string/,
+  );
 });
 
 it("takes no text for a list, nor a word for options", async () => {
@@ -64,7 +68,7 @@ it("warns once of options that it ignores, and of seconds given as milliseconds"
   warn.mockRestore();
   expect(closed).toMatch(/at least one host:port/);
   expect(texts).toEqual([
-    expect.stringMatching(/^set ignores the option EX; it takes .*ttl/),
+    expect.stringMatching(/^set ignores the option EX; valid options: .*ttl/),
     'ttl: 60 means 60 milliseconds; write "60s" for seconds',
     expect.stringMatching(/^getOrLoad ignores the option staleTtl;/),
     expect.stringMatching(/^connect ignores the option endpoint;/),
@@ -98,7 +102,7 @@ it("refuses options and values that have another type than they say", async () =
   }
   const all = { wait: "ALL" as "all" };
   await expect(items.invalidateTags(["t"], all)).rejects.toThrow(
-    /wait is one of .*, all; not "ALL"/,
+    /wait must be one of .*, all, not "ALL"/,
   );
   await expect(items.set("k", 5 as unknown as string)).rejects.toMatchObject(wrong);
   await expect(items.getMany("abc" as unknown as string[])).rejects.toMatchObject(wrong);
@@ -124,11 +128,11 @@ it("removes the old value with `orDelete` only if a new one can be had at any ti
     const options = { orDelete: true, ifPresent: true };
     expect(await refused(options), "the old value may be wanted").not.toMatch(/old/);
     expect(await items.get("a")).toBe("old");
-    expect(await items.set("a", "new", options).catch(String)).toMatch(/does not go with a cond/);
+    expect(await items.set("a", "new", options).catch(String)).toMatch(/combined with a cond/);
   }
   const why = /at most 8388608 are allowed$/;
   const removed = /are allowed; the old value was removed$/;
-  const kept = /are allowed; the old value stays, since the cache may have the only copy$/;
+  const kept = /are allowed; the old value was kept, since the cache may have the only copy$/;
   expect(results).toEqual({
     default: [expect.stringMatching(why), "old", expect.stringMatching(removed), undefined],
     carts: [expect.stringMatching(why), "old", expect.stringMatching(kept), "old"],

@@ -168,6 +168,6 @@ describe("a client", () => {
       expect(securityOf({ token: text }, {})?.token).toBe(text);
       expect(securityOf({}, { HOLDFAST_TOKEN: text })?.token).toBe(text);
     }
-    expect(() => securityOf({ token: "hf_\n" }, {})).toThrow("no token of Holdfast");
+    expect(() => securityOf({ token: "hf_\n" }, {})).toThrow("not a Holdfast token");
   });
 });

@@ -155,7 +155,7 @@ it("stores compressed values beside older ones, and leaves counters countable", 
   expect(await small.getOrLoad("new", () => document)).toEqual(document);
   expect([await small.get("old"), await small.get("new")]).toEqual([document, document]);
   expect((await client.namespace("documents").get("new"))?.length).toBeLessThan(2000);
-  await expect(plain.get("new")).rejects.toThrow("the codec cannot read the value");
+  await expect(plain.get("new")).rejects.toThrow("the codec cannot decode the value");
   await small.set("count", 41);
   await small.increment("count");
   expect(await small.get("count")).toBe(42);

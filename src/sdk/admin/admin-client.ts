@@ -1,5 +1,5 @@
-// The operators' side of the client. Any node answers questions. A change is applied exactly once,
-// even if it is repeated or sent to several nodes.
+// The client of the admin API. Any node serves queries. Changes carry a request id, so they are
+// applied exactly once even when retried or sent to several nodes.
 
 import { randomBytes } from "node:crypto";
 import { utf8 } from "../../base/bytes.js";
@@ -63,11 +63,11 @@ import {
 import { type RegionsView, regionsOf } from "./region-view.js";
 import { type AdminCalls, UserAdmin } from "./user-admin.js";
 
-/** A node that answers, whom it takes for the leader, and the last entry that it has applied. */
+/** A responding node, the Raft leader that it knows, and its last applied log index. */
 type Basis = {
   readonly address: string;
   readonly node: string;
-  /** Empty = it knows none. */
+  /** Empty if the node knows no leader. */
   readonly leader: string;
   readonly basisIndex: number;
 };
@@ -76,7 +76,7 @@ type Dated = { readonly asOf?: cache.v1.AsOf.$Properties | null | undefined };
 
 /** Options of changes that support a dry run. */
 export type ChangeOptions = AdminOptions & {
-  /** Checks the change and answers as usual, but changes nothing. */
+  /** Validates the change and responds as usual, but changes nothing. Default: false. */
   readonly dryRun?: boolean | undefined;
 };
 
@@ -91,7 +91,7 @@ export type AdminParts = {
 
 /** The longest delay that a Node.js timer supports. */
 const timeoutMsMax = 2 ** 31 - 1;
-/** Milliseconds of silence after which a question goes to another node as well. */
+/** Milliseconds without a response after which a query is also sent to another node. */
 const hedgeMs = 300;
 /** Milliseconds that one node gets to make a change. */
 const changeTryMs = 2000;
@@ -99,17 +99,17 @@ const changeTryMs = 2000;
 const tryMsMin = 250;
 /** Milliseconds for an inspection of an origin. */
 const inspectionMs = 60_000;
-/** Milliseconds that one node may hold a wait request before the client asks again. */
+/** Milliseconds that one node may hold a wait request before the client repeats it. */
 const waitTryMs = 2000;
 
-/** The client of AdminService. All methods reject with {@link CacheError} only. */
+/** The admin API, available as `client.admin`. Methods reject only with {@link CacheError}. */
 export class AdminClient {
   readonly #parts: AdminParts;
   /** The address of the last known leader of the control plane. */
   #leader: string | undefined;
-  /** Users, their roles and tokens. */
+  /** Manages users, roles (RBAC) and tokens. */
   readonly users: UserAdmin;
-  /** What fills the memory, and moves of it. */
+  /** Reports memory usage and moves memory between namespaces. */
   readonly memory: MemoryAdmin;
 
   /** @internal */
@@ -120,18 +120,18 @@ export class AdminClient {
     this.memory = new MemoryAdmin(calls);
   }
 
-  /** The cluster at a glance. Any node answers, even without a leader. */
+  /** Returns an overview of the cluster's health. Works even without a Raft leader. */
   async status(options: AdminOptions = {}): Promise<ClusterStatus> {
     return clusterStatusOf(await this.#ask(admin.getStatus, {}, options));
   }
 
-  /** All nodes, sorted by id. */
+  /** Lists all nodes, sorted by id. */
   async nodes(options: AdminOptions = {}): Promise<readonly NodeView[]> {
     const reply = await this.#ask(admin.listNodes, {}, options);
     return nodeViewsOf(reply.nodes as cache.v1.NodeStatus[]);
   }
 
-  /** The shards with these ids, or all shards if none are given, sorted by id. */
+  /** Lists the shards with these ids, or all shards if none are given, sorted by id. */
   async shards(
     ids: readonly number[] = [],
     options: AdminOptions = {},
@@ -140,12 +140,12 @@ export class AdminClient {
     return reply.shards.map(shardStatusOf).sort((a, b) => a.record.id - b.record.id);
   }
 
-  /** Hands a shard over to another copy: to node `to`, or to the best in-sync copy. */
+  /** Starts a planned failover of a shard to node `to`, or to the best in-sync replica. */
   async failover(
     change: {
       readonly shard: number;
       readonly to?: string | undefined;
-      /** Not supported: the cluster refuses it. */
+      /** Not supported: the cluster rejects it. */
       readonly force?: boolean | undefined;
       readonly reason?: string | undefined;
     },
@@ -155,7 +155,7 @@ export class AdminClient {
     return this.#change(admin.failoverShard, { shard, to, force, reason }, options);
   }
 
-  /** Moves one copy of a shard, by default the primary's, to another node. */
+  /** Starts moving one replica of a shard (default: the primary) to node `to`. */
   async moveShard(
     move: {
       readonly shard: number;
@@ -169,7 +169,7 @@ export class AdminClient {
     return this.#change(admin.moveShard, { shard, from, to, reason }, options);
   }
 
-  /** Splits a shard in two, in the middle or before slot `at`. Returns the operation's id. */
+  /** Starts splitting a shard before slot `at` (default: the middle). `id` is the operation. */
   async splitShard(
     split: {
       readonly shard: number;
@@ -184,8 +184,8 @@ export class AdminClient {
   }
 
   /**
-   * Begins to make one shard of two with adjacent slots; `id` of the result is the operation. The
-   * lower of their ids stays, and the cluster's last shard gets the other one.
+   * Starts merging two shards with adjacent slots; the result's `id` is the operation. The merged
+   * shard keeps the lower id, and the cluster's last shard takes over the higher one.
    */
   async mergeShards(
     merge: { readonly shard: number; readonly other: number; readonly reason?: string | undefined },
@@ -195,7 +195,7 @@ export class AdminClient {
     return this.#change(admin.mergeShards, { shard, other, reason }, options);
   }
 
-  /** Drains a node (an operation, whose id is returned), reactivates it, or removes it for good. */
+  /** Drains a node (the result's `id` is the operation), reactivates it, or removes it for ever. */
   async setNodeState(
     change: {
       readonly node: string;
@@ -209,7 +209,7 @@ export class AdminClient {
     return this.#change(admin.setNodeState, { node, state, reason }, options);
   }
 
-  /** The moves that `rebalance` would make now. With `onto`, only this node is given shards. */
+  /** Previews the moves of {@link rebalance}. With `onto`, only that node receives shards. */
   async planRebalance(
     plan: { readonly onto?: string | undefined } = {},
     options: AdminOptions = {},
@@ -219,7 +219,7 @@ export class AdminClient {
     );
   }
 
-  /** Starts the moves that give every node its share, as one operation. */
+  /** Starts one operation that spreads the shards over the nodes in proportion to their memory. */
   async rebalance(
     change: { readonly onto?: string | undefined; readonly reason?: string | undefined } = {},
     options: AdminOptions = {},
@@ -228,7 +228,7 @@ export class AdminClient {
     return this.#change(admin.rebalance, { onto, reason }, options);
   }
 
-  /** Running operations by id; with `ended` also finished ones, or only those in `ids`. */
+  /** Lists running operations by id. `ended` includes finished ones; `ids` selects some. */
   async operations(
     wanted: {
       readonly ended?: boolean | undefined;
@@ -241,7 +241,7 @@ export class AdminClient {
     return reply.operations.map(operationViewOf);
   }
 
-  /** Cancels an operation. The parts that are already done stay as they are. */
+  /** Cancels an operation. Completed parts are not rolled back. */
   async cancelOperation(
     change: { readonly id: number; readonly reason?: string | undefined },
     options: AdminOptions = {},
@@ -253,20 +253,23 @@ export class AdminClient {
     );
   }
 
-  /** All namespaces, by name. */
+  /** Lists all namespaces, sorted by name. */
   async namespaces(options: AdminOptions = {}): Promise<readonly NamespaceView[]> {
     const reply = await this.#ask(admin.listNamespaces, {}, options);
     return reply.namespaces.map(namespaceViewOf).sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
-  /** One namespace. @throws {CacheError} UNKNOWN_NAMESPACE when there is none of this name */
+  /**
+   * Returns a namespace and its settings.
+   * @throws {CacheError} UNKNOWN_NAMESPACE if it does not exist
+   */
   async namespace(name: string, options: AdminOptions = {}): Promise<NamespaceView> {
     return namespaceViewOf(await this.#ask(admin.getNamespace, { name }, options));
   }
 
   /**
-   * The sizes of namespaces, and their counters since their nodes started.
-   * @throws {CacheError} UNKNOWN_NAMESPACE when there is none of this name
+   * Returns the sizes of namespaces (default: all) and their counters since node start.
+   * @throws {CacheError} UNKNOWN_NAMESPACE if `name` does not exist
    */
   async namespaceStats(
     question: { readonly name?: string | undefined; readonly byShard?: boolean | undefined } = {},
@@ -279,13 +282,13 @@ export class AdminClient {
     return { stats, silentNodes: reply.silentNodes, regions };
   }
 
-  /** The keys that make up a large part of what their nodes can do, the heaviest first. */
+  /** Lists hot keys, which take a large share of their node's capacity, heaviest first. */
   async hotKeys(options: AdminOptions = {}): Promise<HotKeysReport> {
     const { keys, silentNodes } = await this.#ask(admin.listHotKeys, {}, options);
     return { keys: keys.map(hotKeyViewOf), silentNodes };
   }
 
-  /** Creates a namespace. `config` maps API field names to text, such as `max_bytes: "64mb"`. */
+  /** Creates a namespace. `config` maps setting names to strings, such as `max_bytes: "64mb"`. */
   async createNamespace(
     name: string,
     config: Readonly<Record<string, string>>,
@@ -295,7 +298,7 @@ export class AdminClient {
     return this.#change(admin.createNamespace, request, options);
   }
 
-  /** Changes only the named fields of a namespace's config. */
+  /** Updates the named settings of a namespace; `expectVersion` makes it a compare-and-set. */
   async setNamespace(
     name: string,
     config: Readonly<Record<string, string>>,
@@ -307,10 +310,10 @@ export class AdminClient {
   }
 
   /**
-   * Drops all items of a namespace, and resolves when they are gone everywhere.
-   * @param options with `wait: false` it resolves once the flush is decided. Each shard drops its
-   * items a moment later, including those written in the meantime.
-   * @throws {CacheError} INDETERMINATE when the flush is decided, but some shard has not done it in
+   * Removes all items of a namespace, and resolves when every shard has done so.
+   * @param options with `wait: false`, resolves once the flush is committed. Each shard removes its
+   * items shortly afterwards, including those written in between.
+   * @throws {CacheError} INDETERMINATE if the flush is committed but a shard does not finish in
    * time
    */
   flushNamespace(name: string, options?: AdminOptions): Promise<ChangeView>;
@@ -331,7 +334,7 @@ export class AdminClient {
       await this.waitEffective(name, change.index, { ...options, timeoutMs });
     } catch (error) {
       if (!(error instanceof CacheError) || error.code !== "DEADLINE_EXCEEDED") throw error;
-      const text = `${name} is being flushed, but not every shard has done it yet`;
+      const text = `timed out waiting for all shards to flush ${name}; the flush continues`;
       throw new CacheError("INDETERMINATE", text, { cause: error });
     }
     return change;
@@ -343,12 +346,12 @@ export class AdminClient {
   }
 
   /**
-   * Resolves once every shard's primary runs at least this version of the namespace's config.
-   * @throws {CacheError} DEADLINE_EXCEEDED when that takes longer than the time-out
+   * Resolves once every primary has applied at least this version of the namespace's settings.
+   * @throws {CacheError} DEADLINE_EXCEEDED on timeout
    */
   async waitEffective(name: string, version: number, options: AdminOptions = {}): Promise<void> {
     checkArrival(admin.waitEffective, { name, version });
-    const late = `not every shard runs version ${version} of ${name} yet`;
+    const late = `timed out waiting for all shards to apply version ${version} of ${name}`;
     try {
       await this.#repeat({ options, tryMs: waitTryMs }, async (address, timeoutMs) => {
         const target = { pool: this.#parts.pool, address, timeoutMs, signal: options.signal };
@@ -361,16 +364,16 @@ export class AdminClient {
     }
   }
 
-  /** The newest `limit` entries of the history, oldest first. 0 returns all that are kept. */
+  /** Lists the newest `limit` entries of the cluster history, oldest first. 0 returns all. */
   async history(limit = 0, options: AdminOptions = {}): Promise<readonly HistoryView[]> {
     const reply = await this.#ask(admin.listHistory, { limit }, options);
     return reply.rows.map(historyViewOf);
   }
 
   /**
-   * Which copies and near caches have applied an invalidation so far.
-   * @param id the id in its receipt
-   * @throws {CacheError} NOT_FOUND when its node has forgotten it or is gone
+   * Reports which replicas and near caches have applied an invalidation so far.
+   * @param id the `id` of its receipt
+   * @throws {CacheError} NOT_FOUND if the issuing node is gone or no longer has the record
    */
   async traceInvalidation(id: string, options: AdminOptions = {}): Promise<InvalidationTrace> {
     return invalidationTraceOf(
@@ -378,16 +381,16 @@ export class AdminClient {
     );
   }
 
-  /** The workers of origins, by name. */
+  /** Lists the connected origin workers, sorted by name. */
   async originWorkers(options: AdminOptions = {}): Promise<readonly OriginWorkerView[]> {
     const { workers } = await this.#ask(origins.listWorkers, {}, options);
     return workers.map(originWorkerViewOf).sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
   /**
-   * Lets a worker compare up to `sample` cached items of a namespace with the origin. An item that
-   * is wrong at first gets a few seconds, since an invalidation may be on its way.
-   * @throws {CacheError} ORIGIN_FAILED when no worker knows the namespace
+   * Has a worker compare up to `sample` cached items with the origin database. A differing item is
+   * checked again for a few seconds, since an invalidation may be in flight.
+   * @throws {CacheError} ORIGIN_FAILED if no worker serves the namespace
    */
   async inspectOrigin(
     namespace: string,
@@ -404,8 +407,8 @@ export class AdminClient {
   }
 
   /**
-   * Changes that the origin of a namespace with `write_policy=write_behind` has refused for good.
-   * The cache keeps them, and answers with them.
+   * Lists the write-behind changes that the origin rejected permanently. The cache keeps these
+   * items and continues to serve them.
    */
   async failedWrites(
     namespace: string,
@@ -415,9 +418,9 @@ export class AdminClient {
   }
 
   /**
-   * Sends such changes to the origin again, or gives them up: then the cache removes the items, and
-   * the origin keeps its rows. Returns them as they were before.
-   * @param settled `keys`: only these; default: all
+   * Retries or drops failed write-behind changes, and returns their previous state. Dropping
+   * removes the cached items and leaves the origin's rows unchanged.
+   * @param settled `keys` selects the items. Default: all
    */
   async settleFailedWrites(
     namespace: string,
@@ -428,14 +431,14 @@ export class AdminClient {
     const request = { namespace, keys: keys.map(utf8), drop: action === "drop" };
     checkArrival(origins.settleFailed, { namespace, drop: request.drop });
     const { pool } = this.#parts;
-    // Never two nodes at once: the second would find nothing any more.
+    // Not hedged: a second node would find nothing left to settle.
     return this.#repeat({ options, tryMs: changeTryMs }, (address, timeoutMs) => {
       const target = { pool, address, timeoutMs, signal: options.signal };
       return callUnary(origins.settleFailed, request, target).then(failedItemViewsOf);
     });
   }
 
-  /** Up to `count` keys of live items, picked at random from all shards. */
+  /** Returns up to `count` keys of live items, sampled at random from all shards. */
   async sampleKeys(
     namespace: string,
     count: number,
@@ -444,15 +447,15 @@ export class AdminClient {
     return (await this.#ask(origins.sampleKeys, { namespace, count }, options)).keys;
   }
 
-  /** The writes that failovers may have lost. */
+  /** Lists the failovers that may have lost writes. */
   async losses(options: AdminOptions = {}): Promise<readonly LossView[]> {
     const reply = await this.#ask(admin.listLosses, {}, options);
     return reply.losses.map(lossViewOf);
   }
 
   /**
-   * Changes the voters of the control plane, or moves its leadership (with `lead`, the other fields
-   * are ignored). Resolves when the change is in the leader's log; `raftStatus` shows when it has
+   * Adds or removes Raft voters, or transfers leadership to `lead` (the other fields are then
+   * ignored). Resolves when the change is in the leader's log; {@link raftStatus} shows when it has
    * taken effect.
    */
   async changeVoters(
@@ -474,19 +477,19 @@ export class AdminClient {
     });
   }
 
-  /** The cluster-wide settings, and the cluster version. */
+  /** Returns the cluster-wide settings and the cluster version. */
   async cluster(options: AdminOptions = {}): Promise<ClusterSettingsView> {
     return clusterSettingsOf(await this.#ask(admin.getCluster, {}, options));
   }
 
-  /** The regions of the nodes, and what the cluster does when one is lost. */
+  /** Lists the regions and the settings for region failover. */
   async regions(options: AdminOptions = {}): Promise<RegionsView> {
     return regionsOf(await this.#ask(admin.listRegions, {}, options));
   }
 
   /**
-   * Changes settings, named as in `lease: "2s"`, `copies: "3"`, `auto_upgrade: "off"`; or, for a
-   * cluster that spans regions, `home: "eu"`, `survive: "region"`.
+   * Updates cluster settings, such as `lease: "2s"`, `copies: "3"` (the replication factor) or
+   * `auto_upgrade: "off"`; in a multi-region cluster also `home: "eu"` or `survive: "region"`.
    */
   async setCluster(
     settings: Readonly<Record<string, string>>,
@@ -497,9 +500,8 @@ export class AdminClient {
   }
 
   /**
-   * Raises the cluster version by one.
-   * @throws {CacheError} CONFLICT when a node does not support the next version, or there is none
-   * yet
+   * Raises the cluster version by one, which completes a rolling upgrade.
+   * @throws {CacheError} CONFLICT if there is no next version, or a node does not support it
    */
   async upgradeCluster(
     change: { readonly reason?: string | undefined } = {},
@@ -508,12 +510,12 @@ export class AdminClient {
     return this.#change(admin.upgradeCluster, { reason: change.reason ?? "" }, options);
   }
 
-  /** The control state as a file for `cachectl raft recover`: policies and epochs, no items. */
+  /** Returns a backup of the control state for `cachectl raft recover`. It contains no items. */
   async backUpCluster(options: AdminOptions = {}): Promise<Uint8Array> {
     return (await this.#ask(admin.backUpCluster, {}, options)).content;
   }
 
-  /** The Raft status of the node at this address. */
+  /** Returns the Raft status of the node at this address. */
   async raftStatus(address: string, options: AdminOptions = {}): Promise<RaftView> {
     const { pool, settings } = this.#parts;
     const timeoutMs = waitOf(options, settings);
@@ -522,9 +524,8 @@ export class AdminClient {
   }
 
   /**
-   * Lets the node at this address read its configuration again. Returns the names of changed
-   * fields.
-   * @throws {CacheError} INVALID_ARGUMENT when the configuration has a mistake; nothing changes
+   * Makes the node at this address reload its configuration. Returns the changed fields.
+   * @throws {CacheError} INVALID_ARGUMENT if the configuration is invalid; nothing changes then
    */
   async reloadNode(
     address: string,
@@ -537,7 +538,7 @@ export class AdminClient {
     return { inEffect, needRestart };
   }
 
-  /** Asks the nodes in turn and returns the first good answer. */
+  /** Queries the nodes in turn and returns the first successful response. */
   async #ask<Request extends object, Reply extends object>(
     method: UnaryMethod<Request, Reply>,
     request: Request,
@@ -582,9 +583,9 @@ export class AdminClient {
   }
 
   /**
-   * How far the log is, and where to begin with a change: at the leader if it answers, since others
-   * would ask it anyway. Only a node that has answered just now will do: one that hangs would leave
-   * the outcome unknown, even if all others refuse the change.
+   * Finds the current log index and the node to send a change to first, preferably the leader. The
+   * node must have just responded: one that hangs would leave the outcome unknown, even if all
+   * others reject the change.
    */
   async #basis(options: AdminOptions): Promise<Basis> {
     const { router, settings } = this.#parts;
@@ -603,7 +604,7 @@ export class AdminClient {
     }
   }
 
-  /** The addresses of nodes that do not answer at present; none if nobody can tell. */
+  /** The addresses of unresponsive nodes; empty if the status is unavailable. */
   async #silent(options: AdminOptions): Promise<readonly string[]> {
     try {
       const { nodes } = await this.status(options);
@@ -629,7 +630,7 @@ export class AdminClient {
     );
   }
 
-  /** Tries one node after the other until one succeeds, one refuses for good, or time is up. */
+  /** Tries the nodes in turn until success, a permanent error, or the deadline. */
   async #repeat<Result>(
     how: {
       readonly options: AdminOptions;
@@ -680,7 +681,7 @@ function waitOf(options: AdminOptions, settings: AdminParts["settings"]): number
   return Math.min(timeoutOf(options) ?? settings.timeoutMs, timeoutMsMax);
 }
 
-/** Whether to retry. A CONFLICT that a node answered is for an operator to resolve. */
+/** Whether to retry. A CONFLICT returned by a node is for an operator to resolve. */
 function repeatable(error: CacheError): boolean {
   if (!error.retryable) return false;
   return error.code !== "CONFLICT" || failureOf(error) === undefined;
@@ -689,6 +690,6 @@ function repeatable(error: CacheError): boolean {
 /** INDETERMINATE once any attempt may have taken effect; otherwise the last error. */
 function final(error: CacheError, uncertain: boolean): CacheError {
   if (!uncertain || error.outcome === "indeterminate") return error;
-  const text = `the change may or may not have been made: ${error.message}`;
+  const text = `the change may or may not have been applied: ${error.message}`;
   return new CacheError("INDETERMINATE", text, { cause: error, details: error.details });
 }

@@ -1,17 +1,18 @@
-// The options that all requests of the operators' client share.
+// The options shared by all requests of the admin client.
 
 import type { AsOf } from "./admin-view.js";
 
 /** Options of admin requests. */
 export type AdminOptions = {
-  /** Milliseconds for the whole request, retries included. Default: the client's `timeoutMs`. */
+  /** Timeout in milliseconds, including retries. Default: the client's `timeoutMs`. */
   readonly timeoutMs?: number | undefined;
+  /** Aborts the request. A change may or may not have been applied. */
   readonly signal?: AbortSignal | undefined;
   /**
-   * Changes only: identifies the change, so that a repetition has no second effect. Must be random
-   * and unique. Default: a new id.
+   * For changes: an idempotency key, so that a repeated change has no second effect. Must be random
+   * and unique. Default: a new random id.
    */
   readonly requestId?: string | undefined;
-  /** Questions only: called with how current the answer is, if the answering node says so. */
+  /** For queries: receives the freshness of the response, if the node reports it. */
   readonly onAnswer?: ((asOf: AsOf) => void) | undefined;
 };

@@ -1,5 +1,5 @@
-// The operators' view as plain values: the admin API's messages with words instead of the wire's
-// numbers, and without its defaults.
+// Result types of the admin API for nodes, shards, namespaces, history and Raft, and their
+// conversion from protobuf messages to plain objects.
 
 import type { cache } from "../../gen/messages.js";
 import { CacheError } from "../../model/cache-error.js";
@@ -15,132 +15,156 @@ import {
 import type { ShardView } from "../map/shard-view.js";
 import { nodeStateOf, shardViewOf } from "../map/wire-records.js";
 
+/** A node's role in the Raft group. Learners replicate the log but do not vote. */
 export type RaftRole = "leader" | "follower" | "candidate" | "learner" | "unknown";
 
-/** How current an answer is. Every node answers operators, even without a leader. */
+/** The freshness of an admin response. Nodes respond even without a Raft leader. */
 export type AsOf = {
-  /** The node that answered. */
+  /** The id of the responding node. */
   readonly node: string;
-  /** Whether the leader confirmed the answer. If not, it may be outdated. */
+  /** Whether the Raft leader confirmed the response. If not, it may be stale. */
   readonly confirmed: boolean;
-  /** For how many milliseconds that node has known no leader. 0 = it knows one. */
+  /** Milliseconds since that node last knew a leader; 0 if it knows one. */
   readonly leaderlessMs: number;
 };
 
+/** The status of a node. */
 export type NodeView = {
   readonly id: string;
-  /** "host:port". */
+  /** The advertised gRPC address, "host:port". */
   readonly address: string;
+  /** The HTTP address, "host:port"; empty if the node has no HTTP listener. */
   readonly httpAddress: string;
-  /** null for a node that is not alive. */
+  /** The process id; null if the node is down. */
   readonly pid: number | null;
   readonly region: string;
   readonly zone: string;
+  /** The node's membership state. */
   readonly state: NodeState;
+  /** Identifies the node's current process: the Raft index of its registration. */
   readonly incarnation: number;
   readonly raftRole: RaftRole;
-  /** Shards of which it is the primary, and shards of which it is a backup. */
+  /** The number of shards whose primary is on this node. */
   readonly primaries: number;
+  /** The number of shards with a backup replica on this node. */
   readonly backups: number;
+  /** The memory available for items, in bytes. */
   readonly memoryBytes: number;
-  /** How many of its primaries it serves now. null when it does not report this. */
+  /** How many of its primaries hold a lease now; null if the node does not report it. */
   readonly serving: number | null;
 };
 
+/** An overview of the cluster's health. */
 export type ClusterStatus = VersionView & {
   readonly clusterId: string;
-  /** null while the answering node does not know the leader. */
+  /** The id of the Raft leader; null if the responding node knows none. */
   readonly leader: string | null;
+  /** The current Raft term. */
   readonly term: number;
+  /** The Raft index of the last change to the shard map. */
   readonly mapVersion: number;
+  /** The last Raft index that the responding node has applied. */
   readonly appliedIndex: number;
-  /** Sorted by id. */
+  /** All nodes, sorted by id. */
   readonly nodes: readonly NodeView[];
   readonly shards: {
     readonly total: number;
     /** Shards whose primary holds a confirmed lease now. */
     readonly serving: number;
-    /** Shards with fewer in-sync copies than configured, or than there are nodes to hold them. */
+    /** Shards with fewer in-sync replicas than `copies`, or than the nodes could hold. */
     readonly underReplicated: number;
-    /** Shards that refuse in-sync writes, since only one region has their copies. */
+    /** Shards that reject `insync` writes because only one region has in-sync replicas. */
     readonly refusing: number;
-    /** The ids of the shards that are not served. Empty from nodes of version 0.1. */
+    /** The ids of the unavailable shards. Nodes of version 0.1 report none. */
     readonly unserved: readonly number[];
-    /** The ids of the under-replicated shards. Empty from nodes of version 0.1. */
+    /** The ids of the under-replicated shards. Nodes of version 0.1 report none. */
     readonly shortOfCopies: readonly number[];
   };
-  /** Voters of the control plane with another data directory than the one that votes. */
+  /** Raft voters that cannot vote because their data directory was replaced. */
   readonly lostVotes: readonly string[];
-  /** Who votes in the control plane, and who of them does not answer. Empty from older nodes. */
+  /** The ids of the Raft voters. Older nodes report none. */
   readonly voters: readonly string[];
+  /** The ids of the voters that do not respond. */
   readonly silentVoters: readonly string[];
-  /** The setting `copies`; there may be fewer nodes. null from older nodes. */
+  /**
+   * The replication factor, including the primary; may exceed the node count. Older nodes: null.
+   */
   readonly copies: number | null;
-  /** null without a home region. */
+  /** The multi-region settings; null without a home region. */
   readonly regions: RegionSettingsView | null;
-  /** undefined from nodes of version 0.1. */
+  /** The freshness of this status; undefined from nodes of version 0.1. */
   readonly asOf: AsOf | undefined;
-  /** The node that answered. */
+  /** The id of the responding node. */
   readonly answeredBy: string;
 };
 
 /** A shard and its state. */
 export type ShardStatus = {
   readonly record: ShardView;
-  /** According to its record: `serving`, `handing-over`, `failing-over` or `no-primary`. */
+  /** `serving`, `handing-over`, `failing-over` or `no-primary`, according to the shard map. */
   readonly state: string;
 };
 
+/** A namespace and its settings. */
 export type NamespaceView = {
   readonly name: string;
+  /** The Raft index of the last change to the namespace. */
   readonly configVersion: number;
+  /** Starts at 1 and increases with every flush. */
   readonly generation: number;
-  /** The newest version that every shard's primary runs. */
+  /** The newest `configVersion` that the primary of every shard has applied. */
   readonly effectiveVersion: number;
   readonly config: NamespaceConfig;
-  /** Whether `readMode` was set when it had no effect, and has none until it is set again. */
+  /** Whether `readMode` was set before it was supported. Set it again to activate it. */
   readonly readModeWaits: boolean;
 };
 
-/** One entry of the history. */
+/** One entry of the cluster history, such as a failover. */
 export type HistoryView = {
+  /** The Raft index of the entry. */
   readonly index: number;
-  /** The leader's wall clock in milliseconds. Only for people to read. */
+  /** The leader's Unix time in milliseconds. For display only. */
   readonly time: number;
   readonly kind: string;
   readonly shards: readonly number[];
   readonly from: string;
   readonly to: string;
   readonly reason: string;
-  /** The user who asked for it; empty = the cluster itself, or a caller without credentials. */
+  /** The requesting user; empty for automatic changes and unauthenticated callers. */
   readonly by: string;
 };
 
-/** The writes that a failover may have lost. */
+/** A failover and the writes that it may have lost. */
 export type LossView = {
   readonly shard: number;
+  /** The shard's epoch before the failover; `toEpoch` is the one after it. */
   readonly fromEpoch: number;
   readonly toEpoch: number;
+  /** Whether it is certain that nothing was lost. */
   readonly clean: boolean;
+  /** The number of lost records; "unknown" until the former primary returns with its data. */
   readonly lostCount: number | "unknown";
-  /** Whether the shard began empty, so that all its items are gone. */
+  /** Whether the shard restarted empty and lost all its items. */
   readonly isEmptied: boolean;
-  /** When the failover happened, by the leader's wall clock in milliseconds. null = forgotten. */
+  /** The leader's Unix time of the failover in milliseconds; null if no longer in the history. */
   readonly time: number | null;
 };
 
-/** A committed change. */
+/** The result of a committed admin change. */
 export type ChangeView = {
+  /** The Raft index of the change. */
   readonly index: number;
   /** Shards that were skipped because they had changed in the meantime. */
   readonly conflicts: readonly number[];
+  /** The id of the new operation or namespace; 0 if there is none. */
   readonly id: number;
 };
 
-/** How a Raft leader replicates to one other member. */
+/** The Raft leader's replication state for one other member. */
 export type RaftPeerView = {
   readonly node: string;
   readonly voter: boolean;
+  /** `probe`, `replicate` or `snapshot`. */
   readonly flow: string;
   readonly matchIndex: number;
   readonly nextIndex: number;
@@ -156,12 +180,14 @@ export type RaftView = {
   readonly commitIndex: number;
   readonly appliedIndex: number;
   readonly lastIndex: number;
+  /** The last index synced to disk. */
   readonly durableIndex: number;
   readonly snapshotIndex: number;
   readonly voters: readonly string[];
   readonly learners: readonly string[];
-  /** Only set on the leader. */
+  /** The replication state of the other members. Only the leader reports it. */
   readonly peers: readonly RaftPeerView[];
+  /** The hash of the control state at `appliedIndex`, in hexadecimal. */
   readonly stateHash: string;
 };
 
@@ -296,7 +322,7 @@ export function raftViewOf(reply: cache.v1.RaftStatusResponse): RaftView {
 function configOf(config: cache.v1.NamespaceConfig.$Properties): NamespaceConfig {
   const parsed = configFromMessage(config);
   if (parsed.ok) return parsed.config;
-  const text = `the cluster has a config unknown to this version: ${parsed.problems.join("; ")}`;
+  const text = `unsupported namespace settings: ${parsed.problems.join("; ")}; upgrade the client`;
   throw new CacheError("INTERNAL", text, { outcome: "refused" });
 }
 

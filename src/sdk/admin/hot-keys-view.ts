@@ -1,34 +1,37 @@
-// Hot keys, as operators see them.
+// Result types of the admin API's hot key report.
 
 import type { cache } from "../../gen/messages.js";
 
-/** A key that makes up a large part of a node's work. Rates are those of the last full second. */
+/** A key that takes a large share of a node's capacity. Rates cover the last full second. */
 export type HotKeyView = {
   readonly namespace: string;
   readonly key: Uint8Array;
   readonly shard: number;
   readonly node: string;
   /**
-   * The key's requests as a part of what the node can do. It counts reads that near caches
-   * answered, so it may exceed 1.
+   * The key's requests as a fraction of the node's capacity. Includes reads served by near caches,
+   * so it may exceed 1.
    */
   readonly weight: number;
-  /** Reads per second that the node answered, and that clients answered from near caches. */
+  /** Reads per second served by the node. */
   readonly reads: number;
+  /** Reads per second that clients served from their near caches. */
   readonly nearReads: number;
+  /** Writes per second. */
   readonly writes: number;
-  /** Bytes per second of values read and written at the node. */
+  /** Value bytes per second read and written at the node. */
   readonly bytes: number;
-  /** Milliseconds since it became hot. */
+  /** Milliseconds since the key became hot. */
   readonly sinceMs: number;
-  /** Whether clients may keep it near. If not, it is written too often. */
+  /** Whether clients may cache the key locally; false if it is written too often. */
   readonly keptNear: boolean;
 };
 
+/** The result of `admin.hotKeys`. */
 export type HotKeysReport = {
-  /** The heaviest first. A key that several nodes answer has a row for each. */
+  /** Heaviest first. A key served by several nodes has one entry per node. */
   readonly keys: readonly HotKeyView[];
-  /** Nodes that did not answer. Their keys are missing here. */
+  /** Nodes that did not respond. Their keys are missing from the report. */
   readonly silentNodes: readonly string[];
 };
 

@@ -1,4 +1,5 @@
-// What fills the memory, what more of it would bring, and moves of it between namespaces.
+// The admin client for memory: usage reports, estimated hit ratios at other sizes, and moving
+// memory between namespaces.
 
 import type { cache } from "../../gen/messages.js";
 import { adminServiceDefinition as admin } from "../../gen/services.js";
@@ -12,18 +13,20 @@ import type { AdminOptions } from "./admin-options.js";
 import type { ChangeView } from "./admin-view.js";
 import type { AdminCalls } from "./user-admin.js";
 
+/** Options of `admin.memory.report`. */
 export type MemoryOptions = AdminOptions & {
-  /** Only this namespace, with a larger sample of it. */
+  /** Reports only this namespace, from a larger sample. Default: all namespaces. */
   readonly namespace?: string | undefined;
-  /** With a namespace: only the contents of the keys that begin so. */
+  /** With `namespace`: analyzes only the keys with this prefix (at most 128 bytes). */
   readonly prefix?: string | Uint8Array | undefined;
 };
 
-/** Milliseconds for a report by default. Nodes take their samples between requests. */
+/** The default timeout of a report in milliseconds. Nodes sample between other requests. */
 const reportMs = 20_000;
-/** Milliseconds of silence after which another node is asked as well, and does the work again. */
+/** Milliseconds without a response after which another node is asked to do the same work. */
 const hedgeMs = 3000;
 
+/** Memory reports and budgets, available as `client.admin.memory`. */
 export class MemoryAdmin {
   readonly #calls: AdminCalls;
 
@@ -33,8 +36,9 @@ export class MemoryAdmin {
   }
 
   /**
-   * The contents and the curve of each namespace, and the moves that would save loads.
-   * @throws {CacheError} OVERLOADED after many different questions within minutes
+   * Reports each namespace's contents and hit ratio curve, and recommends memory moves that would
+   * reduce misses. The default timeout is 20 seconds.
+   * @throws {CacheError} OVERLOADED after many different reports within a few minutes
    */
   async report(options: MemoryOptions = {}): Promise<MemoryReport> {
     const { namespace: name = "", prefix = "", timeoutMs = reportMs } = options;
@@ -56,9 +60,9 @@ export class MemoryAdmin {
   }
 
   /**
-   * Lowers `max_bytes` of one namespace and raises that of another, in one step.
-   * @throws {CacheError} INVALID_ARGUMENT when `from` has too little, or items that may be the only
-   * copy
+   * Atomically moves `bytes` of `max_bytes` from one namespace to another.
+   * @throws {CacheError} INVALID_ARGUMENT if `from` is too small, or may hold data that exists only
+   * in the cache
    */
   move(
     { from, to, bytes }: { readonly from: string; readonly to: string; readonly bytes: number },

@@ -1,19 +1,22 @@
-// The contents and counters of namespaces, as operators see them.
+// Result types of the admin API's namespace and region statistics.
 
 import type { cache } from "../../gen/messages.js";
 
-/** The size of a namespace, and its counters since its nodes started. */
+/** The size of a namespace, and its counters since node start. */
 export type NamespaceStatsView = {
   readonly namespace: string;
-  /** null in the sums over all shards. */
+  /** The shard id; null in the total over all shards. */
   readonly shard: number | null;
   readonly items: number;
-  /** The memory that the items take, and its limit. */
+  /** The memory used by the items, in bytes. */
   readonly bytes: number;
+  /** The memory limit, in bytes. */
   readonly budgetBytes: number;
   readonly hits: number;
   readonly misses: number;
+  /** Reads that returned a stale value. */
   readonly stale: number;
+  /** Reads that found a cached "not found" result. */
   readonly negative: number;
   /** hits / (hits + misses). null before the first read. */
   readonly hitRatio: number | null;
@@ -21,32 +24,34 @@ export type NamespaceStatsView = {
   readonly evictions: {
     readonly maxBytes: number;
     readonly maxItems: number;
+    /** Items evicted because the budget was reduced. */
     readonly shrunk: number;
-    /** Items that had already expired or been invalidated. */
+    /** Items that had already expired or been invalidated when they were evicted. */
     readonly dead: number;
   };
-  /** Mean milliseconds from write to eviction of live items; null when none was evicted. */
+  /** The mean age of evicted live items in milliseconds; null if none was evicted. */
   readonly evictionAgeMs: number | null;
   readonly expirations: number;
   readonly invalidations: number;
 };
 
+/** The result of `admin.namespaceStats`. */
 export type NamespaceStatsReport = {
-  /** By name and shard. The sum over a namespace comes before its shards. */
+  /** Sorted by namespace and shard. A namespace's total precedes its shards. */
   readonly stats: readonly NamespaceStatsView[];
-  /** Nodes that did not answer. Their items and counters are missing here. */
+  /** Nodes that did not respond. Their items and counters are missing from the report. */
   readonly silentNodes: readonly string[];
-  /** By name; empty in a cluster with one region. */
+  /** Sorted by name; empty in a single-region cluster. */
   readonly regions: readonly RegionStatsView[];
 };
 
-/** The counters of the nodes of a region since they started. */
+/** The counters of a region's nodes since node start. */
 export type RegionStatsView = {
   readonly region: string;
   readonly nodes: number;
-  /** Reads that a copy there answered instead of the primary. */
+  /** Reads served by non-primary replicas in this region. */
   readonly copyReads: number;
-  /** How old the copies there are at most; null = some copy cannot prove it, or there is none. */
+  /** The maximum replica lag in milliseconds; null if it is unknown or there is no replica. */
   readonly stalenessMs: number | null;
   /** Bytes sent to other regions. */
   readonly sentBytes: number;

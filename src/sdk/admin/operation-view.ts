@@ -1,54 +1,61 @@
-// Long-running operations and planned moves as operators see them, as plain values.
+// Result types of the admin API for long-running operations (move, split, merge, drain, rebalance)
+// and rebalance plans.
 
 import type { cache } from "../../gen/messages.js";
 
-/** The progress of an operation, as the nodes involved report it. */
+/** The progress of an operation, as reported by the nodes involved. */
 export type ProgressView = {
-  /** Finished moves, out of all moves of the operation. */
+  /** Completed moves, out of `movesTotal`. */
   readonly moves: number;
   readonly movesTotal: number;
-  /** Copied so far, out of all that is known to need copying. */
+  /** Items copied so far. The totals cover what is known to need copying. */
   readonly items: number;
   readonly itemsTotal: number;
   readonly bytes: number;
   readonly bytesTotal: number;
 };
 
+/** A long-running cluster operation. */
 export type OperationView = {
   readonly id: number;
   /** `hand-over`, `move`, `split`, `merge`, `drain` or `rebalance`. */
   readonly kind: string;
   /** null for operations on more than one shard. */
   readonly shard: number | null;
+  /** The id of the source node, if any. */
   readonly from: string | null;
+  /** The id of the target node, if any. */
   readonly to: string | null;
   /** The node being drained. */
   readonly node: string | null;
   /** For a split: the first slot of the new shard, and the new shard's id once it exists. */
   readonly at: number | null;
   readonly into: number | null;
-  /** Only for a merge: the shard that is taken in, and the former id of the one that got its id. */
+  /**
+   * For a merge: the absorbed shard. `renumbered` is the former id of the shard that took its id.
+   */
   readonly other?: number;
   readonly renumbered?: number | null;
   /** The drain, rebalance or merge that this operation belongs to. */
   readonly parent: number | null;
   /** `queued`, `moving` or `releasing`, and finally `done`, `aborted` or `superseded`. */
   readonly phase: string;
-  /** The current step, in words. */
+  /** A description of the current stage, such as `copying`. */
   readonly step: string;
   readonly reason: string;
-  /** Why it did not end as requested. Empty when it did, or is still running. */
+  /** Why the operation did not complete. Empty if it completed or is still running. */
   readonly outcome: string;
+  /** Whether the operation is still running. */
   readonly underWay: boolean;
   readonly progress: ProgressView;
 };
 
-/** One move of a plan. */
+/** One move of a rebalance plan. */
 export type PlannedMoveView = {
   readonly shard: number;
   readonly from: string;
   readonly to: string;
-  /** `copy`, or `role` when only the primary's role moves. */
+  /** `copy` if a replica moves, or `role` if only the primary role does. */
   readonly what: string;
   readonly items: number;
   readonly bytes: number;
@@ -57,6 +64,7 @@ export type PlannedMoveView = {
 /** The plan of a rebalance. */
 export type RebalanceView = {
   readonly moves: readonly PlannedMoveView[];
+  /** Each node's number of replicas and primaries before and after the moves. */
   readonly nodes: readonly {
     readonly node: string;
     readonly copies: readonly [before: number, after: number];

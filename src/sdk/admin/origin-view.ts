@@ -1,27 +1,33 @@
-// Workers of origins and their inspections, as operators see them.
+// Result types of the admin API for origin workers, which connect the cache to a database: worker
+// status, inspections, and failed write-behind changes.
 
 import type { cache } from "../../gen/messages.js";
 
-/** A worker between an origin and the cache. Its counters begin when it starts. */
+/** The status of an origin worker. Counters start at 0 when the worker starts. */
 export type OriginWorkerView = {
   readonly name: string;
-  /** starting, following, waiting, failing or serving. */
+  /** `starting`, `following`, `waiting`, `failing` or `serving`. */
   readonly state: string;
-  /** Why it last failed, while it does. */
+  /** The last error while the worker is failing; otherwise null. */
   readonly trouble: string | null;
-  /** Bytes of the database's log that it has read but not finished. */
+  /** CDC lag: bytes of the database's WAL that were read but not yet processed. */
   readonly lagBytes: number;
+  /** Row changes received. */
   readonly changes: number;
+  /** Keys and tags invalidated. */
   readonly invalidated: number;
   readonly loads: number;
   readonly writes: number;
   readonly failures: number;
-  /** Items that it compared with their rows, and those that stayed wrong. */
+  /** Items compared with their rows. */
   readonly inspected: number;
+  /** Compared items that still differed after allowing time for an invalidation. */
   readonly wrong: number;
+  /** Namespaces for which it serves read-through loads. */
   readonly loadsFor: readonly string[];
+  /** Namespaces for which it serves write-through writes. */
   readonly writesFor: readonly string[];
-  /** Namespaces with `write_policy=write_behind` that it can write. */
+  /** Namespaces for which it can flush write-behind changes. */
   readonly flushesFor: readonly string[];
 };
 
@@ -34,14 +40,15 @@ export function originWorkerViewOf(worker: cache.v1.OriginWorker): OriginWorkerV
   };
 }
 
-/** The result of an inspection. */
+/** The result of comparing cached items with the origin. */
 export type InspectionView = {
-  /** Items that were sampled, and those that could be compared with a row. */
+  /** Items sampled. */
   readonly sampled: number;
+  /** Sampled items that could be compared with a row. */
   readonly compared: number;
-  /** Items that still differed after the time that an invalidation may take. */
+  /** Items that still differed after allowing time for an invalidation. */
   readonly wrong: number;
-  /** Some of their keys. */
+  /** The keys of up to 20 of those items. */
   readonly wrongKeys: readonly string[];
 };
 
@@ -51,12 +58,12 @@ export function inspectionViewOf(inspection: cache.v1.Inspection): InspectionVie
   return { sampled, compared, wrong, wrongKeys: wrongKeys.map((key) => decoder.decode(key)) };
 }
 
-/** A change that an origin has refused for good (`write_policy=write_behind`). */
+/** A write-behind change that the origin rejected permanently. */
 export type FailedItemView = {
   readonly key: string;
-  /** What the origin said. */
+  /** The origin's error message. */
   readonly message: string;
-  /** Milliseconds since the first change that the origin lacks. */
+  /** Milliseconds since the oldest change that the origin has not received. */
   readonly ageMs: number;
 };
 

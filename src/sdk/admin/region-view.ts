@@ -1,25 +1,28 @@
-// Regions as operators see them.
+// Result types of the admin API's list of regions.
 
 import type { cache } from "../../gen/messages.js";
 import { type RegionSettingsView, regionSettingsOf } from "../map/cluster-view.js";
 import { type AsOf, asOfOf } from "./admin-view.js";
 
+/** A region, its nodes and its replicas. */
 export type RegionView = {
   readonly name: string;
   readonly nodes: readonly string[];
-  /** Those that answer now. */
+  /** The ids of the nodes that currently respond. */
   readonly answering: readonly string[];
-  /** Nodes that vote in the control plane. */
+  /** The ids of the Raft voters in this region. */
   readonly voters: readonly string[];
-  /** Of all its active nodes. */
+  /** The total memory of its active nodes, in bytes. */
   readonly memoryBytes: number;
-  /** Shards that are led from here, have an in-sync copy here, or are only followed. */
+  /** The number of shards whose primary is in this region. */
   readonly primaries: number;
+  /** The number of shards with an in-sync replica in this region. */
   readonly copies: number;
+  /** The number of shards with only read replicas in this region. */
   readonly followers: number;
 };
 
-/** All regions, the home region first. */
+/** The multi-region settings and all regions, the home region first. */
 export type RegionsView = RegionSettingsView & {
   readonly regions: readonly RegionView[];
   readonly asOf: AsOf | undefined;

@@ -1,4 +1,4 @@
-// The operators' client for users, their roles and tokens.
+// The admin client for users, role-based access control (RBAC) and tokens.
 
 import { createHash, randomBytes } from "node:crypto";
 import type { cache } from "../../gen/messages.js";
@@ -8,33 +8,35 @@ import type { UnaryMethod } from "../call/unary-call.js";
 import type { AdminOptions } from "./admin-options.js";
 import type { ChangeView } from "./admin-view.js";
 
-/** A role on some namespaces. */
+/** A role granted on a set of namespaces. */
 export type GrantView = {
   readonly role: Role;
-  /** A name, a beginning followed by `*`, or `*` alone: all namespaces and the cluster itself. */
+  /** A namespace name, a prefix followed by `*`, or `*` for all namespaces and the cluster. */
   readonly namespaces: string;
 };
 
-/** A token, without its secret part. */
+/** A token's metadata, without its secret. */
 export type TokenView = {
   readonly id: string;
-  /** Wall clock in milliseconds; undefined = it does not expire. */
+  /** Unix time in milliseconds; undefined if the token does not expire. */
   readonly expiresAt: number | undefined;
+  /** Unix time in milliseconds. */
   readonly createdAt: number;
 };
 
+/** A user with its roles and tokens. */
 export type UserView = {
   readonly name: string;
   readonly grants: readonly GrantView[];
   readonly tokens: readonly TokenView[];
-  /** Certificates issued before this time are refused: seconds since 1970. */
+  /** Client certificates issued before this Unix time, in seconds, are rejected. */
   readonly certificatesSince: number;
 };
 
-/** The token of one user. Nobody can show it again. */
+/** A newly created token. Its secret cannot be retrieved later. */
 export type NewToken = { readonly id: string; readonly token: string };
 
-/** How the operators' client asks and changes. */
+/** The admin client's functions for sending queries and changes. */
 export type AdminCalls = {
   readonly ask: <Request extends object, Reply extends object>(
     method: UnaryMethod<Request, Reply>,
@@ -49,7 +51,7 @@ export type AdminCalls = {
   ) => Promise<ChangeView>;
 };
 
-/** Users of a cluster. All of it needs the role `admin` on `*`. */
+/** Manages users, available as `client.admin.users`. Requires the `admin` role on `*`. */
 export class UserAdmin {
   readonly #parts: AdminCalls;
 
@@ -58,12 +60,13 @@ export class UserAdmin {
     this.#parts = parts;
   }
 
-  /** All users, by name. */
+  /** Lists all users, sorted by name. */
   async list(options: AdminOptions = {}): Promise<readonly UserView[]> {
     const reply = await this.#parts.ask(admin.listUsers, {}, options);
     return reply.users.map(userViewOf);
   }
 
+  /** Creates a user. The name has 1 to 64 characters from `a-z 0-9 . _ -`. */
   create(
     name: string,
     grants: readonly GrantView[] = [],
@@ -72,25 +75,26 @@ export class UserAdmin {
     return this.#parts.change(admin.createUser, { name, grants: grants.map(copied) }, options);
   }
 
+  /** Deletes a user with its roles and tokens. */
   delete(name: string, options: AdminOptions = {}): Promise<ChangeView> {
     return this.#parts.change(admin.deleteUser, { name }, options);
   }
 
-  /** Gives a user roles. */
+  /** Grants roles to a user. */
   grant(name: string, grants: readonly GrantView[], options: AdminOptions = {}) {
     const request = { name, add: grants.map(copied), remove: [] };
     return this.#parts.change(admin.changeGrants, request, options);
   }
 
-  /** Takes roles from a user. */
+  /** Removes roles from a user. */
   ungrant(name: string, grants: readonly GrantView[], options: AdminOptions = {}) {
     const request = { name, add: [], remove: grants.map(copied) };
     return this.#parts.change(admin.changeGrants, request, options);
   }
 
   /**
-   * Makes a token. It exists only in the result: the cluster gets and stores its hash.
-   * @param expiresAt wall clock in milliseconds. Default: it does not expire
+   * Creates a token for a user. Only the result contains it; the cluster receives its hash.
+   * @param expiresAt Unix time in milliseconds. Default: no expiry
    */
   async newToken(
     name: string,
@@ -104,12 +108,13 @@ export class UserAdmin {
     return { id, token };
   }
 
-  /** Refuses a user's tokens, or all certificates that it has by now, on every node. */
+  /** Revokes a user's tokens or client certificates on every node. */
   revoke(
     name: string,
     what: {
-      /** Ids of tokens, or all. */
+      /** The ids of the tokens to revoke, or "all". Default: none. */
       readonly tokens?: readonly string[] | "all" | undefined;
+      /** Revokes all certificates issued to the user so far. Default: false. */
       readonly certificates?: boolean | undefined;
     },
     options: AdminOptions = {},

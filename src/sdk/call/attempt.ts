@@ -1,4 +1,5 @@
-// One attempt of an operation at one node, shared by the operation and the node's stream.
+// One attempt to run an operation on one node. The operation and the node's request stream share
+// this record.
 
 import type { CacheError } from "../../model/cache-error.js";
 import type { TraceContext } from "../../model/trace-context.js";

@@ -1,5 +1,5 @@
-// Turns a failed call into an error. The node's own error comes in a trailer or in a batch result.
-// Without one, the transport's status says whether the request was ever sent.
+// Converts a failed call to a `CacheError`. A node's own error arrives in a trailer or batch
+// result; otherwise the transport status shows whether the request was ever sent.
 
 import { type ServiceError, status } from "@grpc/grpc-js";
 import { cache } from "../../gen/messages.js";
@@ -77,15 +77,15 @@ export function errorOfEnding(ending: Ending, address: string): CacheError {
   }
   switch (ending.code) {
     case status.OK:
-      return lostError(address, "the node ended it");
+      return lostError(address, "closed by the node");
     case status.UNAVAILABLE:
       return ending.isUnsent === true || neverSent(text)
         ? plain("NO_PRIMARY", "unreachable", `${address} cannot be reached: ${dialFailure(text)}`)
         : plain("INDETERMINATE", "dropped", `connection to ${address} was lost: ${text}`);
     case status.DEADLINE_EXCEEDED:
       return text.includes("Waiting for LB pick") || text.startsWith(unsentPrefix)
-        ? plain("DEADLINE_EXCEEDED", "silent", `${address} accepted no connection in time`)
-        : plain("INDETERMINATE", "silent", `${address} did not answer in time`);
+        ? plain("DEADLINE_EXCEEDED", "silent", `timed out connecting to ${address}`)
+        : plain("INDETERMINATE", "silent", `${address} did not respond in time`);
     case status.RESOURCE_EXHAUSTED:
       return /larger than max/.test(text)
         ? plain("ITEM_TOO_LARGE", "answered", text)
@@ -108,18 +108,22 @@ export function lostError(address: string, reason: string): CacheError {
 
 /** The request was never sent. */
 export function unsentError(address: string, reason: string): CacheError {
-  return plain("NO_PRIMARY", "unreachable", `${address} was not asked: ${reason}`);
+  return plain("NO_PRIMARY", "unreachable", `request not sent to ${address}: ${reason}`);
 }
 
 /** The client fails operations at once while no node answers. */
 export function outageError(): CacheError {
-  const text = "no node answers; the client goes on asking, and works again once one does";
+  const text = "no node responds; requests fail fast until the client reconnects automatically";
   return plain("NO_PRIMARY", "unreachable", text);
 }
 
 /** The deadline passed before the request could be sent. */
 export function belatedError(address: string): CacheError {
-  return plain("DEADLINE_EXCEEDED", "silent", `${address} did not take the request in time`);
+  return plain(
+    "DEADLINE_EXCEEDED",
+    "silent",
+    `timed out before the request could be sent to ${address}`,
+  );
 }
 
 export function silentError(message: string): CacheError {
@@ -128,12 +132,12 @@ export function silentError(message: string): CacheError {
 
 /** The caller aborted a running operation. */
 export function abortedError(signal: AbortSignal): CacheError {
-  return new CacheError("INDETERMINATE", "called off by the caller", { cause: signal.reason });
+  return new CacheError("INDETERMINATE", "aborted by the caller", { cause: signal.reason });
 }
 
 /** The caller had aborted the operation before it began. */
 export function unbegunError(signal: AbortSignal): CacheError {
-  const text = "called off by the caller before it began";
+  const text = "aborted by the caller before it was sent";
   return new CacheError("DEADLINE_EXCEEDED", text, { cause: signal.reason });
 }
 
@@ -142,8 +146,8 @@ export function unreadableError(error: unknown): CacheError {
   if (error instanceof CacheError) return error;
   const why = error instanceof Error ? error.message : String(error);
   return error instanceof FrameError
-    ? new CacheError("INTERNAL", `the answer cannot be read: ${why}`, { cause: error })
-    : new CacheError("INVALID_ARGUMENT", `the codec cannot read the value: ${why}`, {
+    ? new CacheError("INTERNAL", `cannot decode the response: ${why}`, { cause: error })
+    : new CacheError("INVALID_ARGUMENT", `the codec cannot decode the value: ${why}`, {
         cause: error,
       });
 }

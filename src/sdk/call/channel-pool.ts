@@ -1,6 +1,6 @@
-// One gRPC channel for each node, and the sockets of its request streams. The client itself decides
-// when to reconnect. grpc-js would retry twice a second for ever, and all clients would return to a
-// restarted node at the same time.
+// The connection pool: one gRPC channel per node, and the sockets of its request streams. It
+// manages reconnect backoff itself, because grpc-js would retry twice a second indefinitely and all
+// clients would reconnect to a restarted node at once.
 
 import { setMaxListeners } from "node:events";
 import { isIP } from "node:net";

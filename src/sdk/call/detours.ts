@@ -1,6 +1,5 @@
-// Ways round a dead link. The client may not reach a primary that another node still reaches: then
-// requests go to that node, which passes them on. Otherwise each of them would wait for the silent
-// primary first.
+// Routes around a partial network partition. If the client cannot reach a primary but another node
+// can, requests go through that node instead of each timing out at the primary first.
 
 export type DetourParts = {
   /** Monotonic milliseconds. */

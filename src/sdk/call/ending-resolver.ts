@@ -1,6 +1,6 @@
-// Makes the connections of a channel end with a signal. Closing a channel of grpc-js does not end a
-// connection that is still being made. The operating system tries an address that has vanished for
-// up to two minutes, and the process would live that long after its client was closed.
+// A gRPC name resolver that lets an AbortSignal cancel pending connections. Closing a grpc-js
+// channel does not, so a connect to a vanished address would keep the process alive for up to two
+// minutes after the client is closed.
 
 import { type ChannelOptions, experimental } from "@grpc/grpc-js";
 

@@ -1,4 +1,4 @@
-// The error that the caller gets when all attempts of an operation have failed.
+// Chooses the error to report when all attempts of an operation have failed.
 
 import { CacheError } from "../../model/cache-error.js";
 import { failureOf } from "./call-failure.js";
@@ -41,7 +41,7 @@ function errorOf(failure: CacheError, ended: EndedCourse): CacheError {
       // The caller ended it, not a call.
       return new CacheError("DEADLINE_EXCEEDED", failure.message, { cause: failure.cause });
     }
-    const text = `get had no answer in time: ${failure.message}${after}`;
+    const text = `get timed out: ${failure.message}${after}`;
     return new CacheError("DEADLINE_EXCEEDED", text, options);
   }
   const inDoubt = uncertain || failure.outcome === "indeterminate";
@@ -49,7 +49,7 @@ function errorOf(failure: CacheError, ended: EndedCourse): CacheError {
   const refused =
     refusal === undefined || refusal === failure
       ? ""
-      : `; another answered ${refusal.code}: ${refusal.message}`;
+      : `; another attempt returned ${refusal.code}: ${refusal.message}`;
   if (failure.outcome === "indeterminate") return renamed(failure, `${refused}${after}`);
   const text = `${kind} may or may not have taken effect: ${failure.message}${refused}${after}`;
   return new CacheError("INDETERMINATE", text, options);

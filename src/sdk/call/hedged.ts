@@ -1,5 +1,5 @@
-// Hedged requests for questions that any node can answer. The next address is asked as soon as one
-// fails or stays silent for a while. The first good answer wins.
+// Hedged requests for queries that any node can serve. The next address is tried as soon as one
+// fails or is slow, and the first successful response wins.
 
 import { CacheError } from "../../model/cache-error.js";
 import { dialHint } from "../../wire/dialing.js";
@@ -58,7 +58,7 @@ export function askAround<Reply>(
         },
       );
     };
-    if (waiting.length === 0) reject(new CacheError("NO_LEADER", "no address to ask"));
+    if (waiting.length === 0) reject(new CacheError("NO_LEADER", "no node address is known"));
     else next();
   });
 }

@@ -1,5 +1,5 @@
-// Which node of which cluster is at the other end of each connection. Every release reports both in
-// its topology. An identity is valid for one connection only: another process may accept the next.
+// Identifies the cluster and node behind each connection, from the topology response. An identity
+// holds for one connection only, since another process may accept the next.
 
 import { type Client, connectivityState, type ServiceError, status } from "@grpc/grpc-js";
 import { topologyServiceDefinition } from "../../gen/services.js";

@@ -1,6 +1,6 @@
-// A call's key and value as they go on the wire. They are encoded when the call is made, since the
-// caller may change its buffers afterwards, and every attempt copies them into its frame. Many
-// calls share one piece of memory, which is never written twice. Hot path: bench:sdk.
+// Encodes a call's key and value once, when the call is made, since the caller may reuse its
+// buffers. Each attempt copies the bytes into its frame. Many calls share one append-only slab.
+// Hot path: bench:sdk.
 
 import { viewOf } from "../../base/byte-ranges.js";
 import { emptyBytes } from "../../base/bytes.js";

@@ -1,5 +1,5 @@
-// Where an operation's next attempt goes: to a copy near by, round a dead link, into the client's
-// own region while that is cut off, or where the router says.
+// Chooses the destination of an operation's next attempt: a nearby replica, a detour around a
+// broken link, the client's own region during a partition, or the router's choice.
 
 import { epoch } from "../../model/ids.js";
 import type { FailedTry, Route, Router } from "../map/router.js";

@@ -1,6 +1,6 @@
-// The request stream to one node. It collects all operations of one event-loop turn into one frame,
-// and hands every answer to its attempt. A broken stream fails its attempts; the next attempt opens
-// a new one. Hot path: bench:sdk.
+// The multiplexed request stream to one node, with batching and backpressure. Operations of one
+// event loop turn share a frame, and responses are matched to attempts by tag. A broken stream
+// fails its attempts, and the next attempt reopens it. Hot path: bench:sdk.
 
 import { RingBuffer } from "../../base/ring-buffer.js";
 import { cache } from "../../gen/messages.js";
@@ -220,7 +220,10 @@ export class NodeStream {
       const leaves = isStuck && (owner.isOvertaken(attempt) || this.#probes-- > 0);
       if (now >= owner.deadline) owner.failed(attempt, belatedError(this.#address));
       else if (leaves) {
-        owner.failed(attempt, unsentError(this.#address, "it does not take what waits for it"));
+        owner.failed(
+          attempt,
+          unsentError(this.#address, "the node is not reading queued requests"),
+        );
       } else this.#backlog.push(attempt);
     }
   }
@@ -409,7 +412,7 @@ export class NodeStream {
         else reader.skip(key, limit);
       }
     } catch (error) {
-      this.#end(lostError(this.#address, `its answer does not decode: ${String(error)}`));
+      this.#end(lostError(this.#address, `cannot decode the response: ${String(error)}`));
       stream.end();
       return;
     }
@@ -547,7 +550,7 @@ function goesFirst({ operation, isRepetition }: Attempt): boolean {
 
 /** No retry elsewhere: requests to all other nodes go through this process as well. */
 function tooMany(): CacheError {
-  const text = `${backlogMax} operations of this client wait to be sent already`;
+  const text = `the client's send queue is full (${backlogMax} operations); reduce concurrency`;
   return new CacheError("OVERLOADED", text);
 }
 

@@ -1,5 +1,5 @@
-// The request streams of one client: one for each node, another for its large values, and the timer
-// that checks for overdue attempts.
+// All request streams of a client: one per node, a second one for large values, and the timer that
+// detects overdue attempts.
 
 import { cache } from "../../gen/messages.js";
 import type { Attempt } from "./attempt.js";

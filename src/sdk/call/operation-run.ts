@@ -1,6 +1,5 @@
-// The life of one operation, from the caller's question to its result. Nearly always that is one
-// attempt and its answer. Whatever else happens is left to `Retries`, which exist only from then
-// on. Hot path: bench:sdk.
+// Runs one operation from the call to its result. This is the fast path of one attempt and one
+// response; `Retries` is created only when that fails. Hot path: bench:sdk.
 
 import type { CacheError } from "../../model/cache-error.js";
 import { type CallOptions, timeoutOf, whenAborted } from "../call-options.js";
@@ -109,7 +108,7 @@ export class OperationRun<Result> implements AttemptOwner, Run {
   }
 
   expired(address: string): void {
-    this.fail(silentError(`${address} did not answer in time`));
+    this.fail(silentError(`${address} did not respond in time`));
   }
 
   isOvertaken({ epoch: routedBy, overdueAt }: Attempt): boolean {

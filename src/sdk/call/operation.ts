@@ -1,5 +1,5 @@
-// An operation on its way from the caller to a node: how it is written into a frame for each
-// attempt, and how its answer is read.
+// The data operations (get, set, delete and others): how each is encoded into a request frame, and
+// how its response is decoded.
 
 import { cache } from "../../gen/messages.js";
 import { CacheError } from "../../model/cache-error.js";
@@ -177,12 +177,13 @@ export class GetOperation<Value, Result> implements Operation<Result> {
   }
 }
 
-/** The outcome of a `set`. */
+/** The result of `set`. */
 export type SetResult = {
+  /** Whether the value was stored; false if a condition or `loadStamp` prevented it. */
   readonly stored: boolean;
-  /** Of the stored item, or of the existing item that failed the condition (0 = absent). */
+  /** The version of the stored item, or of the item that failed the condition (0 if absent). */
   readonly version: number;
-  /** Copies that had the write when the reply was sent. */
+  /** The number of replicas, including the primary, that had the write at acknowledgment. */
   readonly achieved: number;
 };
 
@@ -315,5 +316,5 @@ export function writeWhole(
 /** @throws {CacheError} INTERNAL when the result belongs to another kind of operation */
 export function expectField(result: ResultFrame, field: number, kind: OperationKind): void {
   if (result.field === field) return;
-  throw new CacheError("INTERNAL", `a ${kind} was answered with field ${result.field}`);
+  throw new CacheError("INTERNAL", `unexpected field ${result.field} in the response to ${kind}`);
 }

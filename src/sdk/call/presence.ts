@@ -1,5 +1,5 @@
-// Checks whether a node that keeps callers waiting is still alive. The check is an operation
-// without a request, which every node answers at once.
+// A liveness probe for a node that holds long-waiting requests. The probe is an empty operation, to
+// which every node responds immediately.
 
 import type { FrameWriter } from "../../wire/frame-writer.js";
 import type { AttemptFields } from "../../wire/request-frames.js";

@@ -1,7 +1,6 @@
-// What follows when an operation's first attempt is not simply answered: further attempts, until
-// one is answered or the deadline passes. An overdue attempt stays open while another one starts
-// beside it, and the first answer counts. That is safe because a repeated write carries its
-// identity.
+// Retries an operation until it succeeds or its deadline passes. An overdue attempt stays open
+// while the next one starts, and the first response wins. This is safe because nodes deduplicate
+// writes by request id.
 
 import type { CacheError } from "../../model/cache-error.js";
 import { type Epoch, epoch } from "../../model/ids.js";
@@ -89,7 +88,9 @@ export class Retries implements Past {
     const waited = this.#parts.now() - attempt.startedAt;
     if (this.#waiting !== undefined) this.#excuse(attempt);
     this.isCutOffThere = false;
-    const failure = silentError(`${attempt.address} has not answered for ${Math.round(waited)} ms`);
+    const failure = silentError(
+      `${attempt.address} has not responded for ${Math.round(waited)} ms`,
+    );
     const delay = this.#delayAfter(failure, attempt);
     if (delay !== undefined) this.#schedule(delay, failure);
   }

@@ -1,5 +1,5 @@
-// When and how often a failed attempt is repeated: exponential backoff with jitter, limited by the
-// deadline, a maximum of attempts, and a budget that keeps retries from overloading a cluster.
+// The retry policy: exponential backoff with jitter, limited by the deadline, a maximum number of
+// attempts, and a retry budget that prevents retry storms.
 
 export type BackoffOptions = {
   /** Milliseconds before the first retry, before jitter. */

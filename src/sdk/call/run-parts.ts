@@ -1,4 +1,4 @@
-// What an operation under way needs of its client, and what its retries need of it.
+// The interfaces between the client, an in-flight operation and its retries.
 
 import type { CacheError } from "../../model/cache-error.js";
 import type { IdentitySource } from "../../model/identity-source.js";

@@ -1,5 +1,5 @@
-// How the client proves who it is, and that it speaks with a node: TLS and a token. Files are read
-// anew for every connection, so certificates change without a restart.
+// Client credentials: TLS, mTLS certificates and bearer tokens. Files are reread for every
+// connection, so certificates can be rotated without a restart.
 
 import type { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
@@ -18,16 +18,17 @@ import type { DialSecurity } from "../../stream/dialed-stream.js";
 import { channelCredentials } from "../../stream/grpc-stream.js";
 import { certificatesIn, keyPairIn, PemError, type PemText } from "../../tls/pem.js";
 
-/** Options for TLS. Each is a text in PEM form, or the path of a file with it. */
+/** TLS options. Each is a PEM string or the path of a PEM file; files are reloaded on connect. */
 export type TlsOptions = {
-  /** The authority that signed the nodes' certificates. Default: those of the system. */
+  /** The CA that signed the nodes' certificates. Default: `HOLDFAST_CA`, or the root CAs. */
   readonly ca?: string | undefined;
-  /** A certificate that names a user, and its private key. Default: none; give a token. */
+  /** A client certificate that identifies the user (mTLS). Requires `key`. Default: none. */
   readonly cert?: string | undefined;
+  /** The private key of `cert`. */
   readonly key?: string | undefined;
 };
 
-/** A secret, or what returns the present one: it is asked before every call. */
+/** An authentication token, or a function that returns the current one, for rotation. */
 export type TokenSource = string | (() => string);
 
 export type SecuritySettings = {
@@ -94,7 +95,7 @@ export class SecureChannels {
 function authorizationOf(source: TokenSource): string {
   // Checked here, since the text of the header's own error would hold the token.
   const token = tokenIn(typeof source === "string" ? source : source());
-  if (token === undefined) throw invalid("what the function gives is no token");
+  if (token === undefined) throw invalid("the token function did not return a Holdfast token");
   return `Bearer ${token}`;
 }
 

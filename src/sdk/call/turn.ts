@@ -1,5 +1,5 @@
-// One turn of the event loop. All operations issued in it share one start time, and one frame for
-// each node.
+// Tracks the current event loop turn. Operations issued in one turn share a cached clock reading
+// and one frame per node.
 
 import { nextTick } from "../next-tick.js";
 

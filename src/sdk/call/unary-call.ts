@@ -1,5 +1,5 @@
-// One unary call to one node, as a promise. It rejects with a CacheError only, and always settles
-// by its deadline.
+// Wraps one unary gRPC call in a promise that settles by its deadline and rejects only with a
+// `CacheError`.
 
 import { demand, textProblem } from "../../model/argument-check.js";
 import { CacheError } from "../../model/cache-error.js";
@@ -58,7 +58,7 @@ export function callUnary<Request, Reply>(
             const failure = closed ?? errorOfCall(error, address);
             reject(signal?.aborted ? abortedError(signal) : failure);
           } else if (reply === undefined) {
-            reject(new CacheError("INTERNAL", `${address} sent no reply`));
+            reject(new CacheError("INTERNAL", `${address} sent an empty response`));
           } else {
             resolve(reply);
           }
@@ -85,7 +85,7 @@ export function checkArrival<Request extends object>(
   try {
     arriving = method.requestDeserialize(method.requestSerialize(request)) as object;
   } catch (error) {
-    throw new CacheError("INVALID_ARGUMENT", `the request cannot be sent: ${String(error)}`);
+    throw new CacheError("INVALID_ARGUMENT", `cannot encode the request: ${String(error)}`);
   }
   const arrives = new Map<string, unknown>(Object.entries(arriving));
   for (const [name, given] of fields) {

@@ -1,4 +1,5 @@
-// The writes that a client has begun. Closing it waits for them, since few callers wait for each.
+// Counts a client's in-flight writes so that `close` can wait for them, since callers often do not
+// await their writes.
 
 /** Milliseconds that closing waits at most. */
 const endMsMax = 3000;

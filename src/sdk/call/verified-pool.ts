@@ -1,8 +1,7 @@
-// The connections of a client, each verified before it carries a request. An advertised address
-// may lead elsewhere from here: nowhere behind a port-forward, or to another cluster behind a
-// tunnel. A call to such an address goes to a configured endpoint that is the same node. Without
-// one, an endpoint relays the calls that only this node can serve. All others fail unsent, and
-// their callers retry at a node that forwards them.
+// Verifies that each connection leads to the right cluster before it carries a request. Behind a
+// port forward or tunnel, an advertised address may be unreachable or belong to another cluster.
+// Calls then go to a configured endpoint of the same node. Failing that, an endpoint relays
+// node-specific calls, and all others fail unsent and are retried at a node that forwards them.
 
 import { type ChannelInterface, Client, credentials } from "@grpc/grpc-js";
 import { adminServiceDefinition } from "../../gen/services.js";
@@ -225,7 +224,7 @@ export class VerifiedPool {
     const isWanted = (one: Identity): boolean => this.#nodesAt(address).includes(one.node);
     if (isWanted(identity)) return { target };
     // An endpoint that is the node itself also serves callers for whom nothing is relayed.
-    const wrong = unsentEnding(`from here it leads to ${identity.node} instead of ${node}`);
+    const wrong = unsentEnding(`the address leads to ${identity.node} instead of ${node}`);
     const own = firstAddress([Promise.resolve(wrong), ...this.#endpointsWith(isWanted)]);
     const found = await (identity.relays ? Promise.race([own, pause(directMs)]) : own);
     if (typeof found === "string" || !identity.relays) return { target: found ?? wrong };
@@ -342,7 +341,7 @@ export class VerifiedPool {
     if (this.#isEndpoint(address)) return this.#direct(address);
     if (map().clusterId === "") await refresh();
     const direct = endpointsOnly
-      ? Promise.resolve(unsentEnding("it is no configured endpoint, and endpointsOnly is set"))
+      ? Promise.resolve(unsentEnding("it is not a configured endpoint, and endpointsOnly is set"))
       : this.#direct(address);
     // An endpoint may be a load balancer, so the node's own address is preferred.
     const early = await Promise.race([direct, this.#aliases.has(address) || pause(directMs)]);
@@ -387,7 +386,7 @@ export class VerifiedPool {
     // The cluster at the endpoints may have been recovered or recreated.
     if (this.#isEndpoint(address)) void refresh();
     const ids = `${identity.clusterId} instead of ${clusterId || "none"}`;
-    return unsentEnding(`from here it leads to another cluster (${ids})`);
+    return unsentEnding(`the address leads to another cluster (${ids})`);
   }
 
   /**

@@ -1,5 +1,5 @@
-// Operations whose callers a node may keep waiting, such as reads that wait for another caller's
-// load. Once the node has accepted such an operation, it costs nothing and need not count as load.
+// Tracks operations that a node may hold, such as reads waiting for another caller's load. Once the
+// node has accepted one, it no longer counts against the client's in-flight limit.
 
 import { RingBuffer } from "../../base/ring-buffer.js";
 import type { Attempt } from "./attempt.js";

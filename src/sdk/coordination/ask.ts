@@ -1,4 +1,5 @@
-// How locks and limits reach the cluster: through the namespace's own client, with its retries.
+// The interface through which locks and rate limits send requests, using the namespace client's
+// routing and retries.
 
 import type { Operation } from "../call/operation.js";
 import type { CallOptions } from "../call-options.js";

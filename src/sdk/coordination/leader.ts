@@ -1,5 +1,5 @@
-// One process of many that does something, such as running the timed jobs. The next one takes over
-// when it ends, stops or is cut off.
+// Leader election among application processes, built on a lock. One process runs the work, such as
+// scheduled jobs, and another takes over when it exits, stalls or is partitioned.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { CacheError } from "../../model/cache-error.js";
@@ -10,18 +10,18 @@ import { type Held, LockCall, type LockOptions, lockSettings } from "./lock.js";
 
 /** Options of `leader`. */
 export type LeaderOptions = Pick<LockOptions, "ttl" | "signal"> & {
-  /** Told whenever this process becomes the leader, and when it no longer is. */
+  /** Called when this process gains or loses leadership. */
   readonly onChange?: ((isLeader: boolean) => void) | undefined;
-  /** Told why the work has failed, or why nobody can be elected now. Default: a warning. */
+  /** Called when the work fails or the election is unavailable. Default: a process warning. */
   readonly onError?: ((error: unknown) => void) | undefined;
 };
 
-/** How long one wait for the leader's place may last; then it is tried anew. */
+/** Milliseconds that one attempt waits for the lock before the next one starts. */
 const waitMs = 86_400_000;
 /** Milliseconds before this process tries again after a failure, so that others may be first. */
 const restMs = 1000;
 
-/** The part that this process takes in an election. Stop it when the process ends. */
+/** This process's participation in a leader election. Stop it before the process exits. */
 export class Leadership implements AsyncDisposable {
   #isLeader = false;
   readonly #stopped = new AbortController();
@@ -37,7 +37,7 @@ export class Leadership implements AsyncDisposable {
     if (typeof work !== "function") {
       throw new CacheError(
         "INVALID_ARGUMENT",
-        "the work is a function: leader(key, work, options)",
+        "work must be a function: leader(key, work, options)",
       );
     }
     const { ttl, signal, onChange, onError = warn } = options;
@@ -56,7 +56,7 @@ export class Leadership implements AsyncDisposable {
       onAbort(held.signal, () => change(false));
       try {
         await work(held);
-        // The place is kept: other processes would only repeat the work.
+        // Keep the lock: other processes would only repeat the work.
         if (!held.signal.aborted) await new Promise((resolve) => onAbort(held.signal, resolve));
       } finally {
         change(false);
@@ -76,17 +76,18 @@ export class Leadership implements AsyncDisposable {
     this.#ended = campaign();
   }
 
-  /** Whether this process is the leader now, as far as it knows. */
+  /** Whether this process currently believes that it is the leader. */
   get isLeader(): boolean {
     return this.#isLeader;
   }
 
-  /** Aborts the work, waits for its end, and lets another process lead. */
+  /** Aborts the work, waits for it to end, and leaves the election. */
   stop(): Promise<void> {
     this.#stopped.abort();
     return this.#ended;
   }
 
+  /** Calls {@link stop}; supports `await using`. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.stop();
   }

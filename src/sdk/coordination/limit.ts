@@ -1,4 +1,5 @@
-// Rate limits: one question to the key's primary counts an event, or says when it may come.
+// The client side of sliding-window rate limits. One request to the key's primary either counts an
+// event or returns how long to wait.
 
 import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
@@ -10,22 +11,23 @@ import type { Ask } from "./ask.js";
 
 /** Options of `limit`. */
 export type LimitOptions = CallOptions & {
-  /** At most so many events pass within any `per`. */
+  /** The maximum number of events in any window of length `per`. */
   readonly max: number;
-  /** The period: milliseconds, or text such as "1m". */
+  /** The window length: milliseconds, or a string such as "1m". */
   readonly per: number | string;
-  /** How many events this one counts as. With 0, the call only looks. Default: 1. */
+  /** How many events this call counts as; 0 only reads the state. Default: 1. */
   readonly cost?: number | undefined;
 };
 
 /** The result of `limit`. */
 export type LimitResult = {
+  /** Whether the event is within the limit and was counted. */
   readonly allowed: boolean;
-  /** How many more events could pass now. */
+  /** How many more events would be allowed now. */
   readonly remaining: number;
-  /** Milliseconds until this event could pass; 0 = it has. */
+  /** Milliseconds until this event would be allowed; 0 if it was. */
   readonly retryAfterMs: number;
-  /** Milliseconds until all of `max` are free again. */
+  /** Milliseconds until the full quota of `max` is available again. */
   readonly resetMs: number;
 };
 
@@ -34,7 +36,7 @@ const limitNames: Names<LimitOptions> = { ...callNames, max: true, per: true, co
 export function takeLimit(ask: Ask, key: Key, options: LimitOptions): Promise<LimitResult> {
   if (typeof options !== "object" || options === null) {
     return Promise.reject(
-      new CacheError("INVALID_ARGUMENT", `limit needs its options, as { max: 5, per: "1m" }`),
+      new CacheError("INVALID_ARGUMENT", `limit requires options such as { max: 5, per: "1m" }`),
     );
   }
   warnOfOptions("limit", options, limitNames);

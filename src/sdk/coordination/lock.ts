@@ -1,6 +1,6 @@
-// Locks: callers wait in order at the key's primary, renew what they have, and learn when it is
-// lost. A holder that stops for a while cannot know that it has lost the lock, so each one gets a
-// fencing token, by which a database refuses the writes of earlier holders.
+// Distributed locks. Callers queue in order at the key's primary, renew the lock while they hold
+// it, and are notified when it is lost. A paused process cannot notice the loss, so each holder
+// gets a fencing token with which a database can reject writes from earlier holders.
 
 import { randomUUID } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
@@ -13,24 +13,24 @@ import { durationOf, type Key, keyBytes, slotOfKey } from "../item-fields.js";
 import { type Names, warnOfOptions } from "../unheeded-options.js";
 import type { Ask } from "./ask.js";
 
-/** Options of `lock`. Durations are milliseconds, or text such as "10s". */
+/** Options of `lock`. Durations are milliseconds, or strings such as "10s". */
 export type LockOptions = {
   /**
-   * How long others wait if this process dies or is cut off. While the work runs, the lock is
-   * renewed three times in that time. Default: 10 s; at least 1 s.
+   * How long the lock outlives a crashed or partitioned holder. It is renewed three times per `ttl`
+   * while the work runs. Default: 10 s; minimum: 1 s.
    */
   readonly ttl?: number | string | undefined;
-  /** How long to wait for the lock; 0 = try once. Default: 1 minute. */
+  /** How long to wait for the lock; 0 tries only once. Default: 1 minute. */
   readonly wait?: number | string | undefined;
-  /** Ends the wait, or aborts the work. */
+  /** Cancels the wait, or aborts the signal passed to the work. */
   readonly signal?: AbortSignal | undefined;
 };
 
-/** What the holder of a lock gets. */
+/** The argument passed to the work while the lock is held. */
 export type Held = {
   /**
-   * The fencing token. It is greater than that of every earlier holder, also after failovers.
-   * Write it with the data, and refuse writes with a lower one.
+   * The fencing token: greater than that of every earlier holder, even across failovers. Store it
+   * with the data, and reject writes that carry a lower one.
    */
   readonly fence: number;
   /** Aborted when the lock is lost, or the caller's own signal is aborted. */
@@ -41,16 +41,16 @@ const names: Names<LockOptions> = { ttl: true, wait: true, signal: true };
 const usualTtlMs = 10_000;
 const ttlMsMin = 1000;
 const usualWaitMs = 60_000;
-/** A caller that waits pauses for so many milliseconds for each one that comes first. */
+/** A waiter pauses this many milliseconds per caller ahead of it. */
 const pauseMsMin = 2;
 const pauseMsMax = 250;
-/** How long its place is kept if it stops asking. */
+/** Milliseconds for which a waiter keeps its place in the queue without polling. */
 const placeMs = 5000;
 /** Clocks may run at different rates: a holder counts the lock as lost a little earlier. */
 const ownShare = 0.97;
 /** Timers of Node.js fire at once above 24 days; a lock is renewed long before. */
 const timerMsMax = 86_400_000;
-/** Wants of LockRequest. */
+/** The values of `LockRequest.Want`. */
 const [take, renew, leave] = [0, 1, 2];
 
 type Answer = { readonly fence: number; readonly ahead: number; readonly heldMs: number };
@@ -72,7 +72,7 @@ export function lockSettings(options: LockOptions): LockSettings {
   };
 }
 
-/** One caller of a lock, from its first question until it has given the lock back. */
+/** One use of a lock, from the first request until the release. */
 export class LockCall {
   readonly #ask: Ask;
   readonly #key: Key;
@@ -88,13 +88,13 @@ export class LockCall {
   }
 
   /**
-   * Waits for the lock, and does the work while it is held.
-   * @throws {CacheError} DEADLINE_EXCEEDED when others had it for as long as this call may wait
-   * @throws {CacheError} CONFLICT when the lock was lost while the work ran; errors of the work
+   * Acquires the lock and runs the work while holding it. Errors of the work are passed on.
+   * @throws {CacheError} DEADLINE_EXCEEDED if the lock was not acquired in time
+   * @throws {CacheError} CONFLICT if the lock was lost while the work ran
    */
   async run<Result>(work: (held: Held) => Promise<Result> | Result): Promise<Result> {
     if (typeof work !== "function") {
-      throw new CacheError("INVALID_ARGUMENT", "the work is a function: lock(key, options, work)");
+      throw new CacheError("INVALID_ARGUMENT", "work must be a function: lock(key, options, work)");
     }
     const fence = await this.#taken();
     const lost = new AbortController();
@@ -160,7 +160,7 @@ export class LockCall {
     }
   }
 
-  /** Renews the lock until the work has ended, or tells that it is lost. */
+  /** Renews the lock until the work ends, and aborts `lost` if that fails. */
   async #keep(lost: AbortController, ended: AbortSignal): Promise<void> {
     const { ttlMs } = this.#settings;
     let denial: CacheError | undefined;
@@ -246,5 +246,5 @@ function lostError(key: Key, denial?: CacheError): CacheError {
 
 function busyError(key: Key, waitMs: number, { ahead }: Answer): CacheError {
   const text = `the lock ${textOf(key)} did not become free within ${waitMs} ms`;
-  return new CacheError("DEADLINE_EXCEEDED", `${text}; ${ahead} callers come first`);
+  return new CacheError("DEADLINE_EXCEEDED", `${text}; callers ahead in the queue: ${ahead}`);
 }

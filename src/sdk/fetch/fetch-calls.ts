@@ -1,5 +1,5 @@
-// Calls of the gRPC API over `fetch`: the next node when one does not answer, and an end for every
-// wait.
+// The transport of `holdfast/fetch`: sends gRPC API messages as HTTP requests, with timeouts,
+// retries and failover to the next endpoint.
 
 import type { ErrorCode } from "../../model/cache-error.js";
 import type { CallOptions } from "../call-options.js";
@@ -9,18 +9,19 @@ import { encodeMessage, type ProtoField, ProtoMessage } from "./proto-bytes.js";
 
 /** Options of `connect`. */
 export type FetchOptions = {
-  /** URLs of nodes, as "https://cache-1.example:7501", or one that leads to all of them. */
+  /** The HTTP URLs of nodes or of a load balancer, such as "https://cache-1.example:7501". */
   readonly endpoints: readonly string[];
-  /** The token that names the user. */
+  /** The user's authentication token. Default: none. */
   readonly token?: string | undefined;
-  /** Milliseconds for an operation, with all its attempts. Default: 5000. */
+  /** Timeout of one operation in milliseconds, including retries. Default: 5,000. */
   readonly timeoutMs?: number | undefined;
   /**
-   * Keeps the runtime from ending while values are loaded behind a stale answer: the function of
-   * that name which edge platforms pass to each request. Without it, `getOrLoad` waits for them.
+   * The `waitUntil` function that edge platforms pass to each request. With it, `getOrLoad` returns
+   * a stale value at once and revalidates in the background. Without it, `getOrLoad` waits for the
+   * load.
    */
   readonly waitUntil?: ((work: Promise<unknown>) => void) | undefined;
-  /** Default: the runtime's own. */
+  /** The `fetch` implementation. Default: the global one. */
   readonly fetch?: typeof fetch | undefined;
 };
 
@@ -40,7 +41,7 @@ type ErrorBody = {
 
 export class FetchCalls {
   readonly options: FetchOptions;
-  /** Namespaces that were written. Their reads ask primaries: a copy may not have it yet. */
+  /** Namespaces that this client wrote to. Their reads go to primaries, since replicas may lag. */
   readonly written = new Set<string>();
   readonly #targets: readonly HttpTarget[];
   #next = 0;
@@ -52,16 +53,16 @@ export class FetchCalls {
     this.#targets = given.flatMap((one) => httpTargetOf(String(one)) ?? []);
     if (given.length === 0 || this.#targets.length < given.length) {
       // The value may hold a password.
-      throw invalid('endpoints are URLs, as ["https://cache-1:7501"]');
+      throw invalid('endpoints must be HTTP URLs, such as ["https://cache-1:7501"]');
     }
     if (token !== undefined && this.#targets.some(({ authorization }) => authorization)) {
-      throw invalid("give a token or a password in the endpoints, not both");
+      throw invalid("set either token or a password in the endpoint URLs, not both");
     }
   }
 
   /**
-   * Sends a message, and again to another node if it had no answer or a refusal that may end.
-   * @param waitMs how long the node may wait by itself before it answers
+   * Sends a request, and retries it after a connection failure or a retryable error.
+   * @param waitMs how long the node may hold the request before it responds
    */
   async call(
     method: string,
@@ -111,14 +112,14 @@ export class FetchCalls {
       if (response.ok && response.headers.get("content-type") === "application/proto") {
         return new ProtoMessage(new Uint8Array(await response.arrayBuffer()));
       }
-      // A node that is cut off, or the proxy of a dead one, would say the same again.
+      // A partitioned node, or the proxy of a dead one, would return the same error again.
       if (response.status >= 500) this.#next++;
       return refusalOf(await response.text(), response.status);
     } catch (cause) {
       this.#next++;
       const isOver = enough.signal.aborted;
       const text = isOver
-        ? "no answer in time"
+        ? "the request timed out or was aborted"
         : `${new URL(url).origin} cannot be reached: ${String(cause)}`;
       const facts = { outcome: "indeterminate", retryable: !isOver, cause } as const;
       return new CacheError(isOver ? "INDETERMINATE" : "NO_PRIMARY", text, facts);
@@ -134,7 +135,7 @@ function refusalOf(body: string, status: number): CacheError {
   try {
     failure = JSON.parse(body) as ErrorBody;
   } catch {
-    // Something in between has answered.
+    // The response came from a proxy.
   }
   const { error } = failure;
   if (typeof error === "object") {
@@ -142,7 +143,7 @@ function refusalOf(body: string, status: number): CacheError {
     const cause = retryAfterMs === undefined ? undefined : { retryAfterMs };
     return new CacheError(code, message, { outcome, retryable, cause });
   }
-  const text = `no answer of Holdfast (HTTP ${status}): ${body.slice(0, 200)}`;
+  const text = `the response is not from Holdfast (HTTP ${status}): ${body.slice(0, 200)}`;
   const isBusy = status >= 500 || status === 429;
   const code =
     status === 401 ? "UNAUTHENTICATED" : status === 403 ? "PERMISSION_DENIED" : "NO_PRIMARY";

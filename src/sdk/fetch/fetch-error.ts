@@ -1,9 +1,9 @@
-// The errors of the client for `fetch`: the same class to applications, without the table of all
-// codes, which would be half of the client.
+// The `CacheError` of `holdfast/fetch`. It is `instanceof`-compatible with the SDK's class, but
+// omits the table of error codes, which would double the bundle size.
 
 import type { ErrorCode, Outcome } from "../../model/cache-error.js";
 
-/** By this, the errors of every copy of `CacheError` know each other. */
+/** Lets `instanceof` recognize errors from any copy of `CacheError`. */
 const mark: unique symbol = Symbol.for("holdfast.CacheError") as never;
 
 type Facts = {
@@ -12,15 +12,16 @@ type Facts = {
   readonly cause?: unknown;
 };
 
+/** The error of a failed cache operation. Match on `code`; messages may change. */
 export class CacheError extends Error {
   static override [Symbol.hasInstance](value: unknown): boolean {
     return typeof value === "object" && value !== null && mark in value;
   }
 
   override readonly name = "CacheError";
-  /** See docs/reference/errors.md. */
+  /** The stable error code; see docs/reference/errors.md. */
   readonly code: ErrorCode;
-  /** Whether the operation surely had no effect, or may have had one. */
+  /** `refused` if the operation had no effect, `indeterminate` if it may have had one. */
   readonly outcome: Outcome;
   /** Whether the same request may succeed later. The client has already retried it. */
   readonly retryable: boolean;

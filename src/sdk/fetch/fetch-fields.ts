@@ -1,4 +1,4 @@
-// The arguments of the client for `fetch` as fields of messages.
+// Validates the arguments of `holdfast/fetch` and converts them to protobuf fields.
 
 import { parseDuration } from "../../model/quantity.js";
 import type { Key, Ttl } from "../item-fields.js";
@@ -11,14 +11,16 @@ const concerns: readonly unknown[] = [undefined, "async", "coherent", "insync"];
 export function keyOf(key: Key): Key {
   const isBytes = ArrayBuffer.isView(key) && key.BYTES_PER_ELEMENT === 1;
   if ((typeof key === "string" || isBytes) && key.length > 0) return key;
-  throw invalid(`a key is text or bytes, not ${JSON.stringify(key)}`);
+  throw invalid(`a key must be a non-empty string or Uint8Array, not ${JSON.stringify(key)}`);
 }
 
 /** Milliseconds. @throws {CacheError} INVALID_ARGUMENT when it is no duration */
 export function msOf(name: string, given: number | string): number {
   const ms = typeof given === "string" ? parseDuration(given) : given;
   if (ms !== undefined && Number.isSafeInteger(ms) && ms >= 0) return ms;
-  throw invalid(`${name} is ${JSON.stringify(given)}; allowed are milliseconds, or text as "10m"`);
+  throw invalid(
+    `${name} must be milliseconds or a string such as "10m", not ${JSON.stringify(given)}`,
+  );
 }
 
 /** @param at the number of `ttl_ms`, which `no_ttl` follows */
@@ -32,12 +34,14 @@ export function concernOf({
 }: Pick<WriteOptions, "writeConcern">): number | undefined {
   const at = concerns.indexOf(writeConcern);
   if (at >= 0) return at || undefined;
-  throw invalid(`writeConcern is async, coherent or insync, not ${JSON.stringify(writeConcern)}`);
+  throw invalid(
+    `writeConcern must be async, coherent or insync, not ${JSON.stringify(writeConcern)}`,
+  );
 }
 
 export function tagsOf(tags: readonly string[]): readonly string[] {
   if (Array.isArray(tags) && tags.every((tag) => typeof tag === "string")) return tags;
-  throw invalid(`tags is a list of texts, as ["org:7"]; not ${JSON.stringify(tags)}`);
+  throw invalid(`tags must be an array of strings, not ${JSON.stringify(tags)}`);
 }
 
 /** The number and value of the condition; undefined = there is none. */
@@ -50,6 +54,7 @@ export function conditionOf(options: SetOptions): ProtoField | undefined {
     [4, sourceVersion],
   ];
   const named = given.filter(([, value]) => value !== undefined);
-  if (named.length > 1) throw invalid("a set has one condition at most");
+  if (named.length > 1)
+    throw invalid("use at most one of ifAbsent, ifPresent, ifVersion and sourceVersion");
   return named[0];
 }

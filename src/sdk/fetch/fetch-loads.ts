@@ -1,5 +1,5 @@
-// `getOrLoad` over `fetch`: the cluster's load leases see to it that one caller loads a value, in
-// any process, and that no value is stored which was invalidated meanwhile.
+// `getOrLoad` for `holdfast/fetch`. The cluster's load leases prevent cache stampedes: one caller
+// across all processes loads a value, and it is not stored if it was invalidated in the meantime.
 
 import type { Codec } from "../codec.js";
 import type { Key } from "../item-fields.js";
@@ -13,7 +13,7 @@ const ifMissOrStale = 2;
 const [hit, stale, miss, negative] = [1, 2, 3, 4];
 const usualHardMs = 10_000;
 const hardMsMax = 60_000;
-/** Without these, the cache could not even be asked: a load would hide the mistake. */
+/** Errors in the caller's arguments or credentials. Falling back to the origin would hide them. */
 const ownErrors =
   /^(?:INVALID_ARGUMENT|KEY_TOO_LARGE|UNKNOWN_NAMESPACE|UNAUTHENTICATED|PERMISSION_DENIED)$/;
 
@@ -112,7 +112,7 @@ export class FetchLoads<Value> {
     }
   }
 
-  /** Answers with the old value, and loads the new one behind the answer where that is possible. */
+  /** Returns the stale value and revalidates in the background, if the runtime allows that. */
   async #behind(loading: Promise<Value | undefined>, value: Value): Promise<Value | undefined> {
     const { waitUntil } = this.#calls.options;
     const loaded = loading.catch(() => value);

@@ -1,4 +1,4 @@
-// One namespace for the client over `fetch`, with the names and types of the SDK.
+// The namespace client of `holdfast/fetch`: get, set, delete, `getOrLoad` and tag invalidation.
 
 import type { SetResult } from "../call/operation.js";
 import type { CallOptions } from "../call-options.js";
@@ -24,12 +24,14 @@ const outcomes = ["REFUSED", "DONE", "REFUSED", "INDETERMINATE"] as const;
 const targetsMax = 1024;
 
 /**
- * Numbers the writes of this program, so that none has its effect twice. The name is chosen with
- * the first one: some runtimes have no randomness before a request.
+ * Numbers this process's writes so that retries are deduplicated. The id is generated on the first
+ * write, because some runtimes provide no randomness outside a request.
  */
 const identity = { clientId: "", last: 0, running: 0 };
 
+/** Reads and writes the items of one namespace over HTTP. */
 export class FetchNamespace<Value> {
+  /** The namespace's name. */
   readonly name: string;
   readonly #calls: FetchCalls;
   readonly #codec: Codec<Value>;
@@ -37,14 +39,15 @@ export class FetchNamespace<Value> {
 
   /** @internal */
   constructor(name: string, codec: Codec<Value>, calls: FetchCalls) {
-    if (typeof name !== "string" || name === "") throw invalid("a namespace's name is text");
+    if (typeof name !== "string" || name === "")
+      throw invalid("a namespace name must be a non-empty string");
     this.name = name;
     this.#codec = codec;
     this.#calls = calls;
     this.#loads = new FetchLoads(this.name, codec, calls);
   }
 
-  /** The value of a key, or undefined when there is none. */
+  /** Returns the value of a key, or undefined on a miss. */
   async get(key: Key, options: CallOptions = {}): Promise<Value | undefined> {
     const mode = this.#calls.written.has(this.name) ? linearizable : undefined;
     const fields: ProtoField[] = [
@@ -58,8 +61,9 @@ export class FetchNamespace<Value> {
   }
 
   /**
-   * Returns the value of a key. On a miss, it calls `loader` and stores the result. When many
-   * callers miss a key at once, in any process, one of them loads it and the others get its result.
+   * Returns the cached value, or on a miss calls `loader` and caches the result (cache-aside).
+   * Prevents cache stampedes: of all concurrent callers in all processes, one loads the value and
+   * the others receive its result.
    */
   getOrLoad(
     key: Key,
@@ -100,12 +104,12 @@ export class FetchNamespace<Value> {
     return (await this.#calls.call("CacheService/Delete", fields, options)).number(1) === 1;
   }
 
-  /** Removes every item that has one of these tags. */
+  /** Invalidates every item in this namespace that has one of these tags. */
   async invalidateTags(tags: readonly string[], options: InvalidateOptions = {}): Promise<Receipt> {
     let receipt: Receipt = { id: "", shards: [], appliedMs: {}, mapVersion: 0 };
     const { soft, wait } = options;
     const until = waits.indexOf(wait);
-    if (until < 0) throw invalid(`wait is primary, in-sync, region or all, not ${wait}`);
+    if (until < 0) throw invalid(`wait must be primary, in-sync, region or all, not ${wait}`);
     for (let from = 0; from < tagsOf(tags).length; from += targetsMax) {
       this.#calls.written.add(this.name);
       const fields: ProtoField[] = [

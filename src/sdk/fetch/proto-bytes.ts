@@ -1,5 +1,5 @@
-// Messages of the gRPC API as fields by their numbers in proto/: all that a small client needs of
-// Protocol Buffers.
+// A minimal Protocol Buffers encoder and decoder that addresses fields by number. It keeps the
+// generated code out of the `holdfast/fetch` bundle.
 
 const utf8 = new TextEncoder();
 const fromUtf8 = new TextDecoder();

@@ -1,5 +1,5 @@
-// How a caller gets the right to load a key: it asks the cache, waits for another caller's load,
-// and loads without the cache if the cache is unavailable.
+// Acquires the load lease of a key for `getOrLoad`. The caller gets the cached value or the lease,
+// waits for another caller's load, or falls back to the origin if the cache is unavailable.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { CacheError } from "../../model/cache-error.js";
@@ -172,7 +172,7 @@ export class Claims<Value> {
       const waitMs = Math.ceil(until - askedAt);
       if (waitMs <= 0 && claim.originBusy) throw busyError(settings.hardMs);
       if (waitMs <= 0) {
-        const text = `another caller loads the key and was not done in ${settings.hardMs} ms`;
+        const text = `another caller's load exceeded hardTimeout (${settings.hardMs} ms)`;
         throw new CacheError("DEADLINE_EXCEEDED", text);
       }
       claim = await this.ask(question, waitMs);
@@ -195,6 +195,6 @@ function isFinal(error: unknown, { strict }: { readonly strict: boolean }): bool
 
 /** The origin's budget was used up for the caller's whole time. */
 export function busyError(hardMs: number): CacheError {
-  const text = `the budget of the namespace's origin allowed no load within ${hardMs} ms`;
-  return new CacheError("ORIGIN_BUSY", text);
+  const text = `the origin's limits allowed no load within ${hardMs} ms`;
+  return new CacheError("ORIGIN_BUSY", `${text}; see origin_concurrency and origin_rate`);
 }

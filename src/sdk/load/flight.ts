@@ -1,6 +1,5 @@
-// An answer shared by several callers in this process. One read or load serves all callers that
-// came before the cache or the origin was asked. A later caller may know of a newer change, so it
-// needs a new answer.
+// Request coalescing (single flight) within one process. One read or load serves all callers that
+// arrived before it was sent. A later caller may know of a newer change, so it needs its own.
 
 export class Flight<Result> {
   /** Set by whoever asks for the answer, who also calls {@link answers} at the right moments. */

@@ -1,5 +1,5 @@
-// Values that this process loaded while the cache was unavailable. They protect the origin for a
-// moment, in namespaces whose readers accept values of that age anyway.
+// A short-lived local cache of values loaded while the cluster was unavailable. It protects the
+// origin in namespaces whose read mode tolerates values of that age.
 
 import type { StoredForm } from "../stored-form.js";
 

@@ -1,5 +1,5 @@
-// The requests of a load: it claims a key, and finally fills it or gives the lease back, so that no
-// other caller waits in vain.
+// The requests behind `getOrLoad`: claim a key's load lease, then store the value or release the
+// lease, so that other callers do not wait for it to expire.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { cache } from "../../gen/messages.js";
@@ -289,10 +289,9 @@ export class LoadCalls<Value> {
   }
 
   /**
-   * Handles a failed load. The first failure may be an accident, so the next caller loads again.
-   * After the second failure in a row, the key rests if a stale value is available: a short lease
-   * that nobody uses makes all callers in all processes get the stale value. Otherwise each of them
-   * would ask an origin that is already in trouble.
+   * Handles a failed load. After one failure, the next caller loads again. After two in a row, the
+   * key backs off if a stale value is available: a short unused lease makes all callers in all
+   * processes get the stale value, which spares an origin that is already failing.
    */
   failed(key: Key, claim: Claim<Value>): void {
     if (claim.token === undefined) return;
@@ -334,7 +333,7 @@ export class LoadCalls<Value> {
 
   #tellUnreadable(cause: unknown): void {
     const { name: namespace, parts } = this.#home;
-    const text = `the codec cannot read the value of a key: ${String(cause)}`;
+    const text = `the codec cannot decode the cached value: ${String(cause)}`;
     const error = new CacheError("INTERNAL", text, { cause });
     parts.events.emit("loadTrouble", { namespace, what: "unreadable", error });
   }

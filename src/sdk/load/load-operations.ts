@@ -1,4 +1,4 @@
-// The read that `getOrLoad` sends, and its answer, which may bring a lease to load the value.
+// Encodes the read that `getOrLoad` sends, and decodes its response, which may grant a load lease.
 
 import { cache } from "../../gen/messages.js";
 import type { CacheError } from "../../model/cache-error.js";

@@ -1,5 +1,4 @@
-// The loader function of an application, its arguments, and the options for how a loaded value is
-// kept and waited for.
+// The loader types and options of `getOrLoad`, with their validation and defaults.
 
 import { limits } from "../../model/limits.js";
 import type { WriteConcern } from "../../model/namespace-config.js";
@@ -15,65 +14,68 @@ import {
 } from "../item-fields.js";
 import type { Names } from "../unheeded-options.js";
 
-/** The argument of a loader. */
+/** The argument passed to a loader. */
 export type LoadContext<Value> = {
   /** Aborted when the load takes longer than `hardTimeout`. */
   readonly signal: AbortSignal;
-  /** The expired value, if there is one within its grace. */
+  /** The stale value, if one is still within its grace period. */
   readonly stale: Value | undefined;
-  /** Adds tags to the value. Together with the tags from the options, at most 16. */
+  /** Adds tags to the loaded value. At most 16, including those from the options. */
   readonly setTags: (tags: readonly string[]) => void;
   /**
-   * Return its result if the origin has no such value. `ttl` sets how long the cache remembers
-   * that; the default is the namespace's `ttl_negative`. Returning undefined does the same.
+   * Return its result if the origin has no such value (negative caching). `ttl` sets how long the
+   * absence is cached. Default: the namespace's `ttl_negative`, as when returning undefined.
    */
   readonly notFound: (options?: { readonly ttl?: Ttl | undefined }) => undefined;
 };
 
-/** Loads one value from its origin. */
+/** Loads one value from the origin, such as a database. Returns undefined if there is none. */
 export type Loader<Value> = (
   context: LoadContext<Value>,
 ) => Promise<Value | undefined> | Value | undefined;
 
 /**
- * Loads several values. It returns one result for each key, in the same order, with undefined for
- * missing values. Database rows may be missing or reordered: look them up in a Map.
+ * Loads several values from the origin. Must return one result per key, in key order, with
+ * undefined for missing values. Databases omit and reorder rows, so look them up in a Map.
  */
 export type ManyLoader<Key, Value> = (
   keys: readonly Key[],
   context: Pick<LoadContext<Value>, "signal">,
 ) => Promise<readonly (Value | undefined)[]> | readonly (Value | undefined)[];
 
-/** Options of `getOrLoad`. Durations are milliseconds, or text such as "10m". */
+/** Options of `getOrLoad`. Durations are milliseconds, or strings such as "10m". */
 export type LoadOptions<Value> = {
-  /** How long the value lives, shortened by a random jitter. Default: the namespace's. */
+  /** The time to live, shortened by `ttlJitterPct`. Default: the namespace's `ttl_default`. */
   readonly ttl?: Ttl | undefined;
   /**
-   * Tags of the value, or a function that derives them from it. A list also applies when the origin
-   * has no value, so that invalidating the tags makes the cache forget that.
+   * The value's tags, or a function that derives them from it. An array also applies to a "not
+   * found" result, so invalidating those tags clears that result too. Default: none.
    */
   readonly tags?: readonly string[] | ((value: Value) => readonly string[]) | undefined;
   /**
-   * For how long after its expiry a value may still be served, while a new one is loaded or when
-   * the load fails. Default: the namespace's.
+   * How long after expiry the stale value may be served, during a reload (stale-while-revalidate)
+   * or after a failed one (stale-if-error). Default: the namespace's `ttl_grace`.
    */
   readonly grace?: number | string | undefined;
   /**
-   * How long to wait for a new value when a stale one is available. With 0, the default, the stale
-   * value is returned at once and the new one is loaded in the background. Only the caller that
-   * loads waits; others get the stale value.
+   * How long the loading caller waits for the new value when a stale one is available; other
+   * callers get the stale value. Default: 0, which returns it at once and reloads in the
+   * background.
    */
   readonly softTimeout?: number | string | undefined;
   /**
-   * How long a load may take, by this caller or another; at most 60 s. Default: 10 s. Also limits
-   * the wait for the cache (as `timeoutMs` does) before the value is loaded without it.
+   * The timeout of a load, whether by this caller or another. Like `timeoutMs`, it also limits the
+   * wait for the cache before falling back to the origin. Default: 10 s; maximum: 60 s.
    */
   readonly hardTimeout?: number | string | undefined;
-  /** Shortens the ttl by up to this many percent. Default: the namespace's, but at least 10. */
+  /**
+   * Shortens the TTL by a random amount up to this percentage, so that items do not expire
+   * together. Default: the namespace's `ttl_jitter_pct`, but at least 10.
+   */
   readonly ttlJitterPct?: number | undefined;
-  /** Default: the namespace's. */
+  /** When storing the value is acknowledged. Default: the namespace's `write_concern`. */
   readonly writeConcern?: WriteConcern | undefined;
-  /** Rejects when the cache is unavailable, instead of loading without it. Default: false. */
+  /** Rejects if the cache is unavailable, instead of falling back to the loader. Default: false. */
   readonly strict?: boolean | undefined;
   /**
    * Aborts this call, but not the load, since others may wait for it. The call rejects with the

@@ -1,6 +1,6 @@
-// `getOrLoad`: reads a value or loads it, once in the whole fleet. Callers in the same process
-// share one flight. Across processes, the key's primary gives the lease to one caller, and the
-// others wait there.
+// `getOrLoad` and `getOrLoadMany`: cache-aside reads with cache stampede protection. Callers in one
+// process share a request. Across processes, the key's primary grants a load lease to one caller,
+// and the others wait there for its result.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { demand } from "../../model/argument-check.js";
@@ -429,7 +429,7 @@ function unchanged<Name extends Key>(given: Name | undefined, copy: Name): Name 
 /** @throws {CacheError} INVALID_ARGUMENT when it is not a function */
 function checkLoader(loader: unknown): void {
   if (typeof loader === "function") return;
-  throw new CacheError("INVALID_ARGUMENT", `a loader is a function, not ${typeof loader}`);
+  throw new CacheError("INVALID_ARGUMENT", `loader must be a function, not ${typeof loader}`);
 }
 
 /**
@@ -443,8 +443,8 @@ function oneEach<Value>(
 ): readonly (Value | undefined)[] {
   if (Array.isArray(values) && values.length === keys.length) return values;
   const given = Array.isArray(values) ? `${values.length} values` : typeof values;
-  const text = `a loader of ${keys.length} keys gives a list with a value or undefined for each`;
-  throw new CacheError("INVALID_ARGUMENT", `${text}, in their order; this one gave ${given}`);
+  const text = `the loader must return one value or undefined for each of the ${keys.length} keys`;
+  throw new CacheError("INVALID_ARGUMENT", `${text}, in key order; it returned ${given}`);
 }
 
 /** The promise, or a rejection with the signal's reason as soon as it is aborted. */

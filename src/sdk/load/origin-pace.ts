@@ -1,6 +1,6 @@
-// How fast a client may load from one namespace's origin while it cannot reach the cache. The nodes
-// tell it with their replies. If all clients keep to it, the origin gets about what its budget
-// allows, although nobody holds the loads together.
+// Rate-limits a client's loads from a namespace's origin while the cache is unreachable. Nodes send
+// each client its share in advance, so the total stays near the origin's limit without
+// coordination.
 
 /** Numbers of nodes that have not been heard for this much longer than others are dropped. */
 const keptMs = 60_000;

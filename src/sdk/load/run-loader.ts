@@ -1,4 +1,4 @@
-// Runs an application's loader, which may be late, may fail, and may add tags to its value.
+// Runs an application's loader under its timeout, and collects the value and tags that it returns.
 
 import { CacheError } from "../../model/cache-error.js";
 import type { Codec } from "../codec.js";

@@ -1,6 +1,5 @@
-// The loaders running in this process, and the keys that each waits for. A loader that asks the
-// cache for its own key, directly or through other loaders, would wait for itself for ever. It gets
-// an error at once instead.
+// Deadlock detection for loaders. A loader that requests its own key, directly or through other
+// loaders, would wait for itself, so it gets an error instead.
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import { CacheError } from "../../model/cache-error.js";
@@ -76,8 +75,8 @@ export async function awaited<Result>(
 export function checkEnds(name: string): void {
   const loader = around.getStore();
   if (loader === undefined || !waitsFor(name, loader, new Set())) return;
-  const text = "a loader asks the cache for the key that it loads, and would wait for itself";
-  throw new CacheError("INVALID_ARGUMENT", `${text}; ask the origin there`);
+  const text = "deadlock: a loader requested the key that it is loading, and would wait for itself";
+  throw new CacheError("INVALID_ARGUMENT", `${text}; read from the origin instead`);
 }
 
 function waitsFor(name: string, loader: Running, seen: Set<Running>): boolean {

@@ -1,6 +1,6 @@
-// What callers of the same key share, such as a question that is under way. Only callers who wait
-// alike can share it. Keys come and go with every call: a Map leaves so much garbage then that
-// `getOrLoad` takes half as long again. Hot path: bench:sdk.
+// A hash table of in-flight requests, shared by callers with the same key and timeouts. It replaces
+// a Map, whose garbage from constantly changing keys made `getOrLoad` 50% slower. Hot path:
+// bench:sdk.
 
 import type { Slot } from "../../model/ids.js";
 import type { Key } from "../item-fields.js";

@@ -1,38 +1,35 @@
-// The cluster-wide settings and the cluster version, as operators see them.
+// Result types of the admin API for cluster settings, multi-region settings and the cluster
+// version.
 
 import type { cache } from "../../gen/messages.js";
 
-/** The cluster version, and what the next one waits for. */
+/** The cluster version, and what blocks the next one during a rolling upgrade. */
 export type VersionView = {
   /** The version that all nodes use. New features may need a later one. */
   readonly version: number;
-  /** null when the answering node's release does not know a later version. */
+  /** The next version; null if the responding node's release supports no later one. */
   readonly nextVersion: number | null;
-  /** The obstacles to the next version, one sentence each. If empty, it comes within seconds. */
+  /** What blocks the next version, one sentence each. If empty, it activates within seconds. */
   readonly nextVersionWaitsFor: readonly string[];
 };
 
-/** Where shards stand in a cluster that spans regions. */
+/** The placement and failover settings of a multi-region cluster. */
 export type RegionSettingsView = {
-  /** The region of primaries and their copies. null = copies are spread over all regions. */
+  /** The region that holds primaries and backups; null if they are spread over all regions. */
   readonly home: string | null;
-  /** The loss that an acknowledged `insync` write survives: that of a zone, or of a region. */
+  /** The failure that an acknowledged `insync` write survives: the loss of a zone or a region. */
   readonly survive: "zone" | "region";
-  /** Followers of each shard in every region without a copy. */
+  /** Read replicas per shard in each region that has no primary or backup. */
   readonly followers: number;
-  /** How long a whole region may be silent before its shards begin elsewhere, in milliseconds. */
+  /** Milliseconds that a region may be unreachable before its shards fail over to another. */
   readonly regionPatienceMs: number;
-  /** They then begin with nothing, or with the followers' items, all of them stale. */
+  /** Whether such shards restart empty (`cold`) or with the read replicas' items marked `stale`. */
   readonly onHomeLost: "cold" | "stale";
-  /**
-   * The region that holds the other copy and takes home's place. null = the one with most memory.
-   */
+  /** The standby region, which holds the other replica. If null, the one with the most memory. */
   readonly nextRegion: string | null;
-  /** A region that an operator gave up. */
+  /** A region that an operator declared lost, or null. */
   readonly lostRegion: string | null;
-  /**
-   * With `survive: "region"`: the regions that in-sync writes do without until they have caught up.
-   */
+  /** With `survive: "region"`: regions excluded from `insync` writes until they catch up. */
   readonly leftOut: readonly string[];
 };
 
@@ -40,19 +37,19 @@ export type RegionSettingsView = {
 export type ClusterSettingsView = VersionView & {
   /** How long a primary may serve without renewing its lease, in milliseconds. */
   readonly leaseMs: number;
-  /** Copies of each shard, the primary included. */
+  /** The replication factor: replicas per shard, including the primary. */
   readonly copies: number;
   /** Whether the version is raised automatically once every node supports the next one. */
   readonly autoUpgrade: boolean;
-  /** Whether the voters are chosen automatically. */
+  /** Whether Raft voters are chosen automatically. */
   readonly autoVoters: boolean;
-  /** Whether a node that joins gets its share of the shards automatically. */
+  /** Whether shards are rebalanced automatically onto a node that joins. */
   readonly autoBalance: boolean;
   /** Whether hot or large shards are split automatically, and merged again when they are small. */
   readonly autoSplit: boolean;
-  /** How long the copies of a node that was stopped keep their places for its return. */
+  /** Milliseconds to wait for a stopped node to return before its replicas are replaced. */
   readonly returnWaitMs: number;
-  /** null without a home region. */
+  /** The multi-region settings; null without a home region. */
   readonly regions: RegionSettingsView | null;
 };
 

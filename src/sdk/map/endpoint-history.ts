@@ -1,5 +1,5 @@
-// Which cluster each configured endpoint has reported. A recovered or recreated cluster takes the
-// place of the old one. A cluster that ran beside it does not, however long the old one is silent.
+// Records which cluster each configured endpoint has reported. The client may switch to a recovered
+// or recreated cluster, but never to one that ran alongside its own, however long an outage lasts.
 
 type Report = { readonly clusterId: string; readonly wasFollowed: boolean };
 

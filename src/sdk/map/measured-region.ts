@@ -1,5 +1,4 @@
-// Finds the region where a client runs, if its options do not say so: the one whose nodes answer
-// soonest.
+// Detects the client's region, if none is configured, by measuring the latency to each region.
 
 import { type CallPool, callUnary } from "../call/unary-call.js";
 import type { ClusterMap } from "./shard-view.js";

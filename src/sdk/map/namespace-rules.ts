@@ -1,5 +1,5 @@
-// The settings of namespaces that clients obey when they cannot store a value, or when there is
-// none.
+// The namespace settings that the client needs for values that cannot be stored and for negative
+// caching, updated from topology messages.
 
 import type { cache } from "../../gen/messages.js";
 

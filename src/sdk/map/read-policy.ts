@@ -1,4 +1,4 @@
-// How a namespace wants to be read by clients that name no read mode.
+// Each namespace's default read mode and staleness bound, updated from topology messages.
 
 import type { cache } from "../../gen/messages.js";
 import type { ReadMode } from "../../model/namespace-config.js";

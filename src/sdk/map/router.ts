@@ -1,5 +1,5 @@
-// Chooses the node for each attempt: the primary of the key's shard according to the map, and
-// others when that one fails. Pure bookkeeping over an immutable map; it sends nothing.
+// Chooses the node for each attempt: the primary of the key's shard, or another node when that
+// fails. It only consults the shard map and does no I/O.
 
 import { type Epoch, epoch, type NodeId, type Slot } from "../../model/ids.js";
 import type { Member } from "../../model/shard-map.js";

@@ -1,4 +1,5 @@
-// Connects a session's token to the operations that read it and add to it.
+// Tracks the newest sequence number that a session has seen for each slot. Reads send it, and
+// responses advance it.
 
 import type { Sequence, Slot } from "../../model/ids.js";
 import { SessionToken } from "../../model/session-token.js";

@@ -1,5 +1,4 @@
-// The client's shard map: the part of it that clients receive, as an immutable value with a slot
-// table.
+// The client's shard map: an immutable snapshot of shards and nodes, with a slot lookup table.
 
 import { type MapVersion, mapVersion } from "../../model/ids.js";
 import type { NodeAddress, Shard, ShardMap } from "../../model/shard-map.js";
@@ -7,7 +6,7 @@ import { slotCount } from "../../model/slot.js";
 import { type AllRules, noRules } from "./namespace-rules.js";
 import { noPolicies, type ReadPolicies } from "./read-policy.js";
 
-/** A client's knowledge of a shard. */
+/** A shard's slots, epoch and replicas, as known to the client. */
 export type ShardView = Pick<
   Shard,
   | "id"
@@ -21,19 +20,20 @@ export type ShardView = Pick<
   | "takeover"
   | "followers"
 > & {
-  /** The primary's address, "host:port", when the record was made. Empty = unknown. */
+  /** The primary's address, "host:port", when the record was created; empty if unknown. */
   readonly primaryAddress: string;
-  /** Sequences up to this one are those of shards that were merged into it. */
+  /** Sequence numbers up to this one belong to shards that were merged into this one. */
   readonly mergedThrough?: number;
 };
 
-/** All shards and nodes at one map version. */
+/** The cluster topology: all shards and nodes at one map version. */
 export type ClusterMap = Omit<ShardMap, "shards"> & {
   readonly clusterId: string;
-  /** How to read namespaces that do not always ask the primary. */
+  /** The default read modes of the namespaces that are not `linearizable`. */
   readonly readPolicies: ReadPolicies;
+  /** By namespace, the settings for negative caching and for values that cannot be stored. */
   readonly rules: AllRules;
-  /** By id, without gaps. */
+  /** All shards, indexed by id. */
   readonly shards: readonly ShardView[];
 };
 

@@ -1,5 +1,5 @@
-// Keeps the router's map current. It fetches the whole topology once, then follows one node's
-// stream of changes, and moves to another node when that one breaks or falls silent.
+// Keeps the shard map up to date. It fetches the topology once, then watches one node's change
+// stream, and switches to another node if that one fails or stops responding.
 
 import type { ClientReadableStream } from "@grpc/grpc-js";
 import type { cache } from "../../gen/messages.js";

@@ -1,5 +1,5 @@
-// Converts the topology's messages to the model's values. Everything from a node is checked here,
-// so that the rest of the client gets only well-formed records.
+// Converts topology messages to model types. It validates everything that a node sends, so the rest
+// of the client sees only well-formed records.
 
 import type { cache } from "../../gen/messages.js";
 import { CacheError } from "../../model/cache-error.js";
@@ -106,7 +106,7 @@ export function mapAfter(
       rules: rulesAfter(noRules, message.namespaces),
     });
   }
-  if (map === undefined) throw malformed("first message: a change, of nothing");
+  if (map === undefined) throw malformed("first message: a delta without a full topology");
   const { namespaces, removedNamespaces } = message;
   // Namespaces change without a new version of the map.
   const readPolicies = policiesAfter(map.readPolicies, namespaces, removedNamespaces);

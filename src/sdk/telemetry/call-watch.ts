@@ -1,5 +1,5 @@
-// Times the calls of an application, for its listeners and for OpenTelemetry. While nobody wants to
-// know, a call costs one look at a flag more.
+// Times application calls for `call` event listeners and OpenTelemetry. Without either, the
+// overhead is one flag check per call.
 
 import type { Events } from "../events.js";
 import type { Call, Telemetry } from "./telemetry.js";

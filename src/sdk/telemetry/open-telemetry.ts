@@ -1,5 +1,5 @@
-// The parts of `@opentelemetry/api` that the client uses. They are described here, so that neither
-// the code nor the types of the client need that package.
+// Structural types for the parts of `@opentelemetry/api` that the client uses, so that the client
+// does not depend on that package.
 
 export type Attributes = { [name: string]: string | number | boolean };
 

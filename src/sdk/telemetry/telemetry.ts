@@ -1,4 +1,5 @@
-// Spans and metrics of the client's calls, as OpenTelemetry's conventions for databases name them.
+// Records spans and metrics for client calls, following the OpenTelemetry semantic conventions for
+// databases.
 
 import type { CacheError } from "../../model/cache-error.js";
 import { type TraceContext, traceContext } from "../../model/trace-context.js";
@@ -78,12 +79,12 @@ export class Telemetry {
     this.#tracer = api.trace.getTracer(scope);
     const meter = api.metrics.getMeter(scope);
     this.#durations = meter.createHistogram("db.client.operation.duration", {
-      description: "Duration of the calls of the cache client.",
+      description: "Duration of cache client operations.",
       unit: "s",
       advice: { explicitBucketBoundaries: durationBuckets },
     });
     this.#reads = meter.createCounter("holdfast.client.reads", {
-      description: "Keys that were read, by whether they had a value.",
+      description: "Keys read, by hit or miss.",
       unit: "{key}",
     });
   }

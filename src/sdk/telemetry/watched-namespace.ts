@@ -1,4 +1,5 @@
-// A namespace whose calls are timed when somebody wants to know of them.
+// A `NamespaceClient` subclass that instruments calls when telemetry or a `call` listener is
+// active.
 
 import type { CacheError } from "../../model/cache-error.js";
 import type { SetResult } from "../call/operation.js";
