@@ -1,5 +1,5 @@
-// Adapters go on without the cache when it fails. Missing credentials or roles do not end by
-// themselves as an outage does, so they must not pass silently.
+// Warns about authentication and authorization errors. Adapters fall back silently when the cache
+// fails, but unlike an outage these errors persist until an operator acts.
 
 import { CacheError } from "../sdk/index.js";
 

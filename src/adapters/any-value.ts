@@ -1,5 +1,5 @@
-// Values of any type as bytes, for frameworks that hand over what they like: text, or objects with
-// Buffers, Maps and Dates inside.
+// A codec for frameworks that store values of any type: strings, or objects that contain Buffers,
+// Maps and Dates.
 
 import { deserialize, serialize } from "node:v8";
 import type { Codec } from "../sdk/index.js";

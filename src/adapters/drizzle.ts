@@ -1,6 +1,6 @@
-// `holdfast/drizzle`: gives a database object of Drizzle a cache. What Drizzle calls of its option
-// `cache` gets a hash instead of the query, lacks the tables of subqueries, and hears nothing of
-// queries that fail. So the option only finds the database object, whose session is then wrapped.
+// `holdfast/drizzle`: a query cache for Drizzle ORM. Drizzle's `cache` interface receives only a
+// hash of the query, omits the tables of subqueries, and is not notified of failed queries. So the
+// option serves only to find the database object, whose session is then wrapped.
 
 import { CacheError } from "../sdk/index.js";
 import type { CacheSource } from "./item-source.js";
@@ -41,13 +41,13 @@ type OwnConfig = {
 };
 
 /**
- * Makes Drizzle answer its queries from the cache where that is right:
+ * Creates the `cache` option that makes Drizzle serve queries from the cache whenever that is safe:
  * `drizzle(pool, { cache: holdfastCache(cache) })`.
- * @throws {CacheError} INVALID_ARGUMENT, from `drizzle`, when that is not the one for PostgreSQL,
- * or has a single connection, since nobody sees its settings and transactions
+ * @throws {CacheError} INVALID_ARGUMENT, thrown by `drizzle`, unless it uses PostgreSQL with a
+ * pool. The settings and transactions of a single connection cannot be tracked
  */
 export function holdfastCache(cache: CacheSource, options?: QueryCacheOptions): DrizzleOption;
-/** The same for a database object that was made elsewhere. Returns that object. */
+/** Enables query caching on an existing Drizzle database object, and returns that object. */
 export function holdfastCache<Db extends { readonly _: unknown }>(
   cache: CacheSource,
   db: Db,
@@ -71,7 +71,7 @@ function wrap(
   options: QueryCacheOptions,
 ): (targets: Invalidation) => Promise<void> {
   if (typeof session?.prepareQuery !== "function" || !("buildSelectQuery" in (dialect ?? {}))) {
-    throw invalid("the database is what `drizzle(pool)` gives, for PostgreSQL");
+    throw invalid("db must be a PostgreSQL database object from `drizzle(pool)`");
   }
   if (isSingle($client)) throw invalid("Drizzle needs a Pool here, not a single connection");
   const wrapped = new CachedSession(cache, session, new DrizzleQueries(dialect), options);

@@ -1,11 +1,11 @@
-// Where an adapter gets its items from. Frameworks create their stores before anybody can wait for
-// a connection, and start while the cache is away.
+// Gives an adapter its namespace client, connecting lazily and retrying after failures. Frameworks
+// create their stores synchronously, and must start even while the cache is unavailable.
 
 import { type Cache, CacheError, type Codec, type NamespaceClient } from "../sdk/index.js";
 
 /**
- * A connected client, or a function that connects one. The function is called at the first use, and
- * again when it has failed.
+ * A connected client, or a function that connects one, such as `() => connect()`. The function is
+ * called on first use, and again after it fails.
  */
 export type CacheSource = Cache | (() => Promise<Cache>);
 
@@ -40,7 +40,7 @@ export class ItemSource<Value> {
     if (typeof source === "function") return;
     if (typeof source?.namespace !== "function") {
       const text =
-        "the cache is a client, as `await connect()` gives, or a function: `() => connect()`";
+        "cache must be a client from `await connect()`, or a function such as `() => connect()`";
       throw new CacheError("INVALID_ARGUMENT", text);
     }
     this.#connection = Promise.resolve(this.#begin(source));
@@ -98,7 +98,7 @@ export class ItemSource<Value> {
       .catch((reason) => reason);
     if (!(error instanceof CacheError) || error.code !== "UNKNOWN_NAMESPACE") return;
     const command = `npx cachectl namespace create ${namespace} ${settings}`.trim();
-    const text = `the namespace ${namespace} does not exist, so it keeps nothing. Create it with`;
+    const text = `the namespace ${namespace} does not exist, so nothing is stored. Create it with`;
     process.emitWarning(`${text}: ${command}`, "HoldfastWarning");
   }
 }

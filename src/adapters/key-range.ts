@@ -1,4 +1,4 @@
-// All items whose keys begin alike: frameworks share a namespace by such prefixes.
+// Lists the keys with a given prefix in batches. Frameworks use prefixes to share a namespace.
 
 import type { Key, NamespaceClient } from "../sdk/index.js";
 

@@ -1,5 +1,5 @@
-// `holdfast/keyv`: a store for Keyv 5 and 6, and so for cache-manager, cacheable and all else
-// that keeps its values in Keyv.
+// `holdfast/keyv`: a storage adapter for Keyv 5 and 6, and therefore for cache-manager, cacheable
+// and other libraries built on Keyv.
 
 import { EventEmitter } from "node:events";
 import type { NamespaceClient } from "../sdk/index.js";
@@ -12,11 +12,11 @@ export type { CacheSource } from "./item-source.js";
 
 /** Options of a {@link KeyvHoldfast}. */
 export type KeyvHoldfastOptions = {
-  /** The namespace of the cluster. Keyv's own namespaces are parts of it. Default: `default`. */
+  /** The Holdfast namespace. Keyv's namespaces are key prefixes within it. Default: `default`. */
   readonly namespace?: string | undefined;
   /**
-   * Whether failed reads reject. Otherwise they are misses, and an `error` event tells of them.
-   * Default: false.
+   * Whether failed reads reject. Otherwise they count as misses and emit an `error` event. Default:
+   * false.
    */
   readonly throwOnErrors?: boolean | undefined;
 };
@@ -25,23 +25,21 @@ export type KeyvHoldfastOptions = {
 export type KeyvItem = {
   readonly key: string;
   readonly value: unknown;
-  /** Milliseconds. Default: the namespace's. */
+  /** The time to live in milliseconds. Default: the namespace's `ttl_default`. */
   readonly ttl?: number | undefined;
 };
 
-/** Keyv 5 declares that there is no result, and uses it like Keyv 6. */
+/** The result of `setMany`, typed to satisfy both Keyv 5 (void) and Keyv 6 (booleans). */
 export type SetManyResult = Promise<void> & Promise<boolean[]>;
 
 /**
- * A storage adapter: `new Keyv({ store: new KeyvHoldfast(cache) })`. Each Keyv needs a store of its
- * own; the stores may share the client.
+ * A Keyv storage adapter: `new Keyv({ store: new KeyvHoldfast(cache) })`. Each Keyv instance needs
+ * its own store; stores may share a client.
  */
 export class KeyvHoldfast extends EventEmitter {
-  /** Keyv 5 iterates only over stores that name a database it knows. */
+  /** Claims the Redis dialect, because Keyv 5 iterates only over stores whose dialect it knows. */
   readonly opts: Record<string, unknown> = { dialect: "redis" };
-  /**
-   * Keyv 5 sets it. It must not exist before: Keyv 6 would then leave its prefixes to the store.
-   */
+  /** Set by Keyv 5. Must not be defined earlier, or Keyv 6 would leave prefixing to the store. */
   declare namespace?: string | undefined;
   readonly #source: ItemSource<unknown>;
   readonly #throws: boolean;
@@ -57,13 +55,13 @@ export class KeyvHoldfast extends EventEmitter {
     this.#throws = options.throwOnErrors ?? false;
   }
 
-  /** The value of a key, or undefined. */
+  /** Returns the value of a key, or undefined on a miss. */
   async get<Value>(key: string): Promise<Value | undefined> {
     const [value] = await this.getMany<Value>([key]);
     return value;
   }
 
-  /** The values of many keys, in their order. */
+  /** Returns the values in key order, with undefined for misses. */
   async getMany<Value>(keys: string[]): Promise<(Value | undefined)[]> {
     try {
       const names = keys.map((key) => this.#nameOf(key));
@@ -75,8 +73,9 @@ export class KeyvHoldfast extends EventEmitter {
   }
 
   /**
-   * Stores a value. The old one is removed if the new one never can be stored.
-   * @param ttl milliseconds. Default: the namespace's
+   * Stores a value. If it can never be stored, for example because it is too large, the old value
+   * is deleted.
+   * @param ttl milliseconds; 0 or less deletes the key. Default: the namespace's `ttl_default`
    */
   async set(key: string, value: unknown, ttl?: number): Promise<boolean> {
     const tags = this.namespace ? [tagOf(this.namespace)] : [];
@@ -89,7 +88,7 @@ export class KeyvHoldfast extends EventEmitter {
     return true;
   }
 
-  /** Writes many items. The result tells of each whether it was stored. */
+  /** Writes many items. Returns for each whether it was stored. */
   setMany(entries: KeyvItem[]): SetManyResult {
     const stored = this.#inPortions(entries, async ({ key, value, ttl }) => {
       try {
@@ -102,25 +101,27 @@ export class KeyvHoldfast extends EventEmitter {
     return stored as SetManyResult;
   }
 
-  /** Returns whether the item existed. */
+  /** Deletes an item. Returns whether it existed. */
   async delete(key: string): Promise<boolean> {
     return this.#run((items) => items.delete(this.#nameOf(key)));
   }
 
-  /** Returns whether one of the items existed. */
+  /** Deletes many items. Returns whether any of them existed. */
   async deleteMany(keys: string[]): Promise<boolean> {
     return (await this.#inPortions(keys, (key) => this.delete(key))).some(Boolean);
   }
 
+  /** Returns whether the key exists. */
   async has(key: string): Promise<boolean> {
     return (await this.get(key)) !== undefined;
   }
 
+  /** Returns for each key whether it exists. */
   async hasMany(keys: string[]): Promise<boolean[]> {
     return (await this.getMany(keys)).map((value) => value !== undefined);
   }
 
-  /** Removes the items of Keyv's namespace, or all of the cluster's namespace if Keyv has none. */
+  /** Removes the items of the Keyv namespace or, without one, of the whole Holdfast namespace. */
   async clear(): Promise<void> {
     const { namespace } = this;
     await this.#run((items) =>
@@ -129,14 +130,13 @@ export class KeyvHoldfast extends EventEmitter {
   }
 
   /**
-   * Closes the client if the store has connected it itself, with the function that it was given. It
-   * connects again at the next use.
+   * Closes the client if the store created it through a connect function. The next use reconnects.
    */
   disconnect(): Promise<void> {
     return this.#source.close();
   }
 
-  /** All keys and values of one of Keyv's namespaces. */
+  /** Iterates over all keys and values of a Keyv namespace. */
   async *iterator<Value>(
     namespace = this.namespace,
   ): AsyncGenerator<[string, Value], void, undefined> {

@@ -1,6 +1,6 @@
-// `holdfast/kysely`: `cached` for single queries of any Kysely, and a dialect around that of the
-// application for all of them. Both see each query with the nodes that Kysely made it of, and
-// transactions and writes, too.
+// `holdfast/kysely`: a query cache for Kysely. `cached` caches a single query, and `holdfastCache`
+// wraps a dialect to cache all of them. Both inspect each query's syntax tree, and track
+// transactions and writes.
 
 import { DefaultConnectionProvider, SingleConnectionProvider } from "kysely";
 import type { CacheSource } from "./item-source.js";
@@ -42,7 +42,7 @@ type Savepoints = Partial<
   >
 >;
 
-/** Any dialect of Kysely for PostgreSQL. */
+/** Any Kysely dialect for PostgreSQL. */
 export type KyselyDialect = {
   createDriver(): unknown;
   createQueryCompiler(): unknown;
@@ -51,9 +51,9 @@ export type KyselyDialect = {
 };
 
 /**
- * Answers a query from the cache where that is right:
- * `await cached(cache, db.selectFrom("users").selectAll(), { ttl: "1h" })`.
- * @throws {CacheError} INVALID_ARGUMENT when it is no query, or `cache` no client
+ * Serves one query from the cache whenever that is safe: `await cached(cache,
+ * db.selectFrom("users").selectAll(), { ttl: "1h" })`.
+ * @throws {CacheError} INVALID_ARGUMENT if `query` is not a query, or `cache` is not a client
  */
 export function cached<Result>(
   cache: CacheSource,
@@ -64,9 +64,9 @@ export function cached<Result>(
 }
 
 /**
- * Makes a dialect all of whose queries are answered from the cache where that is right:
- * `new Kysely({ dialect: holdfastCache(cache, new PostgresDialect({ pool })) })`.
- * @throws {CacheError} INVALID_ARGUMENT when `cache` is neither a client nor a function
+ * Wraps a dialect so that its queries are served from the cache whenever that is safe: `new
+ * Kysely({ dialect: holdfastCache(cache, new PostgresDialect({ pool })) })`.
+ * @throws {CacheError} INVALID_ARGUMENT if `cache` is neither a client nor a function
  */
 export function holdfastCache<Dialect extends KyselyDialect>(
   cache: CacheSource,

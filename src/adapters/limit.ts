@@ -1,5 +1,5 @@
-// A rate limit in front of an application's routes, as a hook of Fastify and a middleware of
-// Express. It knows both by their shape and needs neither.
+// `holdfast/limit`: HTTP rate limiting as Express middleware or a Fastify hook. It uses structural
+// types, so it depends on neither framework.
 
 import { isIPv6 } from "node:net";
 import type { Key, LimitOptions, LimitResult } from "../sdk/index.js";
@@ -7,7 +7,7 @@ import type { Key, LimitOptions, LimitResult } from "../sdk/index.js";
 /** The part of a namespace client that it uses. */
 type Limits = { limit(key: Key, options: LimitOptions): Promise<LimitResult> };
 
-/** The parts of a request that both frameworks have. */
+/** The request fields that Express and Fastify have in common. */
 export type LimitedRequest = { readonly ip?: string | undefined };
 
 /** An answer of Express, or of Fastify behind `raw`. */
@@ -23,15 +23,19 @@ type Reply = {
   code(status: number): { send(body: unknown): unknown };
 };
 
+/** Options of {@link rateLimit}. Here, `timeoutMs` defaults to 1,000. */
 export type RateLimitOptions<Request extends LimitedRequest> = Pick<
   LimitOptions,
   "max" | "per" | "timeoutMs"
 > & {
-  /** Limits of one name count together. Default: those with the same `max` and `per` do. */
+  /** Limiters with the same name share counters. Default: derived from `max` and `per`. */
   readonly name?: string | undefined;
-  /** What is limited; undefined = this request is not. Default: the client's network. */
+  /**
+   * Returns the key to limit by, such as a user id, or undefined to exempt the request. Default:
+   * the client's IPv4 address or IPv6 /64 network.
+   */
   readonly key?: ((request: Request) => Key | undefined) | undefined;
-  /** Lets requests fail when the cache cannot be asked. Default: false, they pass. */
+  /** Fails requests while the cache is unavailable. Default: false, which lets them pass. */
   readonly strict?: boolean | undefined;
 };
 
@@ -43,7 +47,11 @@ const mistakes: readonly unknown[] = [
   ...["UNAUTHENTICATED", "PERMISSION_DENIED"],
 ];
 
-/** Limits requests: `app.use(…)` in Express, `fastify.addHook("onRequest", …)` in Fastify. */
+/**
+ * Creates rate limiting middleware for `app.use(…)` in Express or
+ * `fastify.addHook("onRequest", …)`. It sets the `RateLimit-*` headers, and rejects requests over
+ * the limit with status 429 and `Retry-After`.
+ */
 export function rateLimit<Request extends LimitedRequest = LimitedRequest>(
   limits: Limits,
   options: RateLimitOptions<Request>,
@@ -75,7 +83,7 @@ export function rateLimit<Request extends LimitedRequest = LimitedRequest>(
         } else refuse(answer, [...headers, ["retry-after", secondsOf(result.retryAfterMs)]]);
       },
       (error: Error & { readonly code?: string }) => {
-        // A limit that cannot be counted is a mistake of the application, not of the cache.
+        // Invalid arguments and credentials are the application's errors, so they never fail open.
         next(strict || mistakes.includes(error.code) ? error : undefined);
       },
     );

@@ -1,4 +1,4 @@
-// `holdfast/next`: cache handlers for Next.js 15 and 16, shared by all instances of an application.
+// `holdfast/next`: cache handlers for Next.js 15 and 16. All application instances share the cache.
 
 export type { CacheSource } from "./item-source.js";
 export type { NextOptions } from "./next/next-items.js";

@@ -1,5 +1,5 @@
-// `holdfast/prisma`: an extension of Prisma's client. It sees the model and the arguments of each
-// operation, and whether it belongs to a transaction.
+// `holdfast/prisma`: a query cache as a Prisma Client extension. It inspects each operation's model
+// and arguments, and whether it runs in a transaction.
 
 import { createHash } from "node:crypto";
 import { type Cache, CacheError } from "../sdk/index.js";
@@ -54,16 +54,16 @@ type Operation = {
 const cachedBy = Symbol("holdfast");
 const wrapped = new WeakSet<Executor>();
 
-/** The type of an extension that changes no types. */
+/** A Prisma Client extension that leaves the client's types unchanged. */
 export type PrismaExtension = (client: object) => {
   // biome-ignore lint/complexity/noBannedTypes: Prisma's own word for nothing
   $extends: { extArgs: { result: {}; model: {}; query: {}; client: {} } };
 };
 
 /**
- * Makes an extension that answers queries from the cache where that is right:
- * `new PrismaClient({ … }).$extends(holdfastCache(cache))`.
- * @throws {CacheError} INVALID_ARGUMENT when `cache` is neither a client nor a function
+ * Creates an extension that serves queries from the cache whenever that is safe: `new
+ * PrismaClient({ … }).$extends(holdfastCache(cache))`.
+ * @throws {CacheError} INVALID_ARGUMENT if `cache` is neither a client nor a function
  */
 export function holdfastCache(
   cache: CacheSource | Cache,
@@ -127,7 +127,7 @@ class CachedClient {
   constructor(cache: CacheSource, client: Client, options: QueryCacheOptions) {
     const { _runtimeDataModel: models, _engineConfig: engine, _originalClient: executor } = client;
     if (models === undefined || typeof executor?._executeRequest !== "function") {
-      throw new CacheError("INVALID_ARGUMENT", "this version of Prisma's client is not known");
+      throw new CacheError("INVALID_ARGUMENT", "unsupported Prisma Client; use version 5 to 7");
     }
     wrap(executor);
     this.#client = client;

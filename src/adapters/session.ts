@@ -1,4 +1,4 @@
-// `holdfast/session`: a store for express-session.
+// `holdfast/session`: a session store for express-session.
 
 import type { EventEmitter } from "node:events";
 import { CacheError, json, type Lookup, type Ttl } from "../sdk/index.js";
@@ -10,11 +10,13 @@ export type { CacheSource } from "./item-source.js";
 
 /** Options of a {@link sessionStore}. */
 export type SessionStoreOptions = {
-  /** The namespace of the cluster. Default: `default`. */
+  /**
+   * The Holdfast namespace, ideally with `eviction=none write_concern=insync`. Default: `default`.
+   */
   readonly namespace?: string | undefined;
-  /** The prefix of the sessions' keys. Default: `sess:`. */
+  /** The prefix of session keys. Default: `sess:`. */
   readonly prefix?: string | undefined;
-  /** How long a session lives whose cookie has no expiry. Default: `1d`. */
+  /** The TTL of sessions whose cookie has no expiry: milliseconds or a string. Default: `1d`. */
   readonly ttl?: Ttl | undefined;
 };
 
@@ -77,7 +79,7 @@ class Sessions {
       await items.set(key, data, { ttl });
       return;
     }
-    // If the user has logged out meanwhile, a slow request must not log him in again.
+    // If the user has logged out in the meantime, a slow request must not restore the session.
     try {
       const { stored } = await items.set(key, data, { ttl, ifPresent: true });
       if (!stored) await items.set(key, data, { ttl, loadStamp: version });
@@ -131,12 +133,13 @@ class Sessions {
 }
 
 /**
- * Creates a store: `session({ store: sessionStore(session, cache), … })`. While the cluster cannot
- * be reached, the store counts as disconnected: express-session then serves requests without
- * `req.session`, and users stay logged in for when it is back. Its `close()` closes the client if
- * the store has connected it itself, with the function that it was given.
- * @param session the module `express-session`
- * @throws {CacheError} INVALID_ARGUMENT when `cache` is neither a client nor a function
+ * Creates an express-session store: `session({ store: sessionStore(session, cache), … })`.
+ *
+ * While the cluster is unreachable, the store reports itself disconnected. express-session then
+ * serves requests without `req.session`, and users are still logged in when the cluster returns.
+ * `close()` closes the client if the store created it through a connect function.
+ * @param session the `express-session` module
+ * @throws {CacheError} INVALID_ARGUMENT if `cache` is neither a client nor a function
  */
 export function sessionStore<Store>(
   session: { readonly Store: abstract new () => Store },

@@ -91,14 +91,14 @@ describe.skipIf(isMissing)("cached queries of Drizzle", () => {
     expect(await why(() => db.select().from(names))).toContain("public.names is a view");
     expect(await why(() => db.execute("SELECT * FROM users"))).toContain("the SQL FROM");
     const off = () => db.select().from(users).$withCache(false);
-    expect(await why(off)).toContain("fresh was asked for");
+    expect(await why(off)).toContain("the option fresh is set");
   });
 
   it("takes options for a query, and forgets nothing that is typed", async () => {
     const raw = () => cached(scene.cache, db.select().from(names), { tables: ["users"] });
     await eventually(async () => expect(await scene.outcomes(raw)).toEqual(["hit"]));
     const fresh = () => cached(scene.cache, db.query.users.findFirst(), { fresh: true });
-    expect(await scene.outcomes(fresh)).toEqual(["database: fresh was asked for"]);
+    expect(await scene.outcomes(fresh)).toEqual(["database: the option fresh is set"]);
     const [dan] = await db
       .select()
       .from(users)
@@ -118,6 +118,6 @@ describe.skipIf(isMissing)("cached queries of Drizzle", () => {
     const client = new pg.Client();
     expect(() => holdfastCache(scene.cache, drizzle(client))).toThrow("needs a Pool");
     const other = { _: 0, session: {} };
-    expect(() => holdfastCache(scene.cache, other)).toThrow("what `drizzle(pool)` gives");
+    expect(() => holdfastCache(scene.cache, other)).toThrow("from `drizzle(pool)`");
   });
 });

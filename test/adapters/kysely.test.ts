@@ -106,7 +106,7 @@ describe.skipIf(isMissing)("cached queries of Kysely", () => {
     expect(await scene.outcomes(named)).toEqual(["hit"]);
     expect(scene.explanations[0]?.tags).toContain("mine");
     const fresh = () => cached(scene.cache, raw, { tables: ["person"], fresh: true });
-    expect(await scene.outcomes(fresh)).toEqual(["database: fresh was asked for"]);
+    expect(await scene.outcomes(fresh)).toEqual(["database: the option fresh is set"]);
     await scene.cache.invalidateTags(["mine"]);
     expect(await scene.outcomes(named)).toEqual(["miss"]);
   });
@@ -122,7 +122,7 @@ describe.skipIf(isMissing)("cached queries of Kysely", () => {
     tenant = "b";
     expect(await scene.outcomes(secrets)).toEqual(["miss"]);
     tenant = undefined;
-    expect((await scene.outcomes(secrets))[0]).toContain("no scope says");
+    expect((await scene.outcomes(secrets))[0]).toContain("set the option scope");
     await scoped.destroy();
     await scene.postgres.sql(
       "CREATE SCHEMA other; CREATE TABLE other.pet (id int PRIMARY KEY, name text)",

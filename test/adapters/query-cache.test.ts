@@ -91,7 +91,7 @@ describe.skipIf(isMissing)("cached queries", () => {
     await scene.postgres.crash();
     expect(await first()).toBe("old");
     // No worker can follow the database by then.
-    const away = ["hit: the database is away"];
+    const away = ["hit: the database is unreachable"];
     await eventually(async () => {
       expect((await scene.outcomes(first)).slice(-1)).toEqual(away);
     });
@@ -108,7 +108,7 @@ describe.skipIf(isMissing)("cached queries", () => {
     await scene.leave();
     await eventually(async () => {
       expect(await scene.outcomes(first)).toEqual([
-        "database: no worker follows the database any more",
+        "database: the origin worker for this database has stopped reporting",
       ]);
     });
     await scene.postgres.sql("UPDATE users SET name = 'unseen' WHERE id = 1");

@@ -1,5 +1,5 @@
-// The pages that `next build` has left on disk. Next.js does not read them once it has a
-// `cacheHandler`. Their format changes between versions, so its own file cache reads them here.
+// Reads the pages that `next build` prerendered, which Next.js ignores once it has a
+// `cacheHandler`. Their format varies by version, so this uses the file cache of Next.js itself.
 
 import { existsSync, promises, readFileSync } from "node:fs";
 import { createRequire } from "node:module";

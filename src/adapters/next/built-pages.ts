@@ -1,6 +1,6 @@
-// Serves the pages of `next build` from disk until they are invalidated or replaced. All pages of a
-// build share one load stamp, which the first process with access to the cluster stores: the build
-// itself, or else the first instance.
+// Serves prerendered pages from disk until they are invalidated or replaced. Invalidations are
+// checked against one load stamp (a shard sequence number) per build, stored by the first process
+// that reaches the cluster: the build itself, or else the first instance.
 
 import { BuildFiles } from "./build-files.js";
 import { clock, guardedTags, type NextItems, type ServableItem } from "./next-items.js";

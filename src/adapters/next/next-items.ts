@@ -1,5 +1,6 @@
-// The entries of a Next.js application. Reads and writes never reject: what cannot be cached is
-// rendered. Entries of earlier releases have other keys and no load stamp, and are never read.
+// Reads, writes and revalidates the cache entries of both Next.js handlers. Reads and writes never
+// reject: on failure, Next.js renders instead. Entries of earlier releases have different keys and
+// no load stamp, and are never read.
 
 import { anyValue } from "../any-value.js";
 import { type CacheSource, ItemSource, isAway } from "../item-source.js";
@@ -30,9 +31,9 @@ import {
   writeGuards,
 } from "./tag-guards.js";
 
-/** Options of the handlers. */
+/** Options of the Next.js cache handlers. */
 export type NextOptions = {
-  /** The namespace of the cluster. Default: `default`. */
+  /** The Holdfast namespace. Default: `default`. */
   readonly namespace?: string | undefined;
 };
 
@@ -287,7 +288,7 @@ export class NextItems {
     const { code, message } = error as { code?: string; message?: string };
     if (isAway(error) || this.#warned.has(`${code}`)) return;
     this.#warned.add(`${code}`);
-    process.emitWarning(`the cache of Next.js cannot ${what}: ${message}`, "HoldfastWarning");
+    process.emitWarning(`the Next.js cache cannot ${what}: ${message}`, "HoldfastWarning");
   }
 }
 

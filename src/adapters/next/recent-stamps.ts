@@ -1,6 +1,7 @@
-// The load stamps that this process has taken. Next.js renders some entries without reading them
-// first: nested `unstable_cache`, "use cache" with root params, on-demand revalidation. Every
-// invalidation reaches all shards, so a stamp of any slot from before such a render can guard it.
+// Remembers this process's recent load stamps (shard sequence numbers), to detect invalidations
+// during renders that Next.js starts without a read: nested `unstable_cache`, "use cache" with root
+// params, and on-demand revalidation. Tag invalidations reach all shards, so an earlier stamp of
+// any slot works.
 
 /** A load stamp of the slot of `prefix`, and the time by which it was taken. */
 export type TakenStamp = { readonly prefix: string; readonly stamp: number; readonly at: number };

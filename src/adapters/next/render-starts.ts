@@ -1,5 +1,5 @@
-// Finds the read that a result of "use cache" follows. One handler serves all requests, and a write
-// names only the time at which its render began.
+// Matches a "use cache" write to the read that preceded it. One handler serves all requests, and a
+// write carries only the start time of its render.
 
 import type { RenderStart } from "./next-items.js";
 

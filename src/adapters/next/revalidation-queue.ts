@@ -1,4 +1,5 @@
-// Revalidations that have failed, as during an outage. They are retried until the cluster has them.
+// Queues tag revalidations that failed, for example during an outage, and retries them until the
+// cluster has applied them.
 
 import type { Durations } from "./revalidation-records.js";
 

@@ -1,13 +1,13 @@
-// The last revalidation of each tag, as an ordinary item. Records do not decide whether an entry
-// with a load stamp is fresh (see tag-guards.ts). They hold what an invalidation cannot: the
-// `expire` of the call, and its time, for content that was rendered before any stamp was taken.
-// Keys and values are those of earlier releases, whose instances rely on records alone.
+// Stores each tag's last revalidation as an ordinary item. Freshness is normally decided in
+// tag-guards.ts; these records add what an invalidation cannot carry: the call's `expire`, and its
+// time, for content rendered before any load stamp. The format is that of earlier releases, whose
+// instances rely on these records alone.
 
 import { deadline, digest, expiryTag, type Items, isValidTag, staleTag } from "./tag-guards.js";
 
-/** For how long items of a revalidated tag may be served while new ones are made. */
+/** How long entries of a revalidated tag may be served stale while they are rendered again. */
 export type Durations = {
-  /** Seconds. Default: as long as the item itself. */
+  /** Seconds. Default: until the entry itself expires. */
   readonly expire?: number | undefined;
 };
 

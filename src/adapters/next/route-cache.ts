@@ -1,5 +1,5 @@
-// The handler for `cacheHandler` in next.config: pages, route handlers, images, and the results of
-// `fetch` and `unstable_cache`.
+// The `cacheHandler` for next.config. It caches pages (ISR), route handlers, images, and the
+// results of `fetch` and `unstable_cache`.
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -15,9 +15,9 @@ import {
 import type { Durations } from "./revalidation-records.js";
 import { type CacheControl, type Content, type RouteContent, tagsOf } from "./route-content.js";
 
-/** The options that Next.js gives a new handler, as far as they matter here. */
+/** The options that Next.js passes to a handler's constructor, as far as they are used. */
 export type HandlerContext = {
-  /** The folder `server` of the build. */
+  /** The build's `server` directory. */
   readonly serverDistDir?: string | undefined;
 };
 
@@ -33,10 +33,11 @@ type WriteContext = {
   readonly cacheControl?: CacheControl | undefined;
 };
 
-/** An answer to Next.js. */
+/** A cache entry as returned to Next.js. */
 export type RouteEntry = {
   // biome-ignore lint/suspicious/noExplicitAny: each version of Next.js has its own type for it.
   readonly value: any;
+  /** Unix time in milliseconds. */
   readonly lastModified: number;
   readonly cacheControl?: CacheControl;
 };
@@ -63,8 +64,9 @@ const rendersMax = 10_000;
 const renderMsMax = 10 * 60_000;
 
 /**
- * Creates the class for `cacheHandler` in next.config: the default export of the file named there.
- * @throws {CacheError} INVALID_ARGUMENT when `cache` is neither a client nor a function
+ * Creates the handler class for `cacheHandler` in next.config. Make it the default export of the
+ * file named there.
+ * @throws {CacheError} INVALID_ARGUMENT if `cache` is neither a client nor a function
  */
 export function createCacheHandler(
   cache: CacheSource,

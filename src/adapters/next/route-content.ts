@@ -1,4 +1,4 @@
-// The values that Next.js gives to its `cacheHandler`.
+// Types of the values that Next.js passes to its `cacheHandler`, and the extraction of their tags.
 
 export type CacheControl = {
   /** Seconds; false = never. */

@@ -1,8 +1,8 @@
-// Asks the cluster whether tags were invalidated since a load stamp. An item has at most 16 tags,
-// fixed when it is written; an entry of Next.js has any number, and each reader adds more. So the
-// tags go on guards: small items in the entry's slot, written with the entry's load stamp. The
-// cluster refuses a guard if one of its tags was invalidated after the stamp, and removes it if one
-// is invalidated later. A guard that was evicted is written again, so eviction loses nothing.
+// Checks whether tags were invalidated since a load stamp (a shard sequence number). An item has at
+// most 16 fixed tags, but a Next.js entry has any number and each reader adds more. So the tags go
+// on guards: small items in the entry's slot, written with its load stamp. The cluster rejects a
+// guard whose tag was invalidated after the stamp, and removes it on a later invalidation. An
+// evicted guard is simply rewritten.
 
 import { createHash } from "node:crypto";
 import type { NamespaceClient } from "../../sdk/index.js";

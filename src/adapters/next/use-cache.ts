@@ -1,17 +1,17 @@
-// The handler for `cacheHandlers` in next.config: results of functions and components with the
-// directive "use cache".
+// The handler for `cacheHandlers` in next.config. It caches the results of functions and components
+// with the "use cache" directive.
 
 import type { CacheSource } from "../item-source.js";
 import { clock, NextItems, type NextOptions, type ServableItem } from "./next-items.js";
 import { RenderStarts } from "./render-starts.js";
 import type { Durations } from "./revalidation-records.js";
 
-/** A result as Next.js hands it over. Times are seconds, but for `timestamp`. */
+/** A "use cache" entry as Next.js passes it. `stale`, `expire` and `revalidate` are seconds. */
 export type UseCacheEntry = {
   value: ReadableStream<Uint8Array>;
   tags: string[];
   stale: number;
-  /** When the work on it began, in milliseconds since 1970. */
+  /** When its render began, as Unix time in milliseconds. */
   timestamp: number;
   expire: number;
   revalidate: number;
@@ -36,8 +36,9 @@ type Kept = {
 };
 
 /**
- * Creates a handler for `cacheHandlers` in next.config: the default export of the file named there.
- * @throws {CacheError} INVALID_ARGUMENT when `cache` is neither a client nor a function
+ * Creates a handler for `cacheHandlers` in next.config. Make it the default export of the file
+ * named there.
+ * @throws {CacheError} INVALID_ARGUMENT if `cache` is neither a client nor a function
  */
 export function createUseCacheHandler(
   cache: CacheSource,

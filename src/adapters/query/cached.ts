@@ -1,19 +1,19 @@
-// `cached(cache, query, options)`: a single query with options of its own.
+// `cached(cache, query, options)`: runs one ORM query with its own cache options.
 
 import { type Cache, CacheError } from "../../sdk/index.js";
 import { withOptions } from "./query-cache.js";
 import type { QueryOptions } from "./query-types.js";
 
-/** A query that an ORM's builder has made, or a function that runs one. */
+/** A query from an ORM's query builder, or a function that runs one. */
 export type Runnable<Result> =
   | { execute(): Promise<Result> }
   | PromiseLike<Result>
   | (() => PromiseLike<Result>);
 
 /**
- * Runs a query with options of its own. Its database object must have been given a cache, as
- * docs/guides/query-caching.md shows: it knows of transactions and writes.
- * @throws {CacheError} INVALID_ARGUMENT when it is no query
+ * Runs a query with its own cache options. The database object must already be set up with
+ * `holdfastCache`, which tracks transactions and writes; see docs/guides/query-caching.md.
+ * @throws {CacheError} INVALID_ARGUMENT if `query` is not a query
  */
 export async function cached<Result>(
   _cache: Cache | (() => Promise<Cache>),
@@ -24,7 +24,7 @@ export async function cached<Result>(
   const run = (query as { execute?: () => Promise<Result> } | undefined)?.execute;
   if (typeof run === "function") return await withOptions(options, () => run.call(query));
   if (typeof (query as PromiseLike<Result> | undefined)?.then !== "function") {
-    throw new CacheError("INVALID_ARGUMENT", "a query is what the ORM's builder makes");
+    throw new CacheError("INVALID_ARGUMENT", "query must be an ORM query or a function");
   }
   return await withOptions(options, async () => await (query as PromiseLike<Result>));
 }

@@ -1,4 +1,4 @@
-// Whether an error says that the database does not answer at all.
+// Recognizes errors that mean the database is unreachable, as opposed to a failed query.
 
 const socketCodes = "ECONN|ENOTFOUND|EPIPE|ETIMEDOUT|EHOSTUNREACH|ENETUNREACH|EAI_AGAIN";
 const postgresCodes = "08|57P0";

@@ -1,5 +1,5 @@
-// What the results of a query depend on besides rows: the database, and who asks it with which
-// settings. All connections of a pool are taken to be alike, as long as nobody changes one of them.
+// Determines the database, role and session settings that query results depend on, for use in cache
+// keys. All connections of a pool are assumed to be identical until a statement changes one.
 
 import { databaseIdQuery } from "../../sdk/query-board.js";
 import { codeChangesSettings, setCommand } from "./sql-words.js";
@@ -138,7 +138,7 @@ export class DatabaseSession {
       if (this.#facts === undefined) {
         const reason = error instanceof Error ? error.message : String(error);
         this.#trouble = {
-          text: `the database does not say who asks: ${reason}`,
+          text: `cannot read the database session's settings: ${reason}`,
           until: this.#nextAt,
         };
       }

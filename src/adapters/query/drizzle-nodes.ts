@@ -1,5 +1,5 @@
-// What a query of Drizzle reads or writes. Its dialect turns each builder's parts into SQL; here
-// they are remembered, since tables are mere names in that.
+// Finds the tables and rows that a Drizzle query reads or writes. It records the builder's objects
+// when the dialect compiles them, because the SQL text has only names.
 
 import type { TableUse } from "./query-types.js";
 import { hasAlternative, sourceMark, troubleIn, valueMark } from "./sql-words.js";

@@ -1,15 +1,15 @@
-// The value of Drizzle's option `cache`. Drizzle never shows it the database object, but each of
-// its drivers ends with `db.$client = client`, and a setter of that name hears of it. An
-// application may have several copies of Drizzle, so the setter waits on Object.prototype, hidden,
-// until the next such line. That is usually within the same call.
+// The object passed as Drizzle's `cache` option. Drizzle never gives it the database object, but
+// every driver finishes with `db.$client = client`, which a setter intercepts. An application may
+// load several copies of Drizzle, so the setter is installed, non-enumerable, on Object.prototype
+// until that assignment, which usually happens within the same call.
 
-/** What `db.$cache.invalidate` takes. */
+/** The argument of `db.$cache.invalidate`. */
 export type Invalidation = {
   readonly tags?: string | string[];
   readonly tables?: string | object | (string | object)[];
 };
 
-/** What Drizzle expects of a cache. */
+/** The interface that Drizzle expects of its `cache` option. */
 export type DrizzleOption = {
   strategy(): "explicit";
   get(): Promise<undefined>;
@@ -49,7 +49,7 @@ export function drizzleOption(wrap: Wrap): DrizzleOption {
   const option: DrizzleOption = {
     // Only a session that was not found asks.
     strategy: () => {
-      const text = "nothing is cached with this Drizzle: write holdfastCache(cache, drizzle(pool))";
+      const text = "Drizzle's cache option has no effect; use holdfastCache(cache, drizzle(pool))";
       if (!hasWarned) process.emitWarning(text, "HoldfastWarning");
       hasWarned = true;
       return "explicit";

@@ -1,5 +1,5 @@
-// Reads what a worker says of a database: which tables it follows, and up to where everything is
-// invalidated. Without a worker that says so again and again, nothing is known after a moment.
+// Reads the status that the CDC worker publishes for a database: the tables that it tracks, and the
+// WAL position up to which it has invalidated. The status expires unless the worker renews it.
 
 import { json, type Lookup, type NamespaceClient } from "../../sdk/index.js";
 import { boardKey, positionKey, type QueryBoard, queriesName } from "../../sdk/query-board.js";

@@ -1,4 +1,5 @@
-// A connection of Kysely that answers from the cache, and takes a real one only when it has to.
+// A Kysely connection that serves queries from the cache, and acquires a real connection only when
+// it needs one.
 
 import type { CacheSource } from "../item-source.js";
 import { type Described, describe } from "./kysely-nodes.js";

@@ -1,5 +1,5 @@
-// What Kysely's `onReserveConnection` does to a connection before anybody gets it. It may set the
-// caller's schema or role there, and an answer from the cache would never run it.
+// Observes the statements of Kysely's `onReserveConnection` hook. The hook may set the caller's
+// schema or role, and a cache hit would skip it.
 
 import type { Connection, Lend, Listener } from "./kysely-connection.js";
 

@@ -1,4 +1,4 @@
-// What a query of Kysely reads or writes, by the nodes that it consists of.
+// Finds the tables and rows that a Kysely query reads or writes, by walking its syntax tree.
 
 import type { ReadQuery, TableUse } from "./query-types.js";
 import {
@@ -142,7 +142,8 @@ class TablesIn {
         if (isMoment(node["value"])) this.trouble ??= `it compares with "${node["value"]}"`;
         return;
       case "PrimitiveValueListNode":
-        if ((node["values"] as unknown[]).some(isMoment)) this.trouble ??= "it names a moment";
+        if ((node["values"] as unknown[]).some(isMoment))
+          this.trouble ??= 'it compares with a relative time such as "now"';
         return;
       case "InsertQueryNode":
       case "UpdateQueryNode":
@@ -151,7 +152,7 @@ class TablesIn {
         this.isWriting = true;
         return;
       case "ExplainNode":
-        this.trouble ??= "it explains a query";
+        this.trouble ??= "it is an EXPLAIN statement";
         return;
       case "SelectModifierNode":
         if (node["modifier"] !== "Distinct") this.trouble ??= "it locks rows";

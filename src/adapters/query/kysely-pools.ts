@@ -1,6 +1,6 @@
-// Lets `cached` work with a Kysely that knows nothing of a cache. A query does not say whether it
-// belongs to a transaction, and Kysely has no hook for writes that have ended. So the one method is
-// wrapped by which every Kysely takes connections from its pool; transactions do not come that way.
+// Makes `cached` work on a Kysely instance without the caching dialect. A query does not reveal
+// whether it is in a transaction, and Kysely has no hook for finished writes. So this patches the
+// method that acquires pooled connections, which queries in a transaction do not use.
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import type { CacheSource } from "../item-source.js";

@@ -1,5 +1,6 @@
-// Tables that this process has written, until the worker has invalidated what was cached of them.
-// So long, their readers in this process ask the database, through whichever pool and ORM.
+// Read-your-writes for the query cache. After this process writes a table, its queries on that
+// table bypass the cache, in every pool and ORM, until the CDC worker has invalidated the old
+// results.
 
 import { setTimeout as delay } from "node:timers/promises";
 

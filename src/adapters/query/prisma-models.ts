@@ -1,4 +1,5 @@
-// What an operation of Prisma reads or writes, by the models and relations of its client.
+// Finds the tables and rows that a Prisma operation reads or writes, from the client's models and
+// relations.
 
 import type { TableUse } from "./query-types.js";
 import { nameSet, unknownNode } from "./unknown-nodes.js";

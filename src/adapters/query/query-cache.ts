@@ -1,5 +1,5 @@
-// Answers queries from the cache where that is right (docs/guides/query-caching.md), and from the
-// database otherwise. Adapters for ORMs tell what a query reads, and run it.
+// The ORM-independent query cache (docs/guides/query-caching.md). It serves a query from the cache
+// when that is safe, and otherwise from the database. ORM adapters describe and run the queries.
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import { CacheError, type NamespaceClient } from "../../sdk/index.js";
@@ -161,7 +161,7 @@ export class QueryCache {
     query: ReadQuery,
     options: QueryCacheOptions & QueryOptions,
   ): Promise<Plan | string> {
-    if (options.fresh) return "fresh was asked for";
+    if (options.fresh) return "the option fresh is set";
     if (query.bypass !== undefined) return this.#warn(query.bypass);
     const unkeepable = this.#unkeepable.get(query.name);
     if (unkeepable !== undefined) return unkeepable;
@@ -173,14 +173,15 @@ export class QueryCache {
     if (this.#hasEarlyWrites) this.wrote(undefined);
     const existing = this.#followed.get(facts.database);
     const board = existing instanceof Promise ? await existing : existing;
-    if (board === undefined) return this.#warn("no worker follows the database for queries");
+    if (board === undefined)
+      return this.#warn("no origin worker tracks this database for query caching");
     this.#board = board;
     this.#items ??= await this.#source.items().catch(() => undefined);
     if (this.#items === undefined) return "the cache cannot be reached";
     const plan = this.#planned(query, options, facts, board);
     if (typeof plan === "string") return this.#warn(plan);
     const isAhead = unattributedWrites > 0 || OwnWrites.in(facts, this.#log).isAhead(plan.tables);
-    return isAhead ? "this process has just written there" : plan;
+    return isAhead ? "this process just wrote to a table that it reads" : plan;
   }
 
   /** A query that an adapter has seen before keeps its plan while nothing else changes. */
@@ -239,7 +240,7 @@ export class QueryCache {
     } catch (error) {
       // What was stored has expired, and is within its grace.
       if (stored === undefined || !isDatabaseAway(error)) throw error;
-      this.#explain(query, "hit", begunAt, plan, "the database is away");
+      this.#explain(query, "hit", begunAt, plan, "the database is unreachable");
       return this.#codec.decode(stored) as Result;
     }
   }
@@ -251,14 +252,14 @@ export class QueryCache {
     begunAt: number,
     load: () => Promise<Result>,
   ): Promise<Result> {
-    const reason = this.#warn("no worker follows the database any more");
+    const reason = this.#warn("the origin worker for this database has stopped reporting");
     try {
       return await this.#bypass(query, reason, begunAt, load);
     } catch (error) {
       if (!isDatabaseAway(error)) throw error;
       const stored = await this.#items?.get(plan.key).catch(() => undefined);
       if (stored === undefined) throw error;
-      this.#explain(query, "hit", begunAt, plan, "the database is away");
+      this.#explain(query, "hit", begunAt, plan, "the database is unreachable");
       return this.#codec.decode(stored) as Result;
     }
   }
@@ -278,7 +279,7 @@ export class QueryCache {
 
   #forgo({ name }: ReadQuery, { message }: Unkeepable): void {
     if (this.#unkeepable.size >= reportedMax) this.#unkeepable.clear();
-    const reason = `the result cannot be kept: ${message}`;
+    const reason = `the result cannot be serialized: ${message}`;
     this.#unkeepable.set(name, reason);
     this.#warn(`${name}: ${reason}`);
   }

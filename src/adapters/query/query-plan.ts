@@ -1,4 +1,4 @@
-// Where the result of a query is kept, and what invalidates it; or why it cannot be cached.
+// Computes the cache key and invalidation tags of a query, or the reason why it cannot be cached.
 
 import { createHash } from "node:crypto";
 import {
@@ -44,14 +44,14 @@ export function planOf(kind: string, query: ReadQuery, given: Circumstances): Pl
   const obstacle = obstacleOf(query, options);
   if (obstacle !== undefined) return obstacle;
   if (facts.isReplica && !board.hasReplicas) {
-    return "a replica answers, and the worker's configuration names none";
+    return "it runs on a database replica, but the origin worker's configuration lists none";
   }
   const behind = tablesBehind([...query.reads, ...(options.tables ?? []).map(useOf)], given);
   if (typeof behind === "string") return behind;
   const { used, views } = behind;
   const own = used.flatMap((one) => tagsOf(facts.database, one));
   const tags = [...new Set([...own, ...(options.tags ?? [])])];
-  if (tags.length > tagsMax) return `its result has ${tags.length} tags, of at most ${tagsMax}`;
+  if (tags.length > tagsMax) return `its result has ${tags.length} tags; the limit is ${tagsMax}`;
   const versions = [...used.map(({ name, table }) => `${name} ${table.version}`), ...views];
   // A caller must not get a result that another one has stored for longer, or without its tags.
   const { scope = null, ttl, grace, tags: named } = options;
@@ -59,7 +59,7 @@ export function planOf(kind: string, query: ReadQuery, given: Circumstances): Pl
   try {
     bytes = encode([kind, facts.text, scope, versions, query.parts, ttl, grace, named]);
   } catch (error) {
-    return `its values cannot be compared: ${(error as Error).message}`;
+    return `its parameters cannot be serialized: ${(error as Error).message}`;
   }
   return {
     key: `${used[0]?.name ?? "none"} ${createHash("sha256").update(bytes).digest("base64url")}`,
@@ -78,7 +78,7 @@ function obstacleOf(
   if (gap === undefined) return undefined;
   const obstacle = changingIn(name) ?? troubleWith(callsIn(name), scope, "it");
   if (obstacle !== undefined || tables !== undefined) return obstacle;
-  return `${gap}: name its tables, as in { tables: ["users"] }`;
+  return `${gap}: name its tables, for example { tables: ["users"] }`;
 }
 
 /** Why a result may not be kept that depends on these functions. @param who calls them */
@@ -90,7 +90,7 @@ function troubleWith(
   const changing = changingOf(calls);
   if (changing !== undefined) return `${who} calls ${changing}`;
   if (scope !== undefined || !calls.includes("current_setting")) return undefined;
-  return `${who} reads a setting, and no scope says for whom the result is`;
+  return `${who} reads a setting; set the option scope, for example to the tenant`;
 }
 
 /** These tables, those behind views and those that policies look at; or why one is not followed. */
@@ -105,7 +105,8 @@ function tablesBehind(
     const name = nameOf(use, facts, board);
     const table = name === undefined ? undefined : board.tables[name];
     if (table === undefined && use.isMaybe) continue;
-    if (name === undefined || table === undefined) return `no worker knows a table ${use.table}`;
+    if (name === undefined || table === undefined)
+      return `no origin worker tracks the table ${use.table}`;
     const view = options.tables && board.views[name];
     const further = typeof table === "string" ? view?.reads : table.guards;
     if (typeof table === "string") {
@@ -130,11 +131,11 @@ function troubleWithPolicies(
 ): string | undefined {
   if (guards === undefined) return undefined;
   if (scope === undefined) {
-    return `${name} has row-level security, and no scope says for whom the result is`;
+    return `${name} has row-level security; set the option scope, for example to the tenant`;
   }
   const policies = `the row-level security of ${name}`;
   if (guards !== "any" || tables !== undefined) return troubleWith(calls, scope, policies);
-  return `${policies} calls functions: name all tables behind them`;
+  return `${policies} calls functions; list all tables that they read in the option tables`;
 }
 
 /** All tables that change with a write of these; undefined = maybe any. */

@@ -1,4 +1,4 @@
-// What adapters for ORMs tell of a query, and what applications may choose.
+// The query cache's public options, and the description of a query that ORM adapters provide.
 
 import type { Ttl } from "../../sdk/index.js";
 
@@ -31,43 +31,52 @@ export type ReadQuery = {
 
 /** Options of a single query: `cached(cache, query, { ttl: "1h" })`. */
 export type QueryOptions = {
-  /** How long the result is kept if nothing changes. Default: the namespace's `ttl_default`. */
+  /** The result's time to live if no row changes. Default: the namespace's `ttl_default`. */
   readonly ttl?: Ttl | undefined;
-  /** For how long after that it may be served while the database does not answer. */
+  /**
+   * How long after expiry the result may be served while the database is unreachable: milliseconds,
+   * or a string such as "10m". Default: the namespace's `ttl_grace`.
+   */
   readonly grace?: number | string | undefined;
-  /** Further tags, for `cache.invalidateTags`. */
+  /** Additional tags for `cache.invalidateTags`. Default: none. */
   readonly tags?: readonly string[] | undefined;
-  /** For whom the result is: see {@link QueryCacheOptions}. */
+  /** Overrides the `scope` of {@link QueryCacheOptions} for this query. */
   readonly scope?: QueryCacheOptions["scope"];
-  /** Hears what became of the query. */
+  /** Overrides the `explain` callback of {@link QueryCacheOptions} for this query. */
   readonly explain?: QueryCacheOptions["explain"];
-  /** Whether to ask the database, whatever is cached. Default: false. */
+  /** Bypasses the cache and queries the database. Default: false. */
   readonly fresh?: boolean | undefined;
   /**
-   * All tables that the query reads, as `users` or `shop.orders`. Needed for raw SQL, views and
-   * functions, which must depend on nothing else.
+   * All tables that the query reads, such as `users` or `shop.orders`. Required to cache raw SQL,
+   * views and functions, whose results must depend on nothing else.
    */
   readonly tables?: readonly string[] | undefined;
 };
 
-/** Options of all queries of a database object. */
+/** Options for all queries of a database object. */
 export type QueryCacheOptions = Pick<QueryOptions, "ttl" | "grace"> & {
   /**
-   * For whom a result is, such as the tenant: results are shared only where it is the same. Without
-   * it, nothing is cached of tables with row-level security. A function is called for each query;
-   * undefined = unknown.
+   * Partitions the cache, for example by tenant: only queries with the same scope share results.
+   * Required to cache tables with row-level security. A function is called for each query, and
+   * returns undefined if the scope is unknown. Default: none.
    */
   readonly scope?: string | (() => string | undefined) | undefined;
-  /** Hears a line for each query: what became of it, and why. For development. */
+  /**
+   * Called for each query with a log line that says whether it was cached, and why. For debugging.
+   */
   readonly explain?: ((line: string, explanation: Explained) => void) | undefined;
 };
 
+/** How the cache handled one query; passed to the `explain` callback. */
 export type Explained = {
+  /** The query's SQL, or a summary of the Prisma operation. */
   readonly query: string;
-  /** `database` = nothing was looked up or kept, for the `reason`. */
+  /** `database` means that the query bypassed the cache; `reason` says why. */
   readonly outcome: "hit" | "miss" | "database";
+  /** Why the cache was bypassed, or why a possibly stale result was served. */
   readonly reason: string | undefined;
-  /** The tags by which the result is invalidated. */
+  /** The tags that invalidate the result. */
   readonly tags: readonly string[];
+  /** The query's latency in milliseconds. */
   readonly durationMs: number;
 };

@@ -1,5 +1,5 @@
-// Results of queries as bytes. V8's format keeps Dates, bigints, Buffers and undefined. Objects of
-// other classes, such as decimals, are kept as text if the ORM's adapter knows them.
+// Serializes query results. V8's format preserves Dates, bigints, Buffers and undefined. Instances
+// of other classes, such as decimals, are stored as text if the ORM adapter supports them.
 
 import { deserialize, serialize } from "node:v8";
 

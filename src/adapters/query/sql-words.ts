@@ -1,6 +1,6 @@
-// Parts of queries that are written as SQL text. Nobody guesses which tables they read: where they
-// may read any, or call functions that may, the result is not cached unless the application names
-// them.
+// Conservative lexical checks of raw SQL: whether it may read other tables, write, change settings
+// or be nondeterministic. Tables are never guessed: if the SQL or its functions may read any, the
+// result is cached only when the application lists them.
 
 /** Functions that depend on nothing but their operands, and words that stand before a bracket. */
 const safeCalls = new Set(

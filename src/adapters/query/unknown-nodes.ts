@@ -1,5 +1,5 @@
-// The walkers over an ORM's query objects are allow-lists: a node that they do not know may read
-// any table, so its query bypasses the cache.
+// Helpers for the allow-lists of the ORM syntax tree walkers. An unknown node might read any table,
+// so its query bypasses the cache.
 
 /** The reason for bypassing a query that contains this node. */
 export function unknownNode(name: string): string {
