@@ -128,7 +128,7 @@ it("says what is wrong with an argument", async () => {
   const items = here().namespace("default", { codec: text });
   await expect(items.get("")).rejects.toMatchObject({ code: "INVALID_ARGUMENT" });
   await expect(items.set("a", 1 as never)).rejects.toThrow("expected a string, not number");
-  await expect(items.set("a", "b", { ttl: "soon" })).rejects.toThrow('ttl is "soon"');
+  await expect(items.set("a", "b", { ttl: "soon" })).rejects.toThrow(/^ttl must .*, not "soon"/);
   await expect(items.set("a", "b", { tags: "t" as never })).rejects.toThrow("an array of strings");
   await expect(here().namespace("nowhere").get("a")).rejects.toMatchObject({
     code: "UNKNOWN_NAMESPACE",

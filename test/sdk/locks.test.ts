@@ -142,5 +142,7 @@ it("counts events within a sliding period", async () => {
     remaining: 0,
   });
   await expect(limits.limit("a", { max: 0, per: "1m" })).rejects.toThrow("max is 0");
-  await expect(limits.limit("a", { max: 1, per: "soon" })).rejects.toThrow('per is "soon"');
+  await expect(limits.limit("a", { max: 1, per: "soon" })).rejects.toThrow(
+    /^per must .*, not "soon"/,
+  );
 });
