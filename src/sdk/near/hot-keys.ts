@@ -1,7 +1,6 @@
-// Keys that nodes have called hot, and how this client helps with them. Reads that may be a little
-// old are answered from this process: by the application's near cache, or by a small one that is
-// opened for the purpose and follows only the shards concerned. What cannot be kept is read at the
-// less busy of two nodes.
+// Client-side offloading of keys that nodes report as hot. Reads that tolerate staleness are served
+// from the application's near cache, or from a small one that subscribes only to the affected
+// shards. Keys that cannot be cached are read from the less busy of two nodes.
 
 import type { cache } from "../../gen/messages.js";
 import type { Slot } from "../../model/ids.js";

@@ -1,5 +1,5 @@
-// The near cache of one client. It keeps values in this process, and the streams of the shards'
-// primaries keep them coherent. The map says which node to follow for each shard.
+// The near cache: values cached in the client's process, kept coherent by invalidation streams. It
+// subscribes to each shard at the primary named in the shard map.
 
 import type { cache } from "../../gen/messages.js";
 import type { Router } from "../map/router.js";
@@ -43,11 +43,15 @@ export type NearCacheParts = {
   readonly now: () => number;
 };
 
-/** The counters of a near cache. */
+/** The size and counters of a near cache. */
 export type NearStats = {
+  /** The number of cached items. */
   readonly items: number;
+  /** Their estimated memory usage in bytes. */
   readonly bytes: number;
+  /** Reads served from the near cache since the client was created. */
   readonly hits: number;
+  /** Reads that the near cache could not serve. */
   readonly misses: number;
 };
 

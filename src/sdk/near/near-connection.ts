@@ -1,4 +1,4 @@
-// The gRPC stream to one node's InvalidationService.
+// Opens the near cache's gRPC subscription to one node's InvalidationService.
 
 import type { ServiceError } from "@grpc/grpc-js";
 import { invalidationServiceDefinition } from "../../gen/services.js";

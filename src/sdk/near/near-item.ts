@@ -1,4 +1,4 @@
-// One value in a near cache, and the conditions for using it.
+// One entry of the near cache: its value, expiry, memory cost and eviction links.
 
 import type { Slot } from "../../model/ids.js";
 

@@ -1,4 +1,4 @@
-// The items that a near cache keeps of one namespace, and when its tags were invalidated.
+// The near cache's entries for one namespace, and when each of its tags was last invalidated.
 
 import type { NearItem } from "./near-item.js";
 

@@ -1,5 +1,5 @@
-// Connects one namespace's client to the near cache: which reads the near cache may answer, which
-// results it keeps, and which values this client's own writes invalidate.
+// Connects a namespace client to the near cache. It decides which reads the near cache may serve
+// and which results it stores, and invalidates entries on this client's own writes.
 
 import { cache } from "../../gen/messages.js";
 import type { Slot } from "../../model/ids.js";

@@ -1,4 +1,5 @@
-// The position of a near cache in one shard's stream, and until when its values may be used.
+// The near cache's position in one shard's invalidation stream, and the time until which that
+// shard's cached values count as fresh.
 
 import type { Epoch, Sequence, ShardId } from "../../model/ids.js";
 import type { SlotRange } from "../../model/shard-map.js";

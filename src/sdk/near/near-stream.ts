@@ -1,5 +1,5 @@
-// The client's end of one node's stream of invalidations. It follows shards there, and sends probes
-// whose answers prove until when the kept values are fresh.
+// The client side of one node's invalidation stream. It subscribes to shards, and sends probes
+// whose responses prove that no invalidation was missed, which bounds staleness.
 
 import type { cache } from "../../gen/messages.js";
 import { epoch, type ShardId, sequence } from "../../model/ids.js";

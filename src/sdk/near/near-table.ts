@@ -1,6 +1,5 @@
-// The values in a client's near cache. It has no connections and no clock. News from the shards'
-// streams are applied here, and `find` returns a value only if nothing has invalidated it. Hot
-// path: bench:sdk.
+// The near cache's storage, with SIEVE eviction and without I/O or a clock. Invalidation events are
+// applied here, and `find` returns only values that are still valid. Hot path: bench:sdk.
 
 import { type Epoch, type Sequence, type ShardId, type Slot, shardId } from "../../model/ids.js";
 import type { SlotRange } from "../../model/shard-map.js";
