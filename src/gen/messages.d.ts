@@ -14,7 +14,7 @@ export namespace cache {
         interface IAdminChange extends cache.v1.AdminChange.$Properties {
         }
 
-        /** A change that was committed. */
+        /** The result of a committed change. */
         class AdminChange {
 
             /**
@@ -29,7 +29,7 @@ export namespace cache {
             /** Raft index of the change. */
             index: number;
 
-            /** Shards whose part of the change did not apply, because they had changed meanwhile. */
+            /** Shards that were skipped because they had changed in the meantime. */
             conflicts: number[];
 
             /** The id of the new operation or namespace; 0 = none. */
@@ -70,7 +70,7 @@ export namespace cache {
                 /** Raft index of the change. */
                 index?: (number|null)|undefined;
 
-                /** Shards whose part of the change did not apply, because they had changed meanwhile. */
+                /** Shards that were skipped because they had changed in the meantime. */
                 conflicts?: (number[]|null)|undefined;
 
                 /** The id of the new operation or namespace; 0 = none. */
@@ -91,7 +91,7 @@ export namespace cache {
         interface IAsOf extends cache.v1.AsOf.$Properties {
         }
 
-        /** How current an answer is: every node answers questions, even without a leader. */
+        /** The freshness of a response. Nodes serve queries even without a Raft leader. */
         class AsOf {
 
             /**
@@ -103,16 +103,16 @@ export namespace cache {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** The node that answered. */
+            /** The id of the responding node. */
             node: string;
 
             /**
-             * Whether the leader confirmed, after the question arrived, that nothing newer was committed. If
-             * not, the answer is the node's last known state, and may be out of date.
+             * Whether the leader confirmed, after the request arrived, that nothing newer was committed. If
+             * not, the response is the node's last known state and may be stale.
              */
             confirmed: boolean;
 
-            /** How long the node has known no leader, in milliseconds; 0 = it knows one. */
+            /** Milliseconds since the node last knew a leader; 0 if it knows one. */
             leaderlessMs: number;
 
             /**
@@ -147,16 +147,16 @@ export namespace cache {
             /** Properties of an AsOf. */
             interface $Properties {
 
-                /** The node that answered. */
+                /** The id of the responding node. */
                 node?: (string|null)|undefined;
 
                 /**
-                 * Whether the leader confirmed, after the question arrived, that nothing newer was committed. If
-                 * not, the answer is the node's last known state, and may be out of date.
+                 * Whether the leader confirmed, after the request arrived, that nothing newer was committed. If
+                 * not, the response is the node's last known state and may be stale.
                  */
                 confirmed?: (boolean|null)|undefined;
 
-                /** How long the node has known no leader, in milliseconds; 0 = it knows one. */
+                /** Milliseconds since the node last knew a leader; 0 if it knows one. */
                 leaderlessMs?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -248,7 +248,7 @@ export namespace cache {
             /** GetStatusResponse clusterId. */
             clusterId: string;
 
-            /** Absent while this node can reach none. */
+            /** The id of the Raft leader; absent if this node cannot reach one. */
             leader?: (string|null)|undefined;
 
             /** GetStatusResponse term. */
@@ -272,7 +272,7 @@ export namespace cache {
             /** GetStatusResponse asOf. */
             asOf?: (cache.v1.AsOf|null)|undefined;
 
-            /** As in ClusterSettings; 0 = the node has the first release, which knows only version 1. */
+            /** As in ClusterSettings. Nodes of the first release, which support only version 1, report 0. */
             clusterVersion: number;
 
             /** GetStatusResponse nextVersion. */
@@ -281,19 +281,19 @@ export namespace cache {
             /** GetStatusResponse nextVersionWaitsFor. */
             nextVersionWaitsFor: string[];
 
-            /** Voters that cannot vote: another data directory votes under the node's name. */
+            /** Raft voters that cannot vote because their data directory was replaced. */
             lostVotes: string[];
 
             /** Only set in a cluster with a home region. */
             regions?: (cache.v1.RegionSettings|null)|undefined;
 
-            /** Who votes in the control plane, and which of them do not answer. */
+            /** The Raft voters, and those of them that do not respond. */
             voters: string[];
 
             /** GetStatusResponse silentVoters. */
             silentVoters: string[];
 
-            /** As in ClusterSettings. There may be fewer nodes than that. */
+            /** The replication factor, as in ClusterSettings. It may exceed the number of nodes. */
             copies?: (number|null)|undefined;
 
             /**
@@ -331,7 +331,7 @@ export namespace cache {
                 /** GetStatusResponse clusterId */
                 clusterId?: (string|null)|undefined;
 
-                /** Absent while this node can reach none. */
+                /** The id of the Raft leader; absent if this node cannot reach one. */
                 leader?: (string|null)|undefined;
 
                 /** GetStatusResponse term */
@@ -355,7 +355,7 @@ export namespace cache {
                 /** GetStatusResponse asOf */
                 asOf?: (cache.v1.AsOf.$Properties|null)|undefined;
 
-                /** As in ClusterSettings; 0 = the node has the first release, which knows only version 1. */
+                /** As in ClusterSettings. Nodes of the first release, which support only version 1, report 0. */
                 clusterVersion?: (number|null)|undefined;
 
                 /** GetStatusResponse nextVersion */
@@ -364,19 +364,19 @@ export namespace cache {
                 /** GetStatusResponse nextVersionWaitsFor */
                 nextVersionWaitsFor?: (string[]|null)|undefined;
 
-                /** Voters that cannot vote: another data directory votes under the node's name. */
+                /** Raft voters that cannot vote because their data directory was replaced. */
                 lostVotes?: (string[]|null)|undefined;
 
                 /** Only set in a cluster with a home region. */
                 regions?: (cache.v1.RegionSettings.$Properties|null)|undefined;
 
-                /** Who votes in the control plane, and which of them do not answer. */
+                /** The Raft voters, and those of them that do not respond. */
                 voters?: (string[]|null)|undefined;
 
                 /** GetStatusResponse silentVoters */
                 silentVoters?: (string[]|null)|undefined;
 
-                /** As in ClusterSettings. There may be fewer nodes than that. */
+                /** The replication factor, as in ClusterSettings. It may exceed the number of nodes. */
                 copies?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -413,18 +413,18 @@ export namespace cache {
             serving: number;
 
             /**
-             * Shards with fewer in-sync copies than `copies`, or than there are nodes to hold them; one node
-             * alone lacks a copy of each. A copy counts while its node answers.
+             * Shards with fewer in-sync replicas than `copies`, or than the nodes could hold. On a single
+             * node, every shard counts. Only replicas on responding nodes are counted.
              */
             underReplicated: number;
 
-            /** The ids of the shards that do not serve, and of those that lack copies. */
+            /** The ids of the unavailable shards, and of the under-replicated ones. */
             unserved: number[];
 
             /** ShardCounts shortOfCopies. */
             shortOfCopies: number[];
 
-            /** Shards that refuse in-sync writes: survive is region, and one region has all in-sync copies. */
+            /** Shards that reject insync writes: survive is `region`, but all in-sync replicas are in one. */
             refusing: number;
 
             /**
@@ -466,18 +466,18 @@ export namespace cache {
                 serving?: (number|null)|undefined;
 
                 /**
-                 * Shards with fewer in-sync copies than `copies`, or than there are nodes to hold them; one node
-                 * alone lacks a copy of each. A copy counts while its node answers.
+                 * Shards with fewer in-sync replicas than `copies`, or than the nodes could hold. On a single
+                 * node, every shard counts. Only replicas on responding nodes are counted.
                  */
                 underReplicated?: (number|null)|undefined;
 
-                /** The ids of the shards that do not serve, and of those that lack copies. */
+                /** The ids of the unavailable shards, and of the under-replicated ones. */
                 unserved?: (number[]|null)|undefined;
 
                 /** ShardCounts shortOfCopies */
                 shortOfCopies?: (number[]|null)|undefined;
 
-                /** Shards that refuse in-sync writes: survive is region, and one region has all in-sync copies. */
+                /** Shards that reject insync writes: survive is `region`, but all in-sync replicas are in one. */
                 refusing?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -516,7 +516,7 @@ export namespace cache {
             /** NodeStatus httpAddress. */
             httpAddress: string;
 
-            /** Of the node's process; absent when it is not alive. */
+            /** The process id; absent if the node is down. */
             pid?: (number|null)|undefined;
 
             /** NodeStatus region. */
@@ -534,7 +534,7 @@ export namespace cache {
             /** NodeStatus raftRole. */
             raftRole: cache.v1.NodeStatus.RaftRole;
 
-            /** The numbers of shards that it leads, and that it backs up. */
+            /** The number of primaries, and of backup replicas, on this node. */
             primaries: number;
 
             /** NodeStatus backups. */
@@ -543,7 +543,7 @@ export namespace cache {
             /** NodeStatus memoryBytes. */
             memoryBytes: number;
 
-            /** The primaries that it serves now, under a lease; absent when it is not alive. */
+            /** How many of its primaries hold a lease now; absent if the node is down. */
             serving?: (number|null)|undefined;
 
             /**
@@ -587,7 +587,7 @@ export namespace cache {
                 /** NodeStatus httpAddress */
                 httpAddress?: (string|null)|undefined;
 
-                /** Of the node's process; absent when it is not alive. */
+                /** The process id; absent if the node is down. */
                 pid?: (number|null)|undefined;
 
                 /** NodeStatus region */
@@ -605,7 +605,7 @@ export namespace cache {
                 /** NodeStatus raftRole */
                 raftRole?: (cache.v1.NodeStatus.RaftRole|null)|undefined;
 
-                /** The numbers of shards that it leads, and that it backs up. */
+                /** The number of primaries, and of backup replicas, on this node. */
                 primaries?: (number|null)|undefined;
 
                 /** NodeStatus backups */
@@ -614,7 +614,7 @@ export namespace cache {
                 /** NodeStatus memoryBytes */
                 memoryBytes?: (number|null)|undefined;
 
-                /** The primaries that it serves now, under a lease; absent when it is not alive. */
+                /** How many of its primaries hold a lease now; absent if the node is down. */
                 serving?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -951,8 +951,8 @@ export namespace cache {
             record?: (cache.v1.ShardRecord|null)|undefined;
 
             /**
-             * By the record: serving, handing-over, failing-over or no-primary. GetStatus counts the
-             * primaries that hold a lease now.
+             * serving, handing-over, failing-over or no-primary, according to the shard map. GetStatus
+             * reports which primaries actually hold a lease.
              */
             state: string;
 
@@ -992,8 +992,8 @@ export namespace cache {
                 record?: (cache.v1.ShardRecord.$Properties|null)|undefined;
 
                 /**
-                 * By the record: serving, handing-over, failing-over or no-primary. GetStatus counts the
-                 * primaries that hold a lease now.
+                 * serving, handing-over, failing-over or no-primary, according to the shard map. GetStatus
+                 * reports which primaries actually hold a lease.
                  */
                 state?: (string|null)|undefined;
 
@@ -1098,10 +1098,10 @@ export namespace cache {
             /** FailoverShardRequest shard. */
             shard: number;
 
-            /** The node to take over; empty = the best in-sync copy. */
+            /** The node to promote; empty = the best in-sync replica. */
             to: string;
 
-            /** Even if the primary does not release: freezes its whole node for one lease. */
+            /** Not supported: the cluster rejects it. */
             force: boolean;
 
             /** FailoverShardRequest reason. */
@@ -1148,10 +1148,10 @@ export namespace cache {
                 /** FailoverShardRequest shard */
                 shard?: (number|null)|undefined;
 
-                /** The node to take over; empty = the best in-sync copy. */
+                /** The node to promote; empty = the best in-sync replica. */
                 to?: (string|null)|undefined;
 
-                /** Even if the primary does not release: freezes its whole node for one lease. */
+                /** Not supported: the cluster rejects it. */
                 force?: (boolean|null)|undefined;
 
                 /** FailoverShardRequest reason */
@@ -1193,10 +1193,10 @@ export namespace cache {
             /** MoveShardRequest shard. */
             shard: number;
 
-            /** The node whose copy moves away; empty = the primary. */
+            /** The node whose replica moves; empty = the primary's. */
             from: string;
 
-            /** The target. If it already has an in-sync copy, only the primary's role moves. */
+            /** The target node. If it already has an in-sync replica, only the primary role moves. */
             to: string;
 
             /** MoveShardRequest reason. */
@@ -1243,10 +1243,10 @@ export namespace cache {
                 /** MoveShardRequest shard */
                 shard?: (number|null)|undefined;
 
-                /** The node whose copy moves away; empty = the primary. */
+                /** The node whose replica moves; empty = the primary's. */
                 from?: (string|null)|undefined;
 
-                /** The target. If it already has an in-sync copy, only the primary's role moves. */
+                /** The target node. If it already has an in-sync replica, only the primary role moves. */
                 to?: (string|null)|undefined;
 
                 /** MoveShardRequest reason */
@@ -1374,7 +1374,7 @@ export namespace cache {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** In any order. The lower id stays, and the cluster's last shard gets the other one. */
+            /** In any order. The merged shard keeps the lower id; the cluster's last shard takes the other. */
             shard: number;
 
             /** MergeShardsRequest other. */
@@ -1421,7 +1421,7 @@ export namespace cache {
             /** Properties of a MergeShardsRequest. */
             interface $Properties {
 
-                /** In any order. The lower id stays, and the cluster's last shard gets the other one. */
+                /** In any order. The merged shard keeps the lower id; the cluster's last shard takes the other. */
                 shard?: (number|null)|undefined;
 
                 /** MergeShardsRequest other */
@@ -1463,7 +1463,7 @@ export namespace cache {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** Give shards only to this node; empty = balance all nodes. */
+            /** Moves shards only onto this node; empty = balance all nodes. */
             onto: string;
 
             /**
@@ -1498,7 +1498,7 @@ export namespace cache {
             /** Properties of a PlanRebalanceRequest. */
             interface $Properties {
 
-                /** Give shards only to this node; empty = balance all nodes. */
+                /** Moves shards only onto this node; empty = balance all nodes. */
                 onto?: (string|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -1537,7 +1537,7 @@ export namespace cache {
             /** PlannedMove to. */
             to: string;
 
-            /** `copy`, or `role` if only the primary's role moves. */
+            /** `copy` if a replica moves, or `role` if only the primary role does. */
             what: string;
 
             /** Size of the shard; 0 if only the role moves, or if the primary did not report it. */
@@ -1587,7 +1587,7 @@ export namespace cache {
                 /** PlannedMove to */
                 to?: (string|null)|undefined;
 
-                /** `copy`, or `role` if only the primary's role moves. */
+                /** `copy` if a replica moves, or `role` if only the primary role does. */
                 what?: (string|null)|undefined;
 
                 /** Size of the shard; 0 if only the role moves, or if the primary did not report it. */
@@ -1611,7 +1611,7 @@ export namespace cache {
         interface INodeBalance extends cache.v1.NodeBalance.$Properties {
         }
 
-        /** A node's copies and primaries, before and after. */
+        /** A node's number of replicas and primaries, before and after the moves. */
         class NodeBalance {
 
             /**
@@ -1861,8 +1861,8 @@ export namespace cache {
         }
 
         /**
-         * The policies of one namespace. Sizes in bytes, durations in milliseconds, choices as words; 0 =
-         * none, where that is possible.
+         * The settings of a namespace; see docs/reference/namespaces.md. Sizes are bytes and durations are
+         * milliseconds; 0 means none, where that is allowed. Older nodes omit the `optional` fields.
          */
         class NamespaceConfig {
 
@@ -1878,7 +1878,7 @@ export namespace cache {
             /** lru, lfu, tinylfu, s3fifo, adaptive or none. */
             eviction: string;
 
-            /** Of one copy, over all shards. */
+            /** The memory limit, summed over all shards and not counting replication. */
             maxBytes: number;
 
             /** NamespaceConfig maxItems. */
@@ -1914,82 +1914,67 @@ export namespace cache {
             /** NamespaceConfig maxStalenessMs. */
             maxStalenessMs: number;
 
-            /** Whether clients may keep values in near caches, and for how long at most. */
+            /** Whether clients may keep values in near caches, and the maximum time. */
             nearAllowed: boolean;
 
             /** NamespaceConfig nearMaxTtlMs. */
             nearMaxTtlMs: number;
 
-            /** Milliseconds; 0 = after an outage of any length. Absent = an older node answered. */
+            /** Restored items are stale after a longer cluster outage; 0 = never. */
             trustedOutage?: (number|null)|undefined;
 
-            /**
-             * The budget of the origin: loads at once, loads a second; 0 = no limit. Absent = an older node
-             * answered, as for all that follow.
-             */
+            /** Limits on loads from the origin, over all clients: concurrent, and per second; 0 = no limit. */
             originConcurrency?: (number|null)|undefined;
 
             /** NamespaceConfig originRate. */
             originRate?: (number|null)|undefined;
 
-            /** Milliseconds. */
+            /** With such a limit: the load timeout, and the backoff after failed loads. */
             originTimeout?: (number|null)|undefined;
 
             /** NamespaceConfig originRest. */
             originRest?: (number|null)|undefined;
 
-            /** Percent; 0 = never. */
+            /** The percentage of failed loads that opens the origin's circuit breaker; 0 = never. */
             originBreakerPct?: (number|null)|undefined;
 
             /** NamespaceConfig originAdaptive. */
             originAdaptive?: (boolean|null)|undefined;
 
-            /** none or read_through. Absent = an older node answered, as for the next one. */
+            /** none or read_through. */
             origin?: (string|null)|undefined;
 
-            /** cache or write_through. */
+            /** cache, write_through or write_behind. */
             writePolicy?: (string|null)|undefined;
 
-            /**
-             * Whether bounded reads in a region that is cut off are answered with values of any age. Absent =
-             * an older node answered.
-             */
+            /** Whether a partitioned region serves bounded reads with values of any age. */
             staleIfCutOff?: (boolean|null)|undefined;
 
-            /**
-             * The number of the database that clients of Redis select for it; 0 = none. Absent = an older node
-             * answered.
-             */
+            /** The database number that Redis clients SELECT for this namespace; 0 = none. */
             redisDb?: (number|null)|undefined;
 
             /**
-             * With it, max_bytes follows the memory of the nodes: this percentage of what fixed sizes leave; 0 =
-             * max_bytes is fixed. Absent = an older node answered.
+             * Makes max_bytes track the nodes' memory, as this percentage of what fixed-size namespaces
+             * leave; 0 = max_bytes is fixed.
              */
             maxBytesPct?: (number|null)|undefined;
 
-            /** Whether all keys are in one slot, and so in one shard. Absent = an older node answered. */
+            /** Whether all keys map to one slot, and therefore to one shard. */
             oneSlot?: (boolean|null)|undefined;
 
-            /**
-             * How far the import of an old Redis has come: none, following, switched, returning or finished.
-             * Absent = an older node answered.
-             */
+            /** The phase of a migration from Redis: none, following, switched, returning or finished. */
             import?: (string|null)|undefined;
 
-            /** "manual" or "auto". */
+            /** manual, or auto to move memory automatically, down to balance_min_bytes. */
             balance?: (string|null)|undefined;
 
             /** NamespaceConfig balanceMinBytes. */
             balanceMinBytes?: (number|null)|undefined;
 
-            /**
-             * Elements that one command, script or transaction of Redis may read or change. Absent = an older
-             * node answered, as for the next one.
-             */
+            /** The most elements that one Redis command, script or transaction may read or change. */
             maxStepElements?: (number|null)|undefined;
 
-            /** The letters of Redis' notify-keyspace-events, or none. */
+            /** Keyspace notification flags, as in Redis' notify-keyspace-events, or none. */
             keyspaceEvents?: (string|null)|undefined;
 
             /**
@@ -2027,7 +2012,7 @@ export namespace cache {
                 /** lru, lfu, tinylfu, s3fifo, adaptive or none. */
                 eviction?: (string|null)|undefined;
 
-                /** Of one copy, over all shards. */
+                /** The memory limit, summed over all shards and not counting replication. */
                 maxBytes?: (number|null)|undefined;
 
                 /** NamespaceConfig maxItems */
@@ -2063,82 +2048,67 @@ export namespace cache {
                 /** NamespaceConfig maxStalenessMs */
                 maxStalenessMs?: (number|null)|undefined;
 
-                /** Whether clients may keep values in near caches, and for how long at most. */
+                /** Whether clients may keep values in near caches, and the maximum time. */
                 nearAllowed?: (boolean|null)|undefined;
 
                 /** NamespaceConfig nearMaxTtlMs */
                 nearMaxTtlMs?: (number|null)|undefined;
 
-                /** Milliseconds; 0 = after an outage of any length. Absent = an older node answered. */
+                /** Restored items are stale after a longer cluster outage; 0 = never. */
                 trustedOutage?: (number|null)|undefined;
 
-                /**
-                 * The budget of the origin: loads at once, loads a second; 0 = no limit. Absent = an older node
-                 * answered, as for all that follow.
-                 */
+                /** Limits on loads from the origin, over all clients: concurrent, and per second; 0 = no limit. */
                 originConcurrency?: (number|null)|undefined;
 
                 /** NamespaceConfig originRate */
                 originRate?: (number|null)|undefined;
 
-                /** Milliseconds. */
+                /** With such a limit: the load timeout, and the backoff after failed loads. */
                 originTimeout?: (number|null)|undefined;
 
                 /** NamespaceConfig originRest */
                 originRest?: (number|null)|undefined;
 
-                /** Percent; 0 = never. */
+                /** The percentage of failed loads that opens the origin's circuit breaker; 0 = never. */
                 originBreakerPct?: (number|null)|undefined;
 
                 /** NamespaceConfig originAdaptive */
                 originAdaptive?: (boolean|null)|undefined;
 
-                /** none or read_through. Absent = an older node answered, as for the next one. */
+                /** none or read_through. */
                 origin?: (string|null)|undefined;
 
-                /** cache or write_through. */
+                /** cache, write_through or write_behind. */
                 writePolicy?: (string|null)|undefined;
 
-                /**
-                 * Whether bounded reads in a region that is cut off are answered with values of any age. Absent =
-                 * an older node answered.
-                 */
+                /** Whether a partitioned region serves bounded reads with values of any age. */
                 staleIfCutOff?: (boolean|null)|undefined;
 
-                /**
-                 * The number of the database that clients of Redis select for it; 0 = none. Absent = an older node
-                 * answered.
-                 */
+                /** The database number that Redis clients SELECT for this namespace; 0 = none. */
                 redisDb?: (number|null)|undefined;
 
                 /**
-                 * With it, max_bytes follows the memory of the nodes: this percentage of what fixed sizes leave; 0 =
-                 * max_bytes is fixed. Absent = an older node answered.
+                 * Makes max_bytes track the nodes' memory, as this percentage of what fixed-size namespaces
+                 * leave; 0 = max_bytes is fixed.
                  */
                 maxBytesPct?: (number|null)|undefined;
 
-                /** Whether all keys are in one slot, and so in one shard. Absent = an older node answered. */
+                /** Whether all keys map to one slot, and therefore to one shard. */
                 oneSlot?: (boolean|null)|undefined;
 
-                /**
-                 * How far the import of an old Redis has come: none, following, switched, returning or finished.
-                 * Absent = an older node answered.
-                 */
+                /** The phase of a migration from Redis: none, following, switched, returning or finished. */
                 "import"?: (string|null);
 
-                /** "manual" or "auto". */
+                /** manual, or auto to move memory automatically, down to balance_min_bytes. */
                 balance?: (string|null)|undefined;
 
                 /** NamespaceConfig balanceMinBytes */
                 balanceMinBytes?: (number|null)|undefined;
 
-                /**
-                 * Elements that one command, script or transaction of Redis may read or change. Absent = an older
-                 * node answered, as for the next one.
-                 */
+                /** The most elements that one Redis command, script or transaction may read or change. */
                 maxStepElements?: (number|null)|undefined;
 
-                /** The letters of Redis' notify-keyspace-events, or none. */
+                /** Keyspace notification flags, as in Redis' notify-keyspace-events, or none. */
                 keyspaceEvents?: (string|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -2174,10 +2144,10 @@ export namespace cache {
             /** Raft index of its last change. */
             configVersion: number;
 
-            /** Counts flushes from 1. */
+            /** Starts at 1 and increases with every flush. */
             generation: number;
 
-            /** The newest version that every shard's primary runs. */
+            /** The newest config_version that the primary of every shard has applied. */
             effectiveVersion: number;
 
             /** Namespace config. */
@@ -2186,10 +2156,10 @@ export namespace cache {
             /** Namespace id. */
             id: number;
 
-            /** `read_mode` was set when it had no effect yet. Set it again to make reads follow it. */
+            /** `read_mode` was set before it was supported. Set it again to activate it. */
             readModeWaits: boolean;
 
-            /** Only in the answer of GetNamespace. */
+            /** Only in the response of GetNamespace. */
             asOf?: (cache.v1.AsOf|null)|undefined;
 
             /**
@@ -2230,10 +2200,10 @@ export namespace cache {
                 /** Raft index of its last change. */
                 configVersion?: (number|null)|undefined;
 
-                /** Counts flushes from 1. */
+                /** Starts at 1 and increases with every flush. */
                 generation?: (number|null)|undefined;
 
-                /** The newest version that every shard's primary runs. */
+                /** The newest config_version that the primary of every shard has applied. */
                 effectiveVersion?: (number|null)|undefined;
 
                 /** Namespace config */
@@ -2242,10 +2212,10 @@ export namespace cache {
                 /** Namespace id */
                 id?: (number|null)|undefined;
 
-                /** `read_mode` was set when it had no effect yet. Set it again to make reads follow it. */
+                /** `read_mode` was set before it was supported. Set it again to activate it. */
                 readModeWaits?: (boolean|null)|undefined;
 
-                /** Only in the answer of GetNamespace. */
+                /** Only in the response of GetNamespace. */
                 asOf?: (cache.v1.AsOf.$Properties|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -2279,8 +2249,9 @@ export namespace cache {
             name: string;
 
             /**
-             * Fields of NamespaceConfig by name, each as text: `lfu`, `64mb`, `10m`, `none`. kb, mb and gb
-             * are powers of 1024; `ttl.default` is `ttl_default`. All other fields get their defaults.
+             * Settings of NamespaceConfig by name, as strings such as `lfu`, `64mb`, `10m` or `none`. kb, mb
+             * and gb are powers of 1024; `ttl.default` is an alias of `ttl_default`. Omitted settings get
+             * their defaults.
              */
             config: { [k: string]: string };
 
@@ -2290,7 +2261,7 @@ export namespace cache {
             /** CreateNamespaceRequest basisIndex. */
             basisIndex: number;
 
-            /** Check and answer as usual, but change nothing. */
+            /** Validates and responds as usual, but changes nothing. */
             dryRun: boolean;
 
             /**
@@ -2329,8 +2300,9 @@ export namespace cache {
                 name?: (string|null)|undefined;
 
                 /**
-                 * Fields of NamespaceConfig by name, each as text: `lfu`, `64mb`, `10m`, `none`. kb, mb and gb
-                 * are powers of 1024; `ttl.default` is `ttl_default`. All other fields get their defaults.
+                 * Settings of NamespaceConfig by name, as strings such as `lfu`, `64mb`, `10m` or `none`. kb, mb
+                 * and gb are powers of 1024; `ttl.default` is an alias of `ttl_default`. Omitted settings get
+                 * their defaults.
                  */
                 config?: ({ [k: string]: string }|null)|undefined;
 
@@ -2340,7 +2312,7 @@ export namespace cache {
                 /** CreateNamespaceRequest basisIndex */
                 basisIndex?: (number|null)|undefined;
 
-                /** Check and answer as usual, but change nothing. */
+                /** Validates and responds as usual, but changes nothing. */
                 dryRun?: (boolean|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -2639,16 +2611,16 @@ export namespace cache {
             /** NamespaceStats namespace. */
             namespace: string;
 
-            /** Absent in the sums over all shards. */
+            /** Absent in the total over all shards. */
             shard?: (number|null)|undefined;
 
-            /** Contents, evictions and expirations are the primaries'; reads are those of all copies. */
+            /** Sizes, evictions and expirations are counted on primaries, reads on all replicas. */
             items: number;
 
             /** NamespaceStats bytes. */
             bytes: number;
 
-            /** The maximum of `bytes`. */
+            /** The limit on `bytes`. */
             budgetBytes: number;
 
             /** NamespaceStats hits. */
@@ -2663,7 +2635,7 @@ export namespace cache {
             /** NamespaceStats negative. */
             negative: number;
 
-            /** Live items that made room under max_bytes, under max_items, or after a budget shrank. */
+            /** Live items evicted because of max_bytes, of max_items, or of a reduced budget. */
             evictedForBytes: number;
 
             /** NamespaceStats evictedForItems. */
@@ -2672,10 +2644,10 @@ export namespace cache {
             /** NamespaceStats evictedByShrinking. */
             evictedByShrinking: number;
 
-            /** Items that were already dead when they made room. */
+            /** Items that had already expired or been invalidated when they were evicted. */
             evictedDead: number;
 
-            /** Sum over the evicted live items of the time since they were written. */
+            /** The sum of the ages of the evicted live items. */
             evictedAgeMs: number;
 
             /** NamespaceStats expirations. */
@@ -2719,16 +2691,16 @@ export namespace cache {
                 /** NamespaceStats namespace */
                 namespace?: (string|null)|undefined;
 
-                /** Absent in the sums over all shards. */
+                /** Absent in the total over all shards. */
                 shard?: (number|null)|undefined;
 
-                /** Contents, evictions and expirations are the primaries'; reads are those of all copies. */
+                /** Sizes, evictions and expirations are counted on primaries, reads on all replicas. */
                 items?: (number|null)|undefined;
 
                 /** NamespaceStats bytes */
                 bytes?: (number|null)|undefined;
 
-                /** The maximum of `bytes`. */
+                /** The limit on `bytes`. */
                 budgetBytes?: (number|null)|undefined;
 
                 /** NamespaceStats hits */
@@ -2743,7 +2715,7 @@ export namespace cache {
                 /** NamespaceStats negative */
                 negative?: (number|null)|undefined;
 
-                /** Live items that made room under max_bytes, under max_items, or after a budget shrank. */
+                /** Live items evicted because of max_bytes, of max_items, or of a reduced budget. */
                 evictedForBytes?: (number|null)|undefined;
 
                 /** NamespaceStats evictedForItems */
@@ -2752,10 +2724,10 @@ export namespace cache {
                 /** NamespaceStats evictedByShrinking */
                 evictedByShrinking?: (number|null)|undefined;
 
-                /** Items that were already dead when they made room. */
+                /** Items that had already expired or been invalidated when they were evicted. */
                 evictedDead?: (number|null)|undefined;
 
-                /** Sum over the evicted live items of the time since they were written. */
+                /** The sum of the ages of the evicted live items. */
                 evictedAgeMs?: (number|null)|undefined;
 
                 /** NamespaceStats expirations */
@@ -2791,13 +2763,13 @@ export namespace cache {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** By name and shard; a namespace's sum comes first. */
+            /** Sorted by namespace and shard; a namespace's total comes first. */
             stats: cache.v1.NamespaceStats[];
 
-            /** Nodes that did not answer: their numbers are missing. */
+            /** Nodes that did not respond. Their numbers are missing. */
             silentNodes: string[];
 
-            /** The nodes of each region together, over all namespaces, by name. */
+            /** Totals per region over all namespaces, sorted by name. */
             regions: cache.v1.RegionStats[];
 
             /** GetNamespaceStatsResponse asOf. */
@@ -2835,13 +2807,13 @@ export namespace cache {
             /** Properties of a GetNamespaceStatsResponse. */
             interface $Properties {
 
-                /** By name and shard; a namespace's sum comes first. */
+                /** Sorted by namespace and shard; a namespace's total comes first. */
                 stats?: (cache.v1.NamespaceStats.$Properties[]|null)|undefined;
 
-                /** Nodes that did not answer: their numbers are missing. */
+                /** Nodes that did not respond. Their numbers are missing. */
                 silentNodes?: (string[]|null)|undefined;
 
-                /** The nodes of each region together, over all namespaces, by name. */
+                /** Totals per region over all namespaces, sorted by name. */
                 regions?: (cache.v1.RegionStats.$Properties[]|null)|undefined;
 
                 /** GetNamespaceStatsResponse asOf */
@@ -2946,12 +2918,12 @@ export namespace cache {
             node: string;
 
             /**
-             * The key's requests as a share of what the node can do, in thousandths. It counts reads that near
-             * caches answered, so it may be above 1000.
+             * The key's requests in thousandths of the node's capacity. Includes reads served by near caches,
+             * so it may exceed 1000.
              */
             weightPermille: number;
 
-            /** Reads that the node answered, and those that clients answered from their near caches. */
+            /** Reads served by the node, and reads served by clients' near caches. */
             reads: number;
 
             /** HotKey nearReads. */
@@ -2960,13 +2932,13 @@ export namespace cache {
             /** HotKey writes. */
             writes: number;
 
-            /** Of values read and written at the node. */
+            /** Value bytes read and written at the node. */
             bytes: number;
 
-            /** Milliseconds since it became hot. */
+            /** Milliseconds since the key became hot. */
             sinceMs: number;
 
-            /** Whether clients may keep it near. If not, it is written too often. */
+            /** Whether clients may cache the key locally; false if it is written too often. */
             keptNear: boolean;
 
             /**
@@ -3014,12 +2986,12 @@ export namespace cache {
                 node?: (string|null)|undefined;
 
                 /**
-                 * The key's requests as a share of what the node can do, in thousandths. It counts reads that near
-                 * caches answered, so it may be above 1000.
+                 * The key's requests in thousandths of the node's capacity. Includes reads served by near caches,
+                 * so it may exceed 1000.
                  */
                 weightPermille?: (number|null)|undefined;
 
-                /** Reads that the node answered, and those that clients answered from their near caches. */
+                /** Reads served by the node, and reads served by clients' near caches. */
                 reads?: (number|null)|undefined;
 
                 /** HotKey nearReads */
@@ -3028,13 +3000,13 @@ export namespace cache {
                 /** HotKey writes */
                 writes?: (number|null)|undefined;
 
-                /** Of values read and written at the node. */
+                /** Value bytes read and written at the node. */
                 bytes?: (number|null)|undefined;
 
-                /** Milliseconds since it became hot. */
+                /** Milliseconds since the key became hot. */
                 sinceMs?: (number|null)|undefined;
 
-                /** Whether clients may keep it near. If not, it is written too often. */
+                /** Whether clients may cache the key locally; false if it is written too often. */
                 keptNear?: (boolean|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -3064,10 +3036,10 @@ export namespace cache {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** The heaviest first. */
+            /** Heaviest first. */
             keys: cache.v1.HotKey[];
 
-            /** Nodes that did not answer: their keys are missing. */
+            /** Nodes that did not respond. Their keys are missing. */
             silentNodes: string[];
 
             /** ListHotKeysResponse asOf. */
@@ -3105,10 +3077,10 @@ export namespace cache {
             /** Properties of a ListHotKeysResponse. */
             interface $Properties {
 
-                /** The heaviest first. */
+                /** Heaviest first. */
                 keys?: (cache.v1.HotKey.$Properties[]|null)|undefined;
 
-                /** Nodes that did not answer: their keys are missing. */
+                /** Nodes that did not respond. Their keys are missing. */
                 silentNodes?: (string[]|null)|undefined;
 
                 /** ListHotKeysResponse asOf */
@@ -3129,7 +3101,7 @@ export namespace cache {
         interface IRegionStats extends cache.v1.RegionStats.$Properties {
         }
 
-        /** The counters of the nodes of a region since they started. */
+        /** The counters of a region's nodes since node start. */
         class RegionStats {
 
             /**
@@ -3147,13 +3119,13 @@ export namespace cache {
             /** RegionStats nodes. */
             nodes: number;
 
-            /** Reads that a copy there answered instead of the primary. */
+            /** Reads served by non-primary replicas in this region. */
             copyReads: number;
 
-            /** The greatest age of a copy's data; absent = some copy cannot prove its age, or there is none. */
+            /** The maximum replica lag; absent if it is unknown or there is no replica. */
             stalenessMs?: (number|null)|undefined;
 
-            /** Bytes that the nodes there sent to other regions, as they crossed the network. */
+            /** Bytes sent to other regions, as transmitted on the network. */
             sentBytes: number;
 
             /**
@@ -3194,13 +3166,13 @@ export namespace cache {
                 /** RegionStats nodes */
                 nodes?: (number|null)|undefined;
 
-                /** Reads that a copy there answered instead of the primary. */
+                /** Reads served by non-primary replicas in this region. */
                 copyReads?: (number|null)|undefined;
 
-                /** The greatest age of a copy's data; absent = some copy cannot prove its age, or there is none. */
+                /** The maximum replica lag; absent if it is unknown or there is no replica. */
                 stalenessMs?: (number|null)|undefined;
 
-                /** Bytes that the nodes there sent to other regions, as they crossed the network. */
+                /** Bytes sent to other regions, as transmitted on the network. */
                 sentBytes?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -3233,10 +3205,10 @@ export namespace cache {
             /** SetNamespaceRequest name. */
             name: string;
 
-            /** As in CreateNamespaceRequest; all other fields stay. */
+            /** As in CreateNamespaceRequest. Omitted settings are unchanged. */
             config: { [k: string]: string };
 
-            /** The config_version that the sender had seen; 0 = any. */
+            /** Applies the change only if config_version has this value; 0 = unconditional. */
             expectVersion: number;
 
             /** SetNamespaceRequest requestId. */
@@ -3283,10 +3255,10 @@ export namespace cache {
                 /** SetNamespaceRequest name */
                 name?: (string|null)|undefined;
 
-                /** As in CreateNamespaceRequest; all other fields stay. */
+                /** As in CreateNamespaceRequest. Omitted settings are unchanged. */
                 config?: ({ [k: string]: string }|null)|undefined;
 
-                /** The config_version that the sender had seen; 0 = any. */
+                /** Applies the change only if config_version has this value; 0 = unconditional. */
                 expectVersion?: (number|null)|undefined;
 
                 /** SetNamespaceRequest requestId */
@@ -3482,7 +3454,7 @@ export namespace cache {
             /** WaitEffectiveRequest name. */
             name: string;
 
-            /** A namespace that is gone by then counts as effective. */
+            /** The config_version to wait for. The wait also ends if the namespace is deleted. */
             version: number;
 
             /**
@@ -3520,7 +3492,7 @@ export namespace cache {
                 /** WaitEffectiveRequest name */
                 name?: (string|null)|undefined;
 
-                /** A namespace that is gone by then counts as effective. */
+                /** The config_version to wait for. The wait also ends if the namespace is deleted. */
                 version?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -3615,10 +3587,10 @@ export namespace cache {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** Whether to include those that have ended. */
+            /** Whether to include finished operations. */
             ended: boolean;
 
-            /** Only these and their parts, ended or not; empty = all. */
+            /** Lists only these operations and their sub-operations, finished or not; empty = all. */
             ids: number[];
 
             /**
@@ -3653,10 +3625,10 @@ export namespace cache {
             /** Properties of a ListOperationsRequest. */
             interface $Properties {
 
-                /** Whether to include those that have ended. */
+                /** Whether to include finished operations. */
                 ended?: (boolean|null)|undefined;
 
-                /** Only these and their parts, ended or not; empty = all. */
+                /** Lists only these operations and their sub-operations, finished or not; empty = all. */
                 ids?: (number[]|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -3674,7 +3646,7 @@ export namespace cache {
         interface IOperationProgress extends cache.v1.OperationProgress.$Properties {
         }
 
-        /** The progress of an operation, as reported by the nodes concerned. */
+        /** The progress of an operation, as reported by the nodes involved. */
         class OperationProgress {
 
             /**
@@ -3686,13 +3658,13 @@ export namespace cache {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** Moves that are done, of all that belong to it. */
+            /** Completed moves, and all moves of the operation. */
             moves: number;
 
             /** OperationProgress movesTotal. */
             movesTotal: number;
 
-            /** Copied so far, and the total known by now. */
+            /** Items and bytes copied so far, and the totals known so far. */
             items: number;
 
             /** OperationProgress itemsTotal. */
@@ -3736,13 +3708,13 @@ export namespace cache {
             /** Properties of an OperationProgress. */
             interface $Properties {
 
-                /** Moves that are done, of all that belong to it. */
+                /** Completed moves, and all moves of the operation. */
                 moves?: (number|null)|undefined;
 
                 /** OperationProgress movesTotal */
                 movesTotal?: (number|null)|undefined;
 
-                /** Copied so far, and the total known by now. */
+                /** Items and bytes copied so far, and the totals known so far. */
                 items?: (number|null)|undefined;
 
                 /** OperationProgress itemsTotal */
@@ -3793,7 +3765,7 @@ export namespace cache {
             /** Operation to. */
             to?: (cache.v1.Member|null)|undefined;
 
-            /** queued, moving or releasing; once it has ended done, aborted or superseded. */
+            /** queued, moving or releasing; finally done, aborted or superseded. */
             phase: string;
 
             /** Operation reason. */
@@ -3802,19 +3774,19 @@ export namespace cache {
             /** Operation from. */
             from?: (cache.v1.Member|null)|undefined;
 
-            /** The node that is drained. */
+            /** The node being drained. */
             node: string;
 
             /** The drain, rebalance or merge that it is part of; 0 = none. */
             parent: number;
 
-            /** The present step in words: `copying`. */
+            /** A description of the current stage, such as `copying`. */
             step: string;
 
-            /** Why it did not end as requested. */
+            /** Why the operation did not complete as requested. */
             outcome: string;
 
-            /** Raft indexes of its first and last entry; ended_at 0 = it is under way. */
+            /** The Raft indexes of its first and last entry; ended_at is 0 while it runs. */
             beganAt: number;
 
             /** Operation endedAt. */
@@ -3829,7 +3801,7 @@ export namespace cache {
             /** Operation into. */
             into?: (number|null)|undefined;
 
-            /** For a merge: the shard that is taken in, and the former id of the one that has got its id. */
+            /** For a merge: the absorbed shard, and the former id of the shard that took its id. */
             other?: (number|null)|undefined;
 
             /** Operation renumbered. */
@@ -3879,7 +3851,7 @@ export namespace cache {
                 /** Operation to */
                 to?: (cache.v1.Member.$Properties|null)|undefined;
 
-                /** queued, moving or releasing; once it has ended done, aborted or superseded. */
+                /** queued, moving or releasing; finally done, aborted or superseded. */
                 phase?: (string|null)|undefined;
 
                 /** Operation reason */
@@ -3888,19 +3860,19 @@ export namespace cache {
                 /** Operation from */
                 from?: (cache.v1.Member.$Properties|null)|undefined;
 
-                /** The node that is drained. */
+                /** The node being drained. */
                 node?: (string|null)|undefined;
 
                 /** The drain, rebalance or merge that it is part of; 0 = none. */
                 parent?: (number|null)|undefined;
 
-                /** The present step in words: `copying`. */
+                /** A description of the current stage, such as `copying`. */
                 step?: (string|null)|undefined;
 
-                /** Why it did not end as requested. */
+                /** Why the operation did not complete as requested. */
                 outcome?: (string|null)|undefined;
 
-                /** Raft indexes of its first and last entry; ended_at 0 = it is under way. */
+                /** The Raft indexes of its first and last entry; ended_at is 0 while it runs. */
                 beganAt?: (number|null)|undefined;
 
                 /** Operation endedAt */
@@ -3915,7 +3887,7 @@ export namespace cache {
                 /** Operation into */
                 into?: (number|null)|undefined;
 
-                /** For a merge: the shard that is taken in, and the former id of the one that has got its id. */
+                /** For a merge: the absorbed shard, and the former id of the shard that took its id. */
                 other?: (number|null)|undefined;
 
                 /** Operation renumbered */
@@ -4102,7 +4074,7 @@ export namespace cache {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** The number of newest rows; 0 = all that are kept. */
+            /** Returns the newest `limit` rows; 0 = all. */
             limit: number;
 
             /** Only rows above this Raft index. */
@@ -4140,7 +4112,7 @@ export namespace cache {
             /** Properties of a ListHistoryRequest. */
             interface $Properties {
 
-                /** The number of newest rows; 0 = all that are kept. */
+                /** Returns the newest `limit` rows; 0 = all. */
                 limit?: (number|null)|undefined;
 
                 /** Only rows above this Raft index. */
@@ -4176,7 +4148,7 @@ export namespace cache {
             /** HistoryRow index. */
             index: number;
 
-            /** Wall clock of the leader in milliseconds, for display only. */
+            /** The leader's Unix time in milliseconds, for display only. */
             time: number;
 
             /** For example failover. */
@@ -4194,7 +4166,7 @@ export namespace cache {
             /** HistoryRow reason. */
             reason: string;
 
-            /** The user who asked for it; empty = the cluster itself, or a caller without credentials. */
+            /** The requesting user; empty for automatic changes and unauthenticated callers. */
             by: string;
 
             /**
@@ -4232,7 +4204,7 @@ export namespace cache {
                 /** HistoryRow index */
                 index?: (number|null)|undefined;
 
-                /** Wall clock of the leader in milliseconds, for display only. */
+                /** The leader's Unix time in milliseconds, for display only. */
                 time?: (number|null)|undefined;
 
                 /** For example failover. */
@@ -4250,7 +4222,7 @@ export namespace cache {
                 /** HistoryRow reason */
                 reason?: (string|null)|undefined;
 
-                /** The user who asked for it; empty = the cluster itself, or a caller without credentials. */
+                /** The requesting user; empty for automatic changes and unauthenticated callers. */
                 by?: (string|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -4419,22 +4391,22 @@ export namespace cache {
             /** Loss toEpoch. */
             toEpoch: number;
 
-            /** Whether surely nothing was lost. */
+            /** Whether it is certain that nothing was lost. */
             clean: boolean;
 
-            /** Absent = unknown until the deposed primary returns. */
+            /** The number of lost records; absent until the former primary returns with its data. */
             lostCount?: (number|null)|undefined;
 
-            /** The copy that had the missing records. */
+            /** The replica that had the lost records. */
             from?: (cache.v1.Member|null)|undefined;
 
-            /** The last sequence that the new epoch kept: only later records may be missing. 0 = unknown. */
+            /**
+             * The last sequence number that survived; only later records may be lost. 0 = unknown, or the
+             * shard restarted empty.
+             */
             keptThrough: number;
 
-            /**
-             * When the failover happened, by the leader's wall clock in milliseconds; absent once the history
-             * no longer has it.
-             */
+            /** The leader's Unix time of the failover in milliseconds; absent if no longer in the history. */
             time?: (number|null)|undefined;
 
             /**
@@ -4478,22 +4450,22 @@ export namespace cache {
                 /** Loss toEpoch */
                 toEpoch?: (number|null)|undefined;
 
-                /** Whether surely nothing was lost. */
+                /** Whether it is certain that nothing was lost. */
                 clean?: (boolean|null)|undefined;
 
-                /** Absent = unknown until the deposed primary returns. */
+                /** The number of lost records; absent until the former primary returns with its data. */
                 lostCount?: (number|null)|undefined;
 
-                /** The copy that had the missing records. */
+                /** The replica that had the lost records. */
                 from?: (cache.v1.Member.$Properties|null)|undefined;
 
-                /** The last sequence that the new epoch kept: only later records may be missing. 0 = unknown. */
+                /**
+                 * The last sequence number that survived; only later records may be lost. 0 = unknown, or the
+                 * shard restarted empty.
+                 */
                 keptThrough?: (number|null)|undefined;
 
-                /**
-                 * When the failover happened, by the leader's wall clock in milliseconds; absent once the history
-                 * no longer has it.
-                 */
+                /** The leader's Unix time of the failover in milliseconds; absent if no longer in the history. */
                 time?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -4600,10 +4572,10 @@ export namespace cache {
             /** ChangeVotersRequest remove. */
             remove: string[];
 
-            /** Even if the voters that answer would not be a quorum. */
+            /** Applies the change even if the reachable voters would not form a quorum. */
             force: boolean;
 
-            /** The new leader; the other fields are then ignored. */
+            /** The node to transfer leadership to. The other fields are then ignored. */
             lead: string;
 
             /**
@@ -4644,10 +4616,10 @@ export namespace cache {
                 /** ChangeVotersRequest remove */
                 remove?: (string[]|null)|undefined;
 
-                /** Even if the voters that answer would not be a quorum. */
+                /** Applies the change even if the reachable voters would not form a quorum. */
                 force?: (boolean|null)|undefined;
 
-                /** The new leader; the other fields are then ignored. */
+                /** The node to transfer leadership to. The other fields are then ignored. */
                 lead?: (string|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -4783,7 +4755,7 @@ export namespace cache {
         interface IReloadNodeResponse extends cache.v1.ReloadNodeResponse.$Properties {
         }
 
-        /** Names of fields that differ from what the node runs with. */
+        /** The names of the configuration fields that changed. */
         class ReloadNodeResponse {
 
             /**
@@ -4798,7 +4770,7 @@ export namespace cache {
             /** ReloadNodeResponse inEffect. */
             inEffect: string[];
 
-            /** These take effect at the next start. */
+            /** These take effect only after a restart. */
             needRestart: string[];
 
             /**
@@ -4836,7 +4808,7 @@ export namespace cache {
                 /** ReloadNodeResponse inEffect */
                 inEffect?: (string[]|null)|undefined;
 
-                /** These take effect at the next start. */
+                /** These take effect only after a restart. */
                 needRestart?: (string[]|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -4913,7 +4885,7 @@ export namespace cache {
         interface IRaftPeer extends cache.v1.RaftPeer.$Properties {
         }
 
-        /** How a leader replicates to one other member. */
+        /** The Raft leader's replication state for one other member. */
         class RaftPeer {
 
             /**
@@ -4940,7 +4912,7 @@ export namespace cache {
             /** RaftPeer nextIndex. */
             nextIndex: number;
 
-            /** Whether it answers with the store that the membership names. */
+            /** Whether the peer responds with the store_id recorded in the membership. */
             storeMatches: boolean;
 
             /**
@@ -4990,7 +4962,7 @@ export namespace cache {
                 /** RaftPeer nextIndex */
                 nextIndex?: (number|null)|undefined;
 
-                /** Whether it answers with the store that the membership names. */
+                /** Whether the peer responds with the store_id recorded in the membership. */
                 storeMatches?: (boolean|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -5023,13 +4995,13 @@ export namespace cache {
             /** RaftMember node. */
             node: string;
 
-            /** The random name of its data directory: with another directory it is another member. */
+            /** The random id of its data directory. With a different directory, it is a different member. */
             storeId: string;
 
             /** RaftMember voter. */
             voter: boolean;
 
-            /** Empty while it is not registered. */
+            /** Empty while the node is not registered. */
             address: string;
 
             /**
@@ -5067,13 +5039,13 @@ export namespace cache {
                 /** RaftMember node */
                 node?: (string|null)|undefined;
 
-                /** The random name of its data directory: with another directory it is another member. */
+                /** The random id of its data directory. With a different directory, it is a different member. */
                 storeId?: (string|null)|undefined;
 
                 /** RaftMember voter */
                 voter?: (boolean|null)|undefined;
 
-                /** Empty while it is not registered. */
+                /** Empty while the node is not registered. */
                 address?: (string|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -5139,10 +5111,10 @@ export namespace cache {
             /** RaftStatusResponse learners. */
             learners: string[];
 
-            /** Only from the leader. */
+            /** Only reported by the leader. */
             peers: cache.v1.RaftPeer[];
 
-            /** Hash of the control state at applied_index, in hexadecimal digits. */
+            /** The hash of the control state at applied_index, in hexadecimal. */
             stateHash: string;
 
             /** RaftStatusResponse members. */
@@ -5216,10 +5188,10 @@ export namespace cache {
                 /** RaftStatusResponse learners */
                 learners?: (string[]|null)|undefined;
 
-                /** Only from the leader. */
+                /** Only reported by the leader. */
                 peers?: (cache.v1.RaftPeer.$Properties[]|null)|undefined;
 
-                /** Hash of the control state at applied_index, in hexadecimal digits. */
+                /** The hash of the control state at applied_index, in hexadecimal. */
                 stateHash?: (string|null)|undefined;
 
                 /** RaftStatusResponse members */
@@ -5314,31 +5286,31 @@ export namespace cache {
             /** The version that all nodes use; new features may need a later one. */
             version: number;
 
-            /** Absent if the answering node's release knows no later version. */
+            /** Absent if the responding node's release supports no later version. */
             nextVersion?: (number|null)|undefined;
 
-            /** The obstacles to the next version, one sentence each; empty = it comes by itself within seconds. */
+            /** What blocks the next version, one sentence each. If empty, it activates within seconds. */
             nextVersionWaitsFor: string[];
 
-            /** How long a primary may serve without another confirmation, in milliseconds. */
+            /** How long a primary may serve without renewing its lease, in milliseconds. */
             lease: number;
 
-            /** Copies of each shard, the primary included. */
+            /** The replication factor: replicas per shard, including the primary. */
             copies: number;
 
-            /** Whether the version rises by itself once every node supports the next one. */
+            /** Whether the version is raised automatically once every node supports the next one. */
             autoUpgrade: boolean;
 
-            /** Whether the voters are chosen automatically. */
+            /** Whether Raft voters are chosen automatically. */
             autoVoters: boolean;
 
             /** Only set in a cluster with a home region. */
             regions?: (cache.v1.RegionSettings|null)|undefined;
 
-            /** How long the copies of a node that was stopped keep their places for its return, in milliseconds. */
+            /** Milliseconds to wait for a stopped node to return before its replicas are replaced. */
             returnWait: number;
 
-            /** Whether a node that joins gets its share of the shards automatically. */
+            /** Whether shards are rebalanced automatically onto a node that joins. */
             autoBalance: boolean;
 
             /** Whether hot or large shards are split automatically, and merged again when they are small. */
@@ -5382,31 +5354,31 @@ export namespace cache {
                 /** The version that all nodes use; new features may need a later one. */
                 version?: (number|null)|undefined;
 
-                /** Absent if the answering node's release knows no later version. */
+                /** Absent if the responding node's release supports no later version. */
                 nextVersion?: (number|null)|undefined;
 
-                /** The obstacles to the next version, one sentence each; empty = it comes by itself within seconds. */
+                /** What blocks the next version, one sentence each. If empty, it activates within seconds. */
                 nextVersionWaitsFor?: (string[]|null)|undefined;
 
-                /** How long a primary may serve without another confirmation, in milliseconds. */
+                /** How long a primary may serve without renewing its lease, in milliseconds. */
                 lease?: (number|null)|undefined;
 
-                /** Copies of each shard, the primary included. */
+                /** The replication factor: replicas per shard, including the primary. */
                 copies?: (number|null)|undefined;
 
-                /** Whether the version rises by itself once every node supports the next one. */
+                /** Whether the version is raised automatically once every node supports the next one. */
                 autoUpgrade?: (boolean|null)|undefined;
 
-                /** Whether the voters are chosen automatically. */
+                /** Whether Raft voters are chosen automatically. */
                 autoVoters?: (boolean|null)|undefined;
 
                 /** Only set in a cluster with a home region. */
                 regions?: (cache.v1.RegionSettings.$Properties|null)|undefined;
 
-                /** How long the copies of a node that was stopped keep their places for its return, in milliseconds. */
+                /** Milliseconds to wait for a stopped node to return before its replicas are replaced. */
                 returnWait?: (number|null)|undefined;
 
-                /** Whether a node that joins gets its share of the shards automatically. */
+                /** Whether shards are rebalanced automatically onto a node that joins. */
                 autoBalance?: (boolean|null)|undefined;
 
                 /** Whether hot or large shards are split automatically, and merged again when they are small. */
@@ -5430,7 +5402,7 @@ export namespace cache {
         interface IRegionSettings extends cache.v1.RegionSettings.$Properties {
         }
 
-        /** Where shards stand in a cluster that spans regions. */
+        /** The placement and failover settings of a multi-region cluster. */
         class RegionSettings {
 
             /**
@@ -5442,30 +5414,30 @@ export namespace cache {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** The region of primaries and their copies; empty = copies are spread over all regions. */
+            /** The region that holds primaries and backups; empty = they are spread over all regions. */
             home: string;
 
-            /** The loss that an acknowledged write survives: `zone` or `region`. */
+            /** The failure that an acknowledged insync write survives: the loss of a `zone` or a `region`. */
             survive: string;
 
-            /** Followers of each shard in every region without a copy. */
+            /** Read replicas per shard in each region that has no primary or backup. */
             followers: number;
 
-            /** Milliseconds that a whole region may be silent before its shards begin elsewhere. */
+            /** Milliseconds that a region may be unreachable before its shards fail over to another. */
             regionPatience: number;
 
-            /** They then begin `cold` (empty) or `stale` (with the followers' items). */
+            /** Whether such shards restart empty (`cold`) or with the read replicas' items marked `stale`. */
             onHomeLost: string;
 
-            /** A region that an operator gave up; empty = none. */
+            /** A region that an operator declared lost; empty = none. */
             lostRegion: string;
 
-            /** The region that holds the other copy and takes home's place; empty = the one with most memory. */
+            /** The standby region, which holds the other replica; empty = the one with the most memory. */
             nextRegion: string;
 
             /**
-             * With survive = region: the regions that in-sync writes do without, since they were out of reach
-             * for region_patience and have not caught up yet.
+             * With survive = region: regions excluded from insync writes because they were unreachable for
+             * region_patience and have not caught up yet.
              */
             leftOut: string[];
 
@@ -5501,30 +5473,30 @@ export namespace cache {
             /** Properties of a RegionSettings. */
             interface $Properties {
 
-                /** The region of primaries and their copies; empty = copies are spread over all regions. */
+                /** The region that holds primaries and backups; empty = they are spread over all regions. */
                 home?: (string|null)|undefined;
 
-                /** The loss that an acknowledged write survives: `zone` or `region`. */
+                /** The failure that an acknowledged insync write survives: the loss of a `zone` or a `region`. */
                 survive?: (string|null)|undefined;
 
-                /** Followers of each shard in every region without a copy. */
+                /** Read replicas per shard in each region that has no primary or backup. */
                 followers?: (number|null)|undefined;
 
-                /** Milliseconds that a whole region may be silent before its shards begin elsewhere. */
+                /** Milliseconds that a region may be unreachable before its shards fail over to another. */
                 regionPatience?: (number|null)|undefined;
 
-                /** They then begin `cold` (empty) or `stale` (with the followers' items). */
+                /** Whether such shards restart empty (`cold`) or with the read replicas' items marked `stale`. */
                 onHomeLost?: (string|null)|undefined;
 
-                /** A region that an operator gave up; empty = none. */
+                /** A region that an operator declared lost; empty = none. */
                 lostRegion?: (string|null)|undefined;
 
-                /** The region that holds the other copy and takes home's place; empty = the one with most memory. */
+                /** The standby region, which holds the other replica; empty = the one with the most memory. */
                 nextRegion?: (string|null)|undefined;
 
                 /**
-                 * With survive = region: the regions that in-sync writes do without, since they were out of reach
-                 * for region_patience and have not caught up yet.
+                 * With survive = region: regions excluded from insync writes because they were unreachable for
+                 * region_patience and have not caught up yet.
                  */
                 leftOut?: (string[]|null)|undefined;
 
@@ -5620,16 +5592,16 @@ export namespace cache {
             /** Sorted by id. */
             nodes: string[];
 
-            /** Those that answer now. */
+            /** The nodes that currently respond. */
             answering: string[];
 
-            /** Nodes that vote in the control plane. */
+            /** The Raft voters in this region. */
             voters: string[];
 
-            /** Of all its active nodes. */
+            /** The total memory of its active nodes. */
             memoryBytes: number;
 
-            /** Shards that are led from here, that have an in-sync copy here, and that are only followed. */
+            /** The number of shards with their primary here, an in-sync replica here, or only read replicas. */
             primaries: number;
 
             /** Region copies. */
@@ -5676,16 +5648,16 @@ export namespace cache {
                 /** Sorted by id. */
                 nodes?: (string[]|null)|undefined;
 
-                /** Those that answer now. */
+                /** The nodes that currently respond. */
                 answering?: (string[]|null)|undefined;
 
-                /** Nodes that vote in the control plane. */
+                /** The Raft voters in this region. */
                 voters?: (string[]|null)|undefined;
 
-                /** Of all its active nodes. */
+                /** The total memory of its active nodes. */
                 memoryBytes?: (number|null)|undefined;
 
-                /** Shards that are led from here, that have an in-sync copy here, and that are only followed. */
+                /** The number of shards with their primary here, an in-sync replica here, or only read replicas. */
                 primaries?: (number|null)|undefined;
 
                 /** Region copies */
@@ -5798,7 +5770,7 @@ export namespace cache {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** Settings by name as text: `lease` (2s), `copies` (3), `auto_upgrade` (on, off). */
+            /** Settings by name, as strings: `lease` (2s), `copies` (3), `auto_upgrade` (on, off). */
             settings: { [k: string]: string };
 
             /** SetClusterRequest requestId. */
@@ -5807,7 +5779,7 @@ export namespace cache {
             /** SetClusterRequest basisIndex. */
             basisIndex: number;
 
-            /** Check and answer as usual, but change nothing. */
+            /** Validates and responds as usual, but changes nothing. */
             dryRun: boolean;
 
             /**
@@ -5842,7 +5814,7 @@ export namespace cache {
             /** Properties of a SetClusterRequest. */
             interface $Properties {
 
-                /** Settings by name as text: `lease` (2s), `copies` (3), `auto_upgrade` (on, off). */
+                /** Settings by name, as strings: `lease` (2s), `copies` (3), `auto_upgrade` (on, off). */
                 settings?: ({ [k: string]: string }|null)|undefined;
 
                 /** SetClusterRequest requestId */
@@ -5851,7 +5823,7 @@ export namespace cache {
                 /** SetClusterRequest basisIndex */
                 basisIndex?: (number|null)|undefined;
 
-                /** Check and answer as usual, but change nothing. */
+                /** Validates and responds as usual, but changes nothing. */
                 dryRun?: (boolean|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -6076,7 +6048,7 @@ export namespace cache {
         interface IGrant extends cache.v1.Grant.$Properties {
         }
 
-        /** A role on some namespaces. */
+        /** A role granted on a set of namespaces. */
         class Grant {
 
             /**
@@ -6091,7 +6063,7 @@ export namespace cache {
             /** reader, writer, operator or admin. */
             role: string;
 
-            /** A name, a beginning followed by `*`, or `*` alone: all namespaces and the cluster itself. */
+            /** A namespace name, a prefix followed by `*`, or `*` for all namespaces and the cluster. */
             namespaces: string;
 
             /**
@@ -6129,7 +6101,7 @@ export namespace cache {
                 /** reader, writer, operator or admin. */
                 role?: (string|null)|undefined;
 
-                /** A name, a beginning followed by `*`, or `*` alone: all namespaces and the cluster itself. */
+                /** A namespace name, a prefix followed by `*`, or `*` for all namespaces and the cluster. */
                 namespaces?: (string|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -6162,7 +6134,7 @@ export namespace cache {
             /** The 12 hexadecimal digits after `hf_` in the token. */
             id: string;
 
-            /** Wall clocks in milliseconds. Absent = it does not expire. */
+            /** Unix times in milliseconds. expires_at is absent if the token does not expire. */
             expiresAt?: (number|null)|undefined;
 
             /** UserToken createdAt. */
@@ -6203,7 +6175,7 @@ export namespace cache {
                 /** The 12 hexadecimal digits after `hf_` in the token. */
                 id?: (string|null)|undefined;
 
-                /** Wall clocks in milliseconds. Absent = it does not expire. */
+                /** Unix times in milliseconds. expires_at is absent if the token does not expire. */
                 expiresAt?: (number|null)|undefined;
 
                 /** UserToken createdAt */
@@ -6245,7 +6217,7 @@ export namespace cache {
             /** User tokens. */
             tokens: cache.v1.UserToken[];
 
-            /** Certificates issued before this time are refused: seconds since 1970. */
+            /** Client certificates issued before this Unix time, in seconds, are rejected. */
             certificatesSince: number;
 
             /**
@@ -6289,7 +6261,7 @@ export namespace cache {
                 /** User tokens */
                 tokens?: (cache.v1.UserToken.$Properties[]|null)|undefined;
 
-                /** Certificates issued before this time are refused: seconds since 1970. */
+                /** Client certificates issued before this Unix time, in seconds, are rejected. */
                 certificatesSince?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -6378,7 +6350,7 @@ export namespace cache {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** By name. */
+            /** Sorted by name. */
             users: cache.v1.User[];
 
             /** ListUsersResponse asOf. */
@@ -6416,7 +6388,7 @@ export namespace cache {
             /** Properties of a ListUsersResponse. */
             interface $Properties {
 
-                /** By name. */
+                /** Sorted by name. */
                 users?: (cache.v1.User.$Properties[]|null)|undefined;
 
                 /** ListUsersResponse asOf */
@@ -6710,7 +6682,7 @@ export namespace cache {
             /** SHA-256 of the whole token, in hexadecimal digits. */
             hash: string;
 
-            /** Wall clock in milliseconds; unset = it does not expire. */
+            /** Unix time in milliseconds; unset = no expiry. */
             expiresAt?: (number|null)|undefined;
 
             /** AddTokenRequest requestId. */
@@ -6760,7 +6732,7 @@ export namespace cache {
                 /** SHA-256 of the whole token, in hexadecimal digits. */
                 hash?: (string|null)|undefined;
 
-                /** Wall clock in milliseconds; unset = it does not expire. */
+                /** Unix time in milliseconds; unset = no expiry. */
                 expiresAt?: (number|null)|undefined;
 
                 /** AddTokenRequest requestId */
@@ -6799,13 +6771,13 @@ export namespace cache {
             /** RevokeAccessRequest name. */
             name: string;
 
-            /** Ids of tokens. */
+            /** The ids of the tokens to revoke. */
             tokens: string[];
 
             /** RevokeAccessRequest allTokens. */
             allTokens: boolean;
 
-            /** Refuse certificates issued before this time, in seconds since 1970; 0 = none. */
+            /** Revokes certificates issued before this Unix time, in seconds; 0 = none. */
             certificatesBefore: number;
 
             /** RevokeAccessRequest requestId. */
@@ -6849,13 +6821,13 @@ export namespace cache {
                 /** RevokeAccessRequest name */
                 name?: (string|null)|undefined;
 
-                /** Ids of tokens. */
+                /** The ids of the tokens to revoke. */
                 tokens?: (string[]|null)|undefined;
 
                 /** RevokeAccessRequest allTokens */
                 allTokens?: (boolean|null)|undefined;
 
-                /** Refuse certificates issued before this time, in seconds since 1970; 0 = none. */
+                /** Revokes certificates issued before this Unix time, in seconds; 0 = none. */
                 certificatesBefore?: (number|null)|undefined;
 
                 /** RevokeAccessRequest requestId */
@@ -6894,7 +6866,7 @@ export namespace cache {
             /** A namespace; empty = all. */
             name: string;
 
-            /** With a name: the contents are only those of the keys that begin so. At most 128 bytes. */
+            /** With a name: analyzes only the keys with this prefix, of at most 128 bytes. */
             prefix: Uint8Array;
 
             /**
@@ -6932,7 +6904,7 @@ export namespace cache {
                 /** A namespace; empty = all. */
                 name?: (string|null)|undefined;
 
-                /** With a name: the contents are only those of the keys that begin so. At most 128 bytes. */
+                /** With a name: analyzes only the keys with this prefix, of at most 128 bytes. */
                 prefix?: (Uint8Array|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -6962,16 +6934,16 @@ export namespace cache {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** The fullest first. */
+            /** Fullest first. */
             namespaces: cache.v1.NamespaceMemory[];
 
-            /** Moves that can all be made, the best first. */
+            /** Recommended moves, best first. They can all be applied together. */
             advice: cache.v1.MemoryAdvice[];
 
             /** GetMemoryResponse nodes. */
             nodes: cache.v1.NodeMemoryUse[];
 
-            /** Nodes that did not answer: their shards are missing, and there is no advice. */
+            /** Nodes that did not respond. Their shards are missing, and no advice is given. */
             silentNodes: string[];
 
             /** GetMemoryResponse asOf. */
@@ -7009,16 +6981,16 @@ export namespace cache {
             /** Properties of a GetMemoryResponse. */
             interface $Properties {
 
-                /** The fullest first. */
+                /** Fullest first. */
                 namespaces?: (cache.v1.NamespaceMemory.$Properties[]|null)|undefined;
 
-                /** Moves that can all be made, the best first. */
+                /** Recommended moves, best first. They can all be applied together. */
                 advice?: (cache.v1.MemoryAdvice.$Properties[]|null)|undefined;
 
                 /** GetMemoryResponse nodes */
                 nodes?: (cache.v1.NodeMemoryUse.$Properties[]|null)|undefined;
 
-                /** Nodes that did not answer: their shards are missing, and there is no advice. */
+                /** Nodes that did not respond. Their shards are missing, and no advice is given. */
                 silentNodes?: (string[]|null)|undefined;
 
                 /** GetMemoryResponse asOf */
@@ -7054,7 +7026,7 @@ export namespace cache {
             /** NamespaceMemory namespace. */
             namespace: string;
 
-            /** Exact, and of one copy. */
+            /** Exact values, not counting replication. */
             maxBytes: number;
 
             /** NamespaceMemory items. */
@@ -7063,13 +7035,16 @@ export namespace cache {
             /** NamespaceMemory bytes. */
             bytes: number;
 
-            /** Absent without items, and beyond the 64 largest namespaces unless it is asked for by name. */
+            /** Absent for an empty namespace, and beyond the 64 largest unless requested by name. */
             contents?: (cache.v1.MemoryContents|null)|undefined;
 
-            /** At 0.5, 1, 1.5, 2 and 4 times max_bytes. Empty until enough was read, and if it never evicts. */
+            /**
+             * Estimated hit ratios at 0.5, 1, 1.5, 2 and 4 times max_bytes. Empty until there were enough
+             * reads, and for namespaces that never evict.
+             */
             curve: cache.v1.CurvePoint[];
 
-            /** The time and the number of simulated reads that the curve rests on. */
+            /** The observation time and the number of simulated reads behind the curve. */
             observedMs: number;
 
             /** NamespaceMemory sampledReads. */
@@ -7110,7 +7085,7 @@ export namespace cache {
                 /** NamespaceMemory namespace */
                 namespace?: (string|null)|undefined;
 
-                /** Exact, and of one copy. */
+                /** Exact values, not counting replication. */
                 maxBytes?: (number|null)|undefined;
 
                 /** NamespaceMemory items */
@@ -7119,13 +7094,16 @@ export namespace cache {
                 /** NamespaceMemory bytes */
                 bytes?: (number|null)|undefined;
 
-                /** Absent without items, and beyond the 64 largest namespaces unless it is asked for by name. */
+                /** Absent for an empty namespace, and beyond the 64 largest unless requested by name. */
                 contents?: (cache.v1.MemoryContents.$Properties|null)|undefined;
 
-                /** At 0.5, 1, 1.5, 2 and 4 times max_bytes. Empty until enough was read, and if it never evicts. */
+                /**
+                 * Estimated hit ratios at 0.5, 1, 1.5, 2 and 4 times max_bytes. Empty until there were enough
+                 * reads, and for namespaces that never evict.
+                 */
                 curve?: (cache.v1.CurvePoint.$Properties[]|null)|undefined;
 
-                /** The time and the number of simulated reads that the curve rests on. */
+                /** The observation time and the number of simulated reads behind the curve. */
                 observedMs?: (number|null)|undefined;
 
                 /** NamespaceMemory sampledReads */
@@ -7164,19 +7142,19 @@ export namespace cache {
             /** MemoryContents live. */
             live?: (cache.v1.ItemGroup|null)|undefined;
 
-            /** Expired or invalidated, and about to be freed. */
+            /** Bytes of expired or invalidated items that are not freed yet. */
             deadBytes: number;
 
             /** MemoryContents ages. */
             ages: cache.v1.ItemGroup[];
 
-            /** The largest first. These three are empty for users who may not read the namespace. */
+            /** Largest first. These three fields are empty for users who may not read the namespace. */
             prefixes: cache.v1.ItemGroup[];
 
             /** MemoryContents tags. */
             tags: cache.v1.ItemGroup[];
 
-            /** Complete for items of 16 KiB and more; smaller ones are those of the sample. */
+            /** Complete for items of 16 KiB or more; smaller ones come from the sample. */
             largest: cache.v1.LargeItem[];
 
             /**
@@ -7217,19 +7195,19 @@ export namespace cache {
                 /** MemoryContents live */
                 live?: (cache.v1.ItemGroup.$Properties|null)|undefined;
 
-                /** Expired or invalidated, and about to be freed. */
+                /** Bytes of expired or invalidated items that are not freed yet. */
                 deadBytes?: (number|null)|undefined;
 
                 /** MemoryContents ages */
                 ages?: (cache.v1.ItemGroup.$Properties[]|null)|undefined;
 
-                /** The largest first. These three are empty for users who may not read the namespace. */
+                /** Largest first. These three fields are empty for users who may not read the namespace. */
                 prefixes?: (cache.v1.ItemGroup.$Properties[]|null)|undefined;
 
                 /** MemoryContents tags */
                 tags?: (cache.v1.ItemGroup.$Properties[]|null)|undefined;
 
-                /** Complete for items of 16 KiB and more; smaller ones are those of the sample. */
+                /** Complete for items of 16 KiB or more; smaller ones come from the sample. */
                 largest?: (cache.v1.LargeItem.$Properties[]|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -7265,19 +7243,19 @@ export namespace cache {
             /** ItemGroup bytes. */
             bytes: number;
 
-            /** Of items that were never read since they were written. */
+            /** Bytes of items not read since they were written. */
             unreadBytes: number;
 
-            /** Of those of which that is not known, since another node has led their shard meanwhile. */
+            /** Bytes of items for which that is unknown, because their primary has changed. */
             unobservedBytes: number;
 
-            /** Of those that never expire. */
+            /** Bytes of items without a TTL. */
             lastingBytes: number;
 
-            /** Of keys or tags, such as "user:*:cart". */
+            /** For key and tag groups: the pattern, such as "user:*:cart". */
             pattern: Uint8Array;
 
-            /** Of ages: written less than this ago, and in no earlier group; 0 = all older ones. */
+            /** For age groups: the exclusive upper bound of the age; 0 = all older items. */
             belowMs: number;
 
             /**
@@ -7318,19 +7296,19 @@ export namespace cache {
                 /** ItemGroup bytes */
                 bytes?: (number|null)|undefined;
 
-                /** Of items that were never read since they were written. */
+                /** Bytes of items not read since they were written. */
                 unreadBytes?: (number|null)|undefined;
 
-                /** Of those of which that is not known, since another node has led their shard meanwhile. */
+                /** Bytes of items for which that is unknown, because their primary has changed. */
                 unobservedBytes?: (number|null)|undefined;
 
-                /** Of those that never expire. */
+                /** Bytes of items without a TTL. */
                 lastingBytes?: (number|null)|undefined;
 
-                /** Of keys or tags, such as "user:*:cart". */
+                /** For key and tag groups: the pattern, such as "user:*:cart". */
                 pattern?: (Uint8Array|null)|undefined;
 
-                /** Of ages: written less than this ago, and in no earlier group; 0 = all older ones. */
+                /** For age groups: the exclusive upper bound of the age; 0 = all older items. */
                 belowMs?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -7360,7 +7338,7 @@ export namespace cache {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** Only the beginning, if it is shorter than key_length. */
+            /** Truncated if it is shorter than key_length. */
             key: Uint8Array;
 
             /** LargeItem keyLength. */
@@ -7372,7 +7350,7 @@ export namespace cache {
             /** LargeItem ageMs. */
             ageMs: number;
 
-            /** Until it expires; 0 = never. */
+            /** The remaining TTL; 0 = no expiry. */
             ttlMs: number;
 
             /** LargeItem unread. */
@@ -7410,7 +7388,7 @@ export namespace cache {
             /** Properties of a LargeItem. */
             interface $Properties {
 
-                /** Only the beginning, if it is shorter than key_length. */
+                /** Truncated if it is shorter than key_length. */
                 key?: (Uint8Array|null)|undefined;
 
                 /** LargeItem keyLength */
@@ -7422,7 +7400,7 @@ export namespace cache {
                 /** LargeItem ageMs */
                 ageMs?: (number|null)|undefined;
 
-                /** Until it expires; 0 = never. */
+                /** The remaining TTL; 0 = no expiry. */
                 ttlMs?: (number|null)|undefined;
 
                 /** LargeItem unread */
@@ -7541,7 +7519,7 @@ export namespace cache {
             /** MemoryAdvice bytes. */
             bytes: number;
 
-            /** Of both namespaces together, now and after the move. */
+            /** For both namespaces together, before and after the move. */
             missesPerSecond: number;
 
             /** MemoryAdvice missesPerSecondAfter. */
@@ -7588,7 +7566,7 @@ export namespace cache {
                 /** MemoryAdvice bytes */
                 bytes?: (number|null)|undefined;
 
-                /** Of both namespaces together, now and after the move. */
+                /** For both namespaces together, before and after the move. */
                 missesPerSecond?: (number|null)|undefined;
 
                 /** MemoryAdvice missesPerSecondAfter */
@@ -7624,10 +7602,10 @@ export namespace cache {
             /** NodeMemoryUse node. */
             node: string;
 
-            /** What it may use for items. */
+            /** The memory available for items. */
             memoryBytes: number;
 
-            /** Its items in all copies, and what it holds for them, free room included. */
+            /** The size of the items in all its replicas, and the memory allocated for them. */
             usedBytes: number;
 
             /** NodeMemoryUse heldBytes. */
@@ -7668,10 +7646,10 @@ export namespace cache {
                 /** NodeMemoryUse node */
                 node?: (string|null)|undefined;
 
-                /** What it may use for items. */
+                /** The memory available for items. */
                 memoryBytes?: (number|null)|undefined;
 
-                /** Its items in all copies, and what it holds for them, free room included. */
+                /** The size of the items in all its replicas, and the memory allocated for them. */
                 usedBytes?: (number|null)|undefined;
 
                 /** NodeMemoryUse heldBytes */
@@ -7781,40 +7759,40 @@ export namespace cache {
         }
 
         /**
-         * The guarantee of a read. Unset = that of the namespace (`read_mode`), except on a Session stream
-         * and with a lease: there, linearizable.
+         * The consistency of a read. Unset: the namespace's `read_mode`, except on a Session stream or with
+         * a lease mode, where it is LINEARIZABLE.
          */
         enum ReadMode {
 
             /** READ_MODE_UNSPECIFIED value */
             READ_MODE_UNSPECIFIED = 0,
 
-            /** A hit is the latest value. */
+            /** A hit is the latest value. Served by the primary. */
             LINEARIZABLE = 1,
 
-            /** Read-your-writes and monotonic reads by `session_token`. */
+            /** Read-your-writes and monotonic reads, based on `session_token`. */
             SESSION = 2,
 
-            /** At most `max_staleness_ms` old. */
+            /** Bounded staleness: the value is at most `max_staleness_ms` old. */
             BOUNDED = 3,
 
-            /** Best effort, from any copy. */
+            /** No staleness bound; served by any replica. */
             ANY = 4
         }
 
-        /** When a write is acknowledged. Unset = as the namespace says. */
+        /** When a write is acknowledged. Unset: the namespace's `write_concern`. */
         enum WriteConcern {
 
             /** WRITE_CONCERN_UNSPECIFIED value */
             WRITE_CONCERN_UNSPECIFIED = 0,
 
-            /** Once the primary has applied it; but deletes and invalidations always as INSYNC. */
+            /** Once the primary has applied it. Deletes and invalidations always use INSYNC. */
             ASYNC = 1,
 
-            /** Sets that replace a live value as INSYNC, others as ASYNC. */
+            /** INSYNC for sets that overwrite a live value, otherwise ASYNC. */
             COHERENT = 2,
 
-            /** Once every in-sync copy has it. */
+            /** Once every in-sync replica has it. */
             INSYNC = 3
         }
 
@@ -7825,7 +7803,7 @@ export namespace cache {
         interface IFence extends cache.v1.Fence.$Properties {
         }
 
-        /** The origin of a shard's reply. */
+        /** The position in a shard's history that a response reflects. */
         class Fence {
 
             /**
@@ -7840,10 +7818,10 @@ export namespace cache {
             /** Fence shard. */
             shard: number;
 
-            /** The shard's epoch at the time of the reply. */
+            /** The shard's epoch at the time of the response. */
             epoch: number;
 
-            /** The greatest sequence of the shard that the reply reveals. */
+            /** The highest sequence number of the shard that the response reveals. */
             sequence: number;
 
             /**
@@ -7881,10 +7859,10 @@ export namespace cache {
                 /** Fence shard */
                 shard?: (number|null)|undefined;
 
-                /** The shard's epoch at the time of the reply. */
+                /** The shard's epoch at the time of the response. */
                 epoch?: (number|null)|undefined;
 
-                /** The greatest sequence of the shard that the reply reveals. */
+                /** The highest sequence number of the shard that the response reveals. */
                 sequence?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -7914,59 +7892,59 @@ export namespace cache {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** 1-128 characters; `default` always exists. */
+            /** 1 to 128 characters. The namespace `default` always exists. */
             namespace: string;
 
-            /** 1 B - 64 KiB. */
+            /** 1 byte to 64 KiB. */
             key: Uint8Array;
 
             /** GetRequest readMode. */
             readMode: cache.v1.ReadMode;
 
-            /** With BOUNDED: how old the answer may be; unset = as the namespace says. */
+            /** For BOUNDED: the maximum staleness. Unset: the namespace's `max_staleness_ms`. */
             maxStalenessMs?: (number|null)|undefined;
 
             /**
-             * With SESSION: the tokens of the session's replies, concatenated in any order. A read's reply
-             * includes the token that it was given, so the session may continue with that alone. A session
-             * that has seen a write lost in a failover is refused with WRITE_LOST.
+             * For SESSION: the tokens of the session's responses, concatenated in any order. A read's
+             * response token covers the token that was sent, so it can replace it. If the session has seen a
+             * write that a failover lost, the read fails with WRITE_LOST.
              */
             sessionToken: Uint8Array;
 
             /**
-             * Whether the caller can load the value itself. Of all such callers, one gets a lease; for
-             * linearizable reads only.
+             * Set this if the caller can load the value from the origin. Only one such caller at a time gets
+             * the lease. For linearizable reads only.
              */
             lease: cache.v1.GetRequest.LeaseMode;
 
             /**
-             * With a lease mode: how long to wait for another caller's load, in milliseconds, at most 60,000.
-             * After that the caller gets LOADING and may ask again.
+             * With a lease mode: milliseconds to wait for another caller's load, at most 60,000. After that,
+             * the caller gets LOADING and may retry.
              */
             waitMs: number;
 
-            /** Whether an expired value within its grace is acceptable. */
+            /** Whether to accept an expired value within its grace period (stale-while-revalidate). */
             acceptStale: boolean;
 
             /**
-             * The shard's epoch by which the client routed; 0 = none. An epoch below the shard's is refused
-             * with STALE_EPOCH; a higher one waits until the node's map has caught up.
+             * The shard epoch in the client's map; 0 = none. An older epoch fails with STALE_EPOCH; a newer
+             * one waits until the node's map has caught up.
              */
             epoch: number;
 
             /**
-             * With a lease mode: how long the caller's load may take, 1 - 60,000 ms; 0 = 10,000. After that
-             * the next caller gets a lease.
+             * With a lease mode: the lease duration, 1 to 60,000 ms; 0 = 10,000. After that, the next caller
+             * gets the lease.
              */
             leaseMs: number;
 
             /**
-             * With SESSION, BOUNDED and ANY: the greatest sequence of the key's shard that the caller has
-             * written itself. A copy that has not reached it passes the read on to the primary.
+             * For SESSION, BOUNDED and ANY: the sequence number of the caller's latest write to this shard. A
+             * replica that has not reached it forwards the read to the primary.
              */
             atLeast: number;
 
-            /** The caller has a near cache: a hit then has the item's tags and how long it may be kept there. */
+            /** Set this if the caller has a near cache. A hit then includes `tags` and `near_ttl_ms`. */
             near: boolean;
 
             /**
@@ -8001,59 +7979,59 @@ export namespace cache {
             /** Properties of a GetRequest. */
             interface $Properties {
 
-                /** 1-128 characters; `default` always exists. */
+                /** 1 to 128 characters. The namespace `default` always exists. */
                 namespace?: (string|null)|undefined;
 
-                /** 1 B - 64 KiB. */
+                /** 1 byte to 64 KiB. */
                 key?: (Uint8Array|null)|undefined;
 
                 /** GetRequest readMode */
                 readMode?: (cache.v1.ReadMode|null)|undefined;
 
-                /** With BOUNDED: how old the answer may be; unset = as the namespace says. */
+                /** For BOUNDED: the maximum staleness. Unset: the namespace's `max_staleness_ms`. */
                 maxStalenessMs?: (number|null)|undefined;
 
                 /**
-                 * With SESSION: the tokens of the session's replies, concatenated in any order. A read's reply
-                 * includes the token that it was given, so the session may continue with that alone. A session
-                 * that has seen a write lost in a failover is refused with WRITE_LOST.
+                 * For SESSION: the tokens of the session's responses, concatenated in any order. A read's
+                 * response token covers the token that was sent, so it can replace it. If the session has seen a
+                 * write that a failover lost, the read fails with WRITE_LOST.
                  */
                 sessionToken?: (Uint8Array|null)|undefined;
 
                 /**
-                 * Whether the caller can load the value itself. Of all such callers, one gets a lease; for
-                 * linearizable reads only.
+                 * Set this if the caller can load the value from the origin. Only one such caller at a time gets
+                 * the lease. For linearizable reads only.
                  */
                 lease?: (cache.v1.GetRequest.LeaseMode|null)|undefined;
 
                 /**
-                 * With a lease mode: how long to wait for another caller's load, in milliseconds, at most 60,000.
-                 * After that the caller gets LOADING and may ask again.
+                 * With a lease mode: milliseconds to wait for another caller's load, at most 60,000. After that,
+                 * the caller gets LOADING and may retry.
                  */
                 waitMs?: (number|null)|undefined;
 
-                /** Whether an expired value within its grace is acceptable. */
+                /** Whether to accept an expired value within its grace period (stale-while-revalidate). */
                 acceptStale?: (boolean|null)|undefined;
 
                 /**
-                 * The shard's epoch by which the client routed; 0 = none. An epoch below the shard's is refused
-                 * with STALE_EPOCH; a higher one waits until the node's map has caught up.
+                 * The shard epoch in the client's map; 0 = none. An older epoch fails with STALE_EPOCH; a newer
+                 * one waits until the node's map has caught up.
                  */
                 epoch?: (number|null)|undefined;
 
                 /**
-                 * With a lease mode: how long the caller's load may take, 1 - 60,000 ms; 0 = 10,000. After that
-                 * the next caller gets a lease.
+                 * With a lease mode: the lease duration, 1 to 60,000 ms; 0 = 10,000. After that, the next caller
+                 * gets the lease.
                  */
                 leaseMs?: (number|null)|undefined;
 
                 /**
-                 * With SESSION, BOUNDED and ANY: the greatest sequence of the key's shard that the caller has
-                 * written itself. A copy that has not reached it passes the read on to the primary.
+                 * For SESSION, BOUNDED and ANY: the sequence number of the caller's latest write to this shard. A
+                 * replica that has not reached it forwards the read to the primary.
                  */
                 atLeast?: (number|null)|undefined;
 
-                /** The caller has a near cache: a hit then has the item's tags and how long it may be kept there. */
+                /** Set this if the caller has a near cache. A hit then includes `tags` and `near_ttl_ms`. */
                 near?: (boolean|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -8063,16 +8041,16 @@ export namespace cache {
             /** Shape of a GetRequest. */
             type $Shape = cache.v1.GetRequest.$Properties;
 
-            /** The values of `lease`. */
+            /** When the caller wants a load lease, which prevents cache stampedes. */
             enum LeaseMode {
 
-                /** The caller wants no load lease. */
+                /** Never. */
                 NONE = 0,
 
-                /** On a miss, one caller gets a lease and the others wait or get LOADING. */
+                /** On a miss. One caller gets the lease, and the others wait or get LOADING. */
                 IF_MISS = 1,
 
-                /** Also on a stale value. */
+                /** On a miss or a stale value. */
                 IF_MISS_OR_STALE = 2
             }
         }
@@ -8085,8 +8063,8 @@ export namespace cache {
         }
 
         /**
-         * The right to load a value, given to one caller. It ends with any write of its key, with an
-         * invalidation of its namespace, and with a failover; then Fill answers SUPERSEDED.
+         * One caller's exclusive right to load a value. It ends with any write of the key, an invalidation
+         * of the namespace, or a failover; Fill then returns SUPERSEDED.
          */
         class Lease {
 
@@ -8099,13 +8077,13 @@ export namespace cache {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** For Fill. */
+            /** Pass this to Fill. */
             token: Uint8Array;
 
-            /** The shard's sequence at load start. */
+            /** The shard's sequence number when the lease was granted. */
             stamp: number;
 
-            /** How long the right lasts, in milliseconds. */
+            /** The lease duration in milliseconds. */
             expiresMs: number;
 
             /**
@@ -8140,13 +8118,13 @@ export namespace cache {
             /** Properties of a Lease. */
             interface $Properties {
 
-                /** For Fill. */
+                /** Pass this to Fill. */
                 token?: (Uint8Array|null)|undefined;
 
-                /** The shard's sequence at load start. */
+                /** The shard's sequence number when the lease was granted. */
                 stamp?: (number|null)|undefined;
 
-                /** How long the right lasts, in milliseconds. */
+                /** The lease duration in milliseconds. */
                 expiresMs?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -8164,7 +8142,7 @@ export namespace cache {
         interface IServedBy extends cache.v1.ServedBy.$Properties {
         }
 
-        /** The copy that answered. */
+        /** The replica that served a read. */
         class ServedBy {
 
             /**
@@ -8185,7 +8163,7 @@ export namespace cache {
             /** ServedBy region. */
             region: string;
 
-            /** How far this copy may be behind the primary; 0 for the primary. */
+            /** The maximum replication lag of this replica; 0 for the primary. */
             lagMs: number;
 
             /**
@@ -8229,7 +8207,7 @@ export namespace cache {
                 /** ServedBy region */
                 region?: (string|null)|undefined;
 
-                /** How far this copy may be behind the primary; 0 for the primary. */
+                /** The maximum replication lag of this replica; 0 for the primary. */
                 lagMs?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -8278,37 +8256,37 @@ export namespace cache {
             /** GetResponse value. */
             value: Uint8Array;
 
-            /** The item's version: the sequence of the record that wrote it. Grows with every write of a key. */
+            /** The item's version: the sequence number of its last write. Increases with every write. */
             version: number;
 
-            /** Milliseconds until it expires; absent = it does not. */
+            /** Milliseconds until the item expires; absent if it never does. */
             ttlMs?: (number|null)|undefined;
 
-            /** Milliseconds since it was written; for older items up to 3 % too many, never too few. */
+            /** Milliseconds since the item was written. For older items up to 3% too high, never too low. */
             ageMs: number;
 
             /**
-             * With `hot_ms`: whether the key is worth keeping in the client's process for that time. A key that
-             * is written about as often as it is read is not.
+             * With `hot_ms`: whether the client should cache the key locally for that time. False if the key
+             * is written about as often as it is read.
              */
             hot: boolean;
 
-            /** For a request with `near`: how long a near cache may keep the value; 0 = not at all. */
+            /** With `near`: how long a near cache may keep the value; 0 = not at all. */
             nearTtlMs: number;
 
             /**
-             * This caller should load the value and answer with a Fill: after a miss, with a stale value, or
-             * with a hit that is about to expire.
+             * If present, this caller should load the value and call Fill. Granted on a miss, with a stale
+             * value, or with a hit that is about to expire (early refresh).
              */
             lease?: (cache.v1.Lease|null)|undefined;
 
             /**
-             * On every miss: send it with the value that was loaded, so that an invalidation between the miss
-             * and the set wins.
+             * Set on every miss. Pass it to Set with the loaded value, so that an invalidation between the
+             * miss and the write wins.
              */
             loadStamp: number;
 
-            /** With SESSION. Batches and Session streams have no tokens: the fence has the same information. */
+            /** For SESSION. Batch and Session responses omit it; `fence` has the same information. */
             sessionToken: Uint8Array;
 
             /** GetResponse servedBy. */
@@ -8321,27 +8299,28 @@ export namespace cache {
             fence?: (cache.v1.Fence|null)|undefined;
 
             /**
-             * For a request with `near` that a copy answered: the copy's last sequence. Keep the value near
-             * only if that is not below the position that the near cache followed when the read began.
+             * With `near`, from a non-primary replica: its last sequence number. Cache the value locally only
+             * if this is at least the near cache's position in the shard when the read began.
              */
             position: number;
 
-            /** For a request with `near`: the item's tags. */
+            /** With `near`: the item's tags. */
             tags: string[];
 
             /**
-             * Only on a session whose client takes hints: the key alone makes up a large part of the node's
-             * work, and for this long the client should help. It keeps the value near if `hot` says so, spreads
-             * reads that any copy may answer over two nodes, and reports what its near cache answered.
+             * Only on a Session stream with `takes_hints`: the key is hot, and the client should offload the
+             * node for this many milliseconds. It caches the value locally if `hot` is set, spreads reads
+             * that any replica may serve over two nodes, and reports its near cache hits.
              */
             hotMs: number;
 
-            /** With LOADING: nobody loads the value, since the budget of the namespace's origin is used up. */
+            /** With LOADING: no caller is loading the value, because the origin's load limit is reached. */
             originBusy: boolean;
 
             /**
-             * For callers that load, if the origin has a budget: while no node answers, this client may load
-             * so many values a second, over the whole namespace. Add up the last numbers of all nodes.
+             * For loading callers, if the origin has a load limit: this node's share of the loads per second
+             * that the client may run in this namespace while the cluster is unreachable. Sum the latest
+             * values from all nodes.
              */
             loadRate: number;
 
@@ -8383,37 +8362,37 @@ export namespace cache {
                 /** GetResponse value */
                 value?: (Uint8Array|null)|undefined;
 
-                /** The item's version: the sequence of the record that wrote it. Grows with every write of a key. */
+                /** The item's version: the sequence number of its last write. Increases with every write. */
                 version?: (number|null)|undefined;
 
-                /** Milliseconds until it expires; absent = it does not. */
+                /** Milliseconds until the item expires; absent if it never does. */
                 ttlMs?: (number|null)|undefined;
 
-                /** Milliseconds since it was written; for older items up to 3 % too many, never too few. */
+                /** Milliseconds since the item was written. For older items up to 3% too high, never too low. */
                 ageMs?: (number|null)|undefined;
 
                 /**
-                 * With `hot_ms`: whether the key is worth keeping in the client's process for that time. A key that
-                 * is written about as often as it is read is not.
+                 * With `hot_ms`: whether the client should cache the key locally for that time. False if the key
+                 * is written about as often as it is read.
                  */
                 hot?: (boolean|null)|undefined;
 
-                /** For a request with `near`: how long a near cache may keep the value; 0 = not at all. */
+                /** With `near`: how long a near cache may keep the value; 0 = not at all. */
                 nearTtlMs?: (number|null)|undefined;
 
                 /**
-                 * This caller should load the value and answer with a Fill: after a miss, with a stale value, or
-                 * with a hit that is about to expire.
+                 * If present, this caller should load the value and call Fill. Granted on a miss, with a stale
+                 * value, or with a hit that is about to expire (early refresh).
                  */
                 lease?: (cache.v1.Lease.$Properties|null)|undefined;
 
                 /**
-                 * On every miss: send it with the value that was loaded, so that an invalidation between the miss
-                 * and the set wins.
+                 * Set on every miss. Pass it to Set with the loaded value, so that an invalidation between the
+                 * miss and the write wins.
                  */
                 loadStamp?: (number|null)|undefined;
 
-                /** With SESSION. Batches and Session streams have no tokens: the fence has the same information. */
+                /** For SESSION. Batch and Session responses omit it; `fence` has the same information. */
                 sessionToken?: (Uint8Array|null)|undefined;
 
                 /** GetResponse servedBy */
@@ -8426,27 +8405,28 @@ export namespace cache {
                 fence?: (cache.v1.Fence.$Properties|null)|undefined;
 
                 /**
-                 * For a request with `near` that a copy answered: the copy's last sequence. Keep the value near
-                 * only if that is not below the position that the near cache followed when the read began.
+                 * With `near`, from a non-primary replica: its last sequence number. Cache the value locally only
+                 * if this is at least the near cache's position in the shard when the read began.
                  */
                 position?: (number|null)|undefined;
 
-                /** For a request with `near`: the item's tags. */
+                /** With `near`: the item's tags. */
                 tags?: (string[]|null)|undefined;
 
                 /**
-                 * Only on a session whose client takes hints: the key alone makes up a large part of the node's
-                 * work, and for this long the client should help. It keeps the value near if `hot` says so, spreads
-                 * reads that any copy may answer over two nodes, and reports what its near cache answered.
+                 * Only on a Session stream with `takes_hints`: the key is hot, and the client should offload the
+                 * node for this many milliseconds. It caches the value locally if `hot` is set, spreads reads
+                 * that any replica may serve over two nodes, and reports its near cache hits.
                  */
                 hotMs?: (number|null)|undefined;
 
-                /** With LOADING: nobody loads the value, since the budget of the namespace's origin is used up. */
+                /** With LOADING: no caller is loading the value, because the origin's load limit is reached. */
                 originBusy?: (boolean|null)|undefined;
 
                 /**
-                 * For callers that load, if the origin has a budget: while no node answers, this client may load
-                 * so many values a second, over the whole namespace. Add up the last numbers of all nodes.
+                 * For loading callers, if the origin has a load limit: this node's share of the loads per second
+                 * that the client may run in this namespace while the cluster is unreachable. Sum the latest
+                 * values from all nodes.
                  */
                 loadRate?: (number|null)|undefined;
 
@@ -8467,18 +8447,18 @@ export namespace cache {
                 HIT = 1,
 
                 /**
-                 * An expired value within its grace: only with `accept_stale` or IF_MISS_OR_STALE. Or a value of
-                 * unknown age, from a region that is cut off: only if the namespace has `stale_if_cut_off`.
+                 * An expired value within its grace period (only with `accept_stale` or IF_MISS_OR_STALE), or a
+                 * value of unknown age from a partitioned region (only with `stale_if_cut_off`).
                  */
                 STALE = 2,
 
                 /** MISS value */
                 MISS = 3,
 
-                /** The origin was asked and has no value. Callers without a lease mode get MISS. */
+                /** A cached "not found" result from the origin. Callers without a lease mode get MISS. */
                 NEGATIVE = 4,
 
-                /** Another caller is loading it and did not finish within `wait_ms`. */
+                /** Another caller is loading the value and did not finish within `wait_ms`. */
                 LOADING = 5
             }
         }
@@ -8490,7 +8470,7 @@ export namespace cache {
         interface ICondition extends cache.v1.Condition.$Properties {
         }
 
-        /** At most one condition on the present item. */
+        /** A condition on the existing item; at most one. */
         class Condition {
 
             /**
@@ -8508,10 +8488,10 @@ export namespace cache {
             /** Condition ifPresent. */
             ifPresent?: (boolean|null)|undefined;
 
-            /** Only if the present item has this version. */
+            /** Writes only if the existing item has this version (compare-and-set). */
             ifVersion?: (number|null)|undefined;
 
-            /** Only if no value of a higher source version is present; the item gets this source version. */
+            /** Writes only if the existing item's source version is not higher, and stores this one. */
             sourceVersion?: (number|null)|undefined;
 
             /** Condition condition. */
@@ -8555,10 +8535,10 @@ export namespace cache {
                 /** Condition ifPresent */
                 ifPresent?: (boolean|null)|undefined;
 
-                /** Only if the present item has this version. */
+                /** Writes only if the existing item has this version (compare-and-set). */
                 ifVersion?: (number|null)|undefined;
 
-                /** Only if no value of a higher source version is present; the item gets this source version. */
+                /** Writes only if the existing item's source version is not higher, and stores this one. */
                 sourceVersion?: (number|null)|undefined;
 
                 /** Condition condition */
@@ -8606,25 +8586,27 @@ export namespace cache {
             key: Uint8Array;
 
             /**
-             * 0 B - 8 MiB. Replies with values above 4 MiB need a client that accepts such messages: most
-             * gRPC libraries refuse them by default (see grpc.max_receive_message_length and similar
-             * options).
+             * 0 bytes to 8 MiB. To read values above 4 MiB, raise the client's message size limit, such as
+             * grpc.max_receive_message_length; most gRPC libraries reject larger messages by default.
              */
             value: Uint8Array;
 
-            /** Milliseconds, 1 - 315,360,000,000. */
+            /** Milliseconds, 1 to 315,360,000,000 (10 years). */
             ttlMs?: (number|null)|undefined;
 
-            /** SetRequest noTtl. */
+            /** The item does not expire, unless the namespace has `ttl_max`. */
             noTtl?: (boolean|null)|undefined;
 
-            /** Shortens the ttl by up to this percentage, the same on every copy; unset = as the namespace. */
+            /**
+             * Shortens the TTL by a random amount up to this percentage, identically on every replica. Unset:
+             * the namespace's `ttl_jitter_pct`.
+             */
             ttlJitterPct?: (number|null)|undefined;
 
-            /** At most 16, each 1-256 bytes. */
+            /** Tags for invalidation: at most 16, each 1 to 256 bytes. */
             tags: string[];
 
-            /** How long a stale value may be served after expiry; unset = as the namespace says. */
+            /** How long the value may be served stale after expiry. Unset: the namespace's `ttl_grace`. */
             graceMs?: (number|null)|undefined;
 
             /** SetRequest condition. */
@@ -8633,28 +8615,28 @@ export namespace cache {
             /** SetRequest writeConcern. */
             writeConcern: cache.v1.WriteConcern;
 
-            /** The load_stamp of the miss after which the caller loaded this value; 0 = none. */
+            /** The load_stamp of the miss that led to this write; 0 = none. */
             loadStamp: number;
 
-            /** With request_seq: makes a retry safe. A random name of the client, 1-64 characters. */
+            /** A random client id of 1 to 64 characters. With request_seq, it makes retries idempotent. */
             clientId: string;
 
-            /** Counts the client's mutations from 1; the same number again returns the first outcome. */
+            /** Numbers the client's mutations from 1. A repeated number returns the first result. */
             requestSeq: number;
 
-            /** The client has the outcomes of all its mutations up to this one. */
+            /** The client has received the results of all its mutations up to this request_seq. */
             ackedUpTo: number;
 
-            /** SetRequest epoch. */
+            /** As in GetRequest. */
             epoch: number;
 
             /**
-             * With load_stamp: deletes after the stamp do not refuse the value, only invalidations of its
-             * tags or namespace do. May be ignored below cluster version 4.
+             * With load_stamp: only tag and namespace invalidations prevent the write, not later deletes. May
+             * be ignored below cluster version 4.
              */
             ignoreDeletes: boolean;
 
-            /** Neither = the namespace's default. */
+            /** Unset: the namespace's `ttl_default`. */
             ttl?: ("ttlMs"|"noTtl")|undefined;
 
             /**
@@ -8696,25 +8678,27 @@ export namespace cache {
                 key?: (Uint8Array|null)|undefined;
 
                 /**
-                 * 0 B - 8 MiB. Replies with values above 4 MiB need a client that accepts such messages: most
-                 * gRPC libraries refuse them by default (see grpc.max_receive_message_length and similar
-                 * options).
+                 * 0 bytes to 8 MiB. To read values above 4 MiB, raise the client's message size limit, such as
+                 * grpc.max_receive_message_length; most gRPC libraries reject larger messages by default.
                  */
                 value?: (Uint8Array|null)|undefined;
 
-                /** Milliseconds, 1 - 315,360,000,000. */
+                /** Milliseconds, 1 to 315,360,000,000 (10 years). */
                 ttlMs?: (number|null)|undefined;
 
-                /** SetRequest noTtl */
+                /** The item does not expire, unless the namespace has `ttl_max`. */
                 noTtl?: (boolean|null)|undefined;
 
-                /** Shortens the ttl by up to this percentage, the same on every copy; unset = as the namespace. */
+                /**
+                 * Shortens the TTL by a random amount up to this percentage, identically on every replica. Unset:
+                 * the namespace's `ttl_jitter_pct`.
+                 */
                 ttlJitterPct?: (number|null)|undefined;
 
-                /** At most 16, each 1-256 bytes. */
+                /** Tags for invalidation: at most 16, each 1 to 256 bytes. */
                 tags?: (string[]|null)|undefined;
 
-                /** How long a stale value may be served after expiry; unset = as the namespace says. */
+                /** How long the value may be served stale after expiry. Unset: the namespace's `ttl_grace`. */
                 graceMs?: (number|null)|undefined;
 
                 /** SetRequest condition */
@@ -8723,28 +8707,28 @@ export namespace cache {
                 /** SetRequest writeConcern */
                 writeConcern?: (cache.v1.WriteConcern|null)|undefined;
 
-                /** The load_stamp of the miss after which the caller loaded this value; 0 = none. */
+                /** The load_stamp of the miss that led to this write; 0 = none. */
                 loadStamp?: (number|null)|undefined;
 
-                /** With request_seq: makes a retry safe. A random name of the client, 1-64 characters. */
+                /** A random client id of 1 to 64 characters. With request_seq, it makes retries idempotent. */
                 clientId?: (string|null)|undefined;
 
-                /** Counts the client's mutations from 1; the same number again returns the first outcome. */
+                /** Numbers the client's mutations from 1. A repeated number returns the first result. */
                 requestSeq?: (number|null)|undefined;
 
-                /** The client has the outcomes of all its mutations up to this one. */
+                /** The client has received the results of all its mutations up to this request_seq. */
                 ackedUpTo?: (number|null)|undefined;
 
-                /** SetRequest epoch */
+                /** As in GetRequest. */
                 epoch?: (number|null)|undefined;
 
                 /**
-                 * With load_stamp: deletes after the stamp do not refuse the value, only invalidations of its
-                 * tags or namespace do. May be ignored below cluster version 4.
+                 * With load_stamp: only tag and namespace invalidations prevent the write, not later deletes. May
+                 * be ignored below cluster version 4.
                  */
                 ignoreDeletes?: (boolean|null)|undefined;
 
-                /** Neither = the namespace's default. */
+                /** Unset: the namespace's `ttl_default`. */
                 ttl?: ("ttlMs"|"noTtl")|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -8797,10 +8781,10 @@ export namespace cache {
             /** SetResponse status. */
             status: cache.v1.SetResponse.Status;
 
-            /** Of the stored item, or of the one that failed the condition (0 = absent). */
+            /** The version of the stored item, or of the item that failed the condition (0 = absent). */
             version: number;
 
-            /** Copies that had it when the reply was sent. */
+            /** The number of replicas, including the primary, that had the write at acknowledgment. */
             achieved: number;
 
             /** SetResponse sessionToken. */
@@ -8847,10 +8831,10 @@ export namespace cache {
                 /** SetResponse status */
                 status?: (cache.v1.SetResponse.Status|null)|undefined;
 
-                /** Of the stored item, or of the one that failed the condition (0 = absent). */
+                /** The version of the stored item, or of the item that failed the condition (0 = absent). */
                 version?: (number|null)|undefined;
 
-                /** Copies that had it when the reply was sent. */
+                /** The number of replicas, including the primary, that had the write at acknowledgment. */
                 achieved?: (number|null)|undefined;
 
                 /** SetResponse sessionToken */
@@ -8905,18 +8889,18 @@ export namespace cache {
             /** ScanRequest namespace. */
             namespace: string;
 
-            /** From the last response; 0 = at the beginning. */
+            /** The cursor of the previous response; 0 starts a scan. */
             cursor: number;
 
-            /** About how many keys to return, at most 10,000; 0 = 100. */
+            /** The approximate number of keys to return, at most 10,000; 0 = 100. */
             count: number;
 
-            /** Only keys that begin with these bytes. */
+            /** Returns only keys with this prefix. */
             prefix: Uint8Array;
 
             /**
-             * Only keys that match: `*` any bytes, `?` one byte, `[a-c]` one of a set, `\\` before a byte that
-             * means itself; empty = all.
+             * Returns only keys that match this glob: `*` any bytes, `?` one byte, `[a-c]` one byte of a set;
+             * a backslash escapes the next byte. Empty = all.
              */
             pattern: Uint8Array;
 
@@ -8955,18 +8939,18 @@ export namespace cache {
                 /** ScanRequest namespace */
                 namespace?: (string|null)|undefined;
 
-                /** From the last response; 0 = at the beginning. */
+                /** The cursor of the previous response; 0 starts a scan. */
                 cursor?: (number|null)|undefined;
 
-                /** About how many keys to return, at most 10,000; 0 = 100. */
+                /** The approximate number of keys to return, at most 10,000; 0 = 100. */
                 count?: (number|null)|undefined;
 
-                /** Only keys that begin with these bytes. */
+                /** Returns only keys with this prefix. */
                 prefix?: (Uint8Array|null)|undefined;
 
                 /**
-                 * Only keys that match: `*` any bytes, `?` one byte, `[a-c]` one of a set, `\\` before a byte that
-                 * means itself; empty = all.
+                 * Returns only keys that match this glob: `*` any bytes, `?` one byte, `[a-c]` one byte of a set;
+                 * a backslash escapes the next byte. Empty = all.
                  */
                 pattern?: (Uint8Array|null)|undefined;
 
@@ -9000,7 +8984,7 @@ export namespace cache {
             /** ScanResponse keys. */
             keys: Uint8Array[];
 
-            /** 0 = there are no more. */
+            /** The cursor for the next request; 0 = the scan is complete. */
             cursor: number;
 
             /**
@@ -9038,7 +9022,7 @@ export namespace cache {
                 /** ScanResponse keys */
                 keys?: (Uint8Array[]|null)|undefined;
 
-                /** 0 = there are no more. */
+                /** The cursor for the next request; 0 = the scan is complete. */
                 cursor?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -9145,7 +9129,7 @@ export namespace cache {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** Whether there was a live item. */
+            /** Whether a live item existed. */
             existed: boolean;
 
             /** DeleteResponse achieved. */
@@ -9192,7 +9176,7 @@ export namespace cache {
             /** Properties of a DeleteResponse. */
             interface $Properties {
 
-                /** Whether there was a live item. */
+                /** Whether a live item existed. */
                 existed?: (boolean|null)|undefined;
 
                 /** DeleteResponse achieved */
@@ -9261,7 +9245,7 @@ export namespace cache {
             /** TouchRequest epoch. */
             epoch: number;
 
-            /** Neither = the namespace's default. */
+            /** Unset: the namespace's `ttl_default`. */
             ttl?: ("ttlMs"|"noTtl")|undefined;
 
             /**
@@ -9323,7 +9307,7 @@ export namespace cache {
                 /** TouchRequest epoch */
                 epoch?: (number|null)|undefined;
 
-                /** Neither = the namespace's default. */
+                /** Unset: the namespace's `ttl_default`. */
                 ttl?: ("ttlMs"|"noTtl")|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -9483,7 +9467,7 @@ export namespace cache {
             /** May be negative; unset = 1. */
             delta?: (number|null)|undefined;
 
-            /** The start value for an absent item. */
+            /** The starting value of a missing item. */
             initial: number;
 
             /** IncrementRequest ttlMs. */
@@ -9507,7 +9491,7 @@ export namespace cache {
             /** IncrementRequest epoch. */
             epoch: number;
 
-            /** Applied when the item is created. Neither = the namespace's default. */
+            /** Applies only when the item is created. Unset: the namespace's `ttl_default`. */
             ttl?: ("ttlMs"|"noTtl")|undefined;
 
             /**
@@ -9551,7 +9535,7 @@ export namespace cache {
                 /** May be negative; unset = 1. */
                 delta?: (number|null)|undefined;
 
-                /** The start value for an absent item. */
+                /** The starting value of a missing item. */
                 initial?: (number|null)|undefined;
 
                 /** IncrementRequest ttlMs */
@@ -9575,7 +9559,7 @@ export namespace cache {
                 /** IncrementRequest epoch */
                 epoch?: (number|null)|undefined;
 
-                /** Applied when the item is created. Neither = the namespace's default. */
+                /** Applies only when the item is created. Unset: the namespace's `ttl_default`. */
                 ttl?: ("ttlMs"|"noTtl")|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -9727,16 +9711,16 @@ export namespace cache {
             /** FillRequest key. */
             key: Uint8Array;
 
-            /** The token of the lease. */
+            /** The token of the load lease. */
             token: Uint8Array;
 
             /** FillRequest value. */
             value?: (Uint8Array|null)|undefined;
 
-            /** The origin has no value: this is remembered, by default for the namespace's ttl_negative. */
+            /** The origin has no value. This is cached, by default for the namespace's `ttl_negative`. */
             notFound?: (boolean|null)|undefined;
 
-            /** The load failed: the lease ends, and the next caller gets one. */
+            /** The load failed. The lease ends, and the next caller gets one. */
             failed?: (boolean|null)|undefined;
 
             /** FillRequest ttlMs. */
@@ -9746,8 +9730,8 @@ export namespace cache {
             noTtl?: (boolean|null)|undefined;
 
             /**
-             * As in SetRequest; unset = as the namespace, but at least 10, since values loaded together would
-             * otherwise expire together.
+             * As in SetRequest. Unset: the namespace's `ttl_jitter_pct` but at least 10, so that values
+             * loaded together do not expire together.
              */
             ttlJitterPct?: (number|null)|undefined;
 
@@ -9772,10 +9756,10 @@ export namespace cache {
             /** FillRequest epoch. */
             epoch: number;
 
-            /** With `failed`: the origin was never asked, so the failure says nothing about it. */
+            /** With `failed`: the origin was never queried, so this does not count as an origin failure. */
             unused: boolean;
 
-            /** The result of the load; one of them must be set. */
+            /** The result of the load; required. */
             loaded?: ("value"|"notFound"|"failed")|undefined;
 
             /** FillRequest ttl. */
@@ -9819,16 +9803,16 @@ export namespace cache {
                 /** FillRequest key */
                 key?: (Uint8Array|null)|undefined;
 
-                /** The token of the lease. */
+                /** The token of the load lease. */
                 token?: (Uint8Array|null)|undefined;
 
                 /** FillRequest value */
                 value?: (Uint8Array|null)|undefined;
 
-                /** The origin has no value: this is remembered, by default for the namespace's ttl_negative. */
+                /** The origin has no value. This is cached, by default for the namespace's `ttl_negative`. */
                 notFound?: (boolean|null)|undefined;
 
-                /** The load failed: the lease ends, and the next caller gets one. */
+                /** The load failed. The lease ends, and the next caller gets one. */
                 failed?: (boolean|null)|undefined;
 
                 /** FillRequest ttlMs */
@@ -9838,8 +9822,8 @@ export namespace cache {
                 noTtl?: (boolean|null)|undefined;
 
                 /**
-                 * As in SetRequest; unset = as the namespace, but at least 10, since values loaded together would
-                 * otherwise expire together.
+                 * As in SetRequest. Unset: the namespace's `ttl_jitter_pct` but at least 10, so that values
+                 * loaded together do not expire together.
                  */
                 ttlJitterPct?: (number|null)|undefined;
 
@@ -9864,10 +9848,10 @@ export namespace cache {
                 /** FillRequest epoch */
                 epoch?: (number|null)|undefined;
 
-                /** With `failed`: the origin was never asked, so the failure says nothing about it. */
+                /** With `failed`: the origin was never queried, so this does not count as an origin failure. */
                 unused?: (boolean|null)|undefined;
 
-                /** The result of the load; one of them must be set. */
+                /** The result of the load; required. */
                 loaded?: ("value"|"notFound"|"failed")|undefined;
 
                 /** FillRequest ttl */
@@ -10007,10 +9991,10 @@ export namespace cache {
                 /** STORED value */
                 STORED = 1,
 
-                /** A write, delete or invalidation came in between: the value was not stored. */
+                /** The value was not stored because of an intervening write, delete or invalidation. */
                 SUPERSEDED = 2,
 
-                /** The load had failed, and the lease has ended. */
+                /** The lease was ended after a failed load. */
                 ENDED = 3
             }
         }
@@ -10040,13 +10024,13 @@ export namespace cache {
             /** LimitRequest key. */
             key: Uint8Array;
 
-            /** At most `max` events pass within any `period_ms`. */
+            /** Allows at most `max` events in any window of `period_ms`. */
             max: number;
 
             /** LimitRequest periodMs. */
             periodMs: number;
 
-            /** How many events this one counts as; unset = 1, 0 = only look. */
+            /** How many events this request counts as; unset = 1, 0 only reads the state. */
             cost?: (number|null)|undefined;
 
             /** LimitRequest epoch. */
@@ -10090,13 +10074,13 @@ export namespace cache {
                 /** LimitRequest key */
                 key?: (Uint8Array|null)|undefined;
 
-                /** At most `max` events pass within any `period_ms`. */
+                /** Allows at most `max` events in any window of `period_ms`. */
                 max?: (number|null)|undefined;
 
                 /** LimitRequest periodMs */
                 periodMs?: (number|null)|undefined;
 
-                /** How many events this one counts as; unset = 1, 0 = only look. */
+                /** How many events this request counts as; unset = 1, 0 only reads the state. */
                 cost?: (number|null)|undefined;
 
                 /** LimitRequest epoch */
@@ -10135,10 +10119,10 @@ export namespace cache {
             /** LimitResponse remaining. */
             remaining: number;
 
-            /** Milliseconds until this event could pass; 0 = it has. */
+            /** Milliseconds until this event would be allowed; 0 if it was. */
             retryAfterMs: number;
 
-            /** Milliseconds until all of `max` are free. */
+            /** Milliseconds until the full quota of `max` is available again. */
             resetMs: number;
 
             /** LimitResponse mapVersion. */
@@ -10185,10 +10169,10 @@ export namespace cache {
                 /** LimitResponse remaining */
                 remaining?: (number|null)|undefined;
 
-                /** Milliseconds until this event could pass; 0 = it has. */
+                /** Milliseconds until this event would be allowed; 0 if it was. */
                 retryAfterMs?: (number|null)|undefined;
 
-                /** Milliseconds until all of `max` are free. */
+                /** Milliseconds until the full quota of `max` is available again. */
                 resetMs?: (number|null)|undefined;
 
                 /** LimitResponse mapVersion */
@@ -10230,16 +10214,16 @@ export namespace cache {
             /** LockRequest key. */
             key: Uint8Array;
 
-            /** A random name for one caller, 1-64 characters. Repeated requests change nothing. */
+            /** A random id of one caller, 1 to 64 characters. It makes repeated requests idempotent. */
             owner: string;
 
             /** LockRequest want. */
             want: cache.v1.LockRequest.Want;
 
-            /** LockRequest ttlMs. */
+            /** Milliseconds for which the lock is held unless it is renewed. */
             ttlMs: number;
 
-            /** With TAKE: how long a caller that waits keeps its place without asking; 0 = it does not wait. */
+            /** With TAKE: how long a waiter keeps its place in the queue without polling; 0 = do not queue. */
             placeMs: number;
 
             /** LockRequest epoch. */
@@ -10283,16 +10267,16 @@ export namespace cache {
                 /** LockRequest key */
                 key?: (Uint8Array|null)|undefined;
 
-                /** A random name for one caller, 1-64 characters. Repeated requests change nothing. */
+                /** A random id of one caller, 1 to 64 characters. It makes repeated requests idempotent. */
                 owner?: (string|null)|undefined;
 
                 /** LockRequest want */
                 want?: (cache.v1.LockRequest.Want|null)|undefined;
 
-                /** LockRequest ttlMs */
+                /** Milliseconds for which the lock is held unless it is renewed. */
                 ttlMs?: (number|null)|undefined;
 
-                /** With TAKE: how long a caller that waits keeps its place without asking; 0 = it does not wait. */
+                /** With TAKE: how long a waiter keeps its place in the queue without polling; 0 = do not queue. */
                 placeMs?: (number|null)|undefined;
 
                 /** LockRequest epoch */
@@ -10308,13 +10292,13 @@ export namespace cache {
             /** Want enum. */
             enum Want {
 
-                /** Takes the lock if nobody comes first. Ask again for as long as `fence_token` is 0. */
+                /** Acquires the lock if no caller is ahead. Repeat while `fence_token` is 0. */
                 TAKE = 0,
 
-                /** Holds it for another `ttl_ms`, if the caller still has it. */
+                /** Extends the lock by `ttl_ms`, if the caller still holds it. */
                 RENEW = 1,
 
-                /** Gives it back, or leaves the queue. */
+                /** Releases the lock, or leaves the queue. */
                 LEAVE = 2
             }
         }
@@ -10338,13 +10322,13 @@ export namespace cache {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** Greater than that of every earlier holder; 0 = the caller does not have the lock. */
+            /** The fencing token, greater than that of every earlier holder; 0 = the lock is not held. */
             fenceToken: number;
 
-            /** How many callers come first, the holder included. */
+            /** The number of callers ahead in the queue, including the holder. */
             ahead: number;
 
-            /** Milliseconds until the time of the present holder is over. */
+            /** Milliseconds until the current holder's lock expires. */
             heldMs: number;
 
             /** LockResponse mapVersion. */
@@ -10385,13 +10369,13 @@ export namespace cache {
             /** Properties of a LockResponse. */
             interface $Properties {
 
-                /** Greater than that of every earlier holder; 0 = the caller does not have the lock. */
+                /** The fencing token, greater than that of every earlier holder; 0 = the lock is not held. */
                 fenceToken?: (number|null)|undefined;
 
-                /** How many callers come first, the holder included. */
+                /** The number of callers ahead in the queue, including the holder. */
                 ahead?: (number|null)|undefined;
 
-                /** Milliseconds until the time of the present holder is over. */
+                /** Milliseconds until the current holder's lock expires. */
                 heldMs?: (number|null)|undefined;
 
                 /** LockResponse mapVersion */
@@ -10552,7 +10536,7 @@ export namespace cache {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** 1-4096. */
+            /** 1 to 4096 operations. */
             items: cache.v1.BatchItem[];
 
             /**
@@ -10587,7 +10571,7 @@ export namespace cache {
             /** Properties of a BatchRequest. */
             interface $Properties {
 
-                /** 1-4096. */
+                /** 1 to 4096 operations. */
                 items?: (cache.v1.BatchItem.$Properties[]|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -10635,7 +10619,7 @@ export namespace cache {
             /** BatchResult increment. */
             increment?: (cache.v1.IncrementResponse|null)|undefined;
 
-            /** The item was refused or its outcome is unknown; this does not affect the others. */
+            /** The operation failed or its outcome is unknown. The other operations are not affected. */
             error?: (cache.v1.Error|null)|undefined;
 
             /** BatchResult fill. */
@@ -10697,7 +10681,7 @@ export namespace cache {
                 /** BatchResult increment */
                 increment?: (cache.v1.IncrementResponse.$Properties|null)|undefined;
 
-                /** The item was refused or its outcome is unknown; this does not affect the others. */
+                /** The operation failed or its outcome is unknown. The other operations are not affected. */
                 error?: (cache.v1.Error.$Properties|null)|undefined;
 
                 /** BatchResult fill */
@@ -10752,7 +10736,7 @@ export namespace cache {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** One per item, in the order of the request. */
+            /** One result per item, in request order. */
             results: cache.v1.BatchResult[];
 
             /** BatchResponse mapVersion. */
@@ -10790,7 +10774,7 @@ export namespace cache {
             /** Properties of a BatchResponse. */
             interface $Properties {
 
-                /** One per item, in the order of the request. */
+                /** One result per item, in request order. */
                 results?: (cache.v1.BatchResult.$Properties[]|null)|undefined;
 
                 /** BatchResponse mapVersion */
@@ -10816,9 +10800,9 @@ export namespace cache {
         }
 
         /**
-         * One operation of a session. `tag` is the client's own number for it, unused until answered. A
-         * message without an operation is refused at once with INVALID_ARGUMENT: so a client whose
-         * operations are waiting can check whether the node is there.
+         * One operation on a Session stream. The client chooses `tag`, and must not reuse it before the
+         * response. A message without an operation fails immediately with INVALID_ARGUMENT, which clients
+         * can use as a liveness probe.
          */
         class SessionOperation {
 
@@ -10834,7 +10818,7 @@ export namespace cache {
             /** SessionOperation tag. */
             tag: number;
 
-            /** How long the caller will wait, in milliseconds; 0 = the node's default. */
+            /** The timeout in milliseconds; 0 = the node's default. */
             deadlineMs: number;
 
             /** SessionOperation get. */
@@ -10856,8 +10840,8 @@ export namespace cache {
             fill?: (cache.v1.FillRequest|null)|undefined;
 
             /**
-             * The caller no longer waits for the operation with this tag, which is answered at once if it
-             * was not yet. A write may have happened. The cancelling operation itself has no answer.
+             * Cancels the operation with this tag, which then responds immediately if it has not yet. A
+             * cancelled write may have been applied. The cancellation itself has no response.
              */
             cancel?: (number|null)|undefined;
 
@@ -10868,8 +10852,8 @@ export namespace cache {
             lock?: (cache.v1.LockRequest|null)|undefined;
 
             /**
-             * For the node's log: the trace of the caller if it is sampled, 16 bytes for its id and 8 for the
-             * span that asks. Unary calls have the header `traceparent` of W3C Trace Context instead.
+             * The caller's sampled trace, for the node's log: a 16-byte trace id and an 8-byte span id. Unary
+             * calls use the W3C Trace Context header `traceparent` instead.
              */
             trace: Uint8Array;
 
@@ -10911,7 +10895,7 @@ export namespace cache {
                 /** SessionOperation tag */
                 tag?: (number|null)|undefined;
 
-                /** How long the caller will wait, in milliseconds; 0 = the node's default. */
+                /** The timeout in milliseconds; 0 = the node's default. */
                 deadlineMs?: (number|null)|undefined;
 
                 /** SessionOperation get */
@@ -10933,8 +10917,8 @@ export namespace cache {
                 fill?: (cache.v1.FillRequest.$Properties|null)|undefined;
 
                 /**
-                 * The caller no longer waits for the operation with this tag, which is answered at once if it
-                 * was not yet. A write may have happened. The cancelling operation itself has no answer.
+                 * Cancels the operation with this tag, which then responds immediately if it has not yet. A
+                 * cancelled write may have been applied. The cancellation itself has no response.
                  */
                 cancel?: (number|null)|undefined;
 
@@ -10945,8 +10929,8 @@ export namespace cache {
                 lock?: (cache.v1.LockRequest.$Properties|null)|undefined;
 
                 /**
-                 * For the node's log: the trace of the caller if it is sampled, 16 bytes for its id and 8 for the
-                 * span that asks. Unary calls have the header `traceparent` of W3C Trace Context instead.
+                 * The caller's sampled trace, for the node's log: a 16-byte trace id and an 8-byte span id. Unary
+                 * calls use the W3C Trace Context header `traceparent` instead.
                  */
                 trace?: (Uint8Array|null)|undefined;
 
@@ -10985,8 +10969,8 @@ export namespace cache {
         }
 
         /**
-         * Any number of operations, in any order. Each is answered separately, as soon as possible: a slow
-         * one does not delay the others.
+         * Any number of operations, in any order. Each gets its own result as soon as possible, so a slow
+         * operation does not delay the others.
          */
         class SessionRequest {
 
@@ -11002,10 +10986,10 @@ export namespace cache {
             /** SessionRequest operations. */
             operations: cache.v1.SessionOperation[];
 
-            /** In the first request: the client takes hints about hot keys, see GetResponse. */
+            /** In the first request: whether the client accepts hot key hints; see GetResponse.hot_ms. */
             takesHints: boolean;
 
-            /** The reads of hot keys that the client's near cache answered since the last report, about once a second. */
+            /** Near cache hits on hot keys since the last report. Send about once per second. */
             nearReads: cache.v1.NearReads[];
 
             /**
@@ -11043,10 +11027,10 @@ export namespace cache {
                 /** SessionRequest operations */
                 operations?: (cache.v1.SessionOperation.$Properties[]|null)|undefined;
 
-                /** In the first request: the client takes hints about hot keys, see GetResponse. */
+                /** In the first request: whether the client accepts hot key hints; see GetResponse.hot_ms. */
                 takesHints?: (boolean|null)|undefined;
 
-                /** The reads of hot keys that the client's near cache answered since the last report, about once a second. */
+                /** Near cache hits on hot keys since the last report. Send about once per second. */
                 nearReads?: (cache.v1.NearReads.$Properties[]|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -11069,10 +11053,7 @@ export namespace cache {
         interface INearReads extends cache.v1.NearReads.$Properties {
         }
 
-        /**
-         * Reads of one key that never reached a node. Without them, a key that clients keep near would look
-         * unused.
-         */
+        /** Reads of one key that a near cache served. Without these reports, the key would appear cold. */
         class NearReads {
 
             /**
@@ -11150,8 +11131,8 @@ export namespace cache {
         }
 
         /**
-         * The answer to one operation. It may leave out `map_version`, which the response has, and also
-         * `served_by` and `fence` if this node answered as the primary, at the epoch in the request.
+         * The result of one operation. It may omit `map_version`, which SessionResponse has, and also
+         * `served_by` and `fence` if this node served it as primary at the request's epoch.
          */
         class SessionResult {
 
@@ -11310,12 +11291,12 @@ export namespace cache {
             mapVersion: number;
 
             /**
-             * In the first response: how many unanswered operations the client may have on this stream; more
-             * are refused with OVERLOADED.
+             * In the first response: the maximum number of operations in flight on this stream. Further ones
+             * fail with OVERLOADED.
              */
             window: number;
 
-            /** In the first response: the answering node. */
+            /** In the first response: the id of the responding node. */
             node: string;
 
             /**
@@ -11357,12 +11338,12 @@ export namespace cache {
                 mapVersion?: (number|null)|undefined;
 
                 /**
-                 * In the first response: how many unanswered operations the client may have on this stream; more
-                 * are refused with OVERLOADED.
+                 * In the first response: the maximum number of operations in flight on this stream. Further ones
+                 * fail with OVERLOADED.
                  */
                 window?: (number|null)|undefined;
 
-                /** In the first response: the answering node. */
+                /** In the first response: the id of the responding node. */
                 node?: (string|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -11402,8 +11383,8 @@ export namespace cache {
             namespace: string;
 
             /**
-             * Keys or tags to invalidate in the namespace, at most 1024. If both are empty, the whole
-             * namespace is invalidated: a program that computes the lists must avoid that.
+             * The keys or tags to invalidate, at most 1024. If both lists are empty, the WHOLE NAMESPACE is
+             * invalidated, so check computed lists before sending them.
              */
             keys: Uint8Array[];
 
@@ -11416,7 +11397,7 @@ export namespace cache {
             /** InvalidateRequest wait. */
             wait: cache.v1.InvalidateRequest.Wait;
 
-            /** The caller's region, for REGION. If no node is there: that of the node which is asked. */
+            /** For REGION: the caller's region. If it has no nodes, the receiving node's region is used. */
             region: string;
 
             /**
@@ -11455,8 +11436,8 @@ export namespace cache {
                 namespace?: (string|null)|undefined;
 
                 /**
-                 * Keys or tags to invalidate in the namespace, at most 1024. If both are empty, the whole
-                 * namespace is invalidated: a program that computes the lists must avoid that.
+                 * The keys or tags to invalidate, at most 1024. If both lists are empty, the WHOLE NAMESPACE is
+                 * invalidated, so check computed lists before sending them.
                  */
                 keys?: (Uint8Array[]|null)|undefined;
 
@@ -11469,7 +11450,7 @@ export namespace cache {
                 /** InvalidateRequest wait */
                 wait?: (cache.v1.InvalidateRequest.Wait|null)|undefined;
 
-                /** The caller's region, for REGION. If no node is there: that of the node which is asked. */
+                /** For REGION: the caller's region. If it has no nodes, the receiving node's region is used. */
                 region?: (string|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -11482,14 +11463,14 @@ export namespace cache {
             /** Mode enum. */
             enum Mode {
 
-                /** The items are gone. */
+                /** Removes the items. */
                 HARD = 0,
 
-                /** The items are stale, and may still be served as such within their grace. */
+                /** Marks the items stale. They may still be served as stale during their grace period. */
                 SOFT = 1
             }
 
-            /** The copies that the reply waits for. */
+            /** Who must apply the invalidation before the response is sent. */
             enum Wait {
 
                 /** The same as IN_SYNC. */
@@ -11498,13 +11479,13 @@ export namespace cache {
                 /** The primary of every affected shard. */
                 PRIMARY = 1,
 
-                /** Every in-sync copy. */
+                /** Every in-sync replica. */
                 IN_SYNC = 2,
 
-                /** Every copy of the caller's region. */
+                /** Every replica in the caller's region. */
                 REGION = 3,
 
-                /** Every copy and every connected near cache. */
+                /** Every replica and every connected near cache. */
                 ALL = 4
             }
         }
@@ -11537,7 +11518,7 @@ export namespace cache {
             /** InvalidatedShard epoch. */
             epoch: number;
 
-            /** The last of the invalidation's records: every later read of the shard is after it. */
+            /** The sequence number of the invalidation's last record. Later reads of the shard reflect it. */
             sequence: number;
 
             /** InvalidatedShard achieved. */
@@ -11546,7 +11527,7 @@ export namespace cache {
             /** InvalidatedShard outcome. */
             outcome: cache.v1.InvalidatedShard.Outcome;
 
-            /** With REGION and ALL: nodes and near caches that have not confirmed it. */
+            /** For REGION and ALL: the nodes and near caches that have not confirmed it. */
             missing: string[];
 
             /**
@@ -11590,7 +11571,7 @@ export namespace cache {
                 /** InvalidatedShard epoch */
                 epoch?: (number|null)|undefined;
 
-                /** The last of the invalidation's records: every later read of the shard is after it. */
+                /** The sequence number of the invalidation's last record. Later reads of the shard reflect it. */
                 sequence?: (number|null)|undefined;
 
                 /** InvalidatedShard achieved */
@@ -11599,7 +11580,7 @@ export namespace cache {
                 /** InvalidatedShard outcome */
                 outcome?: (cache.v1.InvalidatedShard.Outcome|null)|undefined;
 
-                /** With REGION and ALL: nodes and near caches that have not confirmed it. */
+                /** For REGION and ALL: the nodes and near caches that have not confirmed it. */
                 missing?: (string[]|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -11615,13 +11596,13 @@ export namespace cache {
                 /** OUTCOME_UNSPECIFIED value */
                 OUTCOME_UNSPECIFIED = 0,
 
-                /** Done, as far as `wait` requires. */
+                /** Applied as far as `wait` requires. */
                 DONE = 1,
 
-                /** It surely did not happen here. */
+                /** Not applied on this shard. */
                 REFUSED = 2,
 
-                /** It may have happened here. */
+                /** Possibly applied on this shard. */
                 INDETERMINATE = 3
             }
         }
@@ -11633,7 +11614,7 @@ export namespace cache {
         interface IInvalidateResponse extends cache.v1.InvalidateResponse.$Properties {
         }
 
-        /** The receipt. The call is OK only if every affected shard is DONE. */
+        /** The receipt of an invalidation. The status is OK only if every affected shard is DONE. */
         class InvalidateResponse {
 
             /**
@@ -11648,7 +11629,7 @@ export namespace cache {
             /** InvalidateResponse shards. */
             shards: cache.v1.InvalidatedShard[];
 
-            /** Node -> milliseconds after which it had applied all of it, as far as known. */
+            /** By node id, the milliseconds until that node had applied the whole invalidation, if known. */
             appliedMs: { [k: string]: number };
 
             /** InvalidateResponse mapVersion. */
@@ -11692,7 +11673,7 @@ export namespace cache {
                 /** InvalidateResponse shards */
                 shards?: (cache.v1.InvalidatedShard.$Properties[]|null)|undefined;
 
-                /** Node -> milliseconds after which it had applied all of it, as far as known. */
+                /** By node id, the milliseconds until that node had applied the whole invalidation, if known. */
                 appliedMs?: ({ [k: string]: number }|null)|undefined;
 
                 /** InvalidateResponse mapVersion */
@@ -11728,7 +11709,7 @@ export namespace cache {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** `id` of a receipt. The node that issued it remembers its last 1,000. */
+            /** The `id` of a receipt. The issuing node remembers its last 1,000. */
             id: string;
 
             /**
@@ -11763,7 +11744,7 @@ export namespace cache {
             /** Properties of a TraceRequest. */
             interface $Properties {
 
-                /** `id` of a receipt. The node that issued it remembers its last 1,000. */
+                /** The `id` of a receipt. The issuing node remembers its last 1,000. */
                 id?: (string|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -11781,7 +11762,7 @@ export namespace cache {
         interface IReached extends cache.v1.Reached.$Properties {
         }
 
-        /** A copy or near cache that has an invalidation, and when that was known. */
+        /** A replica or near cache, and when it was known to have applied an invalidation. */
         class Reached {
 
             /**
@@ -11793,10 +11774,10 @@ export namespace cache {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** A node, or the client_id of a near cache. */
+            /** A node id, or the client_id of a near cache. */
             name: string;
 
-            /** Absent = not yet, as far as known. */
+            /** Milliseconds after the invalidation began; absent if not yet confirmed. */
             ms?: (number|null)|undefined;
 
             /**
@@ -11831,10 +11812,10 @@ export namespace cache {
             /** Properties of a Reached. */
             interface $Properties {
 
-                /** A node, or the client_id of a near cache. */
+                /** A node id, or the client_id of a near cache. */
                 name?: (string|null)|undefined;
 
-                /** Absent = not yet, as far as known. */
+                /** Milliseconds after the invalidation began; absent if not yet confirmed. */
                 ms?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -11873,7 +11854,7 @@ export namespace cache {
             /** TracedShard sequence. */
             sequence: number;
 
-            /** The shard's copies. */
+            /** The shard's replicas. */
             copies: cache.v1.Reached[];
 
             /**
@@ -11917,7 +11898,7 @@ export namespace cache {
                 /** TracedShard sequence */
                 sequence?: (number|null)|undefined;
 
-                /** The shard's copies. */
+                /** The shard's replicas. */
                 copies?: (cache.v1.Reached.$Properties[]|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -11950,7 +11931,7 @@ export namespace cache {
             /** TraceResponse namespace. */
             namespace: string;
 
-            /** Milliseconds since it began. */
+            /** Milliseconds since the invalidation began. */
             ageMs: number;
 
             /** TraceResponse shards. */
@@ -11994,7 +11975,7 @@ export namespace cache {
                 /** TraceResponse namespace */
                 namespace?: (string|null)|undefined;
 
-                /** Milliseconds since it began. */
+                /** Milliseconds since the invalidation began. */
                 ageMs?: (number|null)|undefined;
 
                 /** TraceResponse shards */
@@ -12018,7 +11999,7 @@ export namespace cache {
         interface ISlotRange extends cache.v1.SlotRange.$Properties {
         }
 
-        /** A contiguous range of the 16,384 slots, both ends included. */
+        /** A contiguous, inclusive range of the 16,384 hash slots. */
         class SlotRange {
 
             /**
@@ -12089,7 +12070,7 @@ export namespace cache {
         interface IMember extends cache.v1.Member.$Properties {
         }
 
-        /** One process of one node; incarnation = the Raft index of its registration. */
+        /** One process of a node. `incarnation` is the Raft index of its registration. */
         class Member {
 
             /**
@@ -12160,7 +12141,7 @@ export namespace cache {
         interface IShardRecord extends cache.v1.ShardRecord.$Properties {
         }
 
-        /** The node that serves a shard, and its fencing token. */
+        /** A shard's slots and replicas. `epoch` is its fencing token. */
         class ShardRecord {
 
             /**
@@ -12184,16 +12165,16 @@ export namespace cache {
             /** ShardRecord configVersion. */
             configVersion: number;
 
-            /** Absent while no node serves it. */
+            /** Absent while the shard has no primary. */
             primary?: (cache.v1.Member|null)|undefined;
 
-            /** ShardRecord backups. */
+            /** Non-primary replicas that can be promoted once they are in sync. */
             backups: cache.v1.Member[];
 
-            /** ShardRecord joining. */
+            /** New replicas that are catching up for the first time. */
             joining: cache.v1.Member[];
 
-            /** ShardRecord inSync. */
+            /** The replicas that have every acknowledged INSYNC write. */
             inSync: cache.v1.Member[];
 
             /** ShardRecord takeover. */
@@ -12202,12 +12183,15 @@ export namespace cache {
             /** The primary's address, "host:port"; empty while there is none. */
             primaryAddress: string;
 
-            /** In regions without a copy: they receive every record, but are never in sync. */
+            /**
+             * Read replicas in regions without a primary or backup. They receive every write, but are never
+             * in the in-sync set.
+             */
             followers: cache.v1.Member[];
 
             /**
-             * Sequences up to this one are those of shards that were merged into it: each holds only for some
-             * of its slots. All copies have them. 0 = it was not merged.
+             * Sequence numbers up to this one belong to shards that were merged into this one, so each
+             * applies to only some of its slots. All replicas have them. 0 = never merged.
              */
             mergedThrough: number;
 
@@ -12255,16 +12239,16 @@ export namespace cache {
                 /** ShardRecord configVersion */
                 configVersion?: (number|null)|undefined;
 
-                /** Absent while no node serves it. */
+                /** Absent while the shard has no primary. */
                 primary?: (cache.v1.Member.$Properties|null)|undefined;
 
-                /** ShardRecord backups */
+                /** Non-primary replicas that can be promoted once they are in sync. */
                 backups?: (cache.v1.Member.$Properties[]|null)|undefined;
 
-                /** ShardRecord joining */
+                /** New replicas that are catching up for the first time. */
                 joining?: (cache.v1.Member.$Properties[]|null)|undefined;
 
-                /** ShardRecord inSync */
+                /** The replicas that have every acknowledged INSYNC write. */
                 inSync?: (cache.v1.Member.$Properties[]|null)|undefined;
 
                 /** ShardRecord takeover */
@@ -12273,12 +12257,15 @@ export namespace cache {
                 /** The primary's address, "host:port"; empty while there is none. */
                 primaryAddress?: (string|null)|undefined;
 
-                /** In regions without a copy: they receive every record, but are never in sync. */
+                /**
+                 * Read replicas in regions without a primary or backup. They receive every write, but are never
+                 * in the in-sync set.
+                 */
                 followers?: (cache.v1.Member.$Properties[]|null)|undefined;
 
                 /**
-                 * Sequences up to this one are those of shards that were merged into it: each holds only for some
-                 * of its slots. All copies have them. 0 = it was not merged.
+                 * Sequence numbers up to this one belong to shards that were merged into this one, so each
+                 * applies to only some of its slots. All replicas have them. 0 = never merged.
                  */
                 mergedThrough?: (number|null)|undefined;
 
@@ -12295,10 +12282,10 @@ export namespace cache {
                 /** TAKEOVER_UNSPECIFIED value */
                 TAKEOVER_UNSPECIFIED = 0,
 
-                /** The predecessor handed over. */
+                /** The previous primary handed the shard over. */
                 CLEAN = 1,
 
-                /** The predecessor was fenced, and its lease ran out. */
+                /** The previous primary was fenced, and its lease expired. */
                 FENCED = 2
             }
         }
@@ -12310,7 +12297,7 @@ export namespace cache {
         interface INodeAddress extends cache.v1.NodeAddress.$Properties {
         }
 
-        /** The facts about a node that clients need. */
+        /** A node's addresses, location and state. */
         class NodeAddress {
 
             /**
@@ -12325,10 +12312,10 @@ export namespace cache {
             /** NodeAddress id. */
             id: string;
 
-            /** gRPC, "host:port". */
+            /** The gRPC address, "host:port". */
             address: string;
 
-            /** HTTP for health and metrics, "host:port"; empty = none. */
+            /** The HTTP address (HTTP API, console, health and metrics), "host:port"; empty = none. */
             httpAddress: string;
 
             /** NodeAddress region. */
@@ -12378,10 +12365,10 @@ export namespace cache {
                 /** NodeAddress id */
                 id?: (string|null)|undefined;
 
-                /** gRPC, "host:port". */
+                /** The gRPC address, "host:port". */
                 address?: (string|null)|undefined;
 
-                /** HTTP for health and metrics, "host:port"; empty = none. */
+                /** The HTTP address (HTTP API, console, health and metrics), "host:port"; empty = none. */
                 httpAddress?: (string|null)|undefined;
 
                 /** NodeAddress region */
@@ -12430,7 +12417,7 @@ export namespace cache {
         interface INamespaceSummary extends cache.v1.NamespaceSummary.$Properties {
         }
 
-        /** The facts about a namespace that clients need. */
+        /** The settings of a namespace that clients need. */
         class NamespaceSummary {
 
             /**
@@ -12445,28 +12432,25 @@ export namespace cache {
             /** NamespaceSummary name. */
             name: string;
 
-            /** Raft index of its last change. */
+            /** The Raft index of the namespace's last change. */
             configVersion: number;
 
             /** NamespaceSummary generation. */
             generation: number;
 
-            /**
-             * The mode for reads that name none, and how old bounded ones may be. Unset =
-             * linearizable.
-             */
+            /** The default read mode (unset = LINEARIZABLE) and the default bound of BOUNDED reads. */
             readMode: cache.v1.ReadMode;
 
             /** NamespaceSummary maxStalenessMs. */
             maxStalenessMs: number;
 
             /**
-             * Whether the cache never has the only copy of an item: neither `eviction=none` nor
-             * `write_policy=write_behind`. Clients then remove an item whose new value cannot be stored.
+             * Whether every item can be reloaded: the namespace has neither `eviction=none` nor
+             * `write_policy=write_behind`. Clients then delete an item whose new value cannot be stored.
              */
             droppable: boolean;
 
-            /** How long it is remembered that the origin has no value; 0 = not at all. */
+            /** How long "not found" results are cached; 0 = not at all. */
             ttlNegativeMs?: (number|null)|undefined;
 
             /**
@@ -12504,28 +12488,25 @@ export namespace cache {
                 /** NamespaceSummary name */
                 name?: (string|null)|undefined;
 
-                /** Raft index of its last change. */
+                /** The Raft index of the namespace's last change. */
                 configVersion?: (number|null)|undefined;
 
                 /** NamespaceSummary generation */
                 generation?: (number|null)|undefined;
 
-                /**
-                 * The mode for reads that name none, and how old bounded ones may be. Unset =
-                 * linearizable.
-                 */
+                /** The default read mode (unset = LINEARIZABLE) and the default bound of BOUNDED reads. */
                 readMode?: (cache.v1.ReadMode|null)|undefined;
 
                 /** NamespaceSummary maxStalenessMs */
                 maxStalenessMs?: (number|null)|undefined;
 
                 /**
-                 * Whether the cache never has the only copy of an item: neither `eviction=none` nor
-                 * `write_policy=write_behind`. Clients then remove an item whose new value cannot be stored.
+                 * Whether every item can be reloaded: the namespace has neither `eviction=none` nor
+                 * `write_policy=write_behind`. Clients then delete an item whose new value cannot be stored.
                  */
                 droppable?: (boolean|null)|undefined;
 
-                /** How long it is remembered that the origin has no value; 0 = not at all. */
+                /** How long "not found" results are cached; 0 = not at all. */
                 ttlNegativeMs?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -12620,7 +12601,7 @@ export namespace cache {
             /** GetTopologyResponse mapVersion. */
             mapVersion: number;
 
-            /** All shards, by id. */
+            /** All shards, sorted by id. */
             shards: cache.v1.ShardRecord[];
 
             /** GetTopologyResponse nodes. */
@@ -12676,7 +12657,7 @@ export namespace cache {
                 /** GetTopologyResponse mapVersion */
                 mapVersion?: (number|null)|undefined;
 
-                /** All shards, by id. */
+                /** All shards, sorted by id. */
                 shards?: (cache.v1.ShardRecord.$Properties[]|null)|undefined;
 
                 /** GetTopologyResponse nodes */
@@ -12721,7 +12702,7 @@ export namespace cache {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** The client's version; the stream begins with everything newer. 0 = none. */
+            /** The client's map version; the stream starts with everything newer. 0 = none. */
             mapVersion: number;
 
             /** WatchTopologyRequest clusterId. */
@@ -12759,7 +12740,7 @@ export namespace cache {
             /** Properties of a WatchTopologyRequest. */
             interface $Properties {
 
-                /** The client's version; the stream begins with everything newer. 0 = none. */
+                /** The client's map version; the stream starts with everything newer. 0 = none. */
                 mapVersion?: (number|null)|undefined;
 
                 /** WatchTopologyRequest clusterId */
@@ -12798,7 +12779,7 @@ export namespace cache {
             /** WatchTopologyResponse mapVersion. */
             mapVersion: number;
 
-            /** Whether the lists are the whole topology and replace the client's. */
+            /** Whether this is the whole topology, which replaces the client's, rather than a delta. */
             full: boolean;
 
             /** WatchTopologyResponse shards. */
@@ -12854,7 +12835,7 @@ export namespace cache {
                 /** WatchTopologyResponse mapVersion */
                 mapVersion?: (number|null)|undefined;
 
-                /** Whether the lists are the whole topology and replace the client's. */
+                /** Whether this is the whole topology, which replaces the client's, rather than a delta. */
                 full?: (boolean|null)|undefined;
 
                 /** WatchTopologyResponse shards */
@@ -12902,7 +12883,7 @@ export namespace cache {
             /** ShardPosition shard. */
             shard: number;
 
-            /** As in the last response for the shard; both 0 = begin with new invalidations. */
+            /** From the last response for the shard. If both are 0, only new invalidations are sent. */
             epoch: number;
 
             /** ShardPosition sequence. */
@@ -12943,7 +12924,7 @@ export namespace cache {
                 /** ShardPosition shard */
                 shard?: (number|null)|undefined;
 
-                /** As in the last response for the shard; both 0 = begin with new invalidations. */
+                /** From the last response for the shard. If both are 0, only new invalidations are sent. */
                 epoch?: (number|null)|undefined;
 
                 /** ShardPosition sequence */
@@ -12964,7 +12945,7 @@ export namespace cache {
         interface ISubscribeRequest extends cache.v1.SubscribeRequest.$Properties {
         }
 
-        /** One stream may send any number of these. */
+        /** A subscriber may send any number of these on one stream. */
         class SubscribeRequest {
 
             /**
@@ -12976,43 +12957,43 @@ export namespace cache {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** In the first request only: the namespaces to follow. Empty = all. */
+            /** First request only: the namespaces to subscribe to. Empty = all. */
             namespaces: string[];
 
             /**
-             * Shards to follow from now on, from the subscriber's positions. If the node does not serve one
-             * yet, it begins as soon as it does.
+             * Shards to subscribe to, from these positions. If the node is not a shard's primary yet, events
+             * start as soon as it is.
              */
             positions: cache.v1.ShardPosition[];
 
-            /** In the first request only: the subscriber's name for operators, 1-64 characters; empty = none. */
+            /** First request only: the subscriber's name as shown to operators, up to 64 characters. */
             clientId: string;
 
             /**
-             * Returned as `answers`, once everything is sent that the node had when this arrived. The near
-             * cache's values of the shards that the node serves are then as new as the probe, and may be used
-             * for a second from when the probe was sent.
+             * A freshness probe. The node echoes it in `answers` after sending every event that it had when
+             * the probe arrived. Cached values of this node's shards are then current as of the probe, and
+             * may be used until one second after it was sent.
              */
             probe: number;
 
-            /** The last `mark` that arrived: the subscriber has dropped everything invalidated before it. */
+            /** Acknowledges the last `mark`: the subscriber has dropped everything invalidated before it. */
             reached: number;
 
             /**
-             * With positions: a number that grows from request to request. Messages sent before it is
-             * returned do not count for these shards.
+             * With `positions`: a number that increases with each such request. Ignore messages about these
+             * shards until the node has echoed it.
              */
             following: number;
 
             /**
-             * In the first request only: namespaces of which the subscriber keeps nothing. Their receipts do
-             * not wait for it.
+             * First request only: namespaces that the subscriber does not cache. Their invalidations do not
+             * wait for it.
              */
             unawaited: string[];
 
             /**
-             * In the first request only: what the subscriber keeps is used without probes, as the pages of a
-             * cache in front are. While its stream is open, only `reached` ends a receipt's wait for it.
+             * First request only: the subscriber's cache does not expire without probes, as with a CDN. While
+             * its stream is open, invalidations that wait for it complete only on `reached`.
              */
             neverLapses: boolean;
 
@@ -13048,43 +13029,43 @@ export namespace cache {
             /** Properties of a SubscribeRequest. */
             interface $Properties {
 
-                /** In the first request only: the namespaces to follow. Empty = all. */
+                /** First request only: the namespaces to subscribe to. Empty = all. */
                 namespaces?: (string[]|null)|undefined;
 
                 /**
-                 * Shards to follow from now on, from the subscriber's positions. If the node does not serve one
-                 * yet, it begins as soon as it does.
+                 * Shards to subscribe to, from these positions. If the node is not a shard's primary yet, events
+                 * start as soon as it is.
                  */
                 positions?: (cache.v1.ShardPosition.$Properties[]|null)|undefined;
 
-                /** In the first request only: the subscriber's name for operators, 1-64 characters; empty = none. */
+                /** First request only: the subscriber's name as shown to operators, up to 64 characters. */
                 clientId?: (string|null)|undefined;
 
                 /**
-                 * Returned as `answers`, once everything is sent that the node had when this arrived. The near
-                 * cache's values of the shards that the node serves are then as new as the probe, and may be used
-                 * for a second from when the probe was sent.
+                 * A freshness probe. The node echoes it in `answers` after sending every event that it had when
+                 * the probe arrived. Cached values of this node's shards are then current as of the probe, and
+                 * may be used until one second after it was sent.
                  */
                 probe?: (number|null)|undefined;
 
-                /** The last `mark` that arrived: the subscriber has dropped everything invalidated before it. */
+                /** Acknowledges the last `mark`: the subscriber has dropped everything invalidated before it. */
                 reached?: (number|null)|undefined;
 
                 /**
-                 * With positions: a number that grows from request to request. Messages sent before it is
-                 * returned do not count for these shards.
+                 * With `positions`: a number that increases with each such request. Ignore messages about these
+                 * shards until the node has echoed it.
                  */
                 following?: (number|null)|undefined;
 
                 /**
-                 * In the first request only: namespaces of which the subscriber keeps nothing. Their receipts do
-                 * not wait for it.
+                 * First request only: namespaces that the subscriber does not cache. Their invalidations do not
+                 * wait for it.
                  */
                 unawaited?: (string[]|null)|undefined;
 
                 /**
-                 * In the first request only: what the subscriber keeps is used without probes, as the pages of a
-                 * cache in front are. While its stream is open, only `reached` ends a receipt's wait for it.
+                 * First request only: the subscriber's cache does not expire without probes, as with a CDN. While
+                 * its stream is open, invalidations that wait for it complete only on `reached`.
                  */
                 neverLapses?: (boolean|null)|undefined;
 
@@ -13103,7 +13084,7 @@ export namespace cache {
         interface IShardNews extends cache.v1.ShardNews.$Properties {
         }
 
-        /** New invalidations of one shard. */
+        /** New invalidation events of one shard. */
         class ShardNews {
 
             /**
@@ -13121,22 +13102,22 @@ export namespace cache {
             /** ShardNews epoch. */
             epoch: number;
 
-            /** Everything up to here was sent. */
+            /** All events up to this sequence number have been sent. */
             sequence: number;
 
             /** ShardNews events. */
             events: cache.v1.ShardNews.Event[];
 
             /**
-             * Some invalidations between the subscriber's position and `sequence` are unknown: all its values
-             * of the shard are stale.
+             * Events between the subscriber's position and `sequence` are no longer available, so all its
+             * cached values of the shard are stale.
              */
             gap: boolean;
 
-            /** The shard's slots; in the first message about a followed shard, and about each epoch. */
+            /** The shard's slots. Set in the first message of a subscription and of each epoch. */
             slots?: (cache.v1.SlotRange|null)|undefined;
 
-            /** The node no longer serves the shard, and sends nothing about it until it is followed again. */
+            /** The node is no longer the shard's primary, and sends no more events until it is resubscribed. */
             ended: boolean;
 
             /**
@@ -13177,22 +13158,22 @@ export namespace cache {
                 /** ShardNews epoch */
                 epoch?: (number|null)|undefined;
 
-                /** Everything up to here was sent. */
+                /** All events up to this sequence number have been sent. */
                 sequence?: (number|null)|undefined;
 
                 /** ShardNews events */
                 events?: (cache.v1.ShardNews.Event.$Properties[]|null)|undefined;
 
                 /**
-                 * Some invalidations between the subscriber's position and `sequence` are unknown: all its values
-                 * of the shard are stale.
+                 * Events between the subscriber's position and `sequence` are no longer available, so all its
+                 * cached values of the shard are stale.
                  */
                 gap?: (boolean|null)|undefined;
 
-                /** The shard's slots; in the first message about a followed shard, and about each epoch. */
+                /** The shard's slots. Set in the first message of a subscription and of each epoch. */
                 slots?: (cache.v1.SlotRange.$Properties|null)|undefined;
 
-                /** The node no longer serves the shard, and sends nothing about it until it is followed again. */
+                /** The node is no longer the shard's primary, and sends no more events until it is resubscribed. */
                 ended?: (boolean|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -13233,18 +13214,18 @@ export namespace cache {
                 /** Empty with `lost_after`. */
                 namespace: string;
 
-                /** An item of a lower version than `sequence`. */
+                /** Invalidates this key if its cached version is below `sequence`. */
                 key?: (Uint8Array|null)|undefined;
 
-                /** All items with the tag. */
+                /** Invalidates all items with this tag. */
                 tag?: (string|null)|undefined;
 
                 /** Event wholeNamespace. */
                 wholeNamespace?: (boolean|null)|undefined;
 
                 /**
-                 * Items of any namespace with a version above this and below `sequence`: a failover lost
-                 * their writes.
+                 * Invalidates items of any namespace whose version is above this and below `sequence`,
+                 * because a failover lost those writes.
                  */
                 lostAfter?: (number|null)|undefined;
 
@@ -13289,18 +13270,18 @@ export namespace cache {
                     /** Empty with `lost_after`. */
                     namespace?: (string|null)|undefined;
 
-                    /** An item of a lower version than `sequence`. */
+                    /** Invalidates this key if its cached version is below `sequence`. */
                     key?: (Uint8Array|null)|undefined;
 
-                    /** All items with the tag. */
+                    /** Invalidates all items with this tag. */
                     tag?: (string|null)|undefined;
 
                     /** Event wholeNamespace */
                     wholeNamespace?: (boolean|null)|undefined;
 
                     /**
-                     * Items of any namespace with a version above this and below `sequence`: a failover lost
-                     * their writes.
+                     * Invalidates items of any namespace whose version is above this and below `sequence`,
+                     * because a failover lost those writes.
                      */
                     lostAfter?: (number|null)|undefined;
 
@@ -13336,7 +13317,7 @@ export namespace cache {
         interface ISubscribeResponse extends cache.v1.SubscribeResponse.$Properties {
         }
 
-        /** Without any field: the stream is alive, and there is nothing new. */
+        /** An empty response is a heartbeat. */
         class SubscribeResponse {
 
             /**
@@ -13351,16 +13332,13 @@ export namespace cache {
             /** SubscribeResponse shards. */
             shards: cache.v1.ShardNews[];
 
-            /** The last `probe`. */
+            /** Echoes the last `probe`. */
             answers: number;
 
-            /** The subscriber returns it as `reached`. */
+            /** The subscriber must acknowledge this in `reached`. */
             mark: number;
 
-            /**
-             * The last `following` that arrived, sent once: this message and all later ones take it into
-             * account.
-             */
+            /** Echoes the last `following`, once. This message and all later ones reflect that request. */
             following: number;
 
             /**
@@ -13398,16 +13376,13 @@ export namespace cache {
                 /** SubscribeResponse shards */
                 shards?: (cache.v1.ShardNews.$Properties[]|null)|undefined;
 
-                /** The last `probe`. */
+                /** Echoes the last `probe`. */
                 answers?: (number|null)|undefined;
 
-                /** The subscriber returns it as `reached`. */
+                /** The subscriber must acknowledge this in `reached`. */
                 mark?: (number|null)|undefined;
 
-                /**
-                 * The last `following` that arrived, sent once: this message and all later ones take it into
-                 * account.
-                 */
+                /** Echoes the last `following`, once. This message and all later ones reflect that request. */
                 following?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -13431,7 +13406,7 @@ export namespace cache {
         interface IError extends cache.v1.Error.$Properties {
         }
 
-        /** Why a call failed: the content of the trailer `holdfast-error-bin`. */
+        /** The details of a failed call, sent in the trailer `holdfast-error-bin`. */
         class Error {
 
             /**
@@ -13443,31 +13418,31 @@ export namespace cache {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** A code from docs/errors, for example NO_PRIMARY. */
+            /** A stable error code such as NO_PRIMARY; see docs/reference/errors.md. */
             code: string;
 
             /** Error outcome. */
             outcome: cache.v1.Error.Outcome;
 
-            /** Whether the same request may succeed later; mutations with their client_id and request_seq. */
+            /** Whether a retry may succeed. Retry mutations with the same client_id and request_seq. */
             retryable: boolean;
 
-            /** For display only; may change. */
+            /** A human-readable description. It may change between releases. */
             message: string;
 
             /** With WRONG_OWNER, STALE_EPOCH and NO_PRIMARY: the shard as this node knows it. */
             shard?: (cache.v1.ShardRecord|null)|undefined;
 
-            /** For an Invalidate that did not reach every shard: the shards that it missed, at most 64. */
+            /** For a partial Invalidate: the shards that it did not reach, at most 64. */
             unreached: cache.v1.InvalidatedShard[];
 
             /**
-             * With NO_PRIMARY: the node hears nothing of the cluster's majority, so asking again soon, or
-             * another node of its region, is in vain.
+             * With NO_PRIMARY: the node is partitioned from the cluster's majority, so retrying soon, here or
+             * elsewhere in its region, will not help.
              */
             cutOff: boolean;
 
-            /** With OVERLOADED, if this client sends too many requests: milliseconds after which to come back. */
+            /** With OVERLOADED from a per-client rate limit: milliseconds to wait before retrying. */
             retryAfterMs: number;
 
             /**
@@ -13502,31 +13477,31 @@ export namespace cache {
             /** Properties of an Error. */
             interface $Properties {
 
-                /** A code from docs/errors, for example NO_PRIMARY. */
+                /** A stable error code such as NO_PRIMARY; see docs/reference/errors.md. */
                 code?: (string|null)|undefined;
 
                 /** Error outcome */
                 outcome?: (cache.v1.Error.Outcome|null)|undefined;
 
-                /** Whether the same request may succeed later; mutations with their client_id and request_seq. */
+                /** Whether a retry may succeed. Retry mutations with the same client_id and request_seq. */
                 retryable?: (boolean|null)|undefined;
 
-                /** For display only; may change. */
+                /** A human-readable description. It may change between releases. */
                 message?: (string|null)|undefined;
 
                 /** With WRONG_OWNER, STALE_EPOCH and NO_PRIMARY: the shard as this node knows it. */
                 shard?: (cache.v1.ShardRecord.$Properties|null)|undefined;
 
-                /** For an Invalidate that did not reach every shard: the shards that it missed, at most 64. */
+                /** For a partial Invalidate: the shards that it did not reach, at most 64. */
                 unreached?: (cache.v1.InvalidatedShard.$Properties[]|null)|undefined;
 
                 /**
-                 * With NO_PRIMARY: the node hears nothing of the cluster's majority, so asking again soon, or
-                 * another node of its region, is in vain.
+                 * With NO_PRIMARY: the node is partitioned from the cluster's majority, so retrying soon, here or
+                 * elsewhere in its region, will not help.
                  */
                 cutOff?: (boolean|null)|undefined;
 
-                /** With OVERLOADED, if this client sends too many requests: milliseconds after which to come back. */
+                /** With OVERLOADED from a per-client rate limit: milliseconds to wait before retrying. */
                 retryAfterMs?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -13536,16 +13511,16 @@ export namespace cache {
             /** Shape of an Error. */
             type $Shape = cache.v1.Error.$Properties;
 
-            /** The consequence of the failure for the data. */
+            /** Whether the failed request changed any data. */
             enum Outcome {
 
                 /** OUTCOME_UNSPECIFIED value */
                 OUTCOME_UNSPECIFIED = 0,
 
-                /** It surely did not happen. */
+                /** It had no effect. */
                 REFUSED = 1,
 
-                /** It may have happened. */
+                /** It may have taken effect. */
                 INDETERMINATE = 2
             }
         }
@@ -13557,7 +13532,7 @@ export namespace cache {
         interface IOriginWorker extends cache.v1.OriginWorker.$Properties {
         }
 
-        /** A worker, as it describes itself. */
+        /** A worker's status and capabilities, as it reports them. */
         class OriginWorker {
 
             /**
@@ -13572,16 +13547,16 @@ export namespace cache {
             /** OriginWorker name. */
             name: string;
 
-            /** starting, following, waiting or failing. */
+            /** starting, following, waiting, failing or serving. */
             state: string;
 
-            /** Why it last failed, while it does. */
+            /** The last error, while the worker is failing. */
             trouble: string;
 
-            /** Bytes of the database's log that it has read but not finished. */
+            /** CDC lag: bytes of the database's WAL that were read but not yet processed. */
             lagBytes: number;
 
-            /** Counters since it started: changed rows, invalidated keys and tags, loads, writes, failures. */
+            /** Counters since worker start: row changes, invalidated keys and tags, loads, writes, failures. */
             changes: number;
 
             /** OriginWorker invalidated. */
@@ -13596,22 +13571,25 @@ export namespace cache {
             /** OriginWorker failures. */
             failures: number;
 
-            /** Items that it compared with their rows, and those that stayed wrong. */
+            /** Items compared with their rows, and those that still differed after a recheck. */
             inspected: number;
 
             /** OriginWorker wrong. */
             wrong: number;
 
-            /** Namespaces whose items it can load, and those that it can write. */
+            /** Namespaces for which it serves read-through loads, and write-through writes. */
             loadsFor: string[];
 
             /** OriginWorker writesFor. */
             writesFor: string[];
 
-            /** Namespaces whose changes it can write in batches, for `write_policy=write_behind`. */
+            /** Namespaces for which it can flush write-behind batches. */
             flushesFor: string[];
 
-            /** Namespaces whose requests it passes to an old Redis, with its term. The highest term gets them. */
+            /**
+             * Namespaces whose requests it relays to a source Redis during a migration, each with the
+             * worker's term. The worker with the highest term gets the requests.
+             */
             relaysFor: { [k: string]: number };
 
             /**
@@ -13649,16 +13627,16 @@ export namespace cache {
                 /** OriginWorker name */
                 name?: (string|null)|undefined;
 
-                /** starting, following, waiting or failing. */
+                /** starting, following, waiting, failing or serving. */
                 state?: (string|null)|undefined;
 
-                /** Why it last failed, while it does. */
+                /** The last error, while the worker is failing. */
                 trouble?: (string|null)|undefined;
 
-                /** Bytes of the database's log that it has read but not finished. */
+                /** CDC lag: bytes of the database's WAL that were read but not yet processed. */
                 lagBytes?: (number|null)|undefined;
 
-                /** Counters since it started: changed rows, invalidated keys and tags, loads, writes, failures. */
+                /** Counters since worker start: row changes, invalidated keys and tags, loads, writes, failures. */
                 changes?: (number|null)|undefined;
 
                 /** OriginWorker invalidated */
@@ -13673,22 +13651,25 @@ export namespace cache {
                 /** OriginWorker failures */
                 failures?: (number|null)|undefined;
 
-                /** Items that it compared with their rows, and those that stayed wrong. */
+                /** Items compared with their rows, and those that still differed after a recheck. */
                 inspected?: (number|null)|undefined;
 
                 /** OriginWorker wrong */
                 wrong?: (number|null)|undefined;
 
-                /** Namespaces whose items it can load, and those that it can write. */
+                /** Namespaces for which it serves read-through loads, and write-through writes. */
                 loadsFor?: (string[]|null)|undefined;
 
                 /** OriginWorker writesFor */
                 writesFor?: (string[]|null)|undefined;
 
-                /** Namespaces whose changes it can write in batches, for `write_policy=write_behind`. */
+                /** Namespaces for which it can flush write-behind batches. */
                 flushesFor?: (string[]|null)|undefined;
 
-                /** Namespaces whose requests it passes to an old Redis, with its term. The highest term gets them. */
+                /**
+                 * Namespaces whose requests it relays to a source Redis during a migration, each with the
+                 * worker's term. The worker with the highest term gets the requests.
+                 */
                 relaysFor?: ({ [k: string]: number }|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -13718,19 +13699,22 @@ export namespace cache {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** Requests or replies, cut anywhere. */
+            /** Redis protocol bytes, split at arbitrary boundaries. */
             data: Uint8Array;
 
             /** In the first message only, like the fields below. */
             namespace: string;
 
             /**
-             * Of an importer that follows an old server: it reaches the cluster's own items, and ends the
-             * streams of lower terms. 0 = a client like any other.
+             * The term of an importer that replicates from a source Redis. Its stream accesses the cluster's
+             * own items, and closes streams with lower terms. 0 = an ordinary client.
              */
             term: number;
 
-            /** The node answers once it has this version of the namespace's settings, and no earlier write runs. */
+            /**
+             * The node confirms once it has this version of the namespace's settings and all earlier writes
+             * have finished.
+             */
             configVersion: number;
 
             /**
@@ -13765,19 +13749,22 @@ export namespace cache {
             /** Properties of an ImportChunk. */
             interface $Properties {
 
-                /** Requests or replies, cut anywhere. */
+                /** Redis protocol bytes, split at arbitrary boundaries. */
                 data?: (Uint8Array|null)|undefined;
 
                 /** In the first message only, like the fields below. */
                 namespace?: (string|null)|undefined;
 
                 /**
-                 * Of an importer that follows an old server: it reaches the cluster's own items, and ends the
-                 * streams of lower terms. 0 = a client like any other.
+                 * The term of an importer that replicates from a source Redis. Its stream accesses the cluster's
+                 * own items, and closes streams with lower terms. 0 = an ordinary client.
                  */
                 term?: (number|null)|undefined;
 
-                /** The node answers once it has this version of the namespace's settings, and no earlier write runs. */
+                /**
+                 * The node confirms once it has this version of the namespace's settings and all earlier writes
+                 * have finished.
+                 */
                 configVersion?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -13807,7 +13794,7 @@ export namespace cache {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** At first, and after every change. */
+            /** Sent first, and after every change. */
             worker?: (cache.v1.OriginWorker|null)|undefined;
 
             /** WorkerMessage result. */
@@ -13848,7 +13835,7 @@ export namespace cache {
             /** Properties of a WorkerMessage. */
             interface $Properties {
 
-                /** At first, and after every change. */
+                /** Sent first, and after every change. */
                 worker?: (cache.v1.OriginWorker.$Properties|null)|undefined;
 
                 /** WorkerMessage result */
@@ -13911,7 +13898,10 @@ export namespace cache {
             /** OriginTask flush. */
             flush?: (cache.v1.FlushTask|null)|undefined;
 
-            /** A question for an old Redis, as src/model/relay.ts describes it. An item's value answers it. */
+            /**
+             * A request for the source Redis, encoded as in src/model/relay.ts. The response is returned as
+             * an item's value.
+             */
             relay?: (Uint8Array|null)|undefined;
 
             /** OriginTask task. */
@@ -13970,7 +13960,10 @@ export namespace cache {
                 /** OriginTask flush */
                 flush?: (cache.v1.FlushTask.$Properties|null)|undefined;
 
-                /** A question for an old Redis, as src/model/relay.ts describes it. An item's value answers it. */
+                /**
+                 * A request for the source Redis, encoded as in src/model/relay.ts. The response is returned as
+                 * an item's value.
+                 */
                 relay?: (Uint8Array|null)|undefined;
 
                 /** OriginTask task */
@@ -14003,7 +13996,7 @@ export namespace cache {
         interface IFlushTask extends cache.v1.FlushTask.$Properties {
         }
 
-        /** Changes to write in one transaction: all of them, except what the origin refuses, or nothing. */
+        /** Write-behind changes for one transaction: it commits all rows that the origin accepts, or none. */
         class FlushTask {
 
             /**
@@ -14018,7 +14011,7 @@ export namespace cache {
             /** FlushTask parts. */
             parts: cache.v1.FlushPart[];
 
-            /** Whether the result may name rows as delayed. Older nodes would take them for written. */
+            /** Whether the result may report delayed rows. Older nodes would treat them as written. */
             mayDelay: boolean;
 
             /**
@@ -14056,7 +14049,7 @@ export namespace cache {
                 /** FlushTask parts */
                 parts?: (cache.v1.FlushPart.$Properties[]|null)|undefined;
 
-                /** Whether the result may name rows as delayed. Older nodes would take them for written. */
+                /** Whether the result may report delayed rows. Older nodes would treat them as written. */
                 mayDelay?: (boolean|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -14078,7 +14071,7 @@ export namespace cache {
         interface IFlushPart extends cache.v1.FlushPart.$Properties {
         }
 
-        /** The part of one shard. */
+        /** The changes of one shard. */
         class FlushPart {
 
             /**
@@ -14091,15 +14084,15 @@ export namespace cache {
             $unknowns?: Uint8Array[];
 
             /**
-             * The origin notes it for the slots of all rows, and refuses the transaction if it has noted the
-             * same or a higher one for any of them.
+             * A fencing token. The origin records it for the slots of all rows, and rejects the transaction
+             * if any of them already has the same or a higher one.
              */
             batch: number;
 
             /** FlushPart rows. */
             rows: cache.v1.WriteTask[];
 
-            /** More slots to note it for, whether or not they have a row. */
+            /** Further slots to record the token for, even if they have no row in this batch. */
             fence?: (cache.v1.SlotSpan|null)|undefined;
 
             /**
@@ -14135,15 +14128,15 @@ export namespace cache {
             interface $Properties {
 
                 /**
-                 * The origin notes it for the slots of all rows, and refuses the transaction if it has noted the
-                 * same or a higher one for any of them.
+                 * A fencing token. The origin records it for the slots of all rows, and rejects the transaction
+                 * if any of them already has the same or a higher one.
                  */
                 batch?: (number|null)|undefined;
 
                 /** FlushPart rows */
                 rows?: (cache.v1.WriteTask.$Properties[]|null)|undefined;
 
-                /** More slots to note it for, whether or not they have a row. */
+                /** Further slots to record the token for, even if they have no row in this batch. */
                 fence?: (cache.v1.SlotSpan.$Properties|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -14166,7 +14159,7 @@ export namespace cache {
         interface ISlotSpan extends cache.v1.SlotSpan.$Properties {
         }
 
-        /** Slots, both ends included. */
+        /** An inclusive range of slots. */
         class SlotSpan {
 
             /**
@@ -14255,7 +14248,7 @@ export namespace cache {
             /** WriteTask value. */
             value?: (Uint8Array|null)|undefined;
 
-            /** The row is to be deleted. */
+            /** Deletes the row. */
             delete?: (boolean|null)|undefined;
 
             /** WriteTask change. */
@@ -14299,7 +14292,7 @@ export namespace cache {
                 /** WriteTask value */
                 value?: (Uint8Array|null)|undefined;
 
-                /** The row is to be deleted. */
+                /** Deletes the row. */
                 "delete"?: (boolean|null);
 
                 /** WriteTask change */
@@ -14342,7 +14335,7 @@ export namespace cache {
             /** TaskResult id. */
             id: number;
 
-            /** The item as the origin has it now. */
+            /** The item's current value in the origin. */
             item?: (cache.v1.OriginItem|null)|undefined;
 
             /** The origin has no such item. */
@@ -14395,7 +14388,7 @@ export namespace cache {
                 /** TaskResult id */
                 id?: (number|null)|undefined;
 
-                /** The item as the origin has it now. */
+                /** The item's current value in the origin. */
                 item?: (cache.v1.OriginItem.$Properties|null)|undefined;
 
                 /** The origin has no such item. */
@@ -14450,13 +14443,16 @@ export namespace cache {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** Parts whose batch was not the highest, counted from 0. If there are any, nothing was written. */
+            /**
+             * Zero-based indexes of the parts whose batch was outdated. If there are any, nothing was
+             * written.
+             */
             outdated: number[];
 
-            /** Rows that the origin will never take as they are. All others are written. */
+            /** Rows that the origin rejected permanently. All others, except `delayed`, were written. */
             refused: cache.v1.RefusedRow[];
 
-            /** Rows that are not written either, since other transactions hold them. The node sends them again. */
+            /** Rows that were not written because other transactions lock them. The node retries them. */
             delayed: cache.v1.RefusedRow[];
 
             /**
@@ -14491,13 +14487,16 @@ export namespace cache {
             /** Properties of a FlushResult. */
             interface $Properties {
 
-                /** Parts whose batch was not the highest, counted from 0. If there are any, nothing was written. */
+                /**
+                 * Zero-based indexes of the parts whose batch was outdated. If there are any, nothing was
+                 * written.
+                 */
                 outdated?: (number[]|null)|undefined;
 
-                /** Rows that the origin will never take as they are. All others are written. */
+                /** Rows that the origin rejected permanently. All others, except `delayed`, were written. */
                 refused?: (cache.v1.RefusedRow.$Properties[]|null)|undefined;
 
-                /** Rows that are not written either, since other transactions hold them. The node sends them again. */
+                /** Rows that were not written because other transactions lock them. The node retries them. */
                 delayed?: (cache.v1.RefusedRow.$Properties[]|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -14527,7 +14526,7 @@ export namespace cache {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** Counted from 0. */
+            /** Zero-based indexes of the part and of the row in it. */
             part: number;
 
             /** RefusedRow row. */
@@ -14568,7 +14567,7 @@ export namespace cache {
             /** Properties of a RefusedRow. */
             interface $Properties {
 
-                /** Counted from 0. */
+                /** Zero-based indexes of the part and of the row in it. */
                 part?: (number|null)|undefined;
 
                 /** RefusedRow row */
@@ -14610,7 +14609,7 @@ export namespace cache {
             /** OriginItem tags. */
             tags: string[];
 
-            /** How long the cache may keep it, in milliseconds; 0 = not at all; unset = as the namespace says. */
+            /** The TTL in milliseconds; 0 = do not cache; unset = the namespace's default. */
             ttlMs?: (number|null)|undefined;
 
             /**
@@ -14651,7 +14650,7 @@ export namespace cache {
                 /** OriginItem tags */
                 tags?: (string[]|null)|undefined;
 
-                /** How long the cache may keep it, in milliseconds; 0 = not at all; unset = as the namespace says. */
+                /** The TTL in milliseconds; 0 = do not cache; unset = the namespace's default. */
                 ttlMs?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -14684,7 +14683,7 @@ export namespace cache {
             /** TaskFailure message. */
             message: string;
 
-            /** Whether a write may have happened. */
+            /** Whether the write may have been applied. */
             isUnknown: boolean;
 
             /**
@@ -14722,7 +14721,7 @@ export namespace cache {
                 /** TaskFailure message */
                 message?: (string|null)|undefined;
 
-                /** Whether a write may have happened. */
+                /** Whether the write may have been applied. */
                 isUnknown?: (boolean|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -14823,7 +14822,10 @@ export namespace cache {
             /** Empty = all. */
             keys: Uint8Array[];
 
-            /** Whether to give the changes up: the cache removes the items, and the origin keeps its rows. */
+            /**
+             * Drops the changes instead of retrying them. The cached items are removed, and the origin's rows
+             * stay unchanged.
+             */
             drop: boolean;
 
             /**
@@ -14864,7 +14866,10 @@ export namespace cache {
                 /** Empty = all. */
                 keys?: (Uint8Array[]|null)|undefined;
 
-                /** Whether to give the changes up: the cache removes the items, and the origin keeps its rows. */
+                /**
+                 * Drops the changes instead of retrying them. The cached items are removed, and the origin's rows
+                 * stay unchanged.
+                 */
                 drop?: (boolean|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -14894,7 +14899,7 @@ export namespace cache {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** At most 1000 of each shard. */
+            /** At most 1000 per shard. */
             items: cache.v1.FailedItem[];
 
             /**
@@ -14929,7 +14934,7 @@ export namespace cache {
             /** Properties of a FailedItems. */
             interface $Properties {
 
-                /** At most 1000 of each shard. */
+                /** At most 1000 per shard. */
                 items?: (cache.v1.FailedItem.$Properties[]|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -14962,10 +14967,10 @@ export namespace cache {
             /** FailedItem key. */
             key: Uint8Array;
 
-            /** What the origin said. */
+            /** The origin's error message. */
             message: string;
 
-            /** Milliseconds since the first change that the origin lacks. */
+            /** Milliseconds since the oldest change that the origin has not received. */
             ageMs: number;
 
             /**
@@ -15003,10 +15008,10 @@ export namespace cache {
                 /** FailedItem key */
                 key?: (Uint8Array|null)|undefined;
 
-                /** What the origin said. */
+                /** The origin's error message. */
                 message?: (string|null)|undefined;
 
-                /** Milliseconds since the first change that the origin lacks. */
+                /** Milliseconds since the oldest change that the origin has not received. */
                 ageMs?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -15039,7 +15044,7 @@ export namespace cache {
             /** SampleKeysRequest namespace. */
             namespace: string;
 
-            /** 1-10,000. There may be fewer. */
+            /** 1 to 10,000. Fewer may be returned. */
             count: number;
 
             /**
@@ -15077,7 +15082,7 @@ export namespace cache {
                 /** SampleKeysRequest namespace */
                 namespace?: (string|null)|undefined;
 
-                /** 1-10,000. There may be fewer. */
+                /** 1 to 10,000. Fewer may be returned. */
                 count?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -15299,7 +15304,7 @@ export namespace cache {
             /** InspectRequest namespace. */
             namespace: string;
 
-            /** 1-10,000. */
+            /** The number of items to compare, 1 to 10,000. */
             sample: number;
 
             /**
@@ -15337,7 +15342,7 @@ export namespace cache {
                 /** InspectRequest namespace */
                 namespace?: (string|null)|undefined;
 
-                /** 1-10,000. */
+                /** The number of items to compare, 1 to 10,000. */
                 sample?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -15373,10 +15378,10 @@ export namespace cache {
             /** Inspection compared. */
             compared: number;
 
-            /** Items that still differed after the time that an invalidation may take. */
+            /** Items that still differed after allowing time for an invalidation. */
             wrong: number;
 
-            /** Some of their keys, at most 20. */
+            /** The keys of up to 20 of those items. */
             wrongKeys: Uint8Array[];
 
             /**
@@ -15417,10 +15422,10 @@ export namespace cache {
                 /** Inspection compared */
                 compared?: (number|null)|undefined;
 
-                /** Items that still differed after the time that an invalidation may take. */
+                /** Items that still differed after allowing time for an invalidation. */
                 wrong?: (number|null)|undefined;
 
-                /** Some of their keys, at most 20. */
+                /** The keys of up to 20 of those items. */
                 wrongKeys?: (Uint8Array[]|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -15450,40 +15455,40 @@ export namespace cache {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** The version of the sender's cluster. */
+            /** The sender's cluster version. */
             protocol: number;
 
             /** PeerHello from. */
             from: string;
 
-            /** The node that the sender wants to reach; any other node refuses. */
+            /** The intended recipient. Any other node rejects the connection. */
             to: string;
 
-            /** Releases without `two_way` open a connection for each lane. Others say CONTROL, and send both. */
+            /** Releases without `two_way` open one connection per lane. Others set CONTROL and carry both. */
             lane: cache.v1.PeerHello.Lane;
 
-            /** The cluster versions that the sender supports, both included; absent = version 1 only. */
+            /** The inclusive range of cluster versions that the sender supports; absent = version 1 only. */
             oldestVersion: number;
 
             /** PeerHello newestVersion. */
             newestVersion: number;
 
-            /** The sender's operator asked that the cluster's version not rise by itself. */
+            /** The sender is configured to block automatic upgrades of the cluster version. */
             holdsVersion: boolean;
 
             /**
-             * The sender's cluster; empty while it knows none. Nodes of different clusters refuse to talk,
-             * even if one has taken over the other's address.
+             * The sender's cluster id; empty if it has none yet. Nodes of different clusters reject each
+             * other, even if one has taken over the other's address.
              */
             clusterId: string;
 
-            /** The sender's address for other nodes, "host:port"; empty = unchanged. */
+            /** The sender's advertised address, "host:port"; empty = unchanged. */
             address: string;
 
-            /** A random name of the sender's process: two of them may claim to be the same node. */
+            /** A random id of the sender's process, to detect two processes with the same node id. */
             process: string;
 
-            /** The sender knows the fields of PeerFrame from `listens` on. They are used only if both do. */
+            /** The sender supports the PeerFrame fields from `listens` on. Both sides must, to use them. */
             twoWay: boolean;
 
             /**
@@ -15518,40 +15523,40 @@ export namespace cache {
             /** Properties of a PeerHello. */
             interface $Properties {
 
-                /** The version of the sender's cluster. */
+                /** The sender's cluster version. */
                 protocol?: (number|null)|undefined;
 
                 /** PeerHello from */
                 from?: (string|null)|undefined;
 
-                /** The node that the sender wants to reach; any other node refuses. */
+                /** The intended recipient. Any other node rejects the connection. */
                 to?: (string|null)|undefined;
 
-                /** Releases without `two_way` open a connection for each lane. Others say CONTROL, and send both. */
+                /** Releases without `two_way` open one connection per lane. Others set CONTROL and carry both. */
                 lane?: (cache.v1.PeerHello.Lane|null)|undefined;
 
-                /** The cluster versions that the sender supports, both included; absent = version 1 only. */
+                /** The inclusive range of cluster versions that the sender supports; absent = version 1 only. */
                 oldestVersion?: (number|null)|undefined;
 
                 /** PeerHello newestVersion */
                 newestVersion?: (number|null)|undefined;
 
-                /** The sender's operator asked that the cluster's version not rise by itself. */
+                /** The sender is configured to block automatic upgrades of the cluster version. */
                 holdsVersion?: (boolean|null)|undefined;
 
                 /**
-                 * The sender's cluster; empty while it knows none. Nodes of different clusters refuse to talk,
-                 * even if one has taken over the other's address.
+                 * The sender's cluster id; empty if it has none yet. Nodes of different clusters reject each
+                 * other, even if one has taken over the other's address.
                  */
                 clusterId?: (string|null)|undefined;
 
-                /** The sender's address for other nodes, "host:port"; empty = unchanged. */
+                /** The sender's advertised address, "host:port"; empty = unchanged. */
                 address?: (string|null)|undefined;
 
-                /** A random name of the sender's process: two of them may claim to be the same node. */
+                /** A random id of the sender's process, to detect two processes with the same node id. */
                 process?: (string|null)|undefined;
 
-                /** The sender knows the fields of PeerFrame from `listens` on. They are used only if both do. */
+                /** The sender supports the PeerFrame fields from `listens` on. Both sides must, to use them. */
                 twoWay?: (boolean|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -15567,7 +15572,7 @@ export namespace cache {
                 /** LANE_UNSPECIFIED value */
                 LANE_UNSPECIFIED = 0,
 
-                /** Small and urgent. */
+                /** Small, latency-sensitive messages. */
                 CONTROL = 1,
 
                 /** Everything else. */
@@ -15690,40 +15695,40 @@ export namespace cache {
             /** PeerFrame hello. */
             hello?: (cache.v1.PeerHello|null)|undefined;
 
-            /** In order; everything from one turn of the sender's event loop for this peer. */
+            /** In order: all messages for this peer from one turn of the sender's event loop. */
             messages: cache.v1.PeerMessage[];
 
             /**
-             * Instead of messages: an encoded PeerFrame, compressed (raw deflate). Only to nodes of other
-             * regions, in clusters of version 2.
+             * Replaces `messages`: an encoded PeerFrame, compressed with raw deflate. Used only between
+             * regions, from cluster version 2.
              */
             compressed: Uint8Array;
 
-            /** From the caller: it has accepted the other side's process, and takes its messages here. */
+            /** From the caller: it has accepted the other process, and receives its messages on this stream. */
             listens: boolean;
 
             /**
-             * From the caller: it goes on with the connection that the other side opened. That side ends
-             * this one, so that each knows that everything has arrived.
+             * From the caller: it switches to the connection that the other side opened. That side closes
+             * this one, so both know that everything has arrived.
              */
             retires: boolean;
 
             /**
-             * The bytes of frames that have arrived since the hello or the last receipt. It is sent as soon
-             * as they are `receipt_bytes` or more.
+             * Flow control: the frame bytes received since the hello or the last receipt. Sent as soon as
+             * they reach `receipt_bytes`.
              */
             receipt: number;
 
             /**
-             * Instead of messages: the next part of an encoded PeerFrame of `whole_bytes`. Other frames may
-             * come between the parts, but no parts of another.
+             * Replaces `messages`: the next fragment of an encoded PeerFrame of size `whole_bytes`. Other
+             * frames may be interleaved, but not fragments of another frame.
              */
             part: Uint8Array;
 
             /** PeerFrame wholeBytes. */
             wholeBytes: number;
 
-            /** How many bytes make a receipt due, from this frame on. At first 8 KiB. */
+            /** The number of bytes after which a receipt is due, from this frame on. Initially 8 KiB. */
             receiptBytes: number;
 
             /**
@@ -15761,40 +15766,40 @@ export namespace cache {
                 /** PeerFrame hello */
                 hello?: (cache.v1.PeerHello.$Properties|null)|undefined;
 
-                /** In order; everything from one turn of the sender's event loop for this peer. */
+                /** In order: all messages for this peer from one turn of the sender's event loop. */
                 messages?: (cache.v1.PeerMessage.$Properties[]|null)|undefined;
 
                 /**
-                 * Instead of messages: an encoded PeerFrame, compressed (raw deflate). Only to nodes of other
-                 * regions, in clusters of version 2.
+                 * Replaces `messages`: an encoded PeerFrame, compressed with raw deflate. Used only between
+                 * regions, from cluster version 2.
                  */
                 compressed?: (Uint8Array|null)|undefined;
 
-                /** From the caller: it has accepted the other side's process, and takes its messages here. */
+                /** From the caller: it has accepted the other process, and receives its messages on this stream. */
                 listens?: (boolean|null)|undefined;
 
                 /**
-                 * From the caller: it goes on with the connection that the other side opened. That side ends
-                 * this one, so that each knows that everything has arrived.
+                 * From the caller: it switches to the connection that the other side opened. That side closes
+                 * this one, so both know that everything has arrived.
                  */
                 retires?: (boolean|null)|undefined;
 
                 /**
-                 * The bytes of frames that have arrived since the hello or the last receipt. It is sent as soon
-                 * as they are `receipt_bytes` or more.
+                 * Flow control: the frame bytes received since the hello or the last receipt. Sent as soon as
+                 * they reach `receipt_bytes`.
                  */
                 receipt?: (number|null)|undefined;
 
                 /**
-                 * Instead of messages: the next part of an encoded PeerFrame of `whole_bytes`. Other frames may
-                 * come between the parts, but no parts of another.
+                 * Replaces `messages`: the next fragment of an encoded PeerFrame of size `whole_bytes`. Other
+                 * frames may be interleaved, but not fragments of another frame.
                  */
                 part?: (Uint8Array|null)|undefined;
 
                 /** PeerFrame wholeBytes */
                 wholeBytes?: (number|null)|undefined;
 
-                /** How many bytes make a receipt due, from this frame on. At first 8 KiB. */
+                /** The number of bytes after which a receipt is due, from this frame on. Initially 8 KiB. */
                 receiptBytes?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
