@@ -94,7 +94,10 @@ export class Board {
       const { stored, version } = await items.set(key, status, { ttl: claimMs, ...condition });
       if (stored) return version;
     }
-    throw new CacheError("CONFLICT", "the cluster is too slow to keep the importer's claim");
+    throw new CacheError(
+      "CONFLICT",
+      "cannot claim the import: the cluster is responding too slowly",
+    );
   }
 
   /** Lets the next importer begin at once. */

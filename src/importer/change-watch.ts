@@ -54,7 +54,7 @@ export class ChangeWatch {
    */
   async caughtUp(): Promise<void> {
     if (this.#server.primaries.join() !== this.#primaries) {
-      throw new Unreachable("the old cluster has other primaries now", false);
+      throw new Unreachable("the primaries of the source cluster have changed", false);
     }
     await Promise.all(this.#connections.map((connection) => connection.call("PING")));
   }

@@ -33,7 +33,7 @@ const openMsMax = 7000;
 export function clusterSide(cluster: Cluster, opening: Opening): RedisServer {
   return new RedisServer("the cluster", async (_address, version) => {
     const addresses = livingNodes(cluster);
-    let failure: unknown = new Unreachable("the cluster has no node that answers", false);
+    let failure: unknown = new Unreachable("no node of the cluster is reachable", false);
     while (addresses.length > 0) {
       const [address = ""] = addresses.splice(Math.floor(Math.random() * addresses.length), 1);
       try {
@@ -83,13 +83,13 @@ function open({ dial }: Cluster, address: string, opening: Opening): Promise<Con
   });
   const connection = new Connection(stream, `node ${address}`);
   return new Promise((resolve, reject) => {
-    const late = setTimeout(() => connection.close("no answer"), openMsMax);
+    const late = setTimeout(() => connection.close("timed out waiting for a response"), openMsMax);
     connection.onClose = (reason) => {
       clearTimeout(late);
       reject(new Unreachable(reason, false));
     };
     call.on("error", (error: ServiceError) => connection.close(error.details));
-    call.on("end", () => setImmediate(() => connection.close("the connection ended")));
+    call.on("end", () => setImmediate(() => connection.close("connection closed by the server")));
     call.on("data", ({ data }: cache.v1.ImportChunk) => {
       clearTimeout(late);
       resolve(connection);

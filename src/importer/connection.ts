@@ -46,10 +46,12 @@ export class Connection {
     this.#name = name;
     stream.on("data", (chunk: Buffer) => this.#receive(chunk));
     stream.on("error", (error) => this.close(error.message));
-    for (const end of ["end", "close"]) stream.on(end, () => this.close("the connection ended"));
+    for (const end of ["end", "close"])
+      stream.on(end, () => this.close("connection closed by the server"));
     this.#watchdog = setInterval(() => {
       const isOwed = this.#waiters.length > this.#answered;
-      if (isOwed && performance.now() - this.#heardAt > silenceMsMax) this.close("no answer");
+      if (isOwed && performance.now() - this.#heardAt > silenceMsMax)
+        this.close("timed out waiting for a response");
     }, 1000).unref();
   }
 
@@ -73,7 +75,7 @@ export class Connection {
     return contentOf(await this.send(command));
   }
 
-  close(reason = "it was closed"): void {
+  close(reason = "connection closed by the importer"): void {
     if (this.#endReason !== undefined) return;
     this.#endReason = `${this.#name}: ${reason}`;
     clearInterval(this.#watchdog);

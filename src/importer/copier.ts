@@ -123,7 +123,7 @@ export class Copier {
   async heard(): Promise<void> {
     const watch = this.#watch;
     if (watch === undefined && this.deafness !== undefined) return;
-    if (watch === undefined) throw new Error(this.trouble ?? "changes are not heard");
+    if (watch === undefined) throw new Error(this.trouble ?? "change tracking is not active");
     try {
       await watch.caughtUp();
     } catch (error) {
@@ -156,7 +156,7 @@ export class Copier {
       };
       await Promise.all(Array.from({ length: atOnce }, copyAll));
       if (failure !== undefined) throw new Error(failure);
-      if (!this.isComplete) throw new Error("changes were missed, so all keys are copied again");
+      if (!this.isComplete) throw new Error("changes were missed; copying all keys again");
     } finally {
       this.#drains--;
     }
@@ -270,7 +270,7 @@ export class Copier {
 
   /** Resolves with the reason if the key has to be tried again. Never rejects. */
   #copy(name: string): Promise<string | undefined> {
-    if (this.#end.signal.aborted) return Promise.resolve("the copy was stopped");
+    if (this.#end.signal.aborted) return Promise.resolve("copying was stopped");
     this.#changed.delete(name);
     const begunAt = performance.now();
     const copying = this.#write(name).then(

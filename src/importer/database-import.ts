@@ -38,7 +38,7 @@ const holdMsMax = 3000;
 const lackingMax = 0.02;
 const comparedAtOnce = 10;
 const examplesMax = 5;
-const forced = "; --force goes on all the same";
+const forced = "; use --force to continue anyway";
 
 export class DatabaseImport {
   readonly relay: Relay;
@@ -90,7 +90,7 @@ export class DatabaseImport {
   }
 
   async close(): Promise<void> {
-    this.relay.close("its importer has stopped");
+    this.relay.close("the importer has stopped");
     const stopped = this.#copier.stop();
     this.#own.close();
     await stopped;
@@ -150,7 +150,7 @@ export class DatabaseImport {
     if (this.#isSwitched() === (turn === "switch")) return;
     const wanted = (): void => {
       this.#parts.signal.throwIfAborted();
-      if (!isWanted()) throw new Refusal("its operator has left");
+      if (!isWanted()) throw new Refusal("the operator's request was cancelled or expired");
     };
     await refusing(async () => {
       if (turn === "switch") await this.#prepareSwitch(isForced, wanted);
@@ -178,7 +178,7 @@ export class DatabaseImport {
     const clients = isForced ? [] : ((await oldClientsOf(old)) ?? []);
     if (clients.length > 0) {
       const named = clients.slice(0, examplesMax).join(", ");
-      throw new Refusal(`the old server still has clients of its own: ${named}${forced}`);
+      throw new Refusal(`clients are still using the source server directly: ${named}${forced}`);
     }
     const lacking = async () => {
       const keys = await old.count();
@@ -194,16 +194,20 @@ export class DatabaseImport {
     if (isForced) return;
     const { skipped, skippedKeys } = this.progress();
     if (skipped > 0) {
-      throw new Refusal(`${skipped} keys cannot be copied, as ${skippedKeys[0]}${forced}`);
+      throw new Refusal(`${skipped} keys cannot be copied, for example ${skippedKeys[0]}${forced}`);
     }
     const missing = await lacking();
     if (missing === undefined) return;
-    throw new Refusal(`the namespace lacks ${missing}: its max_bytes may be too small${forced}`);
+    throw new Refusal(
+      `the namespace is missing ${missing}; its max_bytes may be too small${forced}`,
+    );
   }
 
   async #prepareReturn(wanted: () => void): Promise<void> {
     if (!this.#namespace.config.nearAllowed) {
-      throw new Refusal(`with near_allowed=false the namespace tells of no changes${forced}`);
+      throw new Refusal(
+        `changes to the namespace cannot be tracked with near_allowed=false${forced}`,
+      );
     }
     await this.#complete(wanted);
     // Removing a field of an evicted hash is no change here, but would be one there.
@@ -312,8 +316,8 @@ async function refusing<T>(work: () => Promise<T>): Promise<T> {
 async function inTime(work: Promise<void>): Promise<void> {
   const ended = new AbortController();
   const late = delay(holdMsMax, undefined, { signal: ended.signal }).then(() => {
-    const cause = "a large key may keep changing, or a server is slow";
-    throw new CacheError("DEADLINE_EXCEEDED", `the last changes took over 3 s: ${cause}`);
+    const cause = "a large key may be changing constantly, or a server is slow";
+    throw new CacheError("DEADLINE_EXCEEDED", `copying the final changes took over 3 s: ${cause}`);
   });
   try {
     await Promise.race([work, late]);

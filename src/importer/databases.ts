@@ -26,7 +26,7 @@ export async function openOld(old: OldAddress, database: number): Promise<RedisS
     return server;
   } catch (error) {
     server.close();
-    throw new CacheError("ORIGIN_FAILED", `the old server cannot be used: ${messageOf(error)}`);
+    throw new CacheError("ORIGIN_FAILED", `cannot use the source server: ${messageOf(error)}`);
   }
 }
 
@@ -56,7 +56,7 @@ export async function namespacesOf(
   if (named !== undefined) {
     await admin.namespace(named);
     if (databases.length <= 1) return new Map(databases.map((database) => [database, named]));
-    const text = `namespace ${named} can take one database: choose among ${databases.join(", ")}`;
+    const text = `namespace ${named} takes one database; choose one of ${databases.join(", ")}`;
     throw new CacheError("INVALID_ARGUMENT", text);
   }
   const names = new Map<number, string>();

@@ -153,11 +153,12 @@ export class Importer implements AsyncDisposable {
       .relay;
     try {
       const question = relayQuestion.decode(task.relay ?? new Uint8Array());
-      const stopped: RelayAnswer = { kind: "again", reason: "its importer has stopped" };
+      const stopped: RelayAnswer = { kind: "again", reason: "the importer has stopped" };
       const answer = (await relay?.answer(question, task.deadlineMs)) ?? stopped;
       const value = relayAnswer.encode(answer);
       if (value.length <= answerBytesMax) return { item: { value } };
-      const message = "the old server's reply has more than 32 MiB: read the collection in parts";
+      const message =
+        "the source server's reply exceeds 32 MiB; read the collection in smaller ranges";
       return { failure: { message } };
     } catch (error) {
       return { failure: { message: messageOf(error), isUnknown: true } };
@@ -223,7 +224,7 @@ export class Importer implements AsyncDisposable {
   async #grant(work: DatabaseImport, wish: Wish, isWanted: () => boolean) {
     try {
       await work.turn(wish, isWanted);
-      this.#parts.logger?.info("the import has turned", { phase: work.progress().phase });
+      this.#parts.logger?.info("import phase changed", { phase: work.progress().phase });
       return { id: wish.id, refusal: null };
     } catch (error) {
       if (error instanceof Refusal) return { id: wish.id, refusal: error.message };
@@ -246,7 +247,7 @@ export class Importer implements AsyncDisposable {
 
   #note(seat: Seat, error: unknown): string {
     const reason = messageOf(error);
-    if (reason !== seat.trouble) this.#parts.logger?.warn("an importer failed", { reason });
+    if (reason !== seat.trouble) this.#parts.logger?.warn("import failed; retrying", { reason });
     seat.trouble = reason;
     return reason;
   }
@@ -279,7 +280,9 @@ async function checked(seat: Seat, { cache, isAsked }: ImporterParts) {
   const { namespace: name, old } = seat;
   const roles = await old.everywhere("ROLE").catch(() => []);
   if (roles.some((role) => textOf(listOf(role)[0]) !== "master")) {
-    throw invalid(`${seat.source} takes no writes: name the primary that applications use`);
+    throw invalid(
+      `${seat.source} is a read-only replica; use the primary that applications write to`,
+    );
   }
   const namespace = await cache.admin.namespace(name);
   const { config } = namespace;
@@ -287,14 +290,14 @@ async function checked(seat: Seat, { cache, isAsked }: ImporterParts) {
   if (isUnderWay(namespace) || (config.import === "finished" && !isAsked)) return undefined;
   if (config.origin !== "none" || config.writePolicy !== "cache" || !config.nearAllowed) {
     const needed = "origin=none write_policy=cache near_allowed=true";
-    throw invalid(`namespace ${name} needs ${needed} to follow an old server`);
+    throw invalid(`namespace ${name} needs ${needed} to follow a source server`);
   }
   for await (const _key of cache.namespace(name).keys({ pageSize: 1 })) {
     // They may be the first copies of an importer that has begun meanwhile.
     if (isUnderWay(await cache.admin.namespace(name))) return undefined;
-    const cure = `run cachectl namespace flush ${name}, or choose another one`;
+    const cure = `run cachectl namespace flush ${name}, or choose another namespace`;
     throw invalid(
-      `namespace ${name} has items, and would become a copy of the old server: ${cure}`,
+      `namespace ${name} is not empty, and the import would replace its contents; ${cure}`,
     );
   }
   return namespace;

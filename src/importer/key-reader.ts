@@ -51,7 +51,7 @@ export async function readKey(
   const expiresAt = Number(ttlMs) < 0 ? undefined : askedAt + Number(ttlMs);
   if (name !== "string") {
     const reader = Object.hasOwn(readers, name) ? readers[name] : undefined;
-    if (reader === undefined) throw new NotCopyable(`its type ${name} is not served`);
+    if (reader === undefined) throw new NotCopyable(`type ${name} is not supported`);
     return { expiresAt, parts: reader(server, key) };
   }
   // A string may have 512 MiB, which nobody should read in vain.
@@ -62,7 +62,7 @@ export async function readKey(
   const [reply, left] = (await server.run(key, commands, { isAtomic: true })).map(contentOf);
   if (left === -2) return undefined;
   const value = bytesOf(reply);
-  if (value.length > limits.valueBytesMax) throw new NotCopyable("it has more than 8 MiB");
+  if (value.length > limits.valueBytesMax) throw new NotCopyable("the value exceeds 8 MiB");
   return { expiresAt: left === -1 ? undefined : askedAt + Number(left), parts: [["SET", value]] };
 }
 

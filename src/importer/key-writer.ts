@@ -125,7 +125,8 @@ class Draft {
     this.#bytes = 0;
     const replies = (await this.#server.run(name, commands, { isAtomic: true })).map(contentOf);
     // The rest alone would look like the whole collection.
-    if (!isFirst && replies[0] === 0) throw new NotCopyable("it was evicted while it was copied");
+    if (!isFirst && replies[0] === 0)
+      throw new NotCopyable("the key was evicted while it was being copied");
     return replies;
   }
 }

@@ -44,11 +44,11 @@ export function oldAddressOf({ url, password, ...files }: OldServerOptions): Old
   const isRedis = /^(?:redis|valkey)s?:$/.test(parsed?.protocol ?? "");
   if (!parsed?.hostname || !isRedis || database === null || parsed.search || parsed.hash) {
     const form = "redis://user:password@host:6379/0, or rediss://… for TLS";
-    throw invalid(`the old server's URL is ${form}; ${encodingHint}`);
+    throw invalid(`invalid source server URL: expected ${form}; ${encodingHint}`);
   }
   const isSecure = parsed.protocol.endsWith("ss:") || parsed.protocol === "valkeys:";
   const named = (["ca", "cert", "key"] as const).find((name) => files[name] !== undefined);
-  if (named && !isSecure) throw invalid(`${named} is for a URL that begins with rediss://`);
+  if (named && !isSecure) throw invalid(`${named} requires a rediss:// URL`);
   const [user, secret] = [decoded(parsed.username), decoded(parsed.password) || password];
   return {
     address: `${parsed.hostname}:${parsed.port || 6379}`,
@@ -65,7 +65,8 @@ function tlsOf({
   cert,
   key,
 }: Pick<OldServerOptions, "ca" | "cert" | "key">): OldAddress["tls"] {
-  if ((cert === undefined) !== (key === undefined)) throw invalid("cert and key belong together");
+  if ((cert === undefined) !== (key === undefined))
+    throw invalid("cert and key must be given together");
   try {
     const authorities = ca === undefined ? undefined : certificatesIn(pemIn("ca", ca));
     const pair = cert && key && keyPairIn(pemIn("cert", cert), pemIn("key", key));
@@ -83,7 +84,7 @@ function pemIn(name: string, path: string): PemText {
   try {
     return { text: savedText(readFileSync(path)), source: path };
   } catch (error) {
-    throw invalid(`${name} cannot be read: ${messageOf(error)}`);
+    throw invalid(`cannot read the ${name} file: ${messageOf(error)}`);
   }
 }
 
@@ -105,7 +106,7 @@ export function oldDial(old: OldAddress, database: number): Dial {
     } catch (error) {
       connection.close();
       if (error instanceof ServerError) throw new ServerError(`${error.message} (${address})`);
-      const hint = old.tls === undefined ? "; if it speaks TLS, write rediss://" : "";
+      const hint = old.tls === undefined ? "; if the server uses TLS, use rediss://" : "";
       throw new Unreachable(`${messageOf(error)}${hint}`, false);
     }
   };
@@ -128,7 +129,7 @@ async function socketTo(address: string, { tls, address: first }: OldAddress): P
   } catch (error) {
     socket.on("error", () => undefined).destroy();
     const isLate = error instanceof Error && error.name === "AbortError";
-    const reason = isLate ? `no connection within ${connectMsMax} ms` : messageOf(error);
+    const reason = isLate ? `connection timed out after ${connectMsMax} ms` : messageOf(error);
     throw new Unreachable(`${address}: ${reason}`, false);
   }
 }

@@ -53,11 +53,17 @@ export async function turnImport(
     await board.setWish(namespace, undefined);
     const { refusal } = status.answer;
     if (refusal === null) return;
-    throw new CacheError("CONFLICT", `namespace ${namespace} stays as it was: ${refusal}`);
+    throw new CacheError(
+      "CONFLICT",
+      `the import phase of namespace ${namespace} was not changed: ${refusal}`,
+    );
   }
   await board.setWish(namespace, undefined);
-  const cure = "start cachectl import --follow, or holdfast origin, again";
-  throw new CacheError("ORIGIN_FAILED", `no importer runs for namespace ${namespace}: ${cure}`);
+  const cure = "restart cachectl import --follow or holdfast origin";
+  throw new CacheError(
+    "ORIGIN_FAILED",
+    `no importer is running for namespace ${namespace}; ${cure}`,
+  );
 }
 
 /**
@@ -72,10 +78,12 @@ export async function finishImport(
   const { config, configVersion: expectVersion } = await admin.namespace(namespace);
   const isGivenUp = config.import === "following";
   if (isGivenUp && !isForced) {
-    const cure = "run cachectl import switch first; --force gives the import up and empties it";
+    const cure =
+      "run cachectl import switch first, or use --force to abort the " +
+      "import and empty the namespace";
     throw new CacheError(
       "CONFLICT",
-      `namespace ${namespace} still follows the old server: ${cure}`,
+      `namespace ${namespace} is still following the source server; ${cure}`,
     );
   }
   if (!isGivenUp) {

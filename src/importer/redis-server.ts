@@ -81,7 +81,8 @@ export class RedisServer {
         (await sendAll(connection, commands, { isAtomic, isAsking })) ?? [];
       const errors = replies.flatMap((reply) => errorIn(reply) ?? []);
       // After a failover, the same name leads to the new primary.
-      if (errors.some((error) => error.startsWith("READONLY"))) connection.close("it is a replica");
+      if (errors.some((error) => error.startsWith("READONLY")))
+        connection.close("the server is a read-only replica");
       const [, kind, to] =
         errors.map((one) => /^(MOVED|ASK) \d+ (\S+)$/.exec(one)).find(Boolean) ?? [];
       if (to === undefined || !this.isCluster || redirections === redirectionsMax) return replies;
@@ -117,7 +118,8 @@ export class RedisServer {
     const reply = await connection.call("SCAN", Math.floor(cursor / nodes), ...options);
     const [nodeCursor, keys] = listOf(reply);
     const next = Number(textOf(nodeCursor)) * nodes;
-    if (!Number.isSafeInteger(next)) throw new ServerError("ERR the cursors of SCAN are too large");
+    if (!Number.isSafeInteger(next))
+      throw new ServerError("ERR the source server's SCAN cursors are too large");
     const following = next > 0 ? next + node : (node + 1) % primaries.length;
     return { cursor: following, keys: listOf(keys).map(bytesOf) };
   }

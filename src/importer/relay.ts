@@ -76,7 +76,7 @@ export class Relay {
         });
       });
     }
-    if (this.#route === undefined) return { kind: "again", reason: "its importer is not ready" };
+    if (this.#route === undefined) return { kind: "again", reason: "the importer is not ready" };
     if (this.#route !== "old") return this.#route;
     const running = this.#perform(question).catch((error: unknown) => failure(error, question));
     this.#running.add(running);
@@ -129,7 +129,10 @@ export class Relay {
     const { key, commands, version, watched, written } = question;
     const names = commands.map(([name]) => textOf(name));
     if (names.some((name) => /^holdfast\./i.test(name))) {
-      throw new CacheError("INVALID_ARGUMENT", "values have tags after the import has switched");
+      throw new CacheError(
+        "INVALID_ARGUMENT",
+        "tags are not available until the import has switched; see cachectl import switch",
+      );
     }
     // Nothing blocks inside a transaction.
     const isAtomic = commands.length > 1 || mayBlock.test(names[0] ?? "");
@@ -182,7 +185,7 @@ function markOf(dump: Uint8Array = new Uint8Array()): string {
 function failure(error: unknown, question: RelayQuestion): RelayAnswer {
   if (error instanceof CacheError)
     return { kind: "failed", code: error.code, message: error.message };
-  const message = `the old server fails: ${messageOf(error)}`;
+  const message = `request to the source server failed: ${messageOf(error)}`;
   if (!(error instanceof Unreachable)) return { kind: "failed", code: "ORIGIN_FAILED", message };
   const isRead =
     question.kind === "scan" ||

@@ -89,7 +89,10 @@ export class RelayedItems {
 
   async #perform(request: data.DataRequest): Promise<data.DataReply> {
     if ("tags" in request && request.tags.length > 0) {
-      throw new CacheError("INVALID_ARGUMENT", "values have tags after the import has switched");
+      throw new CacheError(
+        "INVALID_ARGUMENT",
+        "tags are not available until the import has switched; see cachectl import switch",
+      );
     }
     switch (request.kind) {
       case "get":
@@ -113,7 +116,10 @@ export class RelayedItems {
         return { kind: "touch", status: count === 1 ? "TOUCHED" : "MISS", ttlMs, ...written };
       }
       default:
-        throw new CacheError("UNIMPLEMENTED", `an old server takes no ${request.kind}`);
+        throw new CacheError(
+          "UNIMPLEMENTED",
+          `${request.kind} requests cannot be relayed to the source server of an import`,
+        );
     }
   }
 
@@ -168,7 +174,8 @@ export class RelayedItems {
   async #set(request: data.SetRequest): Promise<data.DataReply> {
     const { key, value, condition, loadStamp } = request;
     if (condition.kind === "source-version") {
-      const text = "values have a sourceVersion after the import has switched";
+      const text =
+        "sourceVersion is not available until the import has switched; see cachectl import switch";
       throw new CacheError("INVALID_ARGUMENT", text);
     }
     const refused = { kind: "set", status: "CONDITION_NOT_MET", version: 0, ...written } as const;

@@ -128,9 +128,12 @@ function headOf(unread: Iterable<Part>) {
   function* parts(): Iterable<Part> {
     if (refusal !== undefined) throw refusal;
     if (first[0]?.[0] === "SET" && sizeOf(first[0].slice(1)) > limits.valueBytesMax) {
-      throw new NotCopyable("it has more than 8 MiB");
+      throw new NotCopyable("the value exceeds 8 MiB");
     }
-    if (isUsed && !isWhole) throw new NotCopyable("the cluster failed meanwhile: import it again");
+    if (isUsed && !isWhole)
+      throw new NotCopyable(
+        "the cluster failed while this key was being written; run the import again",
+      );
     isUsed = true;
     yield* first;
     if (!isWhole) yield* unread;
@@ -171,7 +174,7 @@ class Intake implements Disposable {
       return intake;
     } catch (error) {
       intake[Symbol.dispose]();
-      throw new CacheError("NO_PRIMARY", `the cluster takes no import: ${messageOf(error)}`);
+      throw new CacheError("NO_PRIMARY", `cannot import into the cluster: ${messageOf(error)}`);
     }
   }
 
@@ -224,7 +227,7 @@ async function patiently<T>(work: () => Promise<T>): Promise<T> {
     } catch (error) {
       if (!isPassing(error)) throw error;
       until ??= performance.now() + patienceMs;
-      const text = `the import has stopped, and can be run again: ${messageOf(error)}`;
+      const text = `the import stopped and can safely be run again: ${messageOf(error)}`;
       if (performance.now() > until) throw new CacheError("ORIGIN_FAILED", text);
       await delay(250);
     }

@@ -152,7 +152,7 @@ export async function pictureOf(database: Database, about: CatalogueQuestion): P
   const text = `${pictures} 
     SELECT COALESCE(jsonb_agg(to_jsonb(p) ORDER BY place), '[]') AS tables, ${fingerprint}`;
   const [row] = await database.rows<Catalogue>(text, valuesOf(about));
-  if (row === undefined) throw new Error("the database gave no answer");
+  if (row === undefined) throw new Error("the catalog query returned no rows");
   return row;
 }
 

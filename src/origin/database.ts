@@ -22,7 +22,7 @@ export const textSettings =
 
 const applicationName = "holdfast-origin";
 /** What to do about a log that lacks changes. */
-export const cure = '"holdfast origin check" prints the SQL that mends it';
+export const cure = 'run "holdfast origin check" for the SQL that fixes this';
 
 const connectMsMax = 5000;
 /**
@@ -165,7 +165,7 @@ export class Database implements AsyncDisposable {
       [name],
     );
     if (row !== undefined) return row.id;
-    throw new Error(`there is no publication ${name}: ${cure}`);
+    throw new Error(`publication ${name} does not exist; ${cure}`);
   }
 
   /** Whether the database limits the log that it holds for a slot. */

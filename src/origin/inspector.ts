@@ -54,7 +54,7 @@ export async function inspect(
 
 async function loaded({ source, signal }: Parts, key: Uint8Array): Promise<SourceItem | undefined> {
   const end = new AbortController();
-  const stop = (): void => end.abort(new Error("the origin did not answer in time"));
+  const stop = (): void => end.abort(new Error("timed out waiting for the origin"));
   const late = setTimeout(stop, loadMsMax);
   signal.addEventListener("abort", stop);
   try {

@@ -71,8 +71,8 @@ function untried({ tables }: OriginSettings, trouble: string): string | undefine
     return mappings.some(({ key, follows }) => key !== undefined && follows);
   });
   if (ones.length === 0) return undefined;
-  const problem = `the cache did not say whether it writes to ${ones.map(tableInSql).join(", ")}`;
-  return `${problem}, so that was not tried: ${trouble}`;
+  const problem = `cannot tell whether the cache writes to ${ones.map(tableInSql).join(", ")}`;
+  return `${problem}, so writes were not tested: ${trouble}`;
 }
 
 type Written = {

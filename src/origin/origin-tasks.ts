@@ -41,7 +41,7 @@ export class OriginTasks {
   /** Compares items with the origin. @throws when one of the two cannot be read */
   async inspect(namespace: string, sample: number, signal: AbortSignal): Promise<OriginInspection> {
     const source = this.#sources.get(namespace);
-    if (source === undefined) throw new RangeError(`no key is mapped to namespace ${namespace}`);
+    if (source === undefined) throw new RangeError(`namespace ${namespace} has no key mapping`);
     const result = await inspect({ cache: this.#cache, source, signal }, namespace, sample);
     this.counts.inspected += result.compared;
     this.counts.wrong += result.wrong;
@@ -77,7 +77,9 @@ export class OriginTasks {
       if (!isUtf8(load)) return { notFound: true };
       const item = await source.load(fromUtf8(load), signal);
       if (item === undefined || item.value.length <= limits.valueBytesMax) return resultOf(item);
-      throw new RangeError(`the item has ${item.value.length} bytes, more than the cache takes`);
+      throw new RangeError(
+        `the item has ${item.value.length} bytes; the limit is ${limits.valueBytesMax}`,
+      );
     }
     if (write && source?.write !== undefined) {
       this.counts.writes++;
@@ -95,7 +97,7 @@ export class OriginTasks {
         flushed: { outdated: [...outdated], refused: [...refused], delayed: [...delayed] },
       };
     }
-    throw new RangeError(`this worker does not know namespace ${namespace}`);
+    throw new RangeError(`this worker is not configured for namespace ${namespace}`);
   }
 }
 

@@ -335,7 +335,7 @@ export class OriginWorker implements AsyncDisposable {
 
   /** Nobody knows what changed there. */
   async #clear(doubtful: Targets, signal: AbortSignal): Promise<void> {
-    const reason = "changes before now are unknown";
+    const reason = "earlier changes may have been missed";
     const names = [...doubtful.entries()].map(([namespace]) => namespace).join(" ");
     this.#reports.logger?.info("invalidating namespaces", { reason, names });
     await this.#invalidate(doubtful, signal);
@@ -354,7 +354,7 @@ export class OriginWorker implements AsyncDisposable {
         if (inspection === undefined || inspection.wrong === 0) continue;
         const [key = new Uint8Array()] = inspection.wrongKeys;
         const example = Buffer.from(key).toString();
-        this.#reports.logger?.error("outdated items stay cached", { namespace, example });
+        this.#reports.logger?.error("stale items found in the cache", { namespace, example });
       }
     }
   }
@@ -365,7 +365,7 @@ export class OriginWorker implements AsyncDisposable {
       if (this.#state !== "following") this.#enter("following");
       return;
     }
-    const reason = `${gap.reason}: ${cure}`;
+    const reason = `${gap.reason}; ${cure}`;
     if (this.#state !== "failing" || this.#trouble !== reason) this.#failed(new Error(reason));
   }
 
@@ -376,7 +376,7 @@ export class OriginWorker implements AsyncDisposable {
       return;
     }
     this.#waits.set(about, reason);
-    this.#reports.logger?.warn("an origin's worker waits", { reason });
+    this.#reports.logger?.warn("origin worker is blocked", { reason });
   }
 
   #failed(error: unknown): void {
@@ -388,7 +388,7 @@ export class OriginWorker implements AsyncDisposable {
     const reason = databaseTrouble(error);
     this.#counts.failures++;
     if (reason !== this.#trouble) {
-      this.#reports.logger?.warn("an origin's worker failed", { reason });
+      this.#reports.logger?.warn("origin worker failed", { reason });
     }
     this.#trouble = reason;
   }
@@ -397,6 +397,7 @@ export class OriginWorker implements AsyncDisposable {
     const isNew = state !== this.#state;
     this.#state = state;
     this.#trouble = undefined;
-    if (isNew) this.#reports.logger?.info(`the worker is ${state}`, { name: this.#settings.name });
+    if (isNew)
+      this.#reports.logger?.info(`origin worker is ${state}`, { name: this.#settings.name });
   }
 }

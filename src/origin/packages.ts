@@ -21,7 +21,7 @@ async function loaded<Module>(name: string, load: () => Promise<Module>): Promis
     return await load();
   } catch (cause) {
     if ((cause as { code?: unknown }).code !== "ERR_MODULE_NOT_FOUND") throw cause;
-    const text = `origins in PostgreSQL need the package ${name}: npm install ${name}`;
+    const text = `PostgreSQL origins require the package ${name}; run npm install ${name}`;
     throw new CacheError("UNIMPLEMENTED", text, { cause });
   }
 }

@@ -25,4 +25,4 @@ export async function hidesRows(
 
 /** What to tell an operator. */
 export const hiddenRows =
-  "row-level security may hide rows from the worker's user, and they would look missing";
+  "row-level security may hide rows from the worker's role, so they would appear to be missing";

@@ -26,12 +26,14 @@ function headAt(bytes: Uint8Array, at: number): Head | undefined {
   if (at >= bytes.length) return undefined;
   const type = String.fromCharCode(bytes[at] ?? 0);
   const isSized = bulks.includes(type) || lists.includes(type) || type === "%";
-  if (!isSized && !lines.includes(type)) throw new ProtocolError("the answer is not from Redis");
+  if (!isSized && !lines.includes(type))
+    throw new ProtocolError("the response is not valid RESP; is this a Redis server?");
   const end = bytes.indexOf(newline, at) + 1;
   if (end === 0) return undefined;
   if (!isSized) return { type, end, size: 0 };
   const size = Number(byteText(bytes.subarray(at + 1, end - 2)));
-  if (!Number.isSafeInteger(size)) throw new ProtocolError("the answer is not from Redis");
+  if (!Number.isSafeInteger(size))
+    throw new ProtocolError("the response is not valid RESP; is this a Redis server?");
   return { type, end, size: type === "%" ? 2 * size : size };
 }
 

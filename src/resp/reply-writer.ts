@@ -252,7 +252,7 @@ export function encodeReplies(replies: readonly Reply[], version: RespVersion): 
 export const askForLess = "ask for less at once";
 
 function tooLong(bytesMax: number): CacheError {
-  const text = `the reply would have more than ${bytesMax} bytes: ${askForLess}`;
+  const text = `the reply would exceed ${bytesMax} bytes: ${askForLess}`;
   return new CacheError("ITEM_TOO_LARGE", text);
 }
 

@@ -227,9 +227,9 @@ export class RequestParser {
         throw new ProtocolError("unauthenticated bulk length");
       }
       if (length > bulkBytesMax) {
-        this.refusal ??= `ERR a string of a request has at most ${bulkBytesMax} bytes`;
+        this.refusal ??= `ERR an argument exceeds the limit of ${bulkBytesMax} bytes`;
       } else if (this.#at - this.#from + length > requestBytesMax) {
-        this.refusal ??= `ERR a request has at most ${requestBytesMax} bytes`;
+        this.refusal ??= `ERR the request exceeds the limit of ${requestBytesMax} bytes`;
       }
       this.#length = length;
       this.#unwanted = length + 2;
@@ -238,7 +238,7 @@ export class RequestParser {
     const end = this.#at + this.#length;
     if (end + 2 > this.#end) return false;
     if (this.#buffer[end] !== cr || this.#buffer[end + 1] !== lf) {
-      throw new ProtocolError("a string has no end of line behind it");
+      throw new ProtocolError("missing CRLF after a bulk string");
     }
     this.starts[this.count] = this.#at;
     this.ends[this.count] = end;

@@ -62,7 +62,8 @@ export function acceptCall(call: ServerDuplexStream<Buffer, Buffer>): FrameStrea
   return {
     listen: (listener) => {
       const close = once((ending) => listener.closed(ending));
-      const cancelled = (): void => close({ code: status.CANCELLED, details: "the call is over" });
+      const cancelled = (): void =>
+        close({ code: status.CANCELLED, details: "the call has ended" });
       call.on("data", (frame: Buffer) => listener.frame(frame));
       call.on("end", () => listener.finished?.());
       call.on("cancelled", cancelled);

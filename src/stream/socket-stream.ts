@@ -175,7 +175,8 @@ export class SocketStream implements FrameStream {
     this.#hasHeard = true;
     this.#silentTicks = 0;
     const fault = this.#reader.read(bytes, length);
-    if (fault === "foreign") this.#lose("broken", "the other side does not speak frames");
+    if (fault === "foreign")
+      this.#lose("broken", "the peer does not speak the Holdfast frame protocol");
     else if (fault === "too-large") {
       const details = `received a frame larger than max (${this.#reader.payloadBytesMax} bytes)`;
       this.end({ code: status.RESOURCE_EXHAUSTED, details });
@@ -199,7 +200,7 @@ export class SocketStream implements FrameStream {
     } else if (type === packetType.ping) this.#isPongOwed = true;
     else if (type === packetType.end) {
       this.#ending = decodeEnding(Buffer.from(payload));
-      this.#lose("broken", "its ending does not decode");
+      this.#lose("broken", "the peer sent a malformed end-of-stream packet");
     }
   }
 
@@ -253,7 +254,7 @@ export class SocketStream implements FrameStream {
     const ticksMax = isBlocked ? blockedTicksMax : this.#hasHeard ? silentTicksMax : firstTicksMax;
     // The other side's ping may wait behind a large frame, or in a socket that is not read.
     const owesSign = isBlocked || this.#silentTicks < this.#mutedTicks;
-    if (this.#silentTicks >= ticksMax) this.#lose("silent", "the other side is silent");
+    if (this.#silentTicks >= ticksMax) this.#lose("silent", "the peer stopped responding");
     else if (this.#silentTicks >= pingTicks) this.#signal(packetType.ping);
     else if (owesSign && this.#mutedTicks >= mutedTicksMax) this.#signal(packetType.pong);
   }

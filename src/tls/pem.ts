@@ -32,14 +32,14 @@ export function certificatesIn({ text, source }: PemText): readonly X509Certific
   const certificates = blocks.filter(({ label }) => label.endsWith("CERTIFICATE"));
   if (certificates.length === 0) {
     const isKey = blocks.some(({ label }) => label.endsWith("PRIVATE KEY"));
-    const instead = isKey ? ", but a private key" : "";
-    throw new PemError(`${source} holds no certificate in PEM form${instead}`);
+    const instead = isKey ? ", only a private key" : "";
+    throw new PemError(`${source} contains no PEM certificate${instead}`);
   }
   return certificates.map(({ pem }) => {
     try {
       return new X509Certificate(pem);
     } catch {
-      throw new PemError(`${source} holds a damaged certificate`);
+      throw new PemError(`${source} contains a malformed certificate`);
     }
   });
 }
@@ -50,7 +50,9 @@ export function keyPairIn(cert: PemText, key: PemText): KeyPair {
   const privateKey = privateKeyIn(key);
   const own = certificates.find((one) => one.checkPrivateKey(privateKey));
   if (own === undefined) {
-    throw new PemError(`${key.source} is not the key of the certificate in ${cert.source}`);
+    throw new PemError(
+      `the private key in ${key.source} does not match the certificate in ${cert.source}`,
+    );
   }
   return { chain: chainFrom(own, certificates), key: privateKey };
 }
@@ -80,17 +82,17 @@ function privateKeyIn({ text, source }: PemText): KeyObject {
   const block = blocks.find(({ label }) => label.endsWith("PRIVATE KEY"));
   if (block === undefined) {
     const isOther = blocks.some(({ label }) => label.endsWith("CERTIFICATE"));
-    const instead = isOther ? ", but a certificate" : "";
-    throw new PemError(`${source} holds no private key in PEM form${instead}`);
+    const instead = isOther ? ", only a certificate" : "";
+    throw new PemError(`${source} contains no PEM private key${instead}`);
   }
   if (/ENCRYPTED/.test(block.pem)) {
-    const cure = "`openssl pkey -in OLD -out NEW` does it";
-    throw new PemError(`${source} is encrypted; save it without a passphrase: ${cure}`);
+    const cure = "openssl pkey -in OLD -out NEW";
+    throw new PemError(`${source} is encrypted; remove the passphrase with: ${cure}`);
   }
   try {
     return createPrivateKey(block.pem);
   } catch {
-    throw new PemError(`${source} holds a damaged private key`);
+    throw new PemError(`${source} contains a malformed private key`);
   }
 }
 

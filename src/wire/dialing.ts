@@ -17,19 +17,20 @@ export const directly = {
 } as const;
 
 /** The cause of a failed connection when another kind of server listens at the address. */
-const noGrpcThere = "what listens there does not speak gRPC";
+const noGrpcThere = "the server at that address does not speak gRPC";
 
 /** Why no node can be reached, as far as the last failure tells. */
 export function dialHint(failure: string): string {
-  if (failure.includes(noGrpcThere)) return `${noGrpcThere}, or only with TLS`;
+  if (failure.includes(noGrpcThere)) return `${noGrpcThere}, or requires TLS`;
   if (/wrong version number|before secure TLS/.test(failure)) {
-    return "what listens there does not speak TLS";
+    return "the server at that address does not speak TLS";
   }
   // This machine's clock has judged it, not the authority.
   const times = /certificate (?:has expired|is not yet valid)/.exec(failure)?.[0];
-  if (times !== undefined) return `a ${times}: renew it, or set this machine's clock right`;
+  if (times !== undefined) return `a ${times}: renew it, or correct this machine's clock`;
   const certificate = /[^:]*certificate[^:]*$/.exec(failure)?.[0].trim();
-  if (certificate !== undefined) return `the authority does not fit (HOLDFAST_CA): ${certificate}`;
+  if (certificate !== undefined)
+    return `certificate verification failed; check the CA (HOLDFAST_CA): ${certificate}`;
   return "is the cluster running?";
 }
 

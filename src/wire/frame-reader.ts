@@ -67,7 +67,8 @@ export class FrameReader {
     const length = this.varint();
     const end = this.at + length;
     // Written so that an undefined byte, read past the end, fails too.
-    if (!(end <= limit)) throw new FrameError(`a field ends at ${end} of ${limit} bytes`);
+    if (!(end <= limit))
+      throw new FrameError(`a field ends at byte ${end}, past the limit of ${limit}`);
     return end;
   }
 
@@ -87,13 +88,14 @@ export class FrameReader {
         this.at += 4;
         break;
       default:
-        throw new FrameError(`wire type ${key & 7}`);
+        throw new FrameError(`unsupported wire type ${key & 7}`);
     }
   }
 
   /** Checks that a message ended at its end. @throws {FrameError} when it did not */
   ended(end: number): void {
-    if (this.at !== end) throw new FrameError(`a message ends at ${this.at}, not at ${end}`);
+    if (this.at !== end)
+      throw new FrameError(`a message ends at byte ${this.at} instead of ${end}`);
   }
 
   /** The rest of a varint beyond its first 28 bits. */
@@ -109,6 +111,6 @@ export class FrameReader {
       }
       scale *= 0x80;
     }
-    throw new FrameError("an integer beyond 2^53");
+    throw new FrameError("an integer exceeds 2^53");
   }
 }

@@ -149,7 +149,9 @@ describe.skipIf(!hasRedis)("an import that follows (needs redis-server 7 or newe
       null,
       expect.closeTo(3600, -3),
     ]);
-    await expect(items.set("k", "v", { tags: ["t"] })).rejects.toThrow(/after the import has/);
+    await expect(items.set("k", "v", { tags: ["t"] })).rejects.toThrow(
+      /until the import has switched/,
+    );
     const keys: string[] = [];
     for await (const key of items.keys({ prefix: "wa" })) keys.push(String(key));
     expect(keys).toEqual(["warm"]);
@@ -171,7 +173,7 @@ describe.skipIf(!hasRedis)("an import that follows (needs redis-server 7 or newe
   it("refuses a switch that would lose clients or keys, and a namespace in use", async () => {
     await using old = await OldRedis.start();
     await ours.set("precious", 1);
-    await expect(follow(old.url)).rejects.toThrow(/has items/);
+    await expect(follow(old.url)).rejects.toThrow(/is not empty/);
     await ours.del("precious");
     await using _importer = await follow(old.url);
     const theirs = old.client();
@@ -179,9 +181,9 @@ describe.skipIf(!hasRedis)("an import that follows (needs redis-server 7 or newe
     theirs.blpop("jobs", 0).catch(() => undefined);
     const refusal = (cause: RegExp) =>
       eventually(async () => expect((await run("switch")).err).toMatch(cause));
-    await refusal(/still has clients of its own: 127.0.0.1:\d+ \(blpop\)/);
+    await refusal(/using the source server directly: 127.0.0.1:\d+ \(blpop\)/);
     theirs.disconnect();
-    await refusal(/1 keys cannot be copied, as "huge"/);
+    await refusal(/1 keys cannot be copied, for example "huge"/);
     expect((await run("finish")).err).toContain("run cachectl import switch first");
     await ours.del("huge");
     await cache.admin.createNamespace("small", { max_bytes: "64kb" });
@@ -249,7 +251,7 @@ describe.skipIf(!hasRedis)("an import that follows (needs redis-server 7 or newe
     await later?.everywhere("SET", "k", 2);
     await expect(earlier?.everywhere("SET", "k", 3)).rejects.toThrow(/another importer/);
     await cache.admin.setNamespace("default", { import: "switched" });
-    await expect(later?.everywhere("SET", "k", 4)).rejects.toThrow(/does not follow/);
+    await expect(later?.everywhere("SET", "k", 4)).rejects.toThrow(/is not following/);
     expect(await ours.get("k")).toBe("2");
     for (const side of [earlier, later]) side?.close();
   });

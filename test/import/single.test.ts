@@ -89,7 +89,7 @@ describe.skipIf(!hasRedis)("a single import (needs redis-server 7 or newer)", ()
     await old.client().multi().setrange("huge", 9_000_000, "x").set("", 1).set("fine", 1).exec();
     for (const source of [old.url, await saved(old)]) {
       const { code, out } = await run(source, "--replace");
-      expect(out).toContain('skipped "huge": it has more than 8 MiB');
+      expect(out).toContain('skipped "huge": the value exceeds 8 MiB');
       expect(out).toContain('skipped "": ');
       expect([code, await door.client().keys("*")]).toEqual([1, ["fine"]]);
     }
@@ -118,7 +118,7 @@ describe.skipIf(!hasRedis)("a single import (needs redis-server 7 or newer)", ()
     const file = join(old.folder, "module.rdb");
     writeFileSync(file, Buffer.concat([Buffer.from("REDIS0011"), ...value, rest]));
     const { code, out } = await run(file);
-    expect(out).toContain('skipped "doc": its type ReJSON-RL is not served');
+    expect(out).toContain('skipped "doc": module type ReJSON-RL is not supported');
     expect([code, await door.client().get("k")]).toEqual([1, "v"]);
   });
 
@@ -137,12 +137,12 @@ describe.skipIf(!hasRedis)("a single import (needs redis-server 7 or newer)", ()
     const file = join(old.folder, "damaged.rdb");
     const changed = Buffer.from(whole.toString("latin1").replace("first", "worst"), "latin1");
     for (const [bytes, cause] of [
-      [whole.subarray(0, -20), "it ends too early"],
-      [changed, "its checksum does not fit"],
+      [whole.subarray(0, -20), "unexpected end of file"],
+      [changed, "checksum mismatch"],
       [gzipSync(whole), "run gunzip first"],
-      [Buffer.from(""), "it is empty"],
-      [Buffer.from("*2\r\n$6\r\nSELECT\r\n"), "it is an append-only file"],
-      [Buffer.concat([whole, Buffer.from("*2\r\n")]), "commands of an append-only file follow"],
+      [Buffer.from(""), "the file is empty"],
+      [Buffer.from("*2\r\n$6\r\nSELECT\r\n"), "this is an append-only file"],
+      [Buffer.concat([whole, Buffer.from("*2\r\n")]), "followed by append-only file"],
       [
         Buffer.from("REDIS0099\x63\x01k\0"),
         `the key "k" of type 99 of Redis's format 99 is unknown`,
@@ -155,7 +155,7 @@ describe.skipIf(!hasRedis)("a single import (needs redis-server 7 or newer)", ()
     expect(await door.client().dbsize()).toBe(0);
     for (let at = 0; at < whole.length; at++) {
       writeFileSync(file, whole.with(at, (whole[at] ?? 0) ^ 0xc5));
-      expect(() => new RdbFile(file), `byte ${at}`).toThrow(/cannot be read/);
+      expect(() => new RdbFile(file), `byte ${at}`).toThrow(/^cannot read /);
     }
   });
 
@@ -179,7 +179,7 @@ describe.skipIf(!hasRedis)("a single import (needs redis-server 7 or newer)", ()
       [[url(":s3-wrong"), ...identity], "WRONGPASS"],
       [[url(":s3/cr#t"), ...identity], "%23"],
       [[url(":s3-any")], "self-signed certificate"],
-      [[url(":s3-any").replace("rediss", "redis")], "write rediss://"],
+      [[url(":s3-any").replace("rediss", "redis")], "use rediss://"],
     ] as const) {
       const { code, err } = await run(...given);
       expect([code, err]).toEqual([1, expect.stringContaining(cause)]);

@@ -111,12 +111,12 @@ it.skipIf(isMissing)("writes what a table takes, whatever it says of other rows"
     .sort(([a], [b]) => +(a ?? 0) - +(b ?? 0));
   expect(said).toEqual([
     [9, "this member is blocked"],
-    [10, expect.stringContaining("gave no reason")],
+    [10, expect.stringContaining("no error was raised")],
     [11, "division by zero"],
     [12, "broken"],
     [13, expect.stringContaining("check constraint")],
     [14, expect.stringContaining("foreign key constraint")],
-    [15, expect.stringContaining("no text")],
+    [15, expect.stringContaining("not valid PostgreSQL text")],
   ]);
   const [count] = await postgres.sql<{ n: number }>(
     "SELECT count(*)::int AS n FROM public.members",
@@ -174,7 +174,7 @@ describe.skipIf(isMissing)("many rows at once", () => {
     expect(await sum()).toEqual([{ sum: 38 }]);
     await other.query("ROLLBACK; BEGIN; LOCK TABLE public.seats");
     const locked = source.flush("seats", batchOf(2, put("5", { n: 1 })), signal, true);
-    await expect(locked).rejects.toThrow("locks the table");
+    await expect(locked).rejects.toThrow("the table is locked");
     await other.end();
     const last = await source.flush("seats", batchOf(3, put("5", { n: 1 })), signal, true);
     expect(last).toEqual({ outdated: [], refused: [], delayed: [] });
@@ -202,7 +202,7 @@ describe.skipIf(isMissing)("many rows at once", () => {
     const isTold = what.includes("told");
     expect(result).toEqual([{ text: isTold ? "a1 b2 c3 d9 e5" : "a2 b3 c1 d9 e5" }]);
     expect(refused).toHaveLength(isTold ? 4 : 1);
-    const reason = "it wants the place of b, which wants that of another row";
+    const reason = "the row needs the place of b, which needs that of another row";
     if (isTold) expect(refused[0]?.message).toContain(reason);
   });
 

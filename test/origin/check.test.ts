@@ -25,7 +25,7 @@ describe.skipIf(isMissing)("the check of an origin", () => {
 
   // No cache answers here.
   const untried = (tables: string) => {
-    return expect.stringContaining(`did not say whether it writes to ${tables}, so that was not`);
+    return expect.stringContaining(`whether the cache writes to ${tables}, so writes were not`);
   };
 
   it("names all that is missing, with SQL that mends it", async () => {
@@ -34,10 +34,10 @@ describe.skipIf(isMissing)("the check of an origin", () => {
     expect(remarks).toEqual([untried('"public"."users", "shop"."Orders"')]);
     expect(first.map(({ problem }) => problem)).toEqual([
       "wal_level is replica, not logical",
-      expect.stringContaining("max_slot_wal_keep_size has no limit"),
-      "there is no publication holdfast",
-      'there is no table "users"',
-      'there is no table "shop"."Orders"',
+      expect.stringContaining("max_slot_wal_keep_size is unlimited"),
+      "publication holdfast does not exist",
+      'table "users" does not exist',
+      'table "shop"."Orders" does not exist',
     ]);
     await postgres.sql(`
       CREATE SCHEMA shop;
@@ -50,8 +50,8 @@ describe.skipIf(isMissing)("the check of an origin", () => {
     const needed = findings.filter(({ isNeeded }) => isNeeded).map(({ problem }) => problem);
     expect(needed).toEqual([
       "wal_level is replica, not logical",
-      "the publication holdfast leaves out some kinds of changes",
-      '"users" is not logged',
+      "publication holdfast does not publish all kinds of changes",
+      '"users" is an unlogged table',
       '"users" is not in the publication, or only with some of its rows or columns',
       '"shop"."Orders" is not in the publication, or only with some of its rows or columns',
       'changes of "shop"."Orders" are published under the names of its partitions',
@@ -104,14 +104,14 @@ describe.skipIf(isMissing)("the check of an origin", () => {
     const about = (text: string) => expect.stringContaining(text);
     expect(findings.map(({ problem }) => problem)).toEqual([
       about("the replica identity of users lacks org_id"),
-      about("there is no publication"),
-      about('may not read "public"."users"'),
-      about('may not use the schema "shop"'),
+      about("publication holdfast does not exist"),
+      about('lacks SELECT on "public"."users"'),
+      about('lacks USAGE on schema "shop"'),
       about('hide rows of "shop"."secrets"'),
-      about('may not use the schema "shop"'),
+      about('lacks USAGE on schema "shop"'),
       about('may not select, insert, update, delete in "shop"."carts"'),
       about('"shop"."carts" has no unique index'),
-      about("may not make the tables that write_behind needs"),
+      about("may not create the tables that write_behind requires"),
     ]);
     expect(await checkOrigin(given)).toEqual([]);
     expect(await server.sql("SELECT writes FROM shop.carts")).toEqual([{ writes: 0 }]);
@@ -137,10 +137,10 @@ describe.skipIf(isMissing)("the check of an origin", () => {
       tables: { carts: { namespace: "carts", key: "{id}", value: "n", follow: false } },
     };
     const problems = async () => (await checkOrigin(given)).map(({ problem }) => problem);
-    const standby = expect.stringContaining("synchronous_standby_names has *");
+    const standby = expect.stringContaining("synchronous_standby_names contains *");
     const tables = (verb: string) =>
-      `the worker may not ${verb} the tables that write_behind needs`;
-    expect(await problems()).toEqual([standby, tables("make")]);
+      `the worker's role may not ${verb} the tables that write_behind requires`;
+    expect(await problems()).toEqual([standby, tables("create")]);
     const [, finding] = await checkOrigin(given);
     await server.sql(finding?.cure ?? "");
     expect(await problems()).toEqual([standby]);
@@ -193,7 +193,7 @@ describe.skipIf(isMissing)("the check of an origin", () => {
     const { users } = options().tables;
     expect(await checkOrigin({ ...options(), postgres: server.url, tables: { users } })).toEqual([
       expect.objectContaining({
-        problem: expect.stringContaining("no slot could be made in time"),
+        problem: expect.stringContaining("timed out creating a replication slot"),
       }),
     ]);
     await other.end();

@@ -46,7 +46,7 @@ it("leaves a silent stream alone while the database works for it", async () => {
   isServed = false;
   await isSilentFor(25_000);
   await running;
-  expect(end).toMatchObject({ message: "the database has dropped the stream" });
+  expect(end).toMatchObject({ message: "the database dropped the replication stream" });
 });
 
 it("goes on with other changes while some wait for a shard without a primary", async () => {

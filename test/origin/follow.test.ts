@@ -105,7 +105,7 @@ describe.skipIf(isMissing)("a worker", () => {
         const expected = { state: "failing", trouble: expect.stringContaining(trouble) };
         expect(worker.status()).toMatchObject(expected);
       });
-    await says("there is no publication holdfast");
+    await says("publication holdfast does not exist");
     // PostgreSQL has no publication by which it could read this.
     await postgres.sql("UPDATE users SET name = 'between' WHERE id = 36");
     await postgres.sql("CREATE PUBLICATION holdfast");

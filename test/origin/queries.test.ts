@@ -107,7 +107,7 @@ describe.skipIf(isMissing)("a worker for cached queries", () => {
         changes: [],
       },
       "public.events": { key: [], version, changes: [] },
-      "public.events_2026": "is a part of another table: query that one",
+      "public.events_2026": "is a partition; query its parent table instead",
       "public.secrets": { key: [["id", "number"]], version, guards: [], calls: [], changes: null },
       "public.brief": expect.stringContaining("is not logged"),
       "public.names": expect.stringContaining("is a view"),

@@ -80,7 +80,7 @@ describe.skipIf(isMissing)("a worker whose slot ends with it", () => {
     });
     await plans().set("3", { price: 12 });
     expect(await postgres.sql("SELECT price FROM plans WHERE id = 3")).toEqual([{ price: 12 }]);
-    const trouble = expect.stringContaining("waiting for the end of a transaction");
+    const trouble = expect.stringContaining("waiting for a write transaction to end");
     await eventually(() => expect(worker.status()).toMatchObject({ state: "starting", trouble }));
     await idle.query("ROLLBACK");
     await isFollowing(worker);

@@ -70,9 +70,9 @@ it.each([
 
 it("gives a service the pause that it asks for", async () => {
   gives(429, { "retry-after": "30" });
-  await expect(load()).rejects.toThrow("the service answered 429");
+  await expect(load()).rejects.toThrow("the origin service returned HTTP 429");
   gives(200, {});
-  await expect(load()).rejects.toThrow(/asked for a pause; (?:30|29) s are left/);
+  await expect(load()).rejects.toThrow(/sent Retry-After; (?:30|29) s remaining/);
   expect(asked).toBe(1);
 });
 
@@ -84,10 +84,10 @@ it("keeps to the pause when an older request is answered later", async () => {
   const older = load();
   await eventually(() => expect(asked).toBe(1));
   gives(429, { "retry-after": "30" });
-  await expect(load()).rejects.toThrow("the service answered 429");
+  await expect(load()).rejects.toThrow("the origin service returned HTTP 429");
   finish();
-  await expect(older).rejects.toThrow("the service answered 500");
-  await expect(load()).rejects.toThrow("asked for a pause");
+  await expect(older).rejects.toThrow("the origin service returned HTTP 500");
+  await expect(load()).rejects.toThrow("sent Retry-After");
 });
 
 it("asks for changes only, and goes on keeping what has not changed", async () => {
@@ -115,7 +115,7 @@ it("asks for no other resource than the key's", async () => {
   answer = ({ url }, response) => void response.end(String(paths.push(url)));
   for (const key of [".", "..", "a/../b", "..\\b"]) {
     await expect(source.load(key, new AbortController().signal)).rejects.toThrow(
-      "cannot stand in a URL's path",
+      "cannot be used in a URL path",
     );
   }
   for (const key of ["...", "a.b/c", "a?b#c"]) await source.load(key, new AbortController().signal);
@@ -126,14 +126,14 @@ it("asks for no other resource than the key's", async () => {
 
 it("asks again after a failure without such a wish", async () => {
   gives(503, {});
-  await expect(load()).rejects.toThrow("the service answered 503");
+  await expect(load()).rejects.toThrow("the origin service returned HTTP 503");
   gives(200, {});
   expect(await load()).toBeDefined();
 });
 
 it("follows no redirect, so that nobody else gets its headers", async () => {
   gives(302, { location: `${urlOf(server)}/elsewhere` });
-  await expect(load()).rejects.toThrow("answered 302: redirects are refused");
+  await expect(load()).rejects.toThrow("HTTP 302; redirects are not followed");
   expect(asked).toBe(1);
 });
 
@@ -147,14 +147,14 @@ it("reads no more of an endless response than an item may have", async () => {
     response.on("close", () => response.destroy());
     more();
   };
-  await expect(load()).rejects.toThrow("larger than 8 MiB");
+  await expect(load()).rejects.toThrow("exceeds 8 MiB");
   expect(sent).toBeLessThan(64 * 1024 * 1024);
 });
 
 it("says why it got no answer", async () => {
   const control = new AbortController();
   answer = () => control.abort();
-  await expect(load(control.signal)).rejects.toThrow("did not answer in time");
+  await expect(load(control.signal)).rejects.toThrow("did not respond in time");
   const closed = createServer();
   await new Promise<void>((resolve) => closed.listen(0, "127.0.0.1", resolve));
   const url = `${urlOf(closed)}/{key}`;

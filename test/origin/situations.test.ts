@@ -90,7 +90,7 @@ describe.skipIf(isMissing)("a worker", () => {
 
   it("refuses a delete that a trigger swallows, but not one that it turns into a mark", async () => {
     const people = cache.namespace("people", { codec: text });
-    await expect(people.delete("3")).rejects.toThrow("the table kept the row");
+    await expect(people.delete("3")).rejects.toThrow("the row was not deleted");
     await people.delete("4");
     expect(await postgres.sql("SELECT n FROM people WHERE id = 4")).toEqual([{ n: 0 }]);
   });

@@ -146,15 +146,15 @@ describe("plain requests", () => {
   });
 
   it.each([
-    ["/", "{", "no JSON"],
-    ["/", { a: 1 }, "a command is a list"],
-    ["/", ["SET", "a", null], "null is no word"],
-    ["/pipeline", ["GET", "a"], "a command is a list"],
-    ["/multi-exec", [["EXEC"]], "EXEC has no place"],
-    ["/", ["SUBSCRIBE", "a"], "needs a connection"],
-    ["/", ["CLIENT", "REPLY", "OFF"], "needs a connection"],
-    ["/", ["HELLO", "3"], "needs a connection"],
-    ["/", ["BGSAVE"], "is not served by Holdfast"],
+    ["/", "{", "not valid JSON"],
+    ["/", { a: 1 }, "a command must be a non-empty JSON array"],
+    ["/", ["SET", "a", null], "null is not a valid command argument"],
+    ["/pipeline", ["GET", "a"], "a command must be a non-empty JSON array"],
+    ["/multi-exec", [["EXEC"]], "EXEC is not allowed"],
+    ["/", ["SUBSCRIBE", "a"], "not available over HTTP"],
+    ["/", ["CLIENT", "REPLY", "OFF"], "not available over HTTP"],
+    ["/", ["HELLO", "3"], "not available over HTTP"],
+    ["/", ["BGSAVE"], "is not supported by Holdfast"],
     ["/get", "", "wrong number of arguments"],
     ["/get/%zz", "", "malformed"],
   ])("says what is wrong with %s %j", async (path, body, reason) => {

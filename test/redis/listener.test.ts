@@ -261,7 +261,7 @@ describe("the connection", () => {
   });
 
   it("names what is not served, and words unknown commands as Redis does", async () => {
-    expect(await failure(redis.save())).toMatch(/^ERR SAVE is not served by Holdfast: /);
+    expect(await failure(redis.save())).toMatch(/^ERR SAVE is not supported by Holdfast: /);
     expect(await failure(redis.call("nope", "a", "b"))).toBe(
       "ERR unknown command 'nope', with args beginning with: 'a' 'b' ",
     );

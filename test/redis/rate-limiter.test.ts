@@ -20,9 +20,7 @@ it("refuses what one client sends above its bound, and serves the others", async
   const refused = await flood(greedy, 2000);
   expect(refused.length).toBeGreaterThan(0);
   expect(new Set(refused.map((text) => text.replace(/\d+/, "N")))).toEqual(
-    new Set([
-      "BUSY this client or its user sends more requests than the node allows; come back in N ms",
-    ]),
+    new Set(["BUSY request rate limit exceeded for this client or its user; retry in N ms"]),
   );
   expect(await modest.set("k", "v")).toBe("OK");
   // One request with many keys counts like as many requests.

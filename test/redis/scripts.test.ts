@@ -29,7 +29,9 @@ describe("a script", () => {
     "local s, t = string.rep('x', 1000000), {} for i = 1, 17 do t[i] = s end return cjson.encode(t)",
     "while true do pcall(function() while true do end end) end",
   ])("ends when its libraries have done too much: %s", (text) => {
-    expect(() => run(text)).toThrow(/the script takes more than .*, and has had no effect/);
+    expect(() => run(text)).toThrow(
+      /the script exceeded the (?:time )?limit of .*, and has had no effect/,
+    );
     expect(run("return 1")).toBe(1);
   });
 

@@ -96,7 +96,7 @@ describe("the parser of requests", () => {
       parser.push(left > chunk.length ? chunk : concatBytes([chunk.subarray(0, left), ping]));
     }
     expect(parser.next()).toBe(true);
-    expect(parser.refusal).toBe(`ERR a string of a request has at most ${long - 1} bytes`);
+    expect(parser.refusal).toBe(`ERR an argument exceeds the limit of ${long - 1} bytes`);
     expect(parser.next()).toBe(true);
     expect([parser.refusal, parser.words().map(fromUtf8)]).toEqual([undefined, ["PING"]]);
   });

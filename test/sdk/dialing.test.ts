@@ -73,7 +73,7 @@ it("says in the same words each time that a port is not for gRPC", async () => {
     client.close();
     return answer;
   };
-  const why = "what listens there does not speak gRPC";
+  const why = "the server at that address does not speak gRPC";
   const at = "(2026-12-22T05:44:23.831Z)";
   expect(await ask()).toMatchObject({ why });
   expect(
@@ -82,7 +82,7 @@ it("says in the same words each time that a port is not for gRPC", async () => {
   // On a busy machine the time may be over before the first attempt has failed.
   await eventually(() =>
     expect(connect({ endpoints: [address], timeoutMs: 500 })).rejects.toMatchObject({
-      message: `no node can be reached at ${address}; ${why}, or only with TLS`,
+      message: `no node can be reached at ${address}; ${why}, or requires TLS`,
     }),
   );
   web.close();

@@ -145,7 +145,7 @@ describe("cachectl", () => {
     logger.flush();
     const history = JSON.stringify(driver.state.history);
     const log = readFileSync(join(node.data, "node.log"), "utf8");
-    expect(log).toContain("login refused");
+    expect(log).toContain("authentication failed");
     for (const text of [metrics.text, history, log]) {
       for (const secret of [key, value, token.slice(16, -1)]) expect(text).not.toContain(secret);
     }

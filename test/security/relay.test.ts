@@ -59,10 +59,12 @@ it("passes the token on, and the other node checks its roles", async () => {
 
 it("relays nothing without a token, and only to members", async () => {
   expect(await subscribe({}, "n2", "default")).toBe(status.UNAUTHENTICATED);
-  expect(await subscribe({ cert }, "n2", "default")).toMatch(/^not sent: .*only with a token/);
+  expect(await subscribe({ cert }, "n2", "default")).toMatch(/^not sent: .*requires a token/);
   const address = cluster.nodes[1]?.address ?? "";
   await eventually(async () => {
-    expect(await subscribe({ token }, address, "default")).toMatch(/^not sent: there is no node/);
+    expect(await subscribe({ token }, address, "default")).toMatch(
+      /^not sent: node \S+ is not a member/,
+    );
   });
 });
 
@@ -77,7 +79,7 @@ it("makes a certificate user's changes through each node, although nothing is re
     await client.admin.createNamespace(`through-${id}`, {});
     const other = cluster.nodes.find((one) => one.id !== id)?.advertised.address ?? "";
     await expect(client.admin.raftStatus(other)).rejects.toMatchObject({
-      message: expect.stringContaining("only with a token"),
+      message: expect.stringContaining("requires a token"),
       details: { kind: "unreachable" },
     });
   }

@@ -88,7 +88,7 @@ describe("a node refuses", () => {
     ["of the same kind", () => generateKeyPairSync("ec", { namedCurve: "P-256" })],
   ])("a key %s that is not the certificate's", async (_, make) => {
     const other = saved(make().privateKey.export({ type: "pkcs8", format: "pem" }) as string);
-    const text = `${other} is not the key of the certificate in ${pair.cert}`;
+    const text = `${other} does not match the certificate in ${pair.cert}`;
     expect(await refusal({ key: other })).toBe(text);
   });
 
@@ -96,15 +96,13 @@ describe("a node refuses", () => {
     const modern = saved(keyAs("pkcs8", "aes-256-cbc"));
     const older = saved(keyAs("sec1", "aes-128-cbc"));
     for (const path of [modern, older]) {
-      expect(await refusal({ key: path })).toContain(`${path} is encrypted; save it without`);
+      expect(await refusal({ key: path })).toContain(`${path} is encrypted; remove the passphrase`);
     }
   });
 
   it("files in each other's place", async () => {
-    expect(await refusal({ cert: pair.key })).toContain(
-      "no certificate in PEM form, but a private",
-    );
-    expect(await refusal({ key: pair.cert })).toContain("no private key in PEM form, but a cert");
+    expect(await refusal({ cert: pair.key })).toContain("no PEM certificate, only a private");
+    expect(await refusal({ key: pair.cert })).toContain("no PEM private key, only a cert");
   });
 
   it("a certificate of another authority", async () => {
@@ -138,7 +136,7 @@ describe("the importer", () => {
     expect(oldAddressOf({ url, cert: marked, key: pair.key }).tls?.cert).toBe(cert + ca);
     const locked = saved(keyAs("pkcs8", "aes-256-cbc"));
     expect(() => oldAddressOf({ url, cert: pair.cert, key: locked })).toThrow("is encrypted");
-    expect(() => oldAddressOf({ url, cert: pair.cert })).toThrow("cert and key belong together");
+    expect(() => oldAddressOf({ url, cert: pair.cert })).toThrow("must be given together");
   });
 });
 

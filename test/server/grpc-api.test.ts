@@ -199,21 +199,21 @@ describe("refusals", () => {
       "Get",
       { ...key("k"), max_staleness_ms: 5 },
       "INVALID_ARGUMENT",
-      /max_staleness_ms is for read_mode BOUNDED/,
+      /max_staleness_ms requires read_mode BOUNDED/,
     ],
     [
       "a session token without its mode",
       "Get",
       { ...key("k"), session_token: Buffer.from("t") },
       "INVALID_ARGUMENT",
-      /session_token is for read_mode SESSION/,
+      /session_token requires read_mode SESSION/,
     ],
     [
       "what is no session token",
       "Get",
       { ...key("k"), read_mode: "SESSION", session_token: Buffer.from("t") },
       "INVALID_ARGUMENT",
-      /not one that a reply gave/,
+      /session_token is malformed/,
     ],
   ];
   it.each(cases)(
@@ -265,7 +265,7 @@ describe("bad bytes", () => {
       [0x12, 0x80],
     ]) {
       const error = await raw("/cache.v1.CacheService/Get", Buffer.from(bytes));
-      expect(error?.details).toMatch(/^INVALID_ARGUMENT: the request does not decode/);
+      expect(error?.details).toMatch(/^INVALID_ARGUMENT: malformed request/);
     }
   });
 

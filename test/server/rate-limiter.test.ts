@@ -22,14 +22,14 @@ it("gives each client its own bound, and says when to come back", () => {
   expect(() => other?.take()).toThrow(expect.objectContaining({ details: { retryAfterMs: 1600 } }));
   time.now = 100;
   one?.take();
-  expect(() => one?.take()).toThrow("more requests than the node allows");
+  expect(() => one?.take()).toThrow("rate limit exceeded");
 });
 
 it("counts all clients of a user together, and unary callers by their address", () => {
   const { all } = bounds(undefined, 5);
   all.open("ada")?.take(3);
   all.caller("ipv4:1", "ada")?.take(2);
-  expect(() => all.open("ada")?.take()).toThrow("more requests");
+  expect(() => all.open("ada")?.take()).toThrow("rate limit exceeded");
   all.open("bob")?.take();
   expect(all.open(undefined)).toBeUndefined();
 });

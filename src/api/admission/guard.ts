@@ -125,7 +125,7 @@ export class Guard {
     const isKnown = id !== undefined && this.#proven.has(id);
     if (token !== undefined && !isKnown && this.#failed.isBlocked(address, clock.now())) {
       this.#options.metrics.count("holdfast_logins_refused_total", 1, { reason: "too-many" });
-      throw unauthenticated(`too many logins from ${address} have failed; wait ten seconds`);
+      throw unauthenticated(`too many failed logins from ${address}; wait ten seconds and retry`);
     }
     const shown: Shown | undefined =
       token !== undefined
@@ -133,7 +133,9 @@ export class Guard {
         : certificate && { kind: "certificate", of: certificate };
     // Missing credentials are no failed attempt: some protocols let callers sign in later.
     if (shown === undefined) {
-      throw unauthenticated("a token (HOLDFAST_TOKEN) or client certificate is needed");
+      throw unauthenticated(
+        "authentication required: provide a token (HOLDFAST_TOKEN) or a client certificate",
+      );
     }
     const caller = new Caller(this.#nameOf(shown), shown);
     const who = this.#check(caller);
@@ -224,17 +226,22 @@ export class Guard {
 
   #principalOf(caller: Caller, users: Users): Principal | CacheError {
     const { shown } = caller;
-    if (shown === undefined) return unauthenticated("a token or certificate is needed");
+    if (shown === undefined)
+      return unauthenticated("authentication required: provide a token or a client certificate");
     if (shown.kind === "token") return this.#ownerOf(caller, shown, users);
     const { of } = shown;
     if (of.kind === "node") return of;
     const user = userIn(users, of.name);
     if (user === undefined)
-      return unauthenticated(`the certificate names ${of.name}, who is no user`);
+      return unauthenticated(
+        `the client certificate names an unknown user, ${of.name}; create it with cachectl user`,
+      );
     if (of.issuedAt < user.certificatesSince) {
       const [issued, since] = [of.issuedAt, user.certificatesSince].map(timeText);
-      const times = `it was issued at ${issued}, and those before ${since} are refused`;
-      return unauthenticated(`this certificate of ${of.name} is revoked: ${times}`);
+      const times = `it was issued at ${issued}, before the revocation at ${since}`;
+      return unauthenticated(
+        `the client certificate of ${of.name} is revoked: ${times}; issue a new one`,
+      );
     }
     return principalOf(user);
   }
@@ -248,14 +255,16 @@ export class Guard {
     const user = id === undefined ? undefined : this.#byToken(users).get(id);
     const record = user?.tokens.find((one) => one.id === id);
     if (user === undefined || record === undefined || !isTokenOf(record, shown.token)) {
-      return unauthenticated("the token is wrong or revoked");
+      return unauthenticated("the token is invalid or revoked");
     }
     if (shown.user !== undefined && shown.user !== user.name) {
-      return unauthenticated("the token is wrong or revoked");
+      return unauthenticated("the token is invalid or revoked");
     }
     caller.expiresAt = record.expiresAt ?? Number.POSITIVE_INFINITY;
     if (this.#options.clock.wall() >= caller.expiresAt) {
-      return unauthenticated(`token ${record.id} of ${user.name} has expired`);
+      return unauthenticated(
+        `token ${record.id} of user ${user.name} has expired; create a new token`,
+      );
     }
     return principalOf(user);
   }
@@ -279,7 +288,7 @@ export class Guard {
     const { clock, logger, metrics } = this.#options;
     metrics.count("holdfast_logins_refused_total", 1, { reason });
     if (this.#failed.add(address, token && digestOf(token).toString("hex"), clock.now()))
-      logger.warn("login refused", { address, why: message });
+      logger.warn("authentication failed", { address, why: message });
     return unauthenticated(message);
   }
 }

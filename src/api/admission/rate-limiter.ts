@@ -33,8 +33,8 @@ export class RateLimiter {
     const waitMs = this.waitMs(now);
     if (waitMs > 0) {
       const details: RetryAfter = { retryAfterMs: Math.ceil(waitMs) };
-      const what = "this client or its user sends more requests than the node allows";
-      const text = `${what}; come back in ${details.retryAfterMs} ms`;
+      const what = "request rate limit exceeded for this client or its user";
+      const text = `${what}; retry in ${details.retryAfterMs} ms`;
       throw new CacheError("OVERLOADED", text, { details });
     }
     this.charge(now, requests);

@@ -89,7 +89,10 @@ const invalidations: Readonly<Record<string, AccessRule>> = {
     ...cluster("see"),
     hides: (response: Spaced, seen) => {
       if (seen.has(response.namespace)) return response;
-      throw new CacheError("NOT_FOUND", "no receipt of a namespace that this user may see");
+      throw new CacheError(
+        "NOT_FOUND",
+        "invalidation receipt not found in the namespaces that this user may see",
+      );
     },
   },
 };

@@ -39,7 +39,7 @@ export class ApiCalls {
   /** Answers a call whose message is `body`. */
   answer(request: IncomingMessage, response: ServerResponse, path: string, body: Buffer): void {
     const entry = this.#methods.get(path);
-    if (entry === undefined) throw new CacheError("UNIMPLEMENTED", `there is no method ${path}`);
+    if (entry === undefined) throw new CacheError("UNIMPLEMENTED", `unknown method ${path}`);
     const { method, handler } = entry;
     const call = callOf(request, response, path, method.requestDeserialize(body));
     handler(call, (error, message) => {

@@ -195,7 +195,7 @@ function of<Kind extends DataReply["kind"]>(
   reply: DataReply,
 ): Extract<DataReply, { kind: Kind }> {
   if (reply.kind === kind) return reply as Extract<DataReply, { kind: Kind }>;
-  throw new CacheError("INTERNAL", `a ${kind} was answered with a ${reply.kind}`);
+  throw new CacheError("INTERNAL", `unexpected ${reply.kind} response to a ${kind} request`);
 }
 
 function runBatch(
@@ -264,11 +264,11 @@ function incomplete(receipt: InvalidationReceipt): CacheError {
   const failed = parts.find((part) => part.missing.length === 0)?.error?.message;
   const reasons = [failed ?? [], missing.length > 0 ? `${names} did not confirm` : []].flat();
   const count = `${parts.length} of ${receipt.parts.length}`;
-  const text = `${count} shards did not confirm: ${reasons.join("; ")}`;
+  const text = `invalidation was not confirmed on ${count} shards: ${reasons.join("; ")}`;
   return new CacheError("INDETERMINATE", text, { details: { unreached: unreachedParts(receipt) } });
 }
 
 function tooMuch(): CacheError {
-  const text = `the batch's values exceed ${batchReplyBytesMax} bytes; ask for fewer at once`;
+  const text = `the batch response exceeds ${batchReplyBytesMax} bytes; request fewer keys`;
   return new CacheError("OVERLOADED", text);
 }

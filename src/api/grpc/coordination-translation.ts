@@ -33,7 +33,7 @@ export function coordinationResult(
   reply: Extract<DataReply, { kind: "step" }>,
 ): Extract<cache.v1.BatchResult.$Shape, { result?: "limit" | "lock" }> {
   if (!isCoordination(reply.result))
-    throw new CacheError("INTERNAL", "the step has another answer");
+    throw new CacheError("INTERNAL", "unexpected response to a lock or rate limit request");
   const answer = decodeAnswer(reply.result);
   const fence = fenced(reply.fence);
   if (answer.kind === "lock") {

@@ -34,7 +34,7 @@ const callers = new WeakMap<object, Caller>();
 /** The accepted caller of a call that passed {@link guarded}. */
 export function callerOf(call: object): Caller {
   const caller = callers.get(call);
-  assert(caller !== undefined, "a call reaches its handler through the guard");
+  assert(caller !== undefined, "a call reached its handler without an access check");
   return caller;
 }
 
@@ -49,7 +49,7 @@ export function provenNode({ shown }: Caller): NodeId | undefined {
  */
 export function admit(guard: AccessGuard, path: string, credentials: () => Credentials): Caller {
   const rule = accessRuleOf(path);
-  assert(rule !== undefined, () => `no rule says who may call ${path}`);
+  assert(rule !== undefined, () => `no access rule for method ${path}`);
   return admitBy(guard, rule, credentials, undefined);
 }
 
@@ -62,7 +62,7 @@ export function guarded(
   const entries = Object.entries(definition).flatMap(([name, method]) => {
     const { path, originalName = name, responseStream } = method;
     const rule = accessRuleOf(path);
-    assert(rule !== undefined, () => `no rule says who may call ${path}`);
+    assert(rule !== undefined, () => `no access rule for method ${path}`);
     const handler = handlers[name] ?? handlers[originalName];
     if (handler === undefined) return [];
     const bound = (handler as CallableFunction).bind(handlers) as typeof handler;

@@ -55,7 +55,8 @@ export class ImportStreams {
 
   /** Ends all streams. Their importers connect again elsewhere. */
   finish(): void {
-    for (const call of this.#calls.keys()) refuse(call, "SHUTTING_DOWN", "this node is stopping");
+    for (const call of this.#calls.keys())
+      refuse(call, "SHUTTING_DOWN", "this node is shutting down");
   }
 
   async #open(call: Call, opening: Opening): Promise<void> {
@@ -71,7 +72,9 @@ export class ImportStreams {
       this.#backend.gate.awaitSettled(opening, deadline, resolve);
     });
     if (!isSettled) {
-      const text = `this node lacks the settings of ${namespace}, or still runs earlier writes`;
+      const text =
+        "timed out waiting for this node to apply the settings of namespace " +
+        `${namespace} and finish earlier writes`;
       throw new CacheError("DEADLINE_EXCEEDED", text);
     }
     if (!this.#calls.has(call)) return;
@@ -82,13 +85,16 @@ export class ImportStreams {
     const visitor = { caller, namespace, isImporter, ...terms };
     call.write({});
     if (this.#backend.redis.open(wireOf(call), "import", visitor) === undefined) {
-      throw new CacheError("OVERLOADED", "this node has too many clients of Redis");
+      throw new CacheError(
+        "OVERLOADED",
+        "this node has reached its limit of Redis client connections",
+      );
     }
   }
 
   /** Ends the streams of earlier importers. @throws {CacheError} CONFLICT if it is one itself */
   #fence({ namespace, term }: Opening): void {
-    const text = `another importer has taken namespace ${namespace} over`;
+    const text = `another importer has taken over namespace ${namespace}`;
     for (const [call, other] of this.#calls) {
       if (other.namespace !== namespace || other.term === 0 || term === 0) continue;
       if (other.term > term) throw new CacheError("CONFLICT", text);

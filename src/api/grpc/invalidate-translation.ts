@@ -24,7 +24,8 @@ const unreachedMax = 64;
 export function invalidation(message: cache.v1.InvalidateRequest, deadline: Instant): Invalidation {
   const { keys, tags } = message;
   const soft = message.mode === Mode.SOFT;
-  if (!soft && message.mode !== Mode.HARD) throw refusal(`mode ${message.mode} is unknown`);
+  if (!soft && message.mode !== Mode.HARD)
+    throw refusal(`unknown mode ${message.mode}; use HARD or SOFT`);
   demand(countProblem("keys", keys.length, limits.invalidateTargetsMax));
   return {
     namespace: namespaceName(message.namespace),
@@ -50,7 +51,7 @@ function wait(wanted: cache.v1.InvalidateRequest.Wait): Invalidation["wait"] {
     case Wait.ALL:
       return "ALL";
     default:
-      throw refusal(`wait ${wanted} is unknown`);
+      throw refusal(`unknown wait ${wanted}; use PRIMARY, IN_SYNC, REGION or ALL`);
   }
 }
 
@@ -89,10 +90,11 @@ export function traceHandler(context: CallContext, receipts: Pick<Receipts, "tra
     ({ id }, deadline, reply) => {
       receipts.trace(id, deadline, (trace) => {
         if (trace === "silent") {
-          const text = `the node with receipt ${JSON.stringify(id)} does not answer`;
+          const text = `the node that holds receipt ${JSON.stringify(id)} did not respond`;
           reply.fail(refusal(text, "DEADLINE_EXCEEDED"));
         } else if (trace !== undefined) reply.ok(traceResponse(trace));
-        else reply.fail(refusal(`no receipt ${JSON.stringify(id)} is known`, "NOT_FOUND"));
+        else
+          reply.fail(refusal(`invalidation receipt ${JSON.stringify(id)} not found`, "NOT_FOUND"));
       });
     },
   );

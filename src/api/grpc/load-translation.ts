@@ -43,10 +43,11 @@ export function isLoad(message: LoadMessage): boolean {
 export function loadRequest(message: LoadMessage): LoadRequest {
   const { readMode, leaseMs, waitMs, acceptStale } = message;
   if (readMode !== ReadMode.READ_MODE_UNSPECIFIED && readMode !== ReadMode.LINEARIZABLE) {
-    throw refusal("lease, wait_ms and accept_stale are for linearizable reads");
+    throw refusal("lease, wait_ms and accept_stale require read_mode LINEARIZABLE");
   }
   const lease = leaseMode(message.lease);
-  if (lease === "none" && waitMs !== 0) throw refusal("wait_ms is for reads with a lease mode");
+  if (lease === "none" && waitMs !== 0)
+    throw refusal("wait_ms requires lease IF_MISS or IF_MISS_OR_STALE");
   return {
     kind: "load",
     namespace: namespaceName(message.namespace),
@@ -98,7 +99,9 @@ function stampOf(token: Uint8Array): number {
     return stamp;
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
-    throw refusal(`token has ${token.length} bytes and is not the token of a lease`);
+    throw refusal(
+      `token (${token.length} bytes) is not a valid lease token; pass the one that Get returned`,
+    );
   }
 }
 
@@ -106,7 +109,7 @@ function loadedOf({ value, notFound, failed, unused }: cache.v1.FillRequest): Lo
   if (value) return { kind: "value", value: valueField(value) };
   if (notFound) return { kind: "not-found" };
   if (failed) return { kind: "failed", isUnused: unused };
-  throw refusal("a Fill says what was loaded: value, not_found or failed");
+  throw refusal("Fill requires one of value, not_found or failed");
 }
 
 function leaseMode(mode: cache.v1.GetRequest.LeaseMode): LoadRequest["lease"] {
@@ -118,6 +121,6 @@ function leaseMode(mode: cache.v1.GetRequest.LeaseMode): LoadRequest["lease"] {
     case LeaseMode.IF_MISS_OR_STALE:
       return "if-miss-or-stale";
     default:
-      throw refusal(`lease ${mode} is unknown`);
+      throw refusal(`unknown lease ${mode}; use NONE, IF_MISS or IF_MISS_OR_STALE`);
   }
 }

@@ -106,18 +106,18 @@ export class NodeRelay {
     if (wanted === undefined || (call as UnaryCall).request instanceof MalformedRequest) return;
     const node = String(wanted) as NodeId;
     if (cluster !== undefined && (node !== self || cluster !== clusterId())) {
-      throw new Error(`the address of ${node} leads to another node`);
+      throw new Error(`the address of ${node} belongs to a different node or cluster`);
     }
     if (node === self) return undefined;
     const address = addressOf(node);
-    if (address === undefined) throw new Error(`there is no node ${node}`);
+    if (address === undefined) throw new Error(`node ${node} is not a member of this cluster`);
     // The other node would see this node's certificate, and grant its permissions.
     if (callerOf(call).shown?.kind === "certificate") {
-      const text = `calls for ${node} are relayed only with a token, not with a client certificate`;
+      const text = `relaying calls to ${node} requires a token, not a client certificate`;
       throw new Error(text);
     }
     if (this.#calls.size >= relayedMax) {
-      throw new Error(`this node relays ${relayedMax} calls already`);
+      throw new Error(`this node has reached its limit of ${relayedMax} relayed calls`);
     }
     const headers = new Metadata();
     headers.set(relayHeader, node);

@@ -203,5 +203,5 @@ function endOf({ item, notFound, failure, inspection, flushed }: cache.v1.TaskRe
 }
 
 function malformed(): CacheError {
-  return new CacheError("INTERNAL", "a worker answered something else than it was asked");
+  return new CacheError("INTERNAL", "unexpected response type from the origin worker");
 }

@@ -96,6 +96,6 @@ export function batchResult(
     case "scan":
     case "behind":
     case "refused":
-      throw new TypeError(`a batch has no ${reply.kind}`);
+      throw new TypeError(`unexpected ${reply.kind} response in a batch`);
   }
 }

@@ -22,7 +22,7 @@ export function refusal(text: string, code: ErrorCode = "INVALID_ARGUMENT"): Cac
 
 /** @throws {CacheError} UNIMPLEMENTED naming the field */
 export function notYet(field: string): never {
-  throw refusal(`${field} is not served by this version`, "UNIMPLEMENTED");
+  throw refusal(`${field} is not supported by this version`, "UNIMPLEMENTED");
 }
 
 /** @throws {CacheError} INVALID_ARGUMENT when the value is outside [low, high] */
@@ -107,6 +107,6 @@ export const writeConcerns = [undefined, "async", "coherent", "insync"] as const
 
 /** @throws {CacheError} INVALID_ARGUMENT on an unknown number */
 export function writeConcernOf(concern: cache.v1.WriteConcern): WriteConcern | undefined {
-  if (!(concern in writeConcerns)) throw refusal(`write_concern ${concern} is unknown`);
+  if (!(concern in writeConcerns)) throw refusal(`unknown write_concern ${concern}`);
   return writeConcerns[concern];
 }

@@ -44,10 +44,10 @@ export function getRequest(message: cache.v1.GetRequest): GetRequest | LoadReque
     inRange("max_staleness_ms", ms, 1, limits.ttlMsMax),
   );
   if (maxStalenessMs !== undefined && mode !== "bounded") {
-    throw refusal("max_staleness_ms is for read_mode BOUNDED");
+    throw refusal("max_staleness_ms requires read_mode BOUNDED");
   }
   if (message.sessionToken.length > 0 && mode !== "session") {
-    throw refusal("session_token is for read_mode SESSION");
+    throw refusal("session_token requires read_mode SESSION");
   }
   const namespace = namespaceName(message.namespace);
   const key = keyField(message.key);
@@ -125,7 +125,9 @@ export function batchItem(item: AnyOperation): RoutedRequest {
   if (item.fill) return { request: fillRequest(item.fill), epoch: item.fill.epoch };
   if (item.limit) return { request: limitRequest(item.limit), epoch: item.limit.epoch };
   if (item.lock) return { request: lockRequest(item.lock), epoch: item.lock.epoch };
-  throw refusal("the item names no operation, such as get, set, delete, touch, increment or fill");
+  throw refusal(
+    "the batch item has no operation; set one such as get, set, delete, touch, increment or fill",
+  );
 }
 
 function readMode(mode: cache.v1.ReadMode): ReadMode | undefined {
@@ -141,7 +143,7 @@ function readMode(mode: cache.v1.ReadMode): ReadMode | undefined {
     case v1.ReadMode.BOUNDED:
       return "bounded";
     default:
-      throw refusal(`read_mode ${mode} is unknown`);
+      throw refusal(`unknown read_mode ${mode}; use LINEARIZABLE, SESSION, BOUNDED or ANY`);
   }
 }
 

@@ -21,7 +21,7 @@ export function tokenOf(bytes: Uint8Array): SessionToken {
     return SessionToken.read(bytes);
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
-    throw refusal("session_token is not one that a reply gave");
+    throw refusal("session_token is malformed; pass the token from an earlier response unchanged");
   }
 }
 

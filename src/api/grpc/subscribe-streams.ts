@@ -131,7 +131,7 @@ function decoded(frame: Buffer): cache.v1.SubscribeRequest {
     return SubscribeRequest.decode(frame);
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
-    throw refusal(`the request does not decode: ${reason}`);
+    throw refusal(`malformed request: ${reason}`);
   }
 }
 

@@ -51,7 +51,10 @@ export function topologyHandlers(
     ),
     watchTopology: serverStream(context, (call: WatchCall) => {
       if (watchers.size >= watchersMax) {
-        throw new CacheError("OVERLOADED", `${watchersMax} clients watch this node already`);
+        throw new CacheError(
+          "OVERLOADED",
+          `this node has reached its limit of ${watchersMax} topology watchers; use another node`,
+        );
       }
       const caller = callerOf(call);
       const watcher = new Watcher(call, {

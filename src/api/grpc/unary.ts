@@ -133,7 +133,7 @@ export function tolerant<Definition extends ServiceDefinition<UntypedServiceImpl
 }
 
 function malformed(request: MalformedRequest): CacheError {
-  return new CacheError("INVALID_ARGUMENT", `the request does not decode: ${request.reason}`);
+  return new CacheError("INVALID_ARGUMENT", `malformed request: ${request.reason}`);
 }
 
 /** When a call must be answered on this node's clock: shortly before the caller's deadline. */
@@ -162,7 +162,7 @@ export function reported(context: CallContext, path: string, error: unknown): Ca
     });
   } else if (!(error instanceof CacheError)) {
     const reason = error instanceof Error ? (error.stack ?? error.message) : String(error);
-    context.logger.error("a handler failed", { path, reason });
+    context.logger.error("gRPC handler failed", { path, reason });
   }
   return asCacheError(error);
 }

@@ -24,7 +24,7 @@ const pieceLength = 256 * 1024;
 /** Milliseconds after which a silent stream shows that it is there: proxies end it otherwise. */
 const signMs = 15_000;
 const noHeaders = {};
-const cutShort = '{"error":"ERR the node has ended the request"}';
+const cutShort = '{"error":"ERR the node closed the request before responding"}';
 
 /** The status for an error of the Redis door, by its first word. */
 const statusOf: Readonly<Record<string, number>> = {

@@ -53,7 +53,8 @@ export function readUrl(url: string): Url {
 /** Bytes may be written as `%` and two digits, and need not be UTF-8. */
 function unescaped(part: string): Uint8Array {
   if (!part.includes("%")) return Buffer.from(part, "latin1");
-  if (/%(?![0-9a-f]{2})/i.test(part)) throw new RequestError("ERR the address is malformed at a %");
+  if (/%(?![0-9a-f]{2})/i.test(part))
+    throw new RequestError("ERR invalid percent-encoding in the URL");
   const text = part.replace(/%(..)/g, (_all, digits: string) =>
     String.fromCharCode(Number.parseInt(digits, 16)),
   );
@@ -76,12 +77,16 @@ export function readCommands(
   if (body !== undefined && (first === undefined || isList)) {
     const given = jsonOf(body);
     if (!isList) return { form: "one", commands: [commandOf(given)], database };
-    if (!Array.isArray(given)) throw new RequestError("ERR send a list of commands");
+    if (!Array.isArray(given))
+      throw new RequestError("ERR the body must be a JSON array of commands");
     const commands = given.map(commandOf);
     if (name === "multi-exec") for (const one of commands) demandPlain(one);
     return { form: name, commands, database };
   }
-  if (first === undefined) throw new RequestError("ERR send a command");
+  if (first === undefined)
+    throw new RequestError(
+      "ERR missing command; send it in the URL path or as a JSON array in the body",
+    );
   if (wantsStream && streams.has(name)) return { form: "stream", commands: [path], database };
   const value = body !== undefined && body.length > 0 ? [body] : [];
   return { form: "one", commands: [[...path, ...value, ...query]], database };
@@ -98,7 +103,7 @@ export function selectsIn(commands: readonly (readonly Word[])[]): string[] {
 function demandPlain([first = ""]: readonly Word[]): void {
   const name = nameOf(first);
   if (!transactional.has(name)) return;
-  throw new RequestError(`ERR ${name.toUpperCase()} has no place in a transaction`);
+  throw new RequestError(`ERR ${name.toUpperCase()} is not allowed inside a transaction`);
 }
 
 function nameOf(word: Word): string {
@@ -109,19 +114,23 @@ function jsonOf(body: Buffer): unknown {
   try {
     return JSON.parse(withNumbersAsText(body.toString("utf8")));
   } catch {
-    throw new RequestError(`ERR the body is no JSON, such as ["GET", "key"]`);
+    throw new RequestError(
+      'ERR the body is not valid JSON; expected an array such as ["GET", "key"]',
+    );
   }
 }
 
 function commandOf(given: unknown): readonly Word[] {
   if (!Array.isArray(given) || given.length === 0) {
-    throw new RequestError(`ERR a command is a list of words, such as ["GET", "key"]`);
+    throw new RequestError('ERR a command must be a non-empty JSON array, such as ["GET", "key"]');
   }
   return given.map((word: unknown) => {
     if (typeof word === "string") return word;
     if (typeof word === "boolean") return String(word);
-    const what = word === null ? "null" : "a list or object";
-    throw new RequestError(`ERR ${what} is no word of a command; send text or a number`);
+    const what = word === null ? "null" : "an array or object";
+    throw new RequestError(
+      `ERR ${what} is not a valid command argument; send a string or a number`,
+    );
   });
 }
 

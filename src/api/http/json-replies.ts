@@ -58,7 +58,7 @@ export class JsonReplies {
         text === "OK" || !this.#isBase64 ? text : Buffer.from(text).toString("base64"),
       );
     }
-    if (kind !== dollar) throw new Error(`no reply begins with ${kind}`);
+    if (kind !== dollar) throw new Error(`unexpected RESP type byte ${kind}`);
     const length = this.#length();
     if (length < 0) return "null";
     const start = this.at;

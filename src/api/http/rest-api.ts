@@ -117,8 +117,8 @@ export class RestApi {
       headers.authorization !== undefined ||
       /^application\/json\b/i.test(headers["content-type"] ?? "");
     if (isMeant) return caller;
-    const how = "any word will do where the cluster has no users";
-    throw new CacheError("UNAUTHENTICATED", `send "Authorization: Bearer TOKEN"; ${how}`);
+    const how = "any token is accepted if the cluster has no users";
+    throw new CacheError("UNAUTHENTICATED", `missing header "Authorization: Bearer TOKEN"; ${how}`);
   }
 
   /** @throws {RequestError} when it is too long */
@@ -131,7 +131,9 @@ export class RestApi {
       for await (const part of request as AsyncIterable<Buffer>) {
         length += part.length;
         if (length > bodyBytesMax) {
-          throw new RequestError(`ERR a request has at most ${limits.respRequestBytesMax} bytes`);
+          throw new RequestError(
+            `ERR the request exceeds the limit of ${limits.respRequestBytesMax} bytes`,
+          );
         }
         parts.push(part);
         memory.note(holder, length);
@@ -201,9 +203,12 @@ export class RestApi {
 function isRawWanted({ headers }: IncomingMessage, form: Asked["form"]): boolean {
   const format = headers["upstash-response-format"] ?? "json";
   if (format === "json" || form === "multi-exec" || form === "stream") return false;
-  if (format !== "resp2") throw new RequestError("ERR Upstash-Response-Format is json or resp2");
+  if (format !== "resp2")
+    throw new RequestError("ERR Upstash-Response-Format must be json or resp2");
   if (headers["upstash-encoding"] !== "base64") return true;
-  throw new RequestError("ERR Upstash-Encoding does not go with Upstash-Response-Format: resp2");
+  throw new RequestError(
+    "ERR Upstash-Encoding cannot be combined with Upstash-Response-Format: resp2",
+  );
 }
 
 function refuseCaller(response: ServerResponse, error: CacheError): void {

@@ -74,7 +74,7 @@ export const pages: Readonly<Record<string, Page>> = {
     permission: { scope: "node", action: "see" },
     answer: async (response, { metrics, metricsType, isOutside }, seen, query) => {
       if (isOutside?.() === true && !query.has("always")) {
-        response.writeHead(503, "Outside of its cluster (see /readyz, or /metrics?always)");
+        response.writeHead(503, "Node is not in its cluster (see /readyz, or /metrics?always)");
         response.end();
         return;
       }
@@ -178,7 +178,7 @@ async function respond(
   }
   const page = isPage ? pages[path] : undefined;
   if (page === undefined) {
-    answer(response, 404, "known are /, /livez, /readyz and /metrics\n");
+    answer(response, 404, "not found; available paths are /, /livez, /readyz and /metrics\n");
     return;
   }
   let seen: NamespaceView | undefined;

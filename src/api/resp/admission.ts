@@ -41,7 +41,7 @@ export function refusalOf(
   }
   if (client.isBrief === true && changesReplies(command, words)) {
     const shown = command.name.toUpperCase();
-    return `ERR ${shown} needs a connection of Redis' protocol: over HTTP each request has its own`;
+    return `ERR ${shown} is not available over HTTP: it needs a persistent Redis connection`;
   }
   const isFine = isClientCommand(command) && command.isForSubscribers === true;
   if (isFine || client.version === 3 || !client.isSubscriber) return undefined;
@@ -77,6 +77,6 @@ export function failureReply(error: unknown, command: string, logger: Logger): R
   if (error instanceof CommandError) return errorReply(error.message);
   if (error instanceof CacheError) return errorOf(error);
   const reason = error instanceof Error ? (error.stack ?? error.message) : String(error);
-  logger.error("a command of the Redis door has failed", { command, reason });
-  return errorReply("ERR internal error; the log of the node has the details");
+  logger.error("Redis command failed with an internal error", { command, reason });
+  return errorReply("ERR internal error; see the node's log for details");
 }

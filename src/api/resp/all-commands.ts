@@ -37,9 +37,9 @@ export const unserved: readonly (readonly [advice: string, commands: string])[] 
     `bgrewriteaof bgsave failover lastsave psync replicaof replconf save shutdown slaveof sync
      waitaof dump restore migrate move swapdb`,
   ],
-  ["users and their roles are those of the cluster; see cachectl user", "acl"],
+  ["manage users and roles with cachectl user", "acl"],
   [
-    "ask the node's metrics instead; see docs/operations/monitoring.md",
+    "use the node's metrics instead; see docs/operations/monitoring.md",
     "debug latency monitor lolwut object-help",
   ],
   ["use EVAL instead", "fcall fcall_ro"],
@@ -53,7 +53,7 @@ const advice = new Map(
 export function unknownCommand(name: string, args: readonly string[]): string {
   const instead = advice.get(name.toLowerCase());
   if (instead !== undefined) {
-    return `ERR ${name.toUpperCase()} is not served by Holdfast: ${instead}`;
+    return `ERR ${name.toUpperCase()} is not supported by Holdfast: ${instead}`;
   }
   const shown = args.slice(0, 20).map((arg) => `'${arg.slice(0, 128)}' `);
   return `ERR unknown command '${name.slice(0, 128)}', with args beginning with: ${shown.join("")}`;
@@ -65,5 +65,5 @@ export function refusedInScripts(name: string): string {
   if (served.has(name)) return refusal;
   const instead = advice.get(name);
   if (instead === undefined) return unknownInScript;
-  return `${refusal}, and not served by Holdfast: ${instead}`;
+  return `${refusal}, and is not supported by Holdfast: ${instead}`;
 }

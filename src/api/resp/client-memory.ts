@@ -52,6 +52,8 @@ export class ClientMemory {
     this.#bytes -= heldBytes;
     largest.heldBytes = 0;
     this.#holders.delete(largest);
-    largest.cut(`clients hold too much memory together, and it held the most: ${heldBytes} bytes`);
+    largest.cut(
+      `total client buffer limit exceeded; this client used the most (${heldBytes} bytes)`,
+    );
   }
 }

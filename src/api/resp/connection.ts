@@ -233,7 +233,7 @@ export class Connection implements Client, Holder {
     else this.#due.insert(message, this.#answering);
     const unread = this.#socket.writableLength + this.#due.bytes;
     if (unread > limits.respUnreadBytesMax) {
-      this.cut(`it has left ${unread} bytes unread of what it follows`);
+      this.cut(`subscriber output buffer limit exceeded (${unread} bytes unread)`);
     } else this.#wake();
   }
 
@@ -264,7 +264,7 @@ export class Connection implements Client, Holder {
 
   cut(reason: string): void {
     const { address, door } = this;
-    this.#options.logger.warn("a client of the Redis door was cut off", { address, door, reason });
+    this.#options.logger.warn("disconnected a Redis client", { address, door, reason });
     this.destroy();
   }
 
@@ -463,7 +463,7 @@ export class Connection implements Client, Holder {
     if (isTooMuch) {
       transaction.queued.length = 0;
       transaction.failed = true;
-      return errorReply("ERR the transaction is too long, and will be discarded");
+      return errorReply("ERR the transaction exceeds the size limit and will be discarded");
     }
     const rejection = admitToTransaction(this, transaction, command, words);
     if (rejection !== undefined) return rejection;

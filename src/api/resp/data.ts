@@ -195,7 +195,11 @@ export class Data {
       client.isImporter && this.options.imports.phaseOf(client.namespace) !== "following";
     // Its copy would replace what clients have written since the switch.
     if (isLate && !how.isRead) {
-      return Promise.resolve(errorReply("TRYAGAIN the namespace does not follow an old server"));
+      return Promise.resolve(
+        errorReply(
+          "TRYAGAIN import write rejected: the namespace is not following a source server",
+        ),
+      );
     }
     return this.#stepHere(client, key, how);
   }
@@ -274,7 +278,7 @@ export class Data {
     if (answer instanceof CacheError || answer.kind !== "step") {
       answered?.();
       if (answer instanceof CacheError) return errorOf(answer);
-      return errorReply("ERR unexpected answer");
+      return errorReply("ERR unexpected response from the shard");
     }
     const { isAborted, replies, isChanged, seen, elsewhere, messages, events } = decodeResult(
       answer.result,
@@ -422,7 +426,7 @@ export class Data {
 /** The rejection of a step of so many bytes; undefined = it may be sent. */
 export function tooLongForStep(bytes: number): Rejection | undefined {
   if (bytes <= callBytesMax) return undefined;
-  const text = `a request on one slot has at most ${callBytesMax} bytes`;
+  const text = `the request exceeds the limit of ${callBytesMax} bytes for one slot`;
   return errorOf(new CacheError("ITEM_TOO_LARGE", text));
 }
 

@@ -106,7 +106,7 @@ export class Keyspace {
       for (const key of part.keys) bytes += key.length;
       keys.push(...part.keys);
       if (bytes > limits.respRequestBytesMax) {
-        return new CacheError("INVALID_ARGUMENT", "the keys are too many for one reply: use SCAN");
+        return new CacheError("INVALID_ARGUMENT", "too many keys for one reply; use SCAN");
       }
       cursor = part.cursor;
       // Pages that this node answers by itself come at once: others have their turn in between.

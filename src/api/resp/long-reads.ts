@@ -72,7 +72,7 @@ async function rest(
     bytes += part.reply.length;
     if (bytes > bytesMax) {
       return errorReply(
-        `ERR the reply has more than ${bytesMax} bytes: read the collection in parts`,
+        `ERR the reply exceeds ${bytesMax} bytes; read the collection in smaller ranges`,
       );
     }
     from += part.count;

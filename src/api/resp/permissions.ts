@@ -84,7 +84,8 @@ export function denialOf(
   words: Args,
 ): ErrorReply | undefined {
   const permission = permissionOf(command, words);
-  if (permission === undefined) return errorReply(`NOPERM ${command.name} has no permission`);
+  if (permission === undefined)
+    return errorReply(`NOPERM no permission is defined for ${command.name}`);
   const { scope, action, databases: which } = permission;
   const { databases, settings } = client.services;
   if (action === "none") return undefined;

@@ -34,7 +34,8 @@ export async function relayStep(
     gate.relay(questionOf(step), step, resolve);
   });
   if (answer === undefined || answer instanceof CacheError) return answer;
-  if (answer.kind !== "replies") return new CacheError("INTERNAL", "unexpected answer");
+  if (answer.kind !== "replies")
+    return new CacheError("INTERNAL", "unexpected response from the importer");
   const [reply] = answer.replies;
   const isNull = reply?.[0] === 0x5f || reply?.[1] === 0x2d;
   if (step.waitMs !== undefined && isNull) await delay(Math.min(pollMs, step.waitMs));

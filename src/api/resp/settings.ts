@@ -9,18 +9,20 @@ import type { ErrorReply } from "../../resp/reply.js";
 import { errorOf } from "./data.js";
 import type { Databases } from "./databases.js";
 
-const inNamespaces = "budgets and policies are those of namespaces: see cachectl namespace set";
-const inNodes = "the disks and ports are the node's own work: see docs/operations/monitoring.md";
+const inNamespaces =
+  "memory limits and eviction policies are per namespace; see cachectl namespace set";
+const inNodes =
+  "persistence and network settings are managed by the node; see docs/operations/monitoring.md";
 
 /** Settings that have one value here, and what to do instead of changing them. */
 const fixed: Readonly<Record<string, readonly [value: string, instead: string]>> = {
   save: ["", inNodes],
   appendonly: ["no", inNodes],
-  databases: ["16", "any namespace is a database by its setting redis_db"],
+  databases: ["16", "set redis_db on a namespace to make it a database"],
   maxmemory: ["0", inNamespaces],
   "maxmemory-policy": ["allkeys-lfu", inNamespaces],
   "proto-max-bulk-len": ["8388608", inNodes],
-  requirepass: ["", "users sign in with tokens: see cachectl user"],
+  requirepass: ["", "users authenticate with tokens; see cachectl user"],
   timeout: ["0", inNodes],
 };
 

@@ -35,10 +35,11 @@ type Failure = ErrorReply & Partial<Rejection>;
 /** The reply of EXEC when a watched key has changed. */
 const watchFailed: Reply = { kind: "no-list" };
 const watchFailedLate = errorReply(
-  "ERR a watched key has changed after earlier commands of the transaction had run",
+  "ERR a watched key changed after earlier commands of the transaction had already run",
 );
 const watchedApart =
-  "CROSSSLOT Watched keys and the transaction's must be in one slot; give them a common {tag}";
+  "CROSSSLOT Watched keys and the transaction's keys must be in one " +
+  "slot; give them a common {tag}";
 
 /** Scripts that share one step. More would hold their node for too long. */
 const scriptsTogetherMax = 256;

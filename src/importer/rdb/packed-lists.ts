@@ -33,7 +33,7 @@ function listpackEntry(bytes: Buffer, at: number): readonly [entry: Buffer, size
   if (first < 0xf0) return text(2, bytes.readUInt16BE(at) & 0xfff);
   if (first === 0xf0) return text(5, bytes.readUInt32LE(at + 1));
   const width = [2, 3, 4, 8][first - 0xf1];
-  if (width === undefined) throw new RangeError("no such encoding");
+  if (width === undefined) throw new RangeError("unknown encoding");
   return [integer(bytes, at + 1, width), 1 + width];
 }
 
@@ -57,7 +57,7 @@ export function ziplist(bytes: Buffer): Buffer[] {
       else if (first < 0xc0) text(5, bytes.readUInt32BE(at + 1));
       else {
         const width = ziplistWidths[first] ?? 0;
-        if (width === 0 && (first < 0xf1 || first > 0xfd)) throw new RangeError("no such encoding");
+        if (width === 0 && (first < 0xf1 || first > 0xfd)) throw new RangeError("unknown encoding");
         entries.push(width === 0 ? digits(first - 0xf1) : integer(bytes, at + 1, width));
         at += 1 + width;
       }
@@ -68,7 +68,7 @@ export function ziplist(bytes: Buffer): Buffer[] {
 
 /** A small set of whole numbers. */
 export function intset(bytes: Buffer): Buffer[] {
-  return checked("set of numbers", () => {
+  return checked("intset", () => {
     const [width, count] = [bytes.readUInt32LE(0), bytes.readUInt32LE(4)];
     const isWhole = [2, 4, 8].includes(width) && 8 + width * count === bytes.length;
     if (!isWhole) throw new RangeError("wrong size");
@@ -80,13 +80,13 @@ function checked(form: string, read: () => Buffer[]): Buffer[] {
   try {
     return read();
   } catch (error) {
-    if (error instanceof RangeError) throw new DamagedFile(`a ${form} is malformed`);
+    if (error instanceof RangeError) throw new DamagedFile(`malformed ${form}`);
     throw error;
   }
 }
 
 function slice(bytes: Buffer, start: number, length: number): Buffer {
-  if (start + length > bytes.length) throw new RangeError("beyond the end");
+  if (start + length > bytes.length) throw new RangeError("entry extends past the end");
   return bytes.subarray(start, start + length);
 }
 

@@ -15,7 +15,7 @@ export type RdbKey = KeyContent & {
 
 const opcodes = { expiresMs: 252, expiresSeconds: 253, database: 254, end: 255 } as const;
 const checksumSince = 5;
-const otherWay = "load it into the server that wrote it, and import that";
+const otherWay = "load it into the server that wrote it, then import from that server";
 
 /** What says nothing about the keys, by its opcode. */
 const skips: Readonly<Record<number, (input: RdbInput) => unknown>> = {
@@ -56,10 +56,7 @@ export class RdbFile implements Disposable {
     } catch (error) {
       const suffix = (input?.offset ?? 0) > headBytes ? ` at byte ${input?.offset}` : "";
       input?.[Symbol.dispose]();
-      throw new CacheError(
-        "INVALID_ARGUMENT",
-        `${path} cannot be read${suffix}: ${messageOf(error)}`,
-      );
+      throw new CacheError("INVALID_ARGUMENT", `cannot read ${path}${suffix}: ${messageOf(error)}`);
     }
   }
 
@@ -80,10 +77,12 @@ function headOf(input: RdbInput): { readonly maker: Maker; readonly version: num
   const [, redis, valkey] = /^(?:REDIS(\d{4})|VALKEY(\d{3}))$/.exec(head) ?? [];
   if (redis !== undefined) return { maker: "Redis", version: Number(redis) };
   if (valkey !== undefined) return { maker: "Valkey", version: Number(valkey) };
-  if (head === "") throw new DamagedFile("it is empty");
-  if (head.startsWith("\x1f\x8b")) throw new DamagedFile("it is compressed: run gunzip first");
-  if (/^\*\d+\r\n/.test(head)) throw new DamagedFile(`it is an append-only file: ${otherWay}`);
-  throw new DamagedFile("it is no RDB file, which begins with REDIS or VALKEY");
+  if (head === "") throw new DamagedFile("the file is empty");
+  if (head.startsWith("\x1f\x8b"))
+    throw new DamagedFile("the file is compressed; run gunzip first");
+  if (/^\*\d+\r\n/.test(head))
+    throw new DamagedFile(`this is an append-only file (AOF); ${otherWay}`);
+  throw new DamagedFile("not an RDB file: it does not begin with REDIS or VALKEY");
 }
 
 /** Returns the version of the format. */
@@ -99,9 +98,9 @@ function* keysIn(input: RdbInput): Generator<RdbKey, number> {
     else {
       const reader = valueReaderOf(type, maker);
       if (reader === undefined) {
-        const what = `type ${type} of ${maker}'s format ${version} is unknown`;
-        const whose = type < 0x80 ? `the key ${shownKey(input.string())} of ` : "";
-        throw new DamagedFile(`${whose}${what}. If the file is not damaged, ${otherWay}`);
+        const what = `unknown type ${type} in ${maker} RDB version ${version}`;
+        const whose = type < 0x80 ? `key ${shownKey(input.string())} has ` : "";
+        throw new DamagedFile(`${whose}${what}. If the file is not corrupt, ${otherWay}`);
       }
       const key = input.string();
       const parts = reader(input)[Symbol.iterator]();
@@ -128,10 +127,12 @@ function demandChecksum(input: RdbInput): void {
   const written = input.bytes(8).readBigUInt64LE();
   // A server with `rdbchecksum no` writes none.
   if (written !== 0n && written !== input.checksum(end)) {
-    throw new DamagedFile("its checksum does not fit its content");
+    throw new DamagedFile("checksum mismatch; the file is corrupt");
   }
   // Its keys may have been changed or deleted by what follows.
   if (input.offset < input.size && input.bytes(1).toString() === "*") {
-    throw new DamagedFile(`commands of an append-only file follow: ${otherWay}`);
+    throw new DamagedFile(
+      `the RDB data is followed by append-only file (AOF) commands; ${otherWay}`,
+    );
   }
 }

@@ -29,7 +29,7 @@ export class RdbInput implements Disposable {
     this.size = facts.size;
     if (facts.isFile()) return;
     closeSync(this.#file);
-    throw new DamagedFile("it is no regular file");
+    throw new DamagedFile("not a regular file");
   }
 
   get offset(): number {
@@ -40,8 +40,9 @@ export class RdbInput implements Disposable {
   bytes(count: number): Buffer {
     if (this.#at + count > this.#buffer.length) {
       const left = this.size - this.offset;
-      if (count > left) throw new DamagedFile("it ends too early: was it copied whole?");
-      if (count > stringBytesMax) throw new DamagedFile("a string has more than 1 GiB");
+      if (count > left)
+        throw new DamagedFile("unexpected end of file; check that it was copied completely");
+      if (count > stringBytesMax) throw new DamagedFile("a string exceeds 1 GiB");
       this.#start = this.offset;
       this.#at = 0;
       this.#buffer = this.#read(this.#start, Math.min(left, Math.max(count, bufferBytes)));
@@ -113,14 +114,14 @@ export class RdbInput implements Disposable {
     if (first < 0x80) return ((first & 0x3f) << 8) | this.byte();
     if (first === 0x80) return this.bytes(4).readUInt32BE();
     if (first === 0x81) return this.bytes(8).readBigUInt64BE();
-    throw new DamagedFile("a length is malformed");
+    throw new DamagedFile("malformed length");
   }
 
   #read(offset: number, count: number): Buffer<ArrayBuffer> {
     const bytes = Buffer.allocUnsafe(count);
     for (let filled = 0; filled < count; ) {
       const read = readSync(this.#file, bytes, filled, count - filled, offset + filled);
-      if (read === 0) throw new DamagedFile("it has become shorter while it was read");
+      if (read === 0) throw new DamagedFile("the file was truncated while it was being read");
       filled += read;
     }
     return bytes;
@@ -154,7 +155,7 @@ function expanded(packed: Buffer, size: number): Buffer {
 }
 
 function damagedCompression(): DamagedFile {
-  return new DamagedFile("a compressed string is malformed");
+  return new DamagedFile("malformed compressed string");
 }
 
 /** The low and the high half for each byte. */

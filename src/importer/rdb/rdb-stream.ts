@@ -102,5 +102,5 @@ function skipProducers(input: RdbInput): void {
 }
 
 function malformed(): DamagedFile {
-  return new DamagedFile("a stream is malformed");
+  return new DamagedFile("malformed stream");
 }

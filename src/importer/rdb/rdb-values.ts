@@ -19,7 +19,7 @@ function* counted<T>(input: RdbInput, read: () => T): Iterable<T> {
 }
 
 function* grouped(words: readonly Buffer[], size: number): Iterable<Buffer[]> {
-  if (words.length % size !== 0) throw new DamagedFile("a packed collection is incomplete");
+  if (words.length % size !== 0) throw new DamagedFile("incomplete packed collection");
   for (let at = 0; at < words.length; at += size) yield words.slice(at, at + size);
 }
 
@@ -105,7 +105,7 @@ export function skipModuleData(input: RdbInput): void {
     if (kind <= 2) input.length();
     else if (kind <= 4) input.bytes(kind === 3 ? 4 : 8);
     else if (kind === 5) input.string();
-    else throw new DamagedFile("the data of a module are malformed");
+    else throw new DamagedFile("malformed module data");
   }
 }
 
@@ -115,7 +115,7 @@ function* moduleValue(input: RdbInput): Iterable<Part> {
   const id = Buffer.alloc(8);
   id.writeBigUInt64BE(input.bigLength());
   skipModuleData(input);
-  throw new NotCopyable(`its type ${id.toString("base64url").slice(0, 9)} is not served`);
+  throw new NotCopyable(`module type ${id.toString("base64url").slice(0, 9)} is not supported`);
 }
 
 const common: Readonly<Record<number, ValueReader>> = {

@@ -148,7 +148,7 @@ export class FeedDriver {
   async #askIfServed(): Promise<void> {
     const late = this.#pause(answerMsMax).then(() => false);
     const isServed = await Promise.race([this.#ports.isServed(), late]);
-    if (!isServed) throw new Error("the database has dropped the stream");
+    if (!isServed) throw new Error("the database dropped the replication stream");
   }
 
   async #count(): Promise<void> {

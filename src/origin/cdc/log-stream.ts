@@ -170,7 +170,7 @@ class LogStream {
         this.#begun = (working) => void working.then(resolve, reject);
         const stop = (): void => (this.#driver === undefined ? resolve() : this.#driver.stop());
         signal.addEventListener("abort", stop, { signal: over.signal });
-        const ended = (): void => reject(new Error("the database ended the stream"));
+        const ended = (): void => reject(new Error("the database closed the replication stream"));
         this.#service.subscribe(follower, "").then(ended, reject);
       });
     } catch (error) {

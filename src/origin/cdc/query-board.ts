@@ -103,7 +103,7 @@ export class QueryBoard {
       this.#written = { version: isWhole ? catalogue.text : "", at: performance.now() };
       this.#parts.onWaiting(undefined);
     } catch (error) {
-      this.#parts.onWaiting(`no results of queries are cached: ${databaseTrouble(error)}`);
+      this.#parts.onWaiting(`query caching is unavailable: ${databaseTrouble(error)}`);
     } finally {
       this.#isWriting = false;
     }
@@ -144,9 +144,9 @@ export class QueryBoard {
       if (view !== undefined) views[name] = view;
       const picture = pictures.get(name);
       if (picture === undefined || !this.#isWanted(picture)) {
-        tables[name] = trouble ?? "is not among the tables that the worker follows for queries";
+        tables[name] = trouble ?? "is not listed in the origin worker's queries option";
       } else if (!settled.has(name)) {
-        tables[name] = "is new, and waits for the end of transactions from before";
+        tables[name] = "is new; caching starts once older transactions have ended";
       } else
         tables[name] = gapOf(picture) ?? {
           key: keyOf(picture),

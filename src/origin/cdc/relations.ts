@@ -80,9 +80,9 @@ const relations = String.raw`
     AND nspname <> ALL (ARRAY['information_schema', 'holdfast']) AND NOT nspname ^@ 'pg_'`;
 
 const kinds: Readonly<Record<string, string>> = {
-  v: "is a view: name the tables behind it",
-  m: "is a materialized view, and no log tells of it",
-  f: "is a foreign table, and no log tells of it",
+  v: "is a view; list its underlying tables instead",
+  m: "is a materialized view, which logical replication does not cover",
+  f: "is a foreign table, which logical replication does not cover",
 };
 
 export async function relationsOf(database: Database): Promise<readonly Relation[]> {
@@ -90,7 +90,7 @@ export async function relationsOf(database: Database): Promise<readonly Relation
   const byName = new Map(rows.map((one) => [one.name, one]));
   return rows.map((row) => {
     const { name, kind, isPart, isSecured, guards, isGuardedByCalls, sources, calls } = row;
-    const trouble = isPart ? "is a part of another table: query that one" : kinds[kind];
+    const trouble = isPart ? "is a partition; query its parent table instead" : kinds[kind];
     const secured = isSecured
       ? { guards: isGuardedByCalls ? ("any" as const) : guards, calls }
       : {};

@@ -20,11 +20,15 @@ export async function replayedBy(
   try {
     position = await replica.replayed();
   } catch (error) {
-    onAbsent(`changes wait for a replica: ${databaseTrouble(error)}`);
+    onAbsent(
+      `invalidations are waiting for an unreachable database replica: ${databaseTrouble(error)}`,
+    );
     return undefined;
   }
   onAbsent(undefined);
   if (position !== undefined) return position;
-  const text = "a database named under replicas is no replica: it was promoted, or never was one";
+  const text =
+    "a database listed under replicas is not a replica: " +
+    "it was promoted or never was one; correct the list";
   throw new CacheError("CONFLICT", text);
 }

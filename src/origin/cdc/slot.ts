@@ -56,7 +56,7 @@ export function slotError(error: unknown): unknown {
 }
 
 function taken(cause?: unknown): SlotInUse {
-  return new SlotInUse("another worker follows the database", { cause });
+  return new SlotInUse("another worker holds the replication slot", { cause });
 }
 
 /**
@@ -189,5 +189,5 @@ async function tellOfSlot(parts: SlotParts, name: string, signal: AbortSignal): 
 
 /** Says why a worker cannot begin, or go on. */
 export function waitingFor(writer: string): string {
-  return `waiting for the end of a transaction that has written: ${writer}`;
+  return `waiting for a write transaction to end: ${writer}`;
 }

@@ -71,8 +71,8 @@ const patienceMs = 100;
 const noFreeSlot = "53400";
 const slotMs = 5000;
 const slotsLack =
-  "max_replication_slots is too small: without a second free slot, the next worker has to " +
-  "empty the namespaces";
+  "max_replication_slots is too small: " +
+  "without a second free slot, the next worker must flush the namespaces";
 
 /** The moment of a picture. */
 type Moment = {
@@ -182,7 +182,7 @@ export class TableWatcher {
       onWaiting(slotsLack);
       return;
     }
-    throw new SlotRenamed(`the slot is ${name} now`);
+    throw new SlotRenamed(`the replication slot was renamed to ${name}`);
   }
 
   async #rest(): Promise<void> {

@@ -28,16 +28,16 @@ export function identityFindings(about: About): OriginFinding[] {
   const { top, publication } = about;
   const findings: OriginFinding[] = [];
   const name = nameOf(about.table);
-  const refuses = `PostgreSQL refuses updates of ${name} with REPLICA IDENTITY FULL`;
+  const refuses = `PostgreSQL rejects updates of ${name} with REPLICA IDENTITY FULL`;
   if (publication?.lacks_generated && top.has_generated && wantsAll(about)) {
-    const problem = `${refuses} while ${publication.name} leaves out what the table computes`;
+    const problem = `${refuses} while publication ${publication.name} omits its generated columns`;
     const cure = `ALTER PUBLICATION ${publication.name} SET (${generatedOption});`;
     findings.push(needed(problem, cure));
   }
   const narrow = top.narrow.map(quoted).join(", ");
   if (narrow !== "" && isFull(about)) {
-    const problem = `${refuses} while ${narrow} leaves out columns`;
-    findings.push(needed(problem, `-- let ${narrow} publish all columns of the table`));
+    const problem = `${refuses} while publication ${narrow} omits columns`;
+    findings.push(needed(problem, `-- make ${narrow} publish all columns of the table`));
   }
   const first = narrow === "" ? "" : `-- once ${narrow} publishes all columns of the table: `;
   for (const { table, problem, isNeeded } of lackingIn(about)) {
@@ -46,9 +46,9 @@ export function identityFindings(about: About): OriginFinding[] {
   }
   const unlogged = wantedOf(about).filter((column) => top.unlogged.includes(column));
   if (unlogged.length > 0) {
-    const problem = `no log of this server has ${unlogged.join(", ")}, which ${name} computes`;
-    const cure = "-- name the columns from which it is computed";
-    findings.push(better(`${problem}, so each change invalidates the whole namespace`, cure));
+    const problem = `generated columns of ${name} are not replicated: ${unlogged.join(", ")}`;
+    const cure = "-- map the columns that they are generated from instead";
+    findings.push(better(`${problem}; each change invalidates the whole namespace`, cure));
   }
   return findings;
 }
@@ -62,7 +62,7 @@ function partsLacking(about: About): Lacking[] {
     if (identity === null || missing.length === 0) return [];
     const isNeeded = identity.length === 0;
     const effect = isNeeded
-      ? "so PostgreSQL refuses its updates and deletes once it is published"
+      ? "so PostgreSQL rejects its updates and deletes once it is published"
       : "so each update or delete invalidates the whole namespace";
     const problem = `the replica identity of ${plain(name)} lacks ${missing.join(", ")}, ${effect}`;
     return { table: inSql(name), problem, isNeeded };

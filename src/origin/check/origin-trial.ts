@@ -32,8 +32,9 @@ export async function logFindings(parts: TrialParts): Promise<OriginFinding[]> {
   const { pg, database, url } = parts;
   const findings: OriginFinding[] = [];
   if (await database.isPooled()) {
-    const problem = "a pooler stands between the worker and the database, and passes no log on";
-    return [needed(problem, "-- name the database server itself under postgres, not its pooler")];
+    const problem =
+      "the connection goes through a pooler, which does not support logical replication";
+    return [needed(problem, "-- set postgres to the database server itself, not to its pooler")];
   }
   const config = { ...connectionTo(url), replication: "database" } as ClientConfig;
   const client = new pg.Client({ ...config, query_timeout: slotMsMax });
@@ -48,13 +49,14 @@ export async function logFindings(parts: TrialParts): Promise<OriginFinding[]> {
     const isLate = serverCode(error) === undefined && !client.connection.stream.destroyed;
     if (isLate) {
       await database.disconnect(client);
-      const problem = "no slot could be made in time: it waits for the transactions that run now";
+      const problem =
+        "timed out creating a replication slot: PostgreSQL is waiting for open transactions";
       findings.push(better(problem, "-- SELECT pid, xact_start, query FROM pg_stat_activity;"));
     } else {
       const reason = databaseTrouble(error);
       const cure =
-        "-- the worker needs a connection to the server itself, with replication=database";
-      findings.push(needed(`the log cannot be followed: ${reason}`, cure));
+        "-- the worker needs a direct connection to the server with replication=database";
+      findings.push(needed(`cannot start logical replication: ${reason}`, cure));
     }
   }
   // The slot ends with its connection.
@@ -126,16 +128,16 @@ function rightFindings(
   const to = `TO ${quoted(role)}; -- as the owner`;
   if (!right.usage) {
     const schema = quoted(table.schema);
-    const problem = `the worker's user may not use the schema ${schema}`;
+    const problem = `the worker's role lacks USAGE on schema ${schema}`;
     findings.push(needed(problem, `GRANT USAGE ON SCHEMA ${schema} ${to}`));
   }
   const changes = (["insert", "update", "delete"] as const).filter((one) => !right[one]);
   if (isWritten && changes.length > 0) {
     const all = [...(right.select ? [] : ["select"]), ...changes].join(", ");
-    const problem = `the worker's user may not ${all} in ${name}, whose rows it is to write`;
+    const problem = `the worker's role lacks ${all.toUpperCase()} on ${name}, which writes require`;
     findings.push(needed(problem, `GRANT ${all.toUpperCase()} ON ${name} ${to}`));
   } else if (!right.select) {
-    const problem = `the worker's user may not read ${name}; loads and inspections need that`;
+    const problem = `the worker's role lacks SELECT on ${name}, which loads and inspections need`;
     findings.push(better(problem, `GRANT SELECT ON ${name} ${to}`));
   }
   return findings;
@@ -154,7 +156,7 @@ function indexFindings(
     if (uniqueTexts.has(textOf(key.columns))) return [];
     return `CREATE UNIQUE INDEX ON ${name} (${[...new Set(key.columns)].map(quoted).join(", ")});`;
   });
-  const problem = `${name} has no unique index on the columns of the key, which writes need`;
+  const problem = `${name} has no unique index on the key columns, which writes require`;
   return [...new Set(cures)].map((cure) => needed(problem, cure));
 }
 
@@ -181,12 +183,12 @@ async function refused(
 
 function sightCure({ role }: TrialParts, table: MappedTable, isWritten: boolean): OriginFinding {
   const name = tableInSql(table);
-  const problem = `row-level security may hide rows of ${name} from the worker's user`;
+  const problem = `row-level security may hide rows of ${name} from the worker's role`;
   const kind = isWritten ? "" : "FOR SELECT ";
   const checks = isWritten ? " WITH CHECK (true)" : "";
   const policy = `CREATE POLICY ${quoted(`holdfast_${role}`)} ON ${name}`;
   const cure = `${policy} ${kind}TO ${quoted(role)} USING (true)${checks};`;
-  return needed(`${problem}, so loads of them fail`, cure);
+  return needed(`${problem}, so loading them fails`, cure);
 }
 
 /** Reads a row as the worker does, and writes it as it is where items are written. */
@@ -216,9 +218,9 @@ async function tried(
 function troubleWith(what: string, refusal: unknown): OriginFinding {
   const reason = refusal instanceof Error ? refusal.message : String(refusal);
   const isPassing = /^(?:40|53|55|57)/.test(serverCode(refusal) ?? "");
-  const problem = `the worker's user cannot ${what}: ${reason}`;
+  const problem = `the worker's role cannot ${what}: ${reason}`;
   return isPassing
-    ? better(problem, "-- this may pass: check again later")
+    ? better(problem, "-- this may be temporary; run the check again later")
     : needed(problem, "-- change the table or the mapping");
 }
 
@@ -245,7 +247,7 @@ export async function fenceFindings({ database, role }: TrialParts): Promise<Ori
     `GRANT USAGE ON SCHEMA holdfast ${to}`,
     `GRANT SELECT, INSERT, UPDATE ON ALL TABLES IN SCHEMA holdfast ${to}`,
   ];
-  const verb = row.exist ? "use" : "make";
-  const problem = `the worker may not ${verb} the tables that write_behind needs`;
+  const verb = row.exist ? "use" : "create";
+  const problem = `the worker's role may not ${verb} the tables that write_behind requires`;
   return [needed(problem, [fenceTables, ...grants].join("\n"))];
 }

@@ -51,7 +51,7 @@ export async function queryFindings(
   const findings = tables
     .filter(({ hasIdentity }) => !hasIdentity)
     .map((one) => {
-      const effect = "so PostgreSQL refuses its updates and deletes once it is published";
+      const effect = "so PostgreSQL rejects its updates and deletes once it is published";
       const cure = `ALTER TABLE ${tableInSql(one)} REPLICA IDENTITY FULL;`;
       const finding = isThere && unpublished.has(one.oid) ? better : needed;
       return finding(`${tableInSql(one)} has no primary key, ${effect}`, cure);
@@ -59,11 +59,11 @@ export async function queryFindings(
   if (!isThere) {
     const all = "FOR ALL TABLES WITH (publish_via_partition_root = true)";
     const cure = `CREATE PUBLICATION ${quoted(publication)} ${all};`;
-    return [...findings, needed(`there is no publication ${publication}`, cure)];
+    return [...findings, needed(`publication ${publication} does not exist`, cure)];
   }
   const left = tables.filter((one) => unpublished.has(one.oid) && !one.isPart).map(tableInSql);
   if (left.length === 0) return findings;
-  const problem = `results that read ${left.join(", ")} are not cached: not in the publication`;
+  const problem = `queries that read ${left.join(", ")} are not cached: not in the publication`;
   const cure = `ALTER PUBLICATION ${quoted(publication)} ADD TABLE ${left.join(", ")};`;
   return [...findings, better(problem, cure)];
 }

@@ -32,8 +32,9 @@ const restart = "-- then restart the server";
 /** Both the check and the worker say it. */
 export const anyStandby = {
   problem:
-    "synchronous_standby_names has *, so a commit may take a worker for a standby for a moment",
-  cure: "-- name the standbys there: SELECT application_name FROM pg_stat_replication",
+    "synchronous_standby_names contains *, so a commit may briefly treat a " +
+    "worker as a synchronous standby",
+  cure: "-- list the standbys by name: SELECT application_name FROM pg_stat_replication",
 } as const;
 
 /** What the server lacks, and which SQL or setting of its provider mends it. */
@@ -44,7 +45,8 @@ export function serverFindings(server: Server): OriginFinding[] {
   };
   const { managed } = server;
   if (server.version < versionMin) need("PostgreSQL is older than 13", "-- upgrade the server");
-  if (server.is_replica) need("this is a replica", "-- name the primary database instead");
+  if (server.is_replica)
+    need("the database is a replica", "-- connect to the primary database instead");
   if (server.wal_level !== "logical") {
     const cure =
       managed === null
@@ -55,22 +57,26 @@ export function serverFindings(server: Server): OriginFinding[] {
   if (!server.may_replicate) {
     const role = quoted(server.role);
     const grant = managed === "rds" ? `GRANT rds_replication TO ${role};` : undefined;
-    need(`${server.role} may not replicate`, grant ?? `ALTER ROLE ${role} REPLICATION;`);
+    need(
+      `role ${server.role} lacks the REPLICATION privilege`,
+      grant ?? `ALTER ROLE ${role} REPLICATION;`,
+    );
   }
   if (server.slots_left < 2) {
     const cure =
       managed === null
         ? `ALTER SYSTEM SET max_replication_slots = ${server.slots_max + 10}; ${restart}`
         : "-- raise max_replication_slots in the instance's parameters";
-    need(`only ${server.slots_left} replication slots are free; a worker needs 2 to begin`, cure);
+    need(`only ${server.slots_left} replication slots are free; a worker needs 2 to start`, cure);
   }
   if (server.slot_limit < 0) {
     const cure =
       managed === null
         ? "ALTER SYSTEM SET max_slot_wal_keep_size = '10GB'; SELECT pg_reload_conf();"
         : "-- set max_slot_wal_keep_size in the instance's parameters, for example to 10 GB";
-    const problem = "max_slot_wal_keep_size has no limit, so a slot could fill the disk; workers";
-    need(`${problem} use temporary slots, and each start empties the namespaces`, cure, false);
+    const problem =
+      "max_slot_wal_keep_size is unlimited, so a slot could fill the disk; workers therefore";
+    need(`${problem} use temporary slots, and each start flushes the namespaces`, cure, false);
   }
   if (server.has_any_standby) {
     need(anyStandby.problem, anyStandby.cure, false);
@@ -97,6 +103,6 @@ export async function serverOf(database: Database): Promise<Server> {
           WHEN 'cloudsqlsuperuser' THEN 'cloudsql' ELSE 'azure' END
         FROM pg_roles WHERE rolname IN ('rds_superuser', 'cloudsqlsuperuser', 'azure_pg_admin')
         LIMIT 1) AS managed`);
-  if (server === undefined) throw new Error("the database gave no answer");
+  if (server === undefined) throw new Error("the server settings query returned no rows");
   return server;
 }

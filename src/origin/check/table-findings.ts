@@ -45,10 +45,10 @@ export async function tableFindings(
     const options = hasGenerated ? `${rootOption}, ${generatedOption}` : rootOption;
     const all = present.length === 0 ? "" : `FOR TABLE ${present.join(", ")} `;
     const cure = `CREATE PUBLICATION ${its} ${all}WITH (${options});`;
-    first.push(needed(`there is no publication ${publication}`, cure));
+    first.push(needed(`publication ${publication} does not exist`, cure));
   } else if (!facts.complete) {
     const cure = `ALTER PUBLICATION ${its} SET (publish = 'insert, update, delete, truncate');`;
-    first.push(needed(`the publication ${publication} leaves out some kinds of changes`, cure));
+    first.push(needed(`publication ${publication} does not publish all kinds of changes`, cure));
   }
   // Several tables may need the same setting of the publication.
   const cures = new Set<string>();
@@ -62,18 +62,24 @@ export async function tableFindings(
 function absence({ table, picture, top }: About): OriginFinding | undefined {
   const name = nameOf(table);
   if (picture.oid === null) {
-    return needed(`there is no table ${name}`, `-- create ${name}, or correct the mapping`);
+    return needed(`table ${name} does not exist`, `-- create ${name}, or correct the mapping`);
   }
   if (top.kind === "r" || top.kind === "p") return undefined;
   const kind = { v: "a view", m: "a materialized view", f: "a foreign table" }[top.kind ?? ""];
-  const cure = "-- map the tables behind it, with the namespace and tags of what is read from it";
-  return needed(`${name} is ${kind ?? "no table"}, and no log tells of its changes`, cure);
+  const cure =
+    "-- map its underlying tables instead, with the namespace and tags of the cached items";
+  return needed(
+    `${name} is ${kind ?? "not a table"}, which logical replication does not cover`,
+    cure,
+  );
 }
 
 function unlogged({ picture }: About): OriginFinding[] {
   return picture.parts
     .filter(({ kind, isLogged }) => kind === "r" && !isLogged)
-    .map(({ name }) => needed(`${name} is not logged`, `ALTER TABLE ${inSql(name)} SET LOGGED;`));
+    .map(({ name }) =>
+      needed(`${name} is an unlogged table`, `ALTER TABLE ${inSql(name)} SET LOGGED;`),
+    );
 }
 
 function missing(what: string): string {

@@ -23,7 +23,7 @@ function explained(error: unknown): never {
   if (code !== noPrivilege) throw error;
   const grants = "grant USAGE on the schema, and SELECT, INSERT and UPDATE on its tables";
   const advice = `Run this as their owner, and ${grants}: ${fenceTables}`;
-  const text = `the worker may not make its tables. ${advice}`;
+  const text = `the worker's role may not create the write-behind tables. ${advice}`;
   throw new Error(text.replaceAll(/\s+/g, " "), { cause: error });
 }
 
@@ -36,7 +36,7 @@ export class OutdatedParts extends Error {
   readonly parts: readonly number[];
 
   constructor(parts: readonly number[]) {
-    super("a newer batch was written");
+    super("a newer batch was already written");
     this.parts = parts;
   }
 }

@@ -43,11 +43,11 @@ const againMax = 3;
 const lockMs = { first: 200, last: 1 };
 const lockWaitsMax = 10;
 
-const misnamed = "the key is not written as the table's mapping writes it";
+const misnamed = "the key is not in the canonical form that the table's mapping produces";
 export const untaken =
-  "the table did not take the row, and gave no reason: a trigger may keep it out";
+  "the row was not written and no error was raised; a trigger may have skipped it";
 
-const heldRow = "another transaction holds the row";
+const heldRow = "the row is locked by another transaction";
 
 /**
  * The values of a key's columns.
@@ -55,8 +55,9 @@ const heldRow = "another transaction holds the row";
  */
 export function keyValuesIn(text: string, key: Template): readonly string[] {
   const [values, other] = key.readings(text);
-  if (values === undefined) throw new RangeError("the key does not fit the table's mapping");
-  if (other !== undefined) throw new RangeError("the key could mean several rows");
+  if (values === undefined) throw new RangeError("the key does not match the table's key template");
+  if (other !== undefined)
+    throw new RangeError("the key is ambiguous: it could refer to several rows");
   return values;
 }
 
@@ -208,7 +209,7 @@ export class RowBatch {
     const isDelete = wanted[0]?.fields === undefined;
     const keys = wanted.map(({ values }) => values);
     const held = await this.#rows.held(client, keys, isDelete).catch(async (error: unknown) => {
-      if (isOfLock(error)) throw new Error("another transaction locks the table");
+      if (isOfLock(error)) throw new Error("the table is locked by another transaction");
       if (!isOfRow(error)) throw error;
       await client.query("ROLLBACK TO SAVEPOINT piece");
       return new Set<string>();

@@ -101,8 +101,8 @@ async function writeCircle(
 
 function refusalOf({ its, index, holder }: Wish): string {
   const value = its.columns.join(", ");
-  const cure = `the table lets them change together if ${index.name} is a DEFERRABLE constraint`;
-  return `it wants the ${value} of ${holder}, which wants that of another row: ${cure}`;
+  const cure = `make ${index.name} a DEFERRABLE constraint to allow swapping values`;
+  return `the row needs the ${value} of ${holder}, which needs that of another row; ${cure}`;
 }
 
 /** undefined = it has no plain columns. */

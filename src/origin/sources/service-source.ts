@@ -41,7 +41,9 @@ export class ServiceSource implements Source {
   async load(key: string, signal: AbortSignal): Promise<SourceItem | undefined> {
     const restMs = this.#restsUntil - performance.now();
     if (restMs > 0) {
-      throw new Error(`the service asked for a pause; ${Math.ceil(restMs / 1000)} s are left`);
+      throw new Error(
+        `the origin service sent Retry-After; ${Math.ceil(restMs / 1000)} s remaining`,
+      );
     }
     const url = urlOf(this.#settings.url, key);
     const kept = this.#kept.get(key);
@@ -65,7 +67,10 @@ export class ServiceSource implements Source {
     const until = performance.now() + restMsOf(response.headers.get("retry-after"));
     this.#restsUntil = Math.max(this.#restsUntil, until);
     const isRedirect = status >= 300 && status < 400 && status !== 304;
-    throw new Error(`the service answered ${status}${isRedirect ? ": redirects are refused" : ""}`);
+    throw new Error(
+      "the origin service returned HTTP " +
+        `${status}${isRedirect ? "; redirects are not followed" : ""}`,
+    );
   }
 
   /** The item, after noting what the next request can ask with. */
@@ -83,7 +88,9 @@ function urlOf(template: string, key: string): string {
   const isInPath = !/[?#].*\{key\}/.test(template);
   // Servers and proxies resolve such parts, even where they are encoded.
   if (isInPath && key.split(/[/\\]/).some((part) => part === "." || part === "..")) {
-    throw new Error(`the key ${JSON.stringify(key)} cannot stand in a URL's path`);
+    throw new Error(
+      `the key ${JSON.stringify(key)} has a dot segment and cannot be used in a URL path`,
+    );
   }
   return template.replace("{key}", encodeURIComponent(key));
 }
@@ -104,12 +111,13 @@ async function answerTo(
     // Another host must not get the headers, so redirects are not followed.
     return await fetch(url, { headers, redirect: "manual", signal });
   } catch (error) {
-    throw troubleOf(error, "the service cannot be reached", signal);
+    throw troubleOf(error, "the origin service cannot be reached", signal);
   }
 }
 
 function troubleOf(error: unknown, what: string, signal: AbortSignal): Error {
-  if (signal.aborted) return new Error("the service did not answer in time", { cause: error });
+  if (signal.aborted)
+    return new Error("the origin service did not respond in time", { cause: error });
   const { cause } = error as { readonly cause?: unknown };
   const reason = cause instanceof Error ? cause.message : String(error);
   return new Error(`${what}: ${reason}`, { cause: error });
@@ -126,9 +134,9 @@ async function bodyOf({ body }: Response, signal: AbortSignal): Promise<Uint8Arr
       chunks.push(chunk);
     }
   } catch (error) {
-    throw troubleOf(error, "the service's answer ended early", signal);
+    throw troubleOf(error, "the origin service's response was truncated", signal);
   }
-  if (size > limits.valueBytesMax) throw new Error("the service's answer is larger than 8 MiB");
+  if (size > limits.valueBytesMax) throw new Error("the origin service's response exceeds 8 MiB");
   return Buffer.concat(chunks);
 }
 

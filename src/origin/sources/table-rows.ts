@@ -41,7 +41,7 @@ const columnsValidMs = 1000;
 /** A row is as it was after its DELETE. */
 export class KeptRowError extends RangeError {
   constructor() {
-    super("the table kept the row, and gave no reason: a trigger or policy may protect it");
+    super("the row was not deleted and no error was raised; a trigger or policy may protect it");
   }
 }
 
@@ -76,7 +76,8 @@ export class TableRows {
     const text = textIn(value);
     if (column === undefined) {
       const fields = text.trimStart().startsWith("{") ? jsonParts(text) : undefined;
-      if (fields === undefined) throw new RangeError("a row is written as a JSON object");
+      if (fields === undefined)
+        throw new RangeError("the value must be a JSON object to be written as a row");
       const columns = await this.#columnsWith([...fields.keys()]);
       const unknown = [...fields.keys()].find((field) => !columns.has(field));
       if (unknown === undefined) return new Map([...fields, ...keys]);
@@ -84,7 +85,8 @@ export class TableRows {
     }
     const facts = (await this.#columnsWith([column])).get(column);
     if (facts === undefined) throw new RangeError(`the table has no column ${column}`);
-    if (facts.isComputed) throw new RangeError(`the table itself gives the column ${column}`);
+    if (facts.isComputed)
+      throw new RangeError(`column ${column} is generated and cannot be written`);
     return new Map([[column, facts.isJson ? jsonIn(text) : JSON.stringify(text)], ...keys]);
   }
 
@@ -338,7 +340,9 @@ function jsonOf(rows: readonly NewRow[]): string {
 export function textIn(value: Uint8Array): string {
   const text = fromUtf8(value);
   if (isUtf8(value) && !text.includes("\0")) return text;
-  throw new RangeError("the value is no text that the column can have");
+  throw new RangeError(
+    "the value is not valid PostgreSQL text: it must be UTF-8 without NUL bytes",
+  );
 }
 
 function jsonIn(text: string): string {
@@ -346,6 +350,6 @@ function jsonIn(text: string): string {
     JSON.parse(text);
     return text;
   } catch {
-    throw new RangeError("the column takes JSON");
+    throw new RangeError("the value is not valid JSON, which the column requires");
   }
 }

@@ -89,7 +89,10 @@ export class TableSource implements Source {
         // A key such as 007 would write the row of key 7.
         const loaded = this.#itemOf(row, key);
         if (row !== undefined && loaded === undefined) {
-          throw new RangeError(`the row's key is ${JSON.stringify(this.#rows.keyOf(row))}`);
+          throw new RangeError(
+            "the key is not in canonical form; the row's key is " +
+              `${JSON.stringify(this.#rows.keyOf(row))}`,
+          );
         }
         return { row, loaded };
       },
@@ -140,5 +143,7 @@ export class TableSource implements Source {
 /** The error for a COMMIT that failed: unless PostgreSQL says so, it may have happened. */
 function commitError(error: unknown): unknown {
   if (isRefusedCommit(error)) return error;
-  return new UnknownOutcome("the connection broke at the commit", { cause: error });
+  return new UnknownOutcome("the connection was lost during COMMIT; the outcome is unknown", {
+    cause: error,
+  });
 }

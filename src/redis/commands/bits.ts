@@ -140,7 +140,7 @@ function bitop(items: Items, [, name, to = none, ...keys]: Args): Reply {
   }
   const values = keys.map((key) => items.text(key) ?? none);
   const length = values.reduce((most, value) => Math.max(most, value.length), 0);
-  items.work.spend((length * values.length) / bytesPerElement, "join fewer keys at once");
+  items.work.spend((length * values.length) / bytesPerElement, "combine fewer keys at once");
   const words = new Int32Array(Math.ceil(length / 4)).fill(isNot || upper(name) === "AND" ? -1 : 0);
   const other = new Int32Array(words.length);
   for (const value of values) {
@@ -253,7 +253,7 @@ const bitfield =
   };
 
 export const bitCommands = itemCommands("bitmap", {
-  setbit: [4, "Changes one bit of a string.", { writes: true, run: setbit }],
+  setbit: [4, "Sets or clears one bit of a string.", { writes: true, run: setbit }],
   getbit: [
     3,
     "Returns one bit of a string.",
@@ -265,12 +265,12 @@ export const bitCommands = itemCommands("bitmap", {
     },
   ],
   bitcount: [-2, "Counts the bits that are set.", { run: bitcount }],
-  bitpos: [-3, "Finds the first bit that is set, or not.", { run: bitpos }],
+  bitpos: [-3, "Finds the first set or clear bit.", { run: bitpos }],
   bitop: [
     -4,
-    "Combines the bits of strings into another one.",
+    "Stores the result of a bitwise operation on strings.",
     { writes: true, keys: { ...everyKey, first: 2 }, run: bitop },
   ],
-  bitfield: [-2, "Reads and changes numbers of any width.", { writes: true, run: bitfield(true) }],
-  bitfield_ro: [-2, "Reads numbers of any width.", { run: bitfield(false) }],
+  bitfield: [-2, "Reads and writes integer bit fields.", { writes: true, run: bitfield(true) }],
+  bitfield_ro: [-2, "Reads integer bit fields.", { run: bitfield(false) }],
 });

@@ -95,15 +95,15 @@ const two = { ...last, keys: { first: 1, last: 2, step: 1 } } as const;
 const counted = { ...first, keys: { count: 2 } } as const;
 
 export const blockingListCommands = itemCommands("list", {
-  blpop: [-3, "LPOP that waits for a value.", { ...each, run: take("lpop", "list") }],
-  brpop: [-3, "RPOP that waits for a value.", { ...each, run: take("rpop", "list") }],
-  blmove: [6, "LMOVE that waits for a value.", { ...two, run: move("lmove") }],
-  brpoplpush: [4, "RPOPLPUSH that waits for a value.", { ...two, run: move("rpoplpush") }],
-  blmpop: [-5, "LMPOP that waits for a value.", { ...counted, run: takeSome("lmpop", "list") }],
+  blpop: [-3, "Blocking variant of LPOP.", { ...each, run: take("lpop", "list") }],
+  brpop: [-3, "Blocking variant of RPOP.", { ...each, run: take("rpop", "list") }],
+  blmove: [6, "Blocking variant of LMOVE.", { ...two, run: move("lmove") }],
+  brpoplpush: [4, "Blocking variant of RPOPLPUSH.", { ...two, run: move("rpoplpush") }],
+  blmpop: [-5, "Blocking variant of LMPOP.", { ...counted, run: takeSome("lmpop", "list") }],
 });
 
 export const blockingSetCommands = itemCommands("sorted-set", {
-  bzpopmin: [-3, "ZPOPMIN that waits for a member.", { ...each, run: take("zpopmin", "zset") }],
-  bzpopmax: [-3, "ZPOPMAX that waits for a member.", { ...each, run: take("zpopmax", "zset") }],
-  bzmpop: [-5, "ZMPOP that waits for a member.", { ...counted, run: takeSome("zmpop", "zset") }],
+  bzpopmin: [-3, "Blocking variant of ZPOPMIN.", { ...each, run: take("zpopmin", "zset") }],
+  bzpopmax: [-3, "Blocking variant of ZPOPMAX.", { ...each, run: take("zpopmax", "zset") }],
+  bzmpop: [-5, "Blocking variant of ZMPOP.", { ...counted, run: takeSome("zmpop", "zset") }],
 });

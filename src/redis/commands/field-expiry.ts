@@ -99,37 +99,37 @@ function persist(items: Items, words: Args): Reply {
 const writes = { writes: true } as const;
 
 export const fieldExpiryCommands = itemCommands("hash", {
-  hexpire: [-6, "Lets fields expire in some seconds.", { ...writes, run: expire(1000, false) }],
-  hpexpire: [-6, "Lets fields expire in some milliseconds.", { ...writes, run: expire(1, false) }],
+  hexpire: [-6, "Sets the TTL of fields in seconds.", { ...writes, run: expire(1000, false) }],
+  hpexpire: [-6, "Sets the TTL of fields in milliseconds.", { ...writes, run: expire(1, false) }],
   hexpireat: [
     -6,
-    "Lets fields expire at a time in seconds.",
+    "Sets the expiry of fields as Unix time in seconds.",
     { ...writes, run: expire(1000, true) },
   ],
   hpexpireat: [
     -6,
-    "Lets fields expire at a time in milliseconds.",
+    "Sets the expiry of fields as Unix time in milliseconds.",
     { ...writes, run: expire(1, true) },
   ],
-  hpersist: [-5, "Lets fields live without end.", { ...writes, run: persist }],
+  hpersist: [-5, "Removes the TTL of fields.", { ...writes, run: persist }],
   httl: [
     -5,
-    "Tells in how many seconds fields expire.",
+    "Returns the TTL of fields in seconds.",
     { run: timeLeft(({ at }, now) => (at - now) / 1000) },
   ],
   hpttl: [
     -5,
-    "Tells in how many milliseconds fields expire.",
+    "Returns the TTL of fields in milliseconds.",
     { run: timeLeft(({ at }, now) => at - now) },
   ],
   hexpiretime: [
     -5,
-    "Tells when fields expire, in seconds.",
+    "Returns the expiry of fields as Unix time in seconds.",
     { run: timeLeft(({ wall }) => wall / 1000) },
   ],
   hpexpiretime: [
     -5,
-    "Tells when fields expire, in milliseconds.",
+    "Returns the expiry of fields as Unix time in milliseconds.",
     { run: timeLeft(({ wall }) => wall) },
   ],
 });

@@ -154,7 +154,7 @@ function hitsOf(items: Items, scores: Scores, search: ReturnType<typeof searchOf
     const index = scores.below(min, false);
     return { index, length: scores.below(max, false) - index };
   });
-  const instead = "search a smaller area, or with COUNT … ANY";
+  const instead = "search a smaller area, or use COUNT … ANY";
   const candidates = ranges.reduce((sum, { length }) => sum + length, 0);
   if (enough === undefined) items.work.spend(candidates, instead);
   for (const { index, length } of ranges) {
@@ -229,7 +229,7 @@ export const geoSearchCommands = itemCommands("geo", {
   ],
   geosearchstore: [
     -8,
-    "Writes the members in a circle or a box to another key.",
+    "Stores the members in a circle or a box in another key.",
     {
       writes: true,
       keys: { first: 1, last: 2, step: 1 },
@@ -241,9 +241,9 @@ export const geoSearchCommands = itemCommands("geo", {
       }),
     },
   ],
-  georadius: [-6, "Returns or writes the members around a point.", storing(aroundPoint)],
+  georadius: [-6, "Returns or stores the members around a point.", storing(aroundPoint)],
   georadius_ro: [-6, "Returns the members around a point.", { run: searching(aroundPoint) }],
-  georadiusbymember: [-5, "Returns or writes the members around a member.", storing(aroundMember)],
+  georadiusbymember: [-5, "Returns or stores the members around a member.", storing(aroundMember)],
   georadiusbymember_ro: [
     -5,
     "Returns the members around a member.",

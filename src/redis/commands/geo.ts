@@ -84,7 +84,7 @@ function forMembers(show: (point: Point) => Reply, absent: Reply) {
 
 export const geoCommands = itemCommands("geo", {
   geoadd: [-5, "Adds members with their positions.", { writes: true, run: add }],
-  geodist: [-4, "Tells the distance between two members.", { run: distance }],
+  geodist: [-4, "Returns the distance between two members.", { run: distance }],
   geohash: [
     -2,
     "Returns the positions of members as geohashes.",

@@ -72,10 +72,10 @@ function randomFields(items: Items, words: Args): Reply {
 }
 
 export const hashCommands = itemCommands("hash", {
-  hset: [-4, "Writes fields of a hash.", { writes: true, run: setFields }],
+  hset: [-4, "Sets fields of a hash.", { writes: true, run: setFields }],
   hmset: [
     -4,
-    "Writes fields of a hash.",
+    "Sets fields of a hash.",
     {
       writes: true,
       run: (items, words) => {
@@ -86,7 +86,7 @@ export const hashCommands = itemCommands("hash", {
   ],
   hsetnx: [
     4,
-    "Writes a field of a hash if it is free.",
+    "Sets a field of a hash if it does not exist.",
     {
       writes: true,
       run: (items, words) => {
@@ -112,7 +112,7 @@ export const hashCommands = itemCommands("hash", {
   ],
   hgetall: [
     2,
-    "Returns a whole hash.",
+    "Returns all fields and values of a hash.",
     {
       isLong: true,
       run: (items, [, key = none]) => {
@@ -142,7 +142,7 @@ export const hashCommands = itemCommands("hash", {
   ],
   hexists: [
     3,
-    "Tells whether a hash has a field.",
+    "Checks whether a hash has a field.",
     { run: (items, [, key = none, field = none]) => (items.hash(key).has(textOf(field)) ? 1 : 0) },
   ],
   hkeys: [
@@ -169,10 +169,10 @@ export const hashCommands = itemCommands("hash", {
       run: (items, [, key = none, field = none]) => items.hash(key).get(textOf(field))?.length ?? 0,
     },
   ],
-  hincrby: [4, "Adds to a number in a hash.", { writes: true, run: incrby }],
+  hincrby: [4, "Increments an integer field of a hash.", { writes: true, run: incrby }],
   hincrbyfloat: [
     4,
-    "Adds to a number with a fraction in a hash.",
+    "Increments a floating-point field of a hash.",
     {
       writes: true,
       run: (items, words) => {
@@ -187,10 +187,10 @@ export const hashCommands = itemCommands("hash", {
       },
     },
   ],
-  hrandfield: [-2, "Returns fields of a hash, chosen at random.", { run: randomFields }],
+  hrandfield: [-2, "Returns random fields of a hash.", { run: randomFields }],
   hscan: [
     -3,
-    "Returns the fields of a hash that match a pattern.",
+    "Iterates over the fields of a hash with a cursor.",
     {
       run: (items, words) =>
         scanItem(

@@ -45,14 +45,10 @@ function merge(items: Items, [, ...keys]: Args): Reply {
 
 export const hyperLogLogCommands = itemCommands("hyperloglog", {
   pfadd: [-2, "Adds elements to a HyperLogLog.", { writes: true, run: add }],
-  pfcount: [
-    -2,
-    "Estimates how many different elements were added.",
-    { keys: everyKey, run: count },
-  ],
+  pfcount: [-2, "Estimates the number of distinct elements.", { keys: everyKey, run: count }],
   pfmerge: [
     -2,
-    "Adds HyperLogLogs to the first one.",
+    "Merges HyperLogLogs into the first key.",
     { writes: true, keys: everyKey, run: merge },
   ],
 });

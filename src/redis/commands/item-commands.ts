@@ -26,7 +26,7 @@ import { subsequenceCommands } from "./subsequence.js";
 const taggedCommands = itemCommands("tags", {
   "holdfast.set": [
     -3,
-    "Writes a string like SET; tags may follow at the end: TAGS a b.",
+    "Sets a string like SET, with optional trailing tags: TAGS a b.",
     { writes: true, run: set, precheck: (words) => demand(tagsProblem(setOptions(words, 0).tags)) },
   ],
 });

@@ -86,7 +86,7 @@ function copyReplaces(words: Args): boolean {
     if (option === "REPLACE") replaces = true;
     else if (option === "DB" && at + 1 < words.length) {
       integerOf(words[++at]);
-      throw unsupported("ERR COPY to another database is not served by Holdfast");
+      throw unsupported("ERR COPY to another database is not supported by Holdfast");
     } else throw new CommandError(syntaxError);
   }
   return replaces;
@@ -162,7 +162,7 @@ function object(items: Items, [, what = none, key = none]: Args): Reply {
   if (name === "FREQ") return item.frequency;
   if (name === "REFCOUNT") return 1;
   throw new CommandError(
-    "ERR An LFU maxmemory policy is selected, idle time not tracked; OBJECT FREQ tells the use",
+    "ERR An LFU maxmemory policy is selected, idle time not tracked; use OBJECT FREQ instead",
   );
 }
 
@@ -190,24 +190,24 @@ export const keyCommands = itemCommands("generic", {
   ],
   type: [
     2,
-    "Tells the kind of a value.",
+    "Returns the type of a value.",
     { run: (items, [, key = none]) => ({ kind: "status", text: items.kind(key) }) },
   ],
-  expire: [-3, "Lets a key expire in some seconds.", { writes: true, run: expire(1000, false) }],
-  pexpire: [-3, "Lets a key expire in some milliseconds.", { writes: true, run: expire(1, false) }],
+  expire: [-3, "Sets the TTL of a key in seconds.", { writes: true, run: expire(1000, false) }],
+  pexpire: [-3, "Sets the TTL of a key in milliseconds.", { writes: true, run: expire(1, false) }],
   expireat: [
     -3,
-    "Lets a key expire at a time in seconds.",
+    "Sets the expiry of a key as Unix time in seconds.",
     { writes: true, run: expire(1000, true) },
   ],
   pexpireat: [
     -3,
-    "Lets a key expire at a time in milliseconds.",
+    "Sets the expiry of a key as Unix time in milliseconds.",
     { writes: true, run: expire(1, true) },
   ],
   persist: [
     2,
-    "Lets a key live without end.",
+    "Removes the TTL of a key.",
     {
       writes: true,
       run: (items, [, key = none]) => {
@@ -218,22 +218,18 @@ export const keyCommands = itemCommands("generic", {
   ],
   ttl: [
     2,
-    "Tells in how many seconds a key expires.",
+    "Returns the TTL of a key in seconds.",
     { run: timeLeft((ms) => Math.round(ms / 1000)) },
   ],
-  pttl: [
-    2,
-    "Tells in how many milliseconds a key expires.",
-    { run: timeLeft((ms) => Math.ceil(ms)) },
-  ],
+  pttl: [2, "Returns the TTL of a key in milliseconds.", { run: timeLeft((ms) => Math.ceil(ms)) }],
   expiretime: [
     2,
-    "Tells when a key expires, in seconds.",
+    "Returns the expiry of a key as Unix time in seconds.",
     { run: timeLeft((ms, wall) => Math.round((wall + ms) / 1000)) },
   ],
   pexpiretime: [
     2,
-    "Tells when a key expires, in milliseconds.",
+    "Returns the expiry of a key as Unix time in milliseconds.",
     { run: timeLeft((ms, wall) => Math.round(wall + ms)) },
   ],
   rename: [
@@ -250,7 +246,7 @@ export const keyCommands = itemCommands("generic", {
   ],
   renamenx: [
     3,
-    "Renames a key within its slot if the new name is free.",
+    "Renames a key within its slot if the new key does not exist.",
     {
       writes: true,
       keys: two,
@@ -268,7 +264,7 @@ export const keyCommands = itemCommands("generic", {
   ],
   object: [
     -2,
-    "Tells how a value is stored (ENCODING), and how often it is used (FREQ).",
+    "Returns the encoding (ENCODING) or access frequency (FREQ) of a value.",
     {
       keys: behindWord,
       parts: { encoding: 3, freq: 3, idletime: 3, refcount: 3 },
@@ -277,7 +273,7 @@ export const keyCommands = itemCommands("generic", {
   ],
   memory: [
     -2,
-    "Tells the bytes that a key is charged for (MEMORY USAGE).",
+    "Returns the bytes that a key uses (MEMORY USAGE).",
     {
       keys: behindWord,
       parts: { usage: -3 },

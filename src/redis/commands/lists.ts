@@ -189,28 +189,20 @@ const writes = { writes: true } as const;
 const two = { writes: true, keys: { first: 1, last: 2, step: 1 } } as const;
 
 export const listCommands = itemCommands("list", {
-  lpush: [-3, "Adds values in front of a list.", { ...writes, run: push("LEFT", false) }],
-  rpush: [-3, "Adds values at the end of a list.", { ...writes, run: push("RIGHT", false) }],
-  lpushx: [
-    -3,
-    "Adds values in front of a list that exists.",
-    { ...writes, run: push("LEFT", true) },
-  ],
-  rpushx: [
-    -3,
-    "Adds values at the end of a list that exists.",
-    { ...writes, run: push("RIGHT", true) },
-  ],
-  lpop: [-2, "Removes and returns values from the front.", { ...writes, run: pop("LEFT") }],
-  rpop: [-2, "Removes and returns values from the end.", { ...writes, run: pop("RIGHT") }],
+  lpush: [-3, "Prepends elements to a list.", { ...writes, run: push("LEFT", false) }],
+  rpush: [-3, "Appends elements to a list.", { ...writes, run: push("RIGHT", false) }],
+  lpushx: [-3, "Prepends elements to an existing list.", { ...writes, run: push("LEFT", true) }],
+  rpushx: [-3, "Appends elements to an existing list.", { ...writes, run: push("RIGHT", true) }],
+  lpop: [-2, "Removes and returns the first elements.", { ...writes, run: pop("LEFT") }],
+  rpop: [-2, "Removes and returns the last elements.", { ...writes, run: pop("RIGHT") }],
   lmpop: [
     -4,
-    "Removes and returns values of the first list that has any.",
+    "Removes and returns elements of the first non-empty list.",
     { ...writes, keys: { count: 1 }, run: popFirst },
   ],
   lmove: [
     5,
-    "Moves a value from one list to another.",
+    "Moves an element from one list to another.",
     {
       ...two,
       run: (items, [, from = none, to = none, leaves, enters]) =>
@@ -219,7 +211,7 @@ export const listCommands = itemCommands("list", {
   ],
   rpoplpush: [
     3,
-    "Moves the last value of a list to the front of another.",
+    "Moves the last element of a list to the front of another.",
     {
       ...two,
       run: (items, [, from = none, to = none]) =>
@@ -233,7 +225,7 @@ export const listCommands = itemCommands("list", {
   ],
   lrange: [
     4,
-    "Returns a part of a list.",
+    "Returns a range of a list.",
     {
       isLong: true,
       run: (items, [, key = none, from, to]) => {
@@ -247,7 +239,7 @@ export const listCommands = itemCommands("list", {
   ],
   lindex: [
     3,
-    "Returns a value by its place.",
+    "Returns an element by index.",
     {
       run: (items, [, key = none, at]) => {
         const list = items.list(key);
@@ -257,7 +249,7 @@ export const listCommands = itemCommands("list", {
   ],
   lset: [
     4,
-    "Replaces a value by its place.",
+    "Replaces an element by index.",
     {
       ...writes,
       run: (items, [, key = none, at, value = none]) => {
@@ -271,11 +263,11 @@ export const listCommands = itemCommands("list", {
       },
     },
   ],
-  linsert: [5, "Adds a value beside another one.", { ...writes, run: insert }],
-  lrem: [4, "Removes values that are equal to one.", { ...writes, run: remove }],
+  linsert: [5, "Inserts an element before or after another.", { ...writes, run: insert }],
+  lrem: [4, "Removes elements equal to a value.", { ...writes, run: remove }],
   ltrim: [
     4,
-    "Keeps only a part of a list.",
+    "Trims a list to a range.",
     {
       ...writes,
       run: (items, [, key = none, from, to]) => {
@@ -300,5 +292,5 @@ export const listCommands = itemCommands("list", {
       },
     },
   ],
-  lpos: [-3, "Finds a value in a list.", { run: lpos }],
+  lpos: [-3, "Returns the index of matching elements.", { run: lpos }],
 });

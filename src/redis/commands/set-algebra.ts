@@ -69,17 +69,13 @@ const read = { keys: everyKey } as const;
 const written = { writes: true, keys: everyKey } as const;
 
 export const setAlgebraCommands = itemCommands("set", {
-  sinter: [-2, "Returns the members that all sets have.", { ...read, run: shown(inter) }],
-  sinterstore: [-3, "Writes the members that all sets have.", { ...written, run: stored(inter) }],
-  sintercard: [-3, "Counts the members that all sets have.", { keys: { count: 1 }, run: count }],
-  sunion: [-2, "Returns the members of any of the sets.", { ...read, run: shown(union) }],
-  sunionstore: [-3, "Writes the members of any of the sets.", { ...written, run: stored(union) }],
-  sdiff: [-2, "Returns the members that only the first set has.", { ...read, run: shown(diff) }],
-  sdiffstore: [
-    -3,
-    "Writes the members that only the first set has.",
-    { ...written, run: stored(diff) },
-  ],
+  sinter: [-2, "Returns the intersection of sets.", { ...read, run: shown(inter) }],
+  sinterstore: [-3, "Stores the intersection of sets.", { ...written, run: stored(inter) }],
+  sintercard: [-3, "Counts the intersection of sets.", { keys: { count: 1 }, run: count }],
+  sunion: [-2, "Returns the union of sets.", { ...read, run: shown(union) }],
+  sunionstore: [-3, "Stores the union of sets.", { ...written, run: stored(union) }],
+  sdiff: [-2, "Returns the difference of sets.", { ...read, run: shown(diff) }],
+  sdiffstore: [-3, "Stores the difference of sets.", { ...written, run: stored(diff) }],
   smove: [
     4,
     "Moves a member from one set to another.",

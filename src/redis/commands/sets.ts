@@ -75,12 +75,12 @@ export const setCommands = itemCommands("set", {
   ],
   sismember: [
     3,
-    "Tells whether a set has a member.",
+    "Checks whether a set has a member.",
     { run: (items, [, key = none, one = none]) => (items.members(key).has(textOf(one)) ? 1 : 0) },
   ],
   smismember: [
     -3,
-    "Tells which members a set has.",
+    "Checks whether a set has each of several members.",
     {
       run: (items, [, key = none, ...asked]) => {
         const members = items.members(key);
@@ -90,17 +90,17 @@ export const setCommands = itemCommands("set", {
   ],
   spop: [
     -2,
-    "Removes and returns members chosen at random.",
+    "Removes and returns random members.",
     { writes: true, run: (items, words) => pick(items, words, true) },
   ],
   srandmember: [
     -2,
-    "Returns members chosen at random.",
+    "Returns random members.",
     { run: (items, words) => pick(items, words, false) },
   ],
   sscan: [
     -3,
-    "Returns the members of a set that match a pattern.",
+    "Iterates over the members of a set with a cursor.",
     {
       run: (items, words) =>
         scanItem(

@@ -138,27 +138,15 @@ const read = { keys: { count: 1 } } as const;
 const written = { writes: true, keys: { count: 2, store: 1 } } as const;
 
 export const sortedSetAlgebraCommands = itemCommands("sorted-set", {
-  zinter: [-3, "Returns the members that all sorted sets have.", { ...read, run: shown("inter") }],
+  zinter: [-3, "Returns the intersection of sorted sets.", { ...read, run: shown("inter") }],
   zinterstore: [
     -4,
-    "Writes the members that all sorted sets have.",
+    "Stores the intersection of sorted sets.",
     { ...written, run: stored("inter") },
   ],
-  zintercard: [-3, "Counts the members that all sorted sets have.", { ...read, run: count }],
-  zunion: [-3, "Returns the members of any of the sorted sets.", { ...read, run: shown("union") }],
-  zunionstore: [
-    -4,
-    "Writes the members of any of the sorted sets.",
-    { ...written, run: stored("union") },
-  ],
-  zdiff: [
-    -3,
-    "Returns the members that only the first sorted set has.",
-    { ...read, run: shown("diff") },
-  ],
-  zdiffstore: [
-    -4,
-    "Writes the members that only the first sorted set has.",
-    { ...written, run: stored("diff") },
-  ],
+  zintercard: [-3, "Counts the intersection of sorted sets.", { ...read, run: count }],
+  zunion: [-3, "Returns the union of sorted sets.", { ...read, run: shown("union") }],
+  zunionstore: [-4, "Stores the union of sorted sets.", { ...written, run: stored("union") }],
+  zdiff: [-3, "Returns the difference of sorted sets.", { ...read, run: shown("diff") }],
+  zdiffstore: [-4, "Stores the difference of sorted sets.", { ...written, run: stored("diff") }],
 });

@@ -165,7 +165,7 @@ function removeRange(by: RangeWish["by"]): ItemCommand["run"] {
     const part = find(scores);
     const { index, count: gone } = part;
     const left = scores.size - gone;
-    items.work.spend(Math.min(gone, left), "remove a part of them");
+    items.work.spend(Math.min(gone, left), "remove a smaller range");
     if (gone <= left) take(items, key, scores, part);
     else if (gone > 0) {
       // Writing the rest anew costs less, and the old pages are freed little by little.
@@ -190,7 +190,7 @@ function take(items: Items, key: Uint8Array, scores: Scores, { index, count: gon
 function taken(items: Items, key: Uint8Array, wish: { isMost: boolean; most: number }): Scored[] {
   const scores = items.scores(key);
   const taking = Math.min(wish.most, scores.size);
-  items.work.spend(taking, "ask for fewer at a time");
+  items.work.spend(taking, "use a smaller count");
   const part = { index: wish.isMost ? scores.size - taking : 0, count: taking };
   const entries = membersOf(scores, part, wish.isMost);
   take(items, key, scores, part);
@@ -272,7 +272,7 @@ export const sortedSetCommands = itemCommands("sorted-set", {
   ],
   zincrby: [
     4,
-    "Adds to the score of a member.",
+    "Increments the score of a member.",
     {
       writes: true,
       run: (items, [name = none, key = none, by = none, member = none]) =>
@@ -316,13 +316,13 @@ export const sortedSetCommands = itemCommands("sorted-set", {
       },
     },
   ],
-  zrank: [-3, "Tells the place of a member, from the least score.", { run: rank(false) }],
-  zrevrank: [-3, "Tells the place of a member, from the greatest score.", { run: rank(true) }],
+  zrank: [-3, "Returns the rank of a member by ascending score.", { run: rank(false) }],
+  zrevrank: [-3, "Returns the rank of a member by descending score.", { run: rank(true) }],
   zcount: [4, "Counts the members with scores in a range.", { run: count("score") }],
-  zlexcount: [4, "Counts the members with names in a range.", { run: count("name") }],
+  zlexcount: [4, "Counts the members in a lexicographic range.", { run: count("name") }],
   zrange: [
     -4,
-    "Returns members by rank, score or name.",
+    "Returns members by rank, score or lexicographic range.",
     {
       isLong: true,
       run: (items, words) => {
@@ -335,7 +335,7 @@ export const sortedSetCommands = itemCommands("sorted-set", {
   ],
   zrangestore: [
     -5,
-    "Writes a part of a sorted set to another key.",
+    "Stores a range of a sorted set in another key.",
     {
       writes: true,
       keys: { first: 1, last: 2, step: 1 },
@@ -344,7 +344,7 @@ export const sortedSetCommands = itemCommands("sorted-set", {
         const find = partOf(rangeWish(words, 3));
         const scores = items.scores(from);
         const part = find(scores);
-        items.work.spend(part.count, "store a part of them");
+        items.work.spend(part.count, "store a smaller range");
         const entries = membersOf(scores, part, false);
         items.remove(to);
         items.putScores(to, new SmallScores(entries));
@@ -354,31 +354,39 @@ export const sortedSetCommands = itemCommands("sorted-set", {
   ],
   zrevrange: [
     -4,
-    "Returns members by rank, greatest first.",
+    "Returns members by rank, in descending order.",
     { isLong: true, run: range("rank", true) },
   ],
   zrangebyscore: [-4, "Returns members by score.", { isLong: true, run: range("score", false) }],
   zrevrangebyscore: [
     -4,
-    "Returns members by score, greatest first.",
+    "Returns members by score, in descending order.",
     { isLong: true, run: range("score", true) },
   ],
-  zrangebylex: [-4, "Returns members by name.", { isLong: true, run: range("name", false) }],
+  zrangebylex: [-4, "Returns a lexicographic range.", { isLong: true, run: range("name", false) }],
   zrevrangebylex: [
     -4,
-    "Returns members by name, greatest first.",
+    "Returns a lexicographic range, in descending order.",
     { isLong: true, run: range("name", true) },
   ],
   zremrangebyrank: [4, "Removes members by rank.", { writes: true, run: removeRange("rank") }],
   zremrangebyscore: [4, "Removes members by score.", { writes: true, run: removeRange("score") }],
-  zremrangebylex: [4, "Removes members by name.", { writes: true, run: removeRange("name") }],
-  zpopmin: [-2, "Removes and returns the least members.", { writes: true, run: pop(false) }],
-  zpopmax: [-2, "Removes and returns the greatest members.", { writes: true, run: pop(true) }],
+  zremrangebylex: [4, "Removes a lexicographic range.", { writes: true, run: removeRange("name") }],
+  zpopmin: [
+    -2,
+    "Removes and returns the lowest-scored members.",
+    { writes: true, run: pop(false) },
+  ],
+  zpopmax: [
+    -2,
+    "Removes and returns the highest-scored members.",
+    { writes: true, run: pop(true) },
+  ],
   zmpop: [
     -4,
-    "Removes and returns members of the first sorted set that has any.",
+    "Removes and returns members of the first non-empty sorted set.",
     { writes: true, keys: { count: 1 }, run: popFirst },
   ],
-  zrandmember: [-2, "Returns members chosen at random.", { run: random }],
-  zscan: [-3, "Returns the members that match a pattern.", { run: scan }],
+  zrandmember: [-2, "Returns random members.", { run: random }],
+  zscan: [-3, "Iterates over the members with a cursor.", { run: scan }],
 });

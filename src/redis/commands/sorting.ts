@@ -142,8 +142,8 @@ function precheck(words: Args, slotOf: SlotOf): void {
 export const sortCommands = itemCommands("generic", {
   sort: [
     -2,
-    "Returns or writes the elements of a collection in order.",
+    "Sorts the elements of a collection and returns or stores them.",
     { writes: true, run: sort(true), precheck },
   ],
-  sort_ro: [-2, "Returns the elements of a collection in order.", { run: sort(false) }],
+  sort_ro: [-2, "Sorts the elements of a collection and returns them.", { run: sort(false) }],
 });

@@ -313,15 +313,15 @@ const second = { keys: { first: 2, last: 2, step: 1 } } as const;
 export const streamGroupCommands = itemCommands("stream", {
   xgroup: [
     -2,
-    "Makes, changes and removes groups and their consumers.",
+    "Manages consumer groups and their consumers.",
     { ...second, writes: true, parts: groupParts, run: changeGroup },
   ],
-  xack: [-4, "Says that a group is done with entries.", { writes: true, run: acknowledge }],
-  xpending: [-3, "Returns what a group was given and has not acknowledged.", { run: pending }],
-  xclaim: [-6, "Gives pending entries to another consumer.", { writes: true, run: claim }],
+  xack: [-4, "Acknowledges entries for a consumer group.", { writes: true, run: acknowledge }],
+  xpending: [-3, "Returns the pending entries of a consumer group.", { run: pending }],
+  xclaim: [-6, "Transfers pending entries to another consumer.", { writes: true, run: claim }],
   xautoclaim: [
     -6,
-    "Gives entries to another consumer that have been pending for long.",
+    "Transfers idle pending entries to another consumer.",
     { writes: true, run: claimOld },
   ],
 });

@@ -125,7 +125,7 @@ function info(items: Items, words: Args): Reply {
 export const streamInfoCommands = itemCommands("stream", {
   xinfo: [
     -2,
-    "Tells what a stream and its groups have.",
+    "Describes a stream, its consumer groups or their consumers.",
     {
       keys: { first: 2, last: 2, step: 1 },
       parts: { stream: -3, groups: 3, consumers: 4 },

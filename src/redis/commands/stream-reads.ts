@@ -238,10 +238,10 @@ const waits = {
 } as const;
 
 export const streamReadCommands = itemCommands("stream", {
-  xread: [-4, "Returns entries behind an id, of several streams.", { ...waits, run: read }],
+  xread: [-4, "Returns the entries after an ID from streams.", { ...waits, run: read }],
   xreadgroup: [
     -7,
-    "Returns entries that nobody else of a group has, or those that a consumer was given.",
+    "Returns new or pending entries for a consumer of a group.",
     { ...waits, writes: true, run: readAsGroup },
   ],
 });

@@ -165,13 +165,13 @@ export const streamCommands = itemCommands("stream", {
     "Counts the entries.",
     { run: (items, [, key = none]) => openStream(items, key)?.length ?? 0 },
   ],
-  xrange: [-4, "Returns entries by their ids.", { isLong: true, run: range(false) }],
+  xrange: [-4, "Returns a range of entries by ID.", { isLong: true, run: range(false) }],
   xrevrange: [
     -4,
-    "Returns entries by their ids, the last ones first.",
+    "Returns a range of entries by ID, newest first.",
     { isLong: true, run: range(true) },
   ],
   xdel: [-3, "Removes entries.", { ...writes, run: remove }],
   xtrim: [-4, "Removes the oldest entries.", { ...writes, run: trimTo }],
-  xsetid: [-3, "Changes the last id.", { ...writes, run: setId }],
+  xsetid: [-3, "Sets the last ID of a stream.", { ...writes, run: setId }],
 });

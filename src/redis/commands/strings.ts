@@ -169,10 +169,10 @@ function demandPairs(words: Args): void {
 
 export const stringCommands = itemCommands("string", {
   get: [2, "Returns a string.", { run: (items, [, key = none]) => items.text(key) ?? null }],
-  set: [-3, "Writes a string, on a condition and with a time to live.", { writes: true, run: set }],
+  set: [-3, "Sets a string, with an optional condition and TTL.", { writes: true, run: set }],
   setnx: [
     3,
-    "Writes a string if the key is free.",
+    "Sets a string if the key does not exist.",
     {
       writes: true,
       run: (items, [, key = none, value = none]) => {
@@ -182,15 +182,19 @@ export const stringCommands = itemCommands("string", {
       },
     },
   ],
-  setex: [4, "Writes a string for some seconds.", { writes: true, run: setFor(seconds, "setex") }],
+  setex: [
+    4,
+    "Sets a string with a TTL in seconds.",
+    { writes: true, run: setFor(seconds, "setex") },
+  ],
   psetex: [
     4,
-    "Writes a string for some milliseconds.",
+    "Sets a string with a TTL in milliseconds.",
     { writes: true, run: setFor(milliseconds, "psetex") },
   ],
   getset: [
     3,
-    "Writes a string and returns the one before.",
+    "Sets a string and returns the previous value.",
     {
       writes: true,
       run: (items, [, key = none, value = none]) => {
@@ -215,7 +219,7 @@ export const stringCommands = itemCommands("string", {
   getex: [-2, "Returns a string and changes its time to live.", { writes: true, run: getex }],
   append: [
     3,
-    "Adds to the end of a string.",
+    "Appends to a string.",
     {
       writes: true,
       run: (items, [, key = none, part = none]) => {
@@ -230,27 +234,27 @@ export const stringCommands = itemCommands("string", {
     "Returns the length of a string.",
     { run: (items, [, key = none]) => items.text(key)?.length ?? 0 },
   ],
-  getrange: [4, "Returns a part of a string.", { run: getrange }],
-  substr: [4, "Returns a part of a string: the old name of GETRANGE.", { run: getrange }],
+  getrange: [4, "Returns a substring.", { run: getrange }],
+  substr: [4, "Returns a substring; an older name of GETRANGE.", { run: getrange }],
   setrange: [4, "Overwrites a part of a string.", { writes: true, run: setrange }],
   incr: [
     2,
-    "Adds one to a number.",
+    "Increments an integer by one.",
     { writes: true, run: (items, [, key = none]) => add(items, key, 1n) },
   ],
   decr: [
     2,
-    "Takes one from a number.",
+    "Decrements an integer by one.",
     { writes: true, run: (items, [, key = none]) => add(items, key, -1n) },
   ],
   incrby: [
     3,
-    "Adds to a number.",
+    "Increments an integer.",
     { writes: true, run: (items, [, key = none, by]) => add(items, key, bigintOf(by)) },
   ],
   decrby: [
     3,
-    "Takes from a number.",
+    "Decrements an integer.",
     {
       writes: true,
       run: (items, [, key = none, by]) => {
@@ -264,7 +268,7 @@ export const stringCommands = itemCommands("string", {
   ],
   incrbyfloat: [
     3,
-    "Adds to a number with a fraction.",
+    "Increments a floating-point number.",
     {
       writes: true,
       run: (items, [, key = none, by]) => {
@@ -290,7 +294,7 @@ export const stringCommands = itemCommands("string", {
   ],
   mset: [
     -3,
-    "Writes several strings.",
+    "Sets several strings.",
     {
       writes: true,
       keys: pairs,
@@ -304,7 +308,7 @@ export const stringCommands = itemCommands("string", {
   ],
   msetnx: [
     -3,
-    "Writes several strings of one slot if all keys are free.",
+    "Sets several strings in one slot if none of the keys exists.",
     {
       writes: true,
       keys: pairs,

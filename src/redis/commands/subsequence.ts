@@ -54,7 +54,7 @@ function matchesOf(items: Items, first: Uint8Array, second: Uint8Array): Match[]
   const words = (first.length + 256) * width;
   if (words > wordsMax) {
     const lengths = `${first.length} and ${second.length} bytes`;
-    throw unsupported(`ERR LCS compares strings of up to 4096 bytes each, not of ${lengths}`);
+    throw unsupported(`ERR LCS supports strings of up to 4096 bytes each; got ${lengths}`);
   }
   items.work.spend(words / wordsPerElement, "compare fewer strings at once");
   const table = tableOf(first, second, width);

@@ -60,7 +60,7 @@ export class ScriptBudget {
     this.#earlierMs = this.#clock.now() - this.#begunAt;
     if (this.#usedEarlier <= 1) return;
     this.isShared = true;
-    this.#exceed("exceeds the limits that the scripts of a transaction share");
+    this.#exceed("exceeded the limits shared by the scripts of a transaction");
   }
 
   /** @throws {ScriptLimitError} */
@@ -68,13 +68,13 @@ export class ScriptBudget {
     this.#instructions += count;
     if (this.exceeded !== undefined) throw this.exceeded;
     if (this.#instructions <= this.#instructionsMax) return;
-    this.#exceed(`takes more than ${this.#instructionsMax} instructions`);
+    this.#exceed(`exceeded the limit of ${this.#instructionsMax} instructions`);
   }
 
   /** @throws {ScriptLimitError} */
   spendBytes(count: number): void {
     this.#bytes += count;
-    if (this.#bytes > bytesMax) this.#exceed(`makes more than ${bytesMax} bytes of strings`);
+    if (this.#bytes > bytesMax) this.#exceed(`allocated more than ${bytesMax} bytes of strings`);
   }
 
   /** Only processor time counts, since others may have the processor. @throws {ScriptLimitError} */
@@ -86,7 +86,7 @@ export class ScriptBudget {
     this.#threadMsAtFirst ??= used;
     if (used - this.#threadMsAtFirst + lookMs <= this.#msMax) return;
     this.isShared = this.#earlierMs > this.#msMax / 10;
-    this.#exceed(`takes more than ${this.#msMax} ms`);
+    this.#exceed(`exceeded the time limit of ${this.#msMax} ms`);
   }
 
   #exceed(what: string): never {

@@ -142,7 +142,7 @@ class Unpacker {
 
   /** @throws {DecodeError} when the value is cut off or unknown */
   push(state: LuaState, depth = 0): void {
-    if (depth > 128) throw new DecodeError("too deep");
+    if (depth > 128) throw new DecodeError("nesting too deep");
     makeRoom(state);
     const first = this.#number(1);
     if (first < 0x80) lua.lua_pushnumber(state, first);
@@ -171,13 +171,13 @@ class Unpacker {
       this.#list(state, this.#number(first === 0xdc ? 2 : 4), depth);
     } else if (first === 0xde || first === 0xdf) {
       this.#map(state, this.#number(first === 0xde ? 2 : 4), depth);
-    } else throw new DecodeError(`no MessagePack: ${first}`);
+    } else throw new DecodeError(`invalid MessagePack type byte ${first}`);
   }
 
   #take(count: number): number {
     const from = this.at;
     this.at += count;
-    if (this.at > this.#bytes.length) throw new DecodeError("the text ends too early");
+    if (this.at > this.#bytes.length) throw new DecodeError("unexpected end of input");
     return from;
   }
 

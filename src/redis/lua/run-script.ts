@@ -148,12 +148,12 @@ export function runScript(script: Script, world: ScriptWorld): Reply {
   const { state } = interpreter;
   let fatal: unknown;
   const call = (words: Args): Reply => {
-    if (fatal !== undefined) return errorReply("ERR the script has failed");
+    if (fatal !== undefined) return errorReply("ERR the script failed");
     try {
       return world.call(words);
     } catch (error) {
       fatal = error;
-      return errorReply("ERR the script has failed");
+      return errorReply("ERR the script failed");
     }
   };
   run = { version: 2, call };

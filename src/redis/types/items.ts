@@ -210,7 +210,7 @@ export class Items {
     const hash = this.hash(key);
     if ("trees" in hash) return new ExpiringHash(hash.trees as Trees, this.now);
     if (!this.#items.hasPages) {
-      throw unsupported("ERR fields can expire once all nodes run this release");
+      throw unsupported("ERR hash field expiry is unavailable until all nodes run this release");
     }
     const trees = this.#newTrees();
     hashForm.fill(trees, hash as SmallHash);
@@ -407,7 +407,8 @@ export class Items {
     const old = this.trees(from, kind);
     const trees = this.#newTrees();
     for (const [at, { size }] of old.state.trees.entries()) {
-      if (at === 0 || kind === "stream") this.work.spend(size, "read it in parts, and write these");
+      if (at === 0 || kind === "stream")
+        this.work.spend(size, "read and write it in smaller parts");
       trees.at(at).fill(old.at(at).entries(0, size));
     }
     const value = encodePaged(kind, { ...decodePaged(item.value), ...trees.state });

@@ -35,7 +35,7 @@ export function someOf<E>(
   { work, random }: { readonly work: Work; readonly random: Random },
 ): E[] {
   if (count <= countMin) throw new CommandError("ERR value is out of range");
-  const instead = "ask for fewer at a time";
+  const instead = "use a smaller count";
   const wanted = count < 0 && elements.size > 0 ? -count : Math.min(Math.abs(count), elements.size);
   if (wanted === 0) return [];
   work.spend(wanted, instead);

@@ -35,11 +35,11 @@ export class Work {
    * @throws {CacheError} when they are too many. The whole step then has no effect: a transaction
    * must not delete a list that it could not read.
    */
-  spend(elements: number, instead = "SCAN it in parts"): void {
+  spend(elements: number, instead = "iterate over it with a cursor"): void {
     this.#own += elements;
     if (this.#own <= freeElements || this.#spent + this.#own <= this.max) return;
-    const text = `ERR this takes more than ${this.max} elements at once, and has had no effect`;
-    const setting = "raise max_step_elements of the namespace";
+    const text = `ERR the operation exceeds ${this.max} elements, and has had no effect`;
+    const setting = "raise the namespace's max_step_elements";
     // A transaction that is only too large as a whole may be divided.
     const code = this.#own > this.max ? "INVALID_ARGUMENT" : "ITEM_TOO_LARGE";
     throw new CacheError(code, `${text}: ${instead}, or ${setting}`);
@@ -49,7 +49,7 @@ export class Work {
   spendBytes(bytes: number): void {
     this.#bytes += bytes;
     if (this.#bytes <= bytesMax) return;
-    const text = `ERR this reads more than ${bytesMax} bytes, and has had no effect`;
+    const text = `ERR the operation reads more than ${bytesMax} bytes, and has had no effect`;
     throw new CacheError("ITEM_TOO_LARGE", `${text}: ${askForLess}`);
   }
 

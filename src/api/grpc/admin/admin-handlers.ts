@@ -123,7 +123,10 @@ function readHandlers(context: CallContext, backend: AdminBackend): UntypedServi
     getNamespace: read((state, request: cache.v1.GetNamespaceRequest) => {
       const record = state.namespaces.get(request.name);
       if (record !== undefined) return namespaceMessage(record);
-      throw new CacheError("UNKNOWN_NAMESPACE", `no namespace "${request.name}"`);
+      throw new CacheError(
+        "UNKNOWN_NAMESPACE",
+        `namespace "${request.name}" does not exist; see cachectl namespace list`,
+      );
     }),
     listNamespaces: read((state) => ({
       namespaces: [...state.namespaces.values()].sort(byName).map(namespaceMessage),
@@ -191,7 +194,9 @@ function changeHandlers(context: CallContext, backend: AdminBackend): UntypedSer
       context,
       (request, deadline, reply) => {
         admin.waitEffective(request, deadline, ({ effective, version }) => {
-          const text = `version ${request.version} is not yet effective; ${version} is`;
+          const text =
+            `timed out waiting for settings version ${request.version}; ` +
+            `version ${version} is in effect`;
           if (effective) reply.ok({ effectiveVersion: version });
           else reply.fail(new CacheError("DEADLINE_EXCEEDED", text));
         });
@@ -222,7 +227,7 @@ function voterHandlers(
 
 function nodeName(text: string): NodeId {
   if (isNodeId(text)) return text;
-  throw refusal(`"${text}" is not a node name; names are 1–64 characters of [a-z0-9-]`);
+  throw refusal(`invalid node name "${text}": use 1–64 characters of [a-z0-9-]`);
 }
 
 /** @throws {CacheError} when the node cannot get that state */
@@ -232,13 +237,17 @@ export function nodeStateCommand(
 ): Command {
   const state = nodeStateOf(request.state);
   if (state === undefined || state === "FENCED") {
-    throw refusal(`state ${request.state} cannot be set; use ACTIVE, DRAINING or GONE`);
+    throw refusal(`node state ${request.state} cannot be set; use ACTIVE, DRAINING or GONE`);
   }
   const record = isNodeId(request.node) ? current.nodes.get(request.node) : undefined;
-  if (record === undefined) throw refusal(`no node "${request.node}"`, "NOT_FOUND");
+  if (record === undefined)
+    throw refusal(`node "${request.node}" does not exist; see cachectl status`, "NOT_FOUND");
   if (record.state === "FENCED" && state !== "GONE") {
-    const then = "it takes part again by itself as soon as that changes";
-    throw refusal(`the leader does not hear ${record.id}; ${then}`, "CONFLICT");
+    const then = "it rejoins automatically once it is reachable";
+    throw refusal(
+      `node ${record.id} is fenced because the leader cannot reach it; ${then}`,
+      "CONFLICT",
+    );
   }
   const reason = request.reason === "" ? "operator" : request.reason;
   const node = { node: record.id, incarnation: record.incarnation };
@@ -251,7 +260,7 @@ function chosenShards(state: ControlState, ids: readonly number[]): ControlState
     const shard = state.shards[id];
     if (shard !== undefined) return shard;
     const range = `the cluster has shards 0 to ${state.shards.length - 1}`;
-    throw refusal(`no shard ${id}; ${range}`, "NOT_FOUND");
+    throw refusal(`shard ${id} does not exist; ${range}`, "NOT_FOUND");
   });
 }
 

@@ -31,7 +31,7 @@ export function operationMessages(
 ): cache.v1.Operation.$Properties[] {
   for (const id of wish.ids) {
     if (state.operations.has(id)) continue;
-    throw refusalAsOf(refusal(`no operation ${id} is known`, "NOT_FOUND"), asOf);
+    throw refusalAsOf(refusal(`operation ${id} not found`, "NOT_FOUND"), asOf);
   }
   return wantedIn(state, wish).map((one) => operationMessage(one, state, reports));
 }

@@ -66,7 +66,7 @@ export function userHandlers(
 function grantOf({ role, namespaces }: cache.v1.Grant.$Properties): Grant {
   const given = role ?? "";
   if (isRole(given)) return { role: given, namespaces: namespaces ?? "" };
-  throw refusal(`role ${JSON.stringify(given.slice(0, 64))} is unknown; use ${roles.join(", ")}`);
+  throw refusal(`unknown role ${JSON.stringify(given.slice(0, 64))}; use ${roles.join(", ")}`);
 }
 
 function userMessage(user: User): cache.v1.User.$Properties {

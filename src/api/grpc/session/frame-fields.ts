@@ -45,7 +45,7 @@ function textIn(bytes: Uint8Array): string {
   try {
     return strict.decode(bytes);
   } catch {
-    throw refusal("a text of the request is not valid UTF-8");
+    throw refusal("a string field of the request is not valid UTF-8");
   }
 }
 

@@ -84,12 +84,15 @@ export class FrameListener {
     const { guard, clusterId, handlers, frameBytesMax } = this.#options;
     const opening = decodeOpening(bytes);
     if (opening === undefined) {
-      stream.end({ code: status.INVALID_ARGUMENT, details: "the opening does not decode" });
+      stream.end({ code: status.INVALID_ARGUMENT, details: "malformed stream handshake" });
       return;
     }
     const handle = handlers.get(opening.path);
     if (handle === undefined) {
-      stream.end({ code: status.UNIMPLEMENTED, details: "this method is served only by gRPC" });
+      stream.end({
+        code: status.UNIMPLEMENTED,
+        details: "this method is available only over gRPC",
+      });
       return;
     }
     let caller: Caller;

@@ -208,7 +208,9 @@ export class RequestStream {
       if (refusal !== undefined) return;
       this.#connection.noteNearReads(namespaceName(namespace), keyField(key), reads);
     } catch (error) {
-      this.#context.logger.warn("dropped a malformed report", { reason: String(error) });
+      this.#context.logger.warn("dropped a malformed near cache read report", {
+        reason: String(error),
+      });
     }
   }
 
@@ -307,7 +309,9 @@ export class RequestStream {
     if (refusal !== undefined) throw refusal;
     const trace = this.#traceOf(this.#operation);
     if (this.#unanswered() >= limits.sessionOperationsMax) {
-      const text = `${limits.sessionOperationsMax} operations of this stream are unanswered`;
+      const text =
+        `this stream has reached its limit of ${limits.sessionOperationsMax} ` +
+        "in-flight operations; back off and retry";
       throw new CacheError("OVERLOADED", text);
     }
     const { deadlineMs } = this.#operation;
@@ -405,7 +409,7 @@ export class RequestStream {
   #break(error: unknown): void {
     const failure =
       error instanceof FrameError
-        ? new CacheError("INVALID_ARGUMENT", `the request does not decode: ${error.message}`)
+        ? new CacheError("INVALID_ARGUMENT", `malformed request: ${error.message}`)
         : reported(this.#context, path, error);
     this.#abandon();
     this.#stream.end(errorEnding(failure));
@@ -443,6 +447,6 @@ function decoded(bytes: Buffer): cache.v1.SessionOperation {
     return cache.v1.SessionOperation.decode(bytes);
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
-    throw new CacheError("INVALID_ARGUMENT", `the operation does not decode: ${reason}`);
+    throw new CacheError("INVALID_ARGUMENT", `malformed operation: ${reason}`);
   }
 }

@@ -16,7 +16,7 @@ import { caching, track, trackingInfo } from "./client-tracking.js";
 
 const none = emptyBytes;
 const notOwn = errorReply(
-  "NOPERM the connection belongs to another user; that needs the role operator on *",
+  "NOPERM the connection belongs to another user; this requires the operator role on *",
 );
 
 /** @throws {CommandError} when it has characters that would break a list of clients */
@@ -258,5 +258,5 @@ const parts = {
 };
 
 export const clientCommand = clientCommands("connection", {
-  client: [-2, "Tells and changes what the node knows of its clients.", { parts, serve: client }],
+  client: [-2, "Inspects and manages client connections.", { parts, serve: client }],
 });

@@ -37,5 +37,5 @@ function cluster(client: Client, words: Args): Reply | Promise<Reply> {
 }
 
 export const clusterCommands = clientCommands("cluster", {
-  cluster: [-2, "Tells which node serves which slots.", { serve: cluster }],
+  cluster: [-2, "Reports the cluster topology and slot ownership.", { serve: cluster }],
 });

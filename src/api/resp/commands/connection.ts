@@ -86,11 +86,11 @@ function reset(self: Client): Reply {
 const always = { isForSubscribers: true } as const;
 
 const ownCommands = clientCommands("connection", {
-  ping: [-1, "Answers PONG, or the message.", { isForSubscribers: true, serve: ping }],
-  echo: [2, "Returns the message.", { serve: (_client, words) => words[1] ?? null }],
+  ping: [-1, "Returns PONG, or the given message.", { isForSubscribers: true, serve: ping }],
+  echo: [2, "Returns the given message.", { serve: (_client, words) => words[1] ?? null }],
   auth: [
     -2,
-    "Signs in with a token, and the user that it belongs to.",
+    "Authenticates with a token and an optional user name.",
     {
       serve: (self, words) => {
         if (words.length > 3) return errorReply(syntaxError);
@@ -99,11 +99,11 @@ const ownCommands = clientCommands("connection", {
       },
     },
   ],
-  hello: [-1, "Chooses the version of the protocol, and signs in.", { serve: hello }],
-  select: [2, "Opens another database.", { serve: select }],
+  hello: [-1, "Selects the protocol version and optionally authenticates.", { serve: hello }],
+  select: [2, "Selects a database.", { serve: select }],
   readonly: [
     1,
-    "Allows reads from copies of this node.",
+    "Allows reads from replicas on this node.",
     {
       serve: (self) => {
         self.readsCopies = true;
@@ -113,7 +113,7 @@ const ownCommands = clientCommands("connection", {
   ],
   readwrite: [
     1,
-    "Sends reads to the primaries again.",
+    "Sends reads to primaries again.",
     {
       serve: (self) => {
         self.readsCopies = false;
@@ -121,11 +121,11 @@ const ownCommands = clientCommands("connection", {
       },
     },
   ],
-  asking: [1, "Is accepted; slots never move in parts.", { serve: () => ok }],
-  reset: [1, "Begins the connection anew.", { ...always, isImmediate: true, serve: reset }],
+  asking: [1, "Has no effect: slots are never partially migrated.", { serve: () => ok }],
+  reset: [1, "Resets the connection state.", { ...always, isImmediate: true, serve: reset }],
   quit: [
     -1,
-    "Ends the connection.",
+    "Closes the connection.",
     {
       ...always,
       isImmediate: true,

@@ -21,7 +21,7 @@ const wants = ["TAKE", "RENEW", "LEAVE"];
 function durationOf(word: Uint8Array | undefined): number {
   const ms = parseDuration(textOf(word ?? new Uint8Array(0)));
   if (ms !== undefined) return ms;
-  throw new CommandError("ERR a duration is a number of milliseconds, or such as 10s or 1m");
+  throw new CommandError("ERR invalid duration; use milliseconds or a value such as 10s or 1m");
 }
 
 async function ask(
@@ -36,7 +36,7 @@ async function ask(
     if (moved !== undefined) return moved;
     const reply = await services.data.ask(request, past);
     if (reply instanceof CacheError) return errorOf(reply);
-    if (reply.kind !== "step") throw new CommandError("ERR unexpected answer");
+    if (reply.kind !== "step") throw new CommandError("ERR unexpected response from the shard");
     const answer = decodeAnswer(reply.result);
     if (answer.kind === "lock") return [answer.fenceToken, answer.ahead, answer.heldMs];
     const { allowed, remaining, retryAfterMs, resetMs } = answer;
@@ -71,12 +71,12 @@ function lock(client: Client, [, want, key, owner, ttl]: Args): Promise<Reply> {
 export const coordinationCommands = clientCommands("coordination", {
   "holdfast.limit": [
     -4,
-    "Counts an event against a limit: HOLDFAST.LIMIT key 5 1m.",
+    "Counts an event against a rate limit: HOLDFAST.LIMIT key 5 1m.",
     { writes: true, keys: { first: 1, last: 1, step: 1 }, serve: limit },
   ],
   "holdfast.lock": [
     -4,
-    "Takes, renews or leaves a lock: HOLDFAST.LOCK TAKE key owner 10s.",
+    "Acquires, renews or releases a lock: HOLDFAST.LOCK TAKE key owner 10s.",
     {
       writes: true,
       keys: { first: 2, last: 2, step: 1 },

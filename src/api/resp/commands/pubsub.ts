@@ -83,21 +83,21 @@ const sends = { writes: true, isOvertaken: true } as const;
 const parts = { channels: -2, shardchannels: -2, numsub: -2, shardnumsub: -2, numpat: 2 };
 
 export const pubsubCommands = clientCommands("pubsub", {
-  subscribe: [-2, "Follows channels.", telling(follow("channel"))],
-  unsubscribe: [-1, "Leaves channels.", telling(leave("channel"))],
-  psubscribe: [-2, "Follows channels by patterns.", telling(follow("pattern"))],
-  punsubscribe: [-1, "Leaves patterns.", telling(leave("pattern"))],
-  ssubscribe: [-2, "Follows sharded channels.", telling(follow("shard"))],
-  sunsubscribe: [-1, "Leaves sharded channels.", telling(leave("shard"))],
+  subscribe: [-2, "Subscribes to channels.", telling(follow("channel"))],
+  unsubscribe: [-1, "Unsubscribes from channels.", telling(leave("channel"))],
+  psubscribe: [-2, "Subscribes to channel patterns.", telling(follow("pattern"))],
+  punsubscribe: [-1, "Unsubscribes from channel patterns.", telling(leave("pattern"))],
+  ssubscribe: [-2, "Subscribes to shard channels.", telling(follow("shard"))],
+  sunsubscribe: [-1, "Unsubscribes from shard channels.", telling(leave("shard"))],
   publish: [
     3,
-    "Sends a message to the subscribers of all nodes.",
+    "Publishes a message to subscribers on all nodes.",
     { ...sends, serve: publish(false) },
   ],
-  spublish: [3, "Sends a message on a sharded channel.", { ...sends, serve: publish(true) }],
+  spublish: [3, "Publishes a message to a shard channel.", { ...sends, serve: publish(true) }],
   pubsub: [
     -2,
-    "Tells what subscribers follow; on the cluster port those of this node.",
+    "Reports subscriptions; on the cluster port, only those of this node.",
     { parts, serve: pubsub },
   ],
 });

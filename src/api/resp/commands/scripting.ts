@@ -35,7 +35,7 @@ export type ScriptCall = {
 /** A script that a client sends. @throws {CacheError} when it is too long */
 function sourceIn(word: Uint8Array = none): Uint8Array {
   if (word.length <= limits.respScriptBytesMax) return word;
-  throw unsupported(`ERR a script has at most ${limits.respScriptBytesMax} bytes`);
+  throw unsupported(`ERR the script exceeds the limit of ${limits.respScriptBytesMax} bytes`);
 }
 
 /**
@@ -148,9 +148,9 @@ const byHash = { keys: { count: 2 }, serve: run } as const;
 const bySource = { ...byHash, precheck: ([, source]: Args) => void sourceIn(source) };
 
 export const scriptingCommands = clientCommands("scripting", {
-  eval: [-3, "Runs a script.", { ...bySource, writes: true }],
-  evalsha: [-3, "Runs a script by its hash.", { ...byHash, writes: true }],
-  eval_ro: [-3, "Runs a script that only reads.", bySource],
-  evalsha_ro: [-3, "Runs a script that only reads, by its hash.", byHash],
-  script: [-2, "Keeps, finds and forgets scripts.", { parts, serve: script }],
+  eval: [-3, "Runs a Lua script.", { ...bySource, writes: true }],
+  evalsha: [-3, "Runs a cached Lua script by its SHA-1 digest.", { ...byHash, writes: true }],
+  eval_ro: [-3, "Runs a read-only Lua script.", bySource],
+  evalsha_ro: [-3, "Runs a cached read-only Lua script by its SHA-1 digest.", byHash],
+  script: [-2, "Manages the script cache.", { parts, serve: script }],
 });

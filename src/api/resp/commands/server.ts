@@ -176,7 +176,7 @@ function time(): Reply {
 }
 
 export const serverCommands = clientCommands("server", {
-  scan: [-2, "Lists keys, some at a time.", { serve: scan }],
+  scan: [-2, "Iterates over keys with a cursor.", { serve: scan }],
   keys: [
     2,
     "Lists all keys that match a pattern.",
@@ -200,7 +200,7 @@ export const serverCommands = clientCommands("server", {
   ],
   randomkey: [
     1,
-    "Returns some key.",
+    "Returns a random key.",
     {
       serve: async (client) => {
         const { keyspace } = client.services;
@@ -235,7 +235,7 @@ export const serverCommands = clientCommands("server", {
   ],
   info: [
     -1,
-    "Tells about the node.",
+    "Returns node information and statistics.",
     {
       serve: async (client, words) => {
         const { info, keyspace } = client.services;
@@ -253,7 +253,7 @@ export const serverCommands = clientCommands("server", {
   ],
   config: [
     -2,
-    "Tells settings, and changes those that have no effect on others.",
+    "Reads and changes Redis configuration parameters.",
     { parts: { get: -3, set: -4, resetstat: 2, rewrite: 2 }, serve: config },
   ],
   command: [
@@ -264,12 +264,20 @@ export const serverCommands = clientCommands("server", {
       serve: command,
     },
   ],
-  time: [1, "Tells the time of the node.", { serve: time }],
-  role: [1, "Tells that the node takes writes.", { serve: () => ["master", 0, []] }],
-  module: [-2, "Lists no modules (MODULE LIST).", { parts: { list: 2 }, serve: () => [] }],
+  time: [1, "Returns the node's current time.", { serve: time }],
+  role: [
+    1,
+    "Returns the replication role, which is always master.",
+    { serve: () => ["master", 0, []] },
+  ],
+  module: [
+    -2,
+    "Returns an empty list: modules are not supported.",
+    { parts: { list: 2 }, serve: () => [] },
+  ],
   function: [
     -2,
-    "Lists no functions (FUNCTION LIST), since there are none.",
+    "Returns an empty list: functions are not supported.",
     {
       parts: { flush: -2, list: -2 },
       serve: (_client, words) => {

@@ -30,7 +30,7 @@ function slowlog(client: Client, words: Args): Reply {
 export const slowlogCommands = clientCommands("server", {
   slowlog: [
     -2,
-    "Returns and forgets the slow commands of this node's clients.",
+    "Reads or resets this node's slow command log.",
     { parts: { get: -2, len: 2, reset: 2 }, serve: slowlog },
   ],
 });

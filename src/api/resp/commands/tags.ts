@@ -25,7 +25,7 @@ async function invalidate(client: Client, words: Args): Promise<Reply> {
 export const tagCommands = clientCommands("tags", {
   "holdfast.invalidate": [
     -3,
-    "Invalidates all values with some tags: HOLDFAST.INVALIDATE TAG a b.",
+    "Invalidates all values with the given tags: HOLDFAST.INVALIDATE TAG a b.",
     {
       writes: true,
       serve: invalidate,

@@ -64,7 +64,7 @@ export const transactionCommands = clientCommands("transactions", {
   exec: [1, "Runs the transaction.", { ...immediate, serve: exec }],
   discard: [
     1,
-    "Gives the transaction up.",
+    "Discards the transaction.",
     {
       ...immediate,
       serve: (client) => {
@@ -77,12 +77,12 @@ export const transactionCommands = clientCommands("transactions", {
   ],
   watch: [
     -2,
-    "Lets the next transaction fail if a key changes before.",
+    "Aborts the next transaction if one of the keys changes.",
     { ...immediate, keys: { first: 1, last: -1, step: 1 }, serve: watch },
   ],
   unwatch: [
     1,
-    "Forgets the watched keys.",
+    "Stops watching all keys.",
     {
       serve: (client) => {
         client.watched = [];

@@ -32,5 +32,5 @@ async function wait(client: Client, [, count, timeout]: Args): Promise<Reply> {
 }
 
 export const waitCommands = clientCommands("server", {
-  wait: [3, "Waits until so many copies have what the connection has written.", { serve: wait }],
+  wait: [3, "Waits until enough replicas have the connection's writes.", { serve: wait }],
 });

@@ -123,7 +123,7 @@ export class Stream {
   /** Up to `count` entries with ids from `from` to `to`, both included. */
   range(from: StreamId, to: StreamId, count: number, isReverse = false): Iterable<StreamEntry> {
     const range = this.rangeOf(from, to, count, isReverse);
-    this.work.spend(range.count, "name a smaller COUNT");
+    this.work.spend(range.count, "use a smaller COUNT");
     return this.entriesAt(range, isReverse);
   }
 
