@@ -1,5 +1,5 @@
-// The namespace `imports`, in which importers and operators meet: who imports a namespace and how
-// far it has come, from which server, and what an operator wants of it.
+// Coordination of imports through the namespace `imports`, which holds each importer's claim and
+// progress, the source server's address, and operators' requests to switch or go back.
 
 import { CacheError } from "../model/cache-error.js";
 import type { ImportPhase } from "../model/namespace-config.js";

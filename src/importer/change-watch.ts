@@ -1,5 +1,5 @@
-// Hears which keys of a server change, by CLIENT TRACKING. That needs neither CONFIG nor the right
-// to replicate, which managed servers withhold, and it includes scripts, expiry and eviction.
+// Watches a Redis server for changed keys with CLIENT TRACKING. That covers scripts, expiry and
+// eviction, and needs neither CONFIG nor replication rights, which managed services withhold.
 
 import { bytesOf, type Connection, listOf, textOf, Unreachable } from "./connection.js";
 import type { RedisServer } from "./redis-server.js";

@@ -1,5 +1,5 @@
-// One namespace of the cluster as a Redis server, over OriginService.Import. So the same code
-// copies keys in both directions.
+// Presents one namespace of the cluster as a Redis server, over OriginService.Import, so that the
+// same code copies keys in both directions.
 
 import { Duplex } from "node:stream";
 import type { Client, ServiceError } from "@grpc/grpc-js";

@@ -1,5 +1,5 @@
-// Compares random keys on both sides of an import. A difference that no pending copy explains is a
-// defect, or somebody writes where nobody should.
+// Verifies an import by comparing sampled keys on both sides. A difference that no pending copy
+// explains indicates a bug, or a client that writes to the wrong side.
 
 import { createHash } from "node:crypto";
 import { bytesOf, textOf, type Word } from "./connection.js";

@@ -1,5 +1,5 @@
-// One connection that speaks the protocol of Redis, to an old server or to the cluster. Commands of
-// one turn leave together, and replies come back as bytes, so that they can be passed on.
+// The importer's RESP client connection, to a source server or to the cluster. Commands issued in
+// one event loop iteration are pipelined, and replies stay raw bytes so that they can be relayed.
 
 import type { Duplex } from "node:stream";
 import { type ParsedReply, parseReply, ReplyParser, ServerError } from "../resp/reply-parser.js";

@@ -1,6 +1,6 @@
-// Keeps one server equal to another that decides. It copies the present state of each key that has
-// changed, never the change itself, so a copy may be repeated or come late. A pass over all keys
-// stands for changes that were not heard.
+// Keeps a target server in sync with the authoritative one. It copies the current state of each
+// changed key, never the change itself, so a copy can safely be repeated or late. A full scan makes
+// up for missed change notifications.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { ServerError } from "../resp/reply-parser.js";

@@ -1,5 +1,6 @@
-// One term of an importer for one database (PROTOCOL §19). Exactly one side decides at any
-// time, and a copier keeps the other side equal to it. Requests wait while the sides change roles.
+// The live migration of one Redis database during one importer's term (PROTOCOL §19). Exactly one
+// side is authoritative at any time, and a copier keeps the other in sync. Requests are held during
+// cutover and rollback.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { CacheError } from "../model/cache-error.js";

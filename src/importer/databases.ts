@@ -1,4 +1,5 @@
-// Which databases of an old server are imported, and into which namespaces.
+// Finds the databases of a source Redis server and maps them to namespaces, creating those that are
+// missing.
 
 import { CacheError } from "../model/cache-error.js";
 import { defaultNamespaceName } from "../model/namespace-config.js";

@@ -1,5 +1,6 @@
-// Follows an old Redis until its import is finished. Any number of importers may run with the same
-// options: one of them has each database, and another takes over when it ends.
+// The importer for live migration from Redis: follows a source server until its import is finished.
+// Several importers may run with the same options; one claims each database, and another takes over
+// if it stops.
 
 import { randomBytes } from "node:crypto";
 import { setMaxListeners } from "node:events";

@@ -1,4 +1,4 @@
-// What `cachectl import` and `holdfast origin` use of imports.
+// The importer's exports for `cachectl import` and `holdfast origin`.
 
 export type { ImportStatus } from "./board.js";
 export { clusterOf } from "./cluster-side.js";

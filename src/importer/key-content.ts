@@ -1,5 +1,5 @@
-// The content of a key as the commands that build it. Servers and files are read into this form, a
-// part at a time, so that no key has to fit into the importer's memory.
+// Represents a key's content as the Redis commands that recreate it. Servers and RDB files are read
+// into this form in chunks, so that no key has to fit in the importer's memory.
 
 import type { Word } from "./connection.js";
 

@@ -1,6 +1,6 @@
-// Reads a key from a running server with ordinary commands, a large one in parts. DUMP would hold
-// the server for as long as the whole key takes, and managed servers may refuse it. A key that
-// changes meanwhile may be read inconsistently: whoever follows the server copies it again.
+// Reads a key from a running Redis server with ordinary commands, in chunks if it is large. DUMP
+// would block the server for the whole key, and managed services may disable it. A key that changes
+// meanwhile may be read inconsistently; a live import then copies it again.
 
 import { limits } from "../model/limits.js";
 import { type ParsedReply, ServerError } from "../resp/reply-parser.js";

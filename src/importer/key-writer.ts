@@ -1,4 +1,4 @@
-// Writes the content of a key to a server, a large one in several transactions.
+// Writes a key's content to a Redis server, in several transactions if it is large.
 
 import { randomUUID } from "node:crypto";
 import { concatBytes } from "../base/bytes.js";

@@ -1,4 +1,5 @@
-// Where an old Redis is, and how to sign in there. Its password appears in no message.
+// Parses the URL of a source Redis server and connects to it, with TLS and authentication. The
+// password never appears in a message.
 
 import { once } from "node:events";
 import { readFileSync } from "node:fs";

@@ -1,4 +1,5 @@
-// Who still uses the old server by itself. Their writes would be lost after the switch.
+// Finds clients that still use the source server directly. Their writes would be lost after the
+// cutover.
 
 import { ServerError } from "../resp/reply-parser.js";
 import { textOf } from "./connection.js";

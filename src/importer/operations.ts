@@ -1,4 +1,5 @@
-// What operators ask of imports that run, from any terminal: their state, a turn, their end.
+// Operator actions on running imports, usable from any machine: show status, cut over, roll back
+// and finish.
 
 import { randomUUID } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";

@@ -1,5 +1,5 @@
-// One database of a Redis server or of a Redis Cluster, as an importer uses it: commands go to the
-// node that has their key, and connections are opened when they are needed.
+// The importer's client for one database of a Redis server or Redis Cluster. It routes commands to
+// the node that owns their key, follows redirections and opens connections on demand.
 
 import { slotCount, slotOf } from "../model/slot.js";
 import { errorIn, type ParsedReply, repliesIn, ServerError } from "../resp/reply-parser.js";

@@ -1,5 +1,5 @@
-// Lets the old server answer what clients ask of the cluster, and holds their requests back while
-// an import changes its direction.
+// Forwards requests from the cluster's clients to the source server during an import, and holds
+// them during cutover and rollback.
 
 import { createHash } from "node:crypto";
 import { CacheError } from "../model/cache-error.js";

@@ -1,5 +1,6 @@
-// The requests of the SDK as commands for the old server. The importer stands in for the shards:
-// it gives out load leases, refuses loads that a change has overtaken, and knows repetitions.
+// Translates SDK requests to Redis commands for the source server of an import. The importer acts
+// in place of the shards: it grants load leases, rejects fills that a write has superseded, and
+// deduplicates retries.
 
 import { createHash, randomInt } from "node:crypto";
 import { LRUCache } from "lru-cache";

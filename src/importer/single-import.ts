@@ -1,5 +1,5 @@
-// Copies the keys of an old server or of an RDB file once. The cluster may be in use meanwhile:
-// readers never get a part of a collection, and keys that it has stay, or are replaced whole.
+// One-time import from a Redis server or an RDB file. The cluster can stay in use: readers never
+// see a partial collection, and existing keys are either kept or replaced whole.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { CacheError } from "../model/cache-error.js";

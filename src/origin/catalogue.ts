@@ -1,4 +1,5 @@
-// Asks a database's catalogue about the mapped tables.
+// Queries the PostgreSQL system catalogs for a schema snapshot of the mapped tables, and for a
+// fingerprint that reveals schema changes.
 
 import type { Catalogue } from "../changes/schema-snapshot.js";
 import type { Database } from "./database.js";

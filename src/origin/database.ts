@@ -1,4 +1,5 @@
-// Plain questions to a PostgreSQL database. All data travels as parameters.
+// The origin worker's PostgreSQL connection pool, with cancellable queries, transactions and
+// replication slot helpers. All data is passed as query parameters.
 
 import type { Pool, PoolClient, PoolConfig } from "pg";
 import {

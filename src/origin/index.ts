@@ -1,4 +1,4 @@
-// The public API of `holdfast/origin`: workers inside an application.
+// The public API of `holdfast/origin`, which runs an origin worker inside an application.
 
 export type { OriginInspection } from "./inspector.js";
 export type { OriginOptions, ServiceOptions, TableOptions } from "./origin-options.js";

@@ -1,5 +1,5 @@
-// Compares cached items with the origin. An item is wrong when it differs from its row, and the
-// same item is still there after the time that an invalidation may take.
+// Detects stale cache entries by comparing sampled items with the origin. An item counts as wrong
+// if it differs from its row and is still cached after the time that an invalidation may take.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";

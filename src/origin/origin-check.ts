@@ -1,4 +1,5 @@
-// Finds out what keeps a worker from its work with a database, and the SQL that mends it.
+// `holdfast origin check`: finds what prevents a worker from using a database, and the SQL that
+// fixes it.
 
 import { type CacheClient, connect } from "../sdk/cache-client.js";
 import { type OriginFinding, tableInSql } from "./check/finding.js";

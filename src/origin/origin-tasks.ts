@@ -1,4 +1,5 @@
-// Does the tasks that nodes give to a worker: loads, writes and inspections of namespaces.
+// Executes the tasks that nodes send to an origin worker: read-through loads, write-through writes,
+// write-behind flushes and inspections.
 
 import { isUtf8 } from "node:buffer";
 import { emptyBytes, fromUtf8 } from "../base/bytes.js";

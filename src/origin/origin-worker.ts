@@ -1,6 +1,6 @@
-// A worker between an origin and the cache: it follows the database's log and invalidates what
-// changed, and loads and writes items for the nodes. Any number of workers may run with the same
-// options. One of them follows the log, and another takes over when it ends.
+// The origin worker: follows PostgreSQL's WAL (change data capture) to invalidate changed items,
+// and loads and writes items for the nodes. Several workers may run with the same options; one
+// follows the WAL, and another takes over if it stops.
 
 import { once, setMaxListeners } from "node:events";
 import { hostname } from "node:os";

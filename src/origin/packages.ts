@@ -1,4 +1,4 @@
-// The packages that only origins need. They are optional, so they are loaded on first use.
+// Loads the optional PostgreSQL packages on first use, since only origin workers need them.
 
 import type * as PgModule from "pg";
 import type * as ReplicationModule from "pg-logical-replication";

@@ -1,5 +1,5 @@
-// Row-level security: PostgreSQL leaves out the rows that a user may not see, without a word. A
-// worker would take them for missing.
+// Detects row-level security that could hide rows from the worker. PostgreSQL omits such rows
+// silently, so the worker would report them as missing.
 
 import type { Database } from "./database.js";
 

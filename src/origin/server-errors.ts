@@ -1,4 +1,5 @@
-// What the codes of PostgreSQL's errors say about a statement.
+// Classifies PostgreSQL errors by SQLSTATE: whether a row is at fault, whether a commit surely
+// failed, and whether the connection is still usable.
 
 /**
  * Classes of errors that no row is to blame for: the connection, conflicts with others, the

@@ -1,5 +1,5 @@
-// The events of Redis' keyspace notifications: which a command causes, and the letters by which
-// `notify-keyspace-events` chooses them.
+// Redis keyspace notification events: which events each command causes, and the class letters by
+// which `notify-keyspace-events` selects them.
 
 import { bytesEqual } from "../base/bytes.js";
 import { keyspaceEventLetters } from "../model/namespace-config.js";

@@ -1,5 +1,5 @@
-// Commands that a client has pipelined for one slot, as one step. The step takes only as many of
-// them as promise the same together as one by one, and its sender asks again for the rest.
+// Runs a client's pipelined commands for one slot as one atomic operation (step). It runs only as
+// many as have the same guarantees together as separately; the sender resubmits the rest.
 
 import { emptyBytes } from "../base/bytes.js";
 import { limits } from "../model/limits.js";

@@ -1,5 +1,5 @@
-// Runs the scripts of a step at the shard's primary, and decides what a script's failure means for
-// the other commands of its transaction.
+// Runs the Lua scripts of an atomic operation (step) on the shard's primary, and decides how a
+// script's failure affects the other commands of its transaction.
 
 import { emptyBytes } from "../base/bytes.js";
 import { CacheError } from "../model/cache-error.js";

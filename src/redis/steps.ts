@@ -1,4 +1,5 @@
-// The steps that the Redis door asks of a shard's primary, and the program that runs them there.
+// The wire format of the atomic operations (steps) that Redis listeners send to a shard's primary,
+// and the program that executes them there.
 
 import { emptyBytes } from "../base/bytes.js";
 import type { Random } from "../base/random.js";

@@ -1,6 +1,6 @@
-// Recognises `GET key` and `SET key value`, with or without EX or PX, in the form in which clients
-// send them. It compares whole words of bytes, and leaves all else to the parser, errors included.
-// Hot path: bench:resp.
+// Fast-path parser for `GET key` and `SET key value`, with optional EX or PX, as clients usually
+// encode them. It compares several bytes at a time, and leaves everything else, including errors,
+// to the general parser. Hot path: bench:resp.
 
 import type { PlainItem } from "../model/plain-item.js";
 

@@ -1,5 +1,5 @@
-// Reads the replies of a Redis server, in both versions of the protocol. A reply stays bytes until
-// somebody needs its content, since most are only passed on to a client.
+// Parses RESP2 and RESP3 replies from a Redis server. A reply stays raw bytes until its content is
+// needed, since most are only relayed to a client.
 
 import { byteText, emptyBytes } from "../base/bytes.js";
 import { ProtocolError } from "./request-parser.js";

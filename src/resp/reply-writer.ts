@@ -1,4 +1,4 @@
-// Encodes replies of the Redis protocol, in its second and third version. Hot path: bench:resp.
+// Encodes RESP2 and RESP3 replies. Hot path: bench:resp.
 
 import { copyRange, emptyView, viewOf } from "../base/byte-ranges.js";
 import { utf8 } from "../base/bytes.js";

@@ -1,5 +1,4 @@
-// Replies of the Redis protocol as plain data. The writer decides how each looks in the version
-// that the client speaks.
+// Redis replies as plain data. The reply writer encodes them in the client's protocol version.
 
 /** An error. Its text begins with a word in capitals, by which clients tell errors apart. */
 export type ErrorReply = { readonly kind: "error"; readonly text: string };

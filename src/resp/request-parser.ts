@@ -1,5 +1,6 @@
-// Finds requests in the bytes that a client sends, however they are cut. Memory is bounded: a
-// client may announce any length, but room is made only for what has arrived. Hot path: bench:resp.
+// Incremental parser for RESP requests, however they are split across reads. Memory is bounded: a
+// client may announce any length, but space is allocated only for bytes that have arrived.
+// Hot path: bench:resp.
 
 import { emptyView, viewOf } from "../base/byte-ranges.js";
 import { limits } from "../model/limits.js";

@@ -1,5 +1,5 @@
-// Writes to a TCP connection by its descriptor. The streams of Node.js cost several times as much
-// as the system call. Hot path: bench:resp.
+// Writes directly to a TCP socket's file descriptor, since Node.js streams cost several times as
+// much as the system call. Hot path: bench:resp.
 
 import { writeSync, writevSync } from "node:fs";
 import type { Socket } from "node:net";

@@ -1,5 +1,5 @@
-// Opens a stream of frames to a node: on a socket, or as a gRPC call where an earlier release or a
-// proxy answers. Frames wait until the carrier is chosen, so none is ever sent twice.
+// Opens a frame stream to a node on a raw socket, and falls back to a gRPC call if an older release
+// or a proxy responds. Frames are queued until the transport is chosen, so none is sent twice.
 
 import { connect, isIP, type Socket } from "node:net";
 import { connect as connectSecurely, type PeerCertificate, type SecureContext } from "node:tls";

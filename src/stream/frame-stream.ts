@@ -1,5 +1,6 @@
-// A stream of frames in both directions, between two nodes or between the SDK and a node. A socket
-// carries it if both ends can, and a gRPC call otherwise. Its users cannot tell which.
+// The interface of a bidirectional frame stream, between two nodes or between the SDK and a node.
+// It runs on a raw socket if both ends support that, and on a gRPC call otherwise; its users cannot
+// tell which.
 
 import type { status } from "@grpc/grpc-js";
 

@@ -1,5 +1,5 @@
-// Carries a stream of frames over a gRPC call: for clients in other languages, for earlier
-// releases, and through proxies that speak only HTTP/2.
+// A frame stream over a gRPC call, for clients in other languages, older releases, and proxies that
+// support only HTTP/2.
 
 import {
   type ChannelCredentials,

@@ -1,5 +1,5 @@
-// The bytes of a stream on a socket. Each side sends a preface and then packets: a byte for the
-// type, four for the length (big endian), and the payload. Hot path: bench:sdk.
+// The wire format of a frame stream on a raw socket. Each side sends a preface, then packets: one
+// type byte, a four-byte big-endian length, and the payload. Hot path: bench:sdk.
 
 import { FrameError, FrameReader } from "../wire/frame-reader.js";
 import { FrameWriter } from "../wire/frame-writer.js";

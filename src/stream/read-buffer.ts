@@ -1,5 +1,6 @@
-// A node's sockets read into one buffer and lend it to their listeners. Node.js would allocate
-// memory for each read, and collect the whole heap after every 64 MB of that. Hot path: bench:sdk.
+// One shared read buffer for all sockets of a node, which listeners borrow during each callback.
+// Otherwise Node.js would allocate for every read, and run a full garbage collection after every 64
+// MB. Hot path: bench:sdk.
 
 import net, { type OnReadOpts, type Socket, type SocketConstructorOpts } from "node:net";
 import { lentEvent } from "./frame-stream.js";

@@ -1,5 +1,6 @@
-// Carries a stream of frames on a socket of its own, with or without TLS. It finds a dead
-// connection by pings, and holds a bounded amount for a listener that pauses. Hot path: bench:sdk.
+// A frame stream on a dedicated socket, with or without TLS. It detects dead connections with
+// pings, and buffers a bounded amount while its listener is paused (backpressure).
+// Hot path: bench:sdk.
 
 import type { Socket } from "node:net";
 import { status } from "@grpc/grpc-js";

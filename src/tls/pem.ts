@@ -1,6 +1,6 @@
-// Certificates and private keys in the forms in which people save them: with notes around them, in
-// any order, indented, or with the key beside the certificate. Nodes and clients read them here.
-// OpenSSL's own errors do not say which file is wrong, nor how to mend it.
+// Lenient parsing of PEM certificates and private keys for nodes and clients: surrounding text, any
+// order, indentation and combined files are accepted. OpenSSL's own errors say neither which file
+// is wrong nor how to fix it.
 
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 

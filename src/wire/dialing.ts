@@ -1,5 +1,6 @@
-// Options for all gRPC connections of nodes and clients. Without them, grpc-js would treat a host
-// called `dns` or `unix` as a URI scheme, and send calls through the environment's web proxy.
+// Targets, channel options and error hints for all outgoing gRPC connections. Without these
+// options, grpc-js would treat a host named `dns` or `unix` as a URI scheme, and send calls through
+// the environment's HTTP proxy.
 
 /**
  * The grpc-js target for "host:port", whatever the host's name.

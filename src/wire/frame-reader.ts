@@ -1,5 +1,4 @@
-// Reads the fields of protobuf messages in a buffer without creating an object for each.
-// Hot path: bench:sdk.
+// Reads protobuf fields from a buffer without allocating an object for each. Hot path: bench:sdk.
 
 import { viewOf } from "../base/byte-ranges.js";
 

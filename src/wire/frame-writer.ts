@@ -1,4 +1,4 @@
-// Appends protobuf fields to a buffer without creating an object for each. Hot path: bench:sdk.
+// Appends protobuf fields to a buffer without allocating an object for each. Hot path: bench:sdk.
 
 import { copyRange, viewOf } from "../base/byte-ranges.js";
 

@@ -1,5 +1,6 @@
-// Calls that only one node can serve. A client that cannot reach this node sends them to another
-// one, which relays them. Requests for items need no relay: every node forwards those.
+// The header and methods of relayed calls. Only one specific node can serve such a call, so a
+// client that cannot reach it goes through another node. Data requests need no relay, since every
+// node forwards them.
 
 /** The header with the id of the node that a call is for. */
 export const relayHeader = "holdfast-node";

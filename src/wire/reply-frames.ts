@@ -1,6 +1,6 @@
-// Reads and writes the common results of SessionResponse by hand: hits, misses and stored writes.
-// Hot path: bench:sdk. Results with rare fields need the generated code, which uses the same
-// encoding.
+// Hand-written codec for the common results in a SessionResponse: hits, misses and stored writes.
+// Results with rare fields use the generated code, which has the same encoding.
+// Hot path: bench:sdk.
 
 import { viewOf } from "../base/byte-ranges.js";
 import type { FrameReader } from "./frame-reader.js";

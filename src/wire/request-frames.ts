@@ -1,6 +1,6 @@
-// Encodes and decodes gets and sets of a SessionRequest by hand. Hot path: bench:sdk. A node needs
-// the generated code for all other operations, and for those with rare fields: the encoding is the
-// same. For plain sets, it would cost the primary an eighth more processor time.
+// Hand-written codec for the gets and sets in a SessionRequest. Other operations, and those with
+// rare fields, use the generated code, which has the same encoding; for simple sets it would cost
+// the primary an eighth more CPU time. Hot path: bench:sdk.
 
 import { copyRange, emptyView, viewOf } from "../base/byte-ranges.js";
 import type { FrameReader } from "./frame-reader.js";

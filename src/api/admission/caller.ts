@@ -1,4 +1,4 @@
-// The caller behind an HTTP request.
+// Authenticates the caller of an HTTP request from its Authorization header or client certificate.
 
 import type { IncomingMessage } from "node:http";
 import { type AccessGuard, anybody, type Caller } from "./guard.js";

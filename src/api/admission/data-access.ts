@@ -1,5 +1,5 @@
-// The access that each operation on items needs, for doors that take many of them on one
-// connection.
+// Per-operation permission checks for batches and request streams, where one connection carries
+// many reads and writes.
 
 import type { CacheError } from "../../model/cache-error.js";
 import type { DataRequest } from "../../model/data-request.js";

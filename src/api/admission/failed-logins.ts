@@ -1,5 +1,6 @@
-// Counts the wrong tokens that each address tries, so that nobody can guess at full speed. Trying
-// one again is no guess: a program whose token was revoked must not lock out its neighbours.
+// Brute-force protection: counts the distinct invalid tokens that each address tries, and blocks
+// the address above a limit. Repeating one token does not count, so that a client with a revoked
+// token cannot lock out others at the same address.
 
 import type { Instant } from "../../base/time.js";
 

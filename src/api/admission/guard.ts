@@ -1,5 +1,5 @@
-// The guard of all doors of a node. A door asks it twice: who is this caller, and may it do that?
-// The answers follow the control state, so what is revoked ends at once, also on open connections.
+// Authentication and role-based access control (RBAC) for all listeners of a node. Checks use the
+// current control state, so a revocation takes effect at once, even on open connections.
 
 import { createHash, timingSafeEqual } from "node:crypto";
 import {

@@ -1,6 +1,5 @@
-// How many requests a second one client may send to this node, and one user with all its clients.
-// So a runaway process cannot take the node from the others. Requests above the bound are refused
-// before they cost anything, with the time after which to come back.
+// Per-client and per-user request rate limits, so that a runaway client cannot starve the others.
+// Excess requests are rejected before they do any work, with the time after which to retry.
 
 import { RateBucket } from "../../base/rate-bucket.js";
 import type { Instant } from "../../base/time.js";

@@ -1,5 +1,5 @@
-// The credentials of callers: a token in an `authorization` header, or the certificate of their
-// connection.
+// Extracts a caller's credentials: a bearer token from the `authorization` header, or the
+// connection's client certificate (mTLS).
 
 import { TLSSocket } from "node:tls";
 import { type CertifiedName, certifiedNameOf } from "../../model/certified-name.js";

@@ -1,5 +1,5 @@
-// Limits how long the requests of clients may run in one turn of the event loop, so that heartbeats
-// are sent even when clients overload the node.
+// Limits the time that client requests may take in one event loop iteration, so that the node still
+// sends heartbeats under overload.
 
 import { RingBuffer } from "../../base/ring-buffer.js";
 

@@ -1,4 +1,5 @@
-// The permission of every gRPC method. A node does not start if one of its methods has no rule.
+// The permission that each gRPC method requires (RBAC), and the filters that hide other namespaces
+// in its response. A node refuses to start if a method has no rule.
 
 import type { Action, NamespaceView, Permission } from "../../model/access.js";
 import { CacheError } from "../../model/cache-error.js";

@@ -1,5 +1,5 @@
-// The unary calls of the gRPC API over plain HTTP, for programs that have `fetch` and no gRPC: the
-// path and the message are the same, and the handlers are those of the gRPC port.
+// Serves unary gRPC methods over plain HTTP, for runtimes that have `fetch` but no gRPC. Paths,
+// protobuf messages and handlers are the same as on the gRPC port.
 
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { TLSSocket } from "node:tls";

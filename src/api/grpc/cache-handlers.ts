@@ -1,4 +1,5 @@
-// CacheService over gRPC: translates requests and replies. It makes no decisions about data.
+// gRPC handlers of CacheService. They only translate requests and responses; the service layer
+// decides everything about the data.
 
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
 import type { Instant } from "../../base/time.js";

@@ -1,5 +1,6 @@
-// What each gRPC connection has written: reads that name no mode follow their namespace's, and a
-// copy near by must not show a caller its own past.
+// Read-your-writes state for each gRPC connection. A read without an explicit mode follows its
+// namespace's mode and may go to a replica, which must not return data older than the caller's own
+// writes.
 
 import { after, type Duration, type Instant } from "../../base/time.js";
 import { ReadYourWrites } from "../../service/read-your-writes.js";

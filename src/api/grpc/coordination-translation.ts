@@ -1,4 +1,5 @@
-// Translates rate limits and locks. For the shard, both are steps.
+// Translates gRPC rate limit and lock requests to atomic operations (steps) on a shard, and their
+// results back.
 
 import type { cache } from "../../gen/messages.js";
 import { CacheError } from "../../model/cache-error.js";

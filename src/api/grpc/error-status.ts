@@ -1,4 +1,5 @@
-// Translates errors to gRPC: a status from the error table, and cache.v1.Error in the trailer.
+// Converts errors to gRPC: the status code from the error table, and a cache.v1.Error in the
+// trailer.
 
 import type { StatusObject } from "@grpc/grpc-js";
 import { cache } from "../../gen/messages.js";

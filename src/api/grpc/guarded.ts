@@ -1,5 +1,5 @@
-// Puts the guard in front of gRPC handlers. Nothing of a call is looked at before its caller is
-// known.
+// Wraps gRPC handlers with authentication and authorization. A handler runs only after its caller
+// has been identified.
 
 import type {
   Metadata,

@@ -1,6 +1,6 @@
-// OriginService.Import: an importer speaks the protocol of Redis with the cluster, over gRPC, so it
-// needs no door to be open and no second kind of credentials. Of the importers that follow a
-// namespace, only the one with the highest term is let in.
+// OriginService.Import: tunnels the Redis protocol over gRPC, so that an importer needs neither an
+// open Redis port nor separate credentials. Importers are fenced: for each namespace, only the one
+// with the highest term is admitted.
 
 import { Duplex } from "node:stream";
 import type { ServerDuplexStream } from "@grpc/grpc-js";

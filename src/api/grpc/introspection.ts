@@ -1,4 +1,4 @@
-// The standard services for gRPC tools: health checks (grpc.health.v1) and server reflection.
+// Standard services for gRPC tools: health checks (grpc.health.v1) and server reflection.
 
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";

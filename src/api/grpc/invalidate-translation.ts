@@ -1,5 +1,5 @@
-// Translates invalidations and their receipts. An incomplete receipt becomes an error that lists
-// the missed shards.
+// Translates gRPC invalidation requests, receipts and traces. An incomplete receipt becomes an
+// error that lists the shards that did not confirm.
 
 import type { Instant } from "../../base/time.js";
 import { cache } from "../../gen/messages.js";

@@ -1,5 +1,5 @@
-// Translates load leases: a Get that asks for one, the Fill that redeems it, and the token that
-// identifies it.
+// Translates the gRPC messages of load leases, which prevent cache stampedes: the Get that requests
+// a lease, the Fill that redeems it, and the lease token.
 
 import { DecodeError, Reader, Writer } from "../../base/binary.js";
 import { cache } from "../../gen/messages.js";

@@ -1,5 +1,6 @@
-// Relays calls to another node of this cluster, for clients that reach only this one, as through a
-// port-forward. The caller's token goes along, so the other node checks its roles as usual.
+// Proxies gRPC calls to another node of the cluster, for clients that can reach only this one, as
+// through a port-forward. The caller's token is forwarded, so the target node checks its roles as
+// usual.
 
 import {
   Client,

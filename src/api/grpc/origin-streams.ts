@@ -1,4 +1,5 @@
-// OriginService over gRPC: the streams of workers, and what operators ask of them.
+// gRPC handlers of OriginService: the task streams of origin workers, and the operator methods that
+// list workers, inspect items and settle failed writes.
 
 import type { ServerDuplexStream, UntypedServiceImplementation } from "@grpc/grpc-js";
 import type { Random } from "../../base/random.js";

@@ -1,4 +1,5 @@
-// The fields that every reply of a shard has.
+// Builds the fields common to all shard responses: the map version and the fence (shard, epoch and
+// sequence).
 
 import type { cache } from "../../gen/messages.js";
 import type { ReplyFence } from "../../model/data-request.js";

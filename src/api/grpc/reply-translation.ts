@@ -1,4 +1,4 @@
-// Translates the data plane's replies to messages of CacheService.
+// Converts data plane replies to CacheService response messages.
 
 import { cache } from "../../gen/messages.js";
 import type {

@@ -1,4 +1,5 @@
-// Checks single request fields. Each error names the field, the value given and what is allowed.
+// Validates individual fields of gRPC requests. Each error names the field, the given value and
+// what is allowed.
 
 import type { cache } from "../../gen/messages.js";
 import {

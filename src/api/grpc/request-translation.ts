@@ -1,5 +1,5 @@
-// Translates requests of CacheService and checks every field. Unsupported fields are refused by
-// name, never ignored.
+// Validates CacheService requests and converts them to data plane requests. An unsupported field is
+// rejected by name, never ignored.
 
 import { cache } from "../../gen/messages.js";
 import {

@@ -1,5 +1,5 @@
-// The gRPC server of one node, with all services on one port. The two hot streams, Session and
-// Exchange, are also served there as plain frames.
+// A node's gRPC server, with all services on one port. The two high-volume streams, Session and
+// Exchange, are also served on that port as raw frames without HTTP/2.
 
 import { Server, ServerCredentials, type ServerDuplexStream } from "@grpc/grpc-js";
 import {

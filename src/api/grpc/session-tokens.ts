@@ -1,5 +1,5 @@
-// The session_token of unary calls. Clients return the token that they were given, without knowing
-// its contents.
+// Reads and advances the `session_token` of unary calls, which provides session consistency. The
+// token is opaque to clients: they send back the last one they received.
 
 import { DecodeError } from "../../base/binary.js";
 import type { ReplyFence } from "../../model/data-request.js";

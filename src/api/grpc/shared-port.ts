@@ -1,5 +1,5 @@
-// The port on which a node serves both HTTP/2 and plain frames. A connection's first byte says
-// which it speaks, after TLS if there is any.
+// Serves both HTTP/2 and raw frames on one port. The first byte of a connection, after any TLS
+// handshake, selects the protocol.
 
 import { lookup } from "node:dns/promises";
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";

@@ -1,5 +1,6 @@
-// InvalidationService over gRPC. News of a shard are encoded once for all subscribers. A message is
-// the concatenation of its parts, as protobuf allows.
+// InvalidationService.Subscribe: streams invalidation events to near caches and other subscribers.
+// A shard's events are encoded once for all subscribers and concatenated into messages, which
+// protobuf allows.
 
 import type { ServerDuplexStream, UntypedServiceImplementation } from "@grpc/grpc-js";
 import { cache } from "../../gen/messages.js";

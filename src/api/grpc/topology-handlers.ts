@@ -1,5 +1,5 @@
-// TopologyService over gRPC: the whole topology, and a stream of its changes. A slow watcher gets
-// fewer and larger changes, so its queue never grows.
+// gRPC handlers of TopologyService: the full topology, and a stream of its changes. Changes are
+// coalesced for a slow watcher, so its queue never grows.
 
 import type { ServerWritableStream, UntypedServiceImplementation } from "@grpc/grpc-js";
 import type { ControlState } from "../../control/state/control-state.js";

@@ -1,4 +1,5 @@
-// Translates the control state to messages of TopologyService and AdminService.
+// Converts the control state to the topology messages of TopologyService and AdminService, as a
+// full snapshot or a delta.
 
 import { SortedMap } from "../../base/sorted-map.js";
 import {

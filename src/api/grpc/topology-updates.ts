@@ -1,5 +1,5 @@
-// The encoded updates for clients that watch the topology. Nearly all clients have the same
-// previous state, so each update is computed and encoded once.
+// Caches encoded topology updates for watching clients. Nearly all of them have the same previous
+// state, so each update is computed and encoded once.
 
 import type { ControlState } from "../../control/state/control-state.js";
 import { cache } from "../../gen/messages.js";

@@ -1,5 +1,6 @@
-// Common parts of all gRPC calls: a deadline on the node's own clock, and errors as the status of
-// the error table. A failed assertion is not an error of the call: it ends the process.
+// Shared wrappers for gRPC handlers: convert the deadline to the node's clock, apply rate limits,
+// and map errors to status codes. A failed assertion is not treated as a call error; it terminates
+// the process.
 
 import type {
   ServerUnaryCall,

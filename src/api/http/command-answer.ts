@@ -1,5 +1,5 @@
-// Between a connection of the Redis door and one HTTP request: the connection takes it for a socket
-// on which a client sends the request's commands, and its replies become the body.
+// Adapts one HTTP request to a Redis connection. The connection uses it as its socket, and the
+// replies written to it become the response body: JSON, raw RESP or server-sent events.
 
 import { EventEmitter } from "node:events";
 import type { ServerResponse } from "node:http";

@@ -1,5 +1,5 @@
-// Reads commands from HTTP requests, in the forms of Upstash's REST API: a command as the path, one
-// or several as JSON in the body. They become requests of Redis' protocol.
+// Parses commands from HTTP requests in the formats of the Upstash REST API (one command in the
+// path, or one or several as JSON in the body), and encodes them as RESP requests.
 
 /** A word of a command: text, or bytes as they came. */
 export type Word = string | Uint8Array;

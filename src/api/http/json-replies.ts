@@ -1,4 +1,4 @@
-// Replies of Redis' protocol, in its second version, as JSON.
+// Converts RESP2 replies to JSON for the REST API.
 
 const minus = 0x2d;
 const plus = 0x2b;

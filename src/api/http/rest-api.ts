@@ -1,5 +1,5 @@
-// Commands of Redis over HTTP, as Upstash's REST API takes them. A connection of the Redis door
-// runs them, so users, roles, limits and slots are the same at both doors.
+// The Upstash-compatible REST API: Redis commands over HTTP. An ordinary Redis connection runs
+// them, so users, roles, rate limits and slots behave the same over both protocols.
 
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { setTimeout as delay } from "node:timers/promises";

@@ -1,4 +1,5 @@
-// The HTTP endpoints of a node: liveness, readiness, metrics and the console.
+// A node's HTTP server: liveness and readiness probes, Prometheus metrics, the console and the REST
+// API.
 
 import {
   createServer,

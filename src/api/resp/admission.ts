@@ -1,5 +1,6 @@
-// Whether a request may run at all, and why it failed, in the words of Redis, by which clients tell
-// errors apart.
+// Checks whether a Redis request may run (known command, arity, authentication, subscriber mode,
+// rate limit) and turns failures into replies. Errors use Redis' own texts where clients match on
+// them.
 
 import { CacheError } from "../../model/cache-error.js";
 import type { Logger } from "../../ports/logger.js";

@@ -1,4 +1,4 @@
-// All commands that are served, and what to say of those that are not.
+// The table of all supported Redis commands, and the advice returned for unsupported ones.
 
 import { allItemCommands } from "../../redis/commands/item-commands.js";
 import { unknownInScript } from "../../redis/step-scripts.js";

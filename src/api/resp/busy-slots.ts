@@ -1,5 +1,5 @@
-// The slots of one client whose requests run at another node, or for longer than one turn. Later
-// requests must not overtake them.
+// Tracks the slots on which one client has requests in flight, either on another node or for more
+// than one event loop iteration, so that later requests cannot overtake them.
 
 import type { Slot } from "../../model/ids.js";
 

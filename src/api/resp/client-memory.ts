@@ -1,6 +1,6 @@
-// Clients of the Redis doors make a node keep requests that are not complete, and replies that
-// nobody reads. Each client has bounds of its own, but thousands of them could still take the
-// node's memory together. Beyond a common bound, the client with the most is cut off.
+// A node-wide limit on client buffers (incomplete requests and unread replies). Each Redis client
+// has its own limits, but thousands of them could still exhaust the node's memory. Above the limit,
+// the client that uses the most is disconnected.
 
 import { limits } from "../../model/limits.js";
 

@@ -1,5 +1,6 @@
-// Which connections a client may list or end. Teams that share a cluster must not see each other's
-// connections and channels, while job queues find their own workers with CLIENT LIST and PUBSUB.
+// Decides which connections a client may list or kill. Tenants of a shared cluster must not see
+// each other's connections and channels, while job queues need CLIENT LIST and PUBSUB to find their
+// own workers.
 
 import type { Client } from "./client.js";
 import type { Viewer } from "./peers.js";

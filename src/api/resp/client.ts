@@ -1,4 +1,5 @@
-// A connected client as commands see it, and the commands that its node runs for it.
+// Types for Redis commands that the client's own node runs: the connection state that they see, the
+// services that they share, and their table format.
 
 import type { Action } from "../../model/access.js";
 import type { ReadMode } from "../../model/namespace-config.js";

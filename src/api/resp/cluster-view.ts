@@ -1,4 +1,4 @@
-// The cluster as clients of Redis Cluster see it: which node serves which slots.
+// Presents the shard map as a Redis Cluster topology, for CLUSTER SLOTS, SHARDS, NODES and INFO.
 
 import { createHash } from "node:crypto";
 import type { NodeId, ShardId, Slot } from "../../model/ids.js";

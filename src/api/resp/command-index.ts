@@ -1,5 +1,5 @@
-// Finds a command by its name in the bytes of a request, in any case, without making a string of
-// it. Hot path: bench:resp.
+// Case-insensitive lookup of a command name directly in the request's bytes, without allocating a
+// string. Hot path: bench:resp.
 
 const size = 1024;
 const lowerBit = 0x20;

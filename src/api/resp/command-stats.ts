@@ -1,6 +1,5 @@
-// How often each command was called and how long it took, for INFO, and the slow ones, for SLOWLOG.
-// A command takes the time from its start at this node until its reply is here. Hot path:
-// bench:resp.
+// Per-command call counts and latency for INFO, and the slow log for SLOWLOG. A command is timed
+// from its start on this node until its reply is available there. Hot path: bench:resp.
 
 import type { Described } from "../../redis/commands/command.js";
 import { type Args, bytesOf, textOf } from "../../redis/types/args.js";

@@ -1,5 +1,5 @@
-// One connection: reads requests, runs them in order, and writes the replies in order. Requests of
-// one turn are answered together. Hot path: bench:resp.
+// One Redis client connection: parses requests, runs them in order and writes the replies in order.
+// Replies produced in one event loop iteration are sent together. Hot path: bench:resp.
 
 import type { Action, NamespaceView } from "../../model/access.js";
 import { CacheError } from "../../model/cache-error.js";

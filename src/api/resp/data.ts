@@ -1,5 +1,5 @@
-// Runs commands on items for clients: finds the slots of their keys, sends steps to the shards'
-// primaries, and joins the replies when the keys are in several slots.
+// Routes Redis data commands: finds the slots of their keys, sends atomic operations (steps) to the
+// shards' primaries, and merges the replies when the keys span several slots.
 
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { emptyBytes } from "../../base/bytes.js";

@@ -1,5 +1,5 @@
-// The databases of Redis: each is a namespace. Clients expect sixteen of them at once, so those
-// that no namespace was made for get one with their first item.
+// Maps Redis database numbers to namespaces. Clients expect sixteen databases to exist, so a
+// database without a namespace gets one on its first write.
 
 import { after } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";

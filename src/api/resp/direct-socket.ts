@@ -1,6 +1,6 @@
-// A client's TCP connection that reads and writes past the streams of Node.js, which cost more than
-// a GET. All connections read into one buffer, and a reply goes straight to the system. Only what
-// the system does not take at once waits in the socket. Hot path: bench:resp.
+// A client TCP socket that bypasses Node.js streams, which cost more than a GET. All connections
+// read into one shared buffer and replies go straight to the kernel; only what it does not accept
+// at once is queued. Hot path: bench:resp.
 
 import type { Socket } from "node:net";
 import { idleDescriptor, writeAtOnce } from "../../stream/descriptor.js";

@@ -1,5 +1,5 @@
-// GET and plain SET of keys that this node leads. As many as follow each other are answered
-// together, straight from their bytes. Hot path: bench:resp.
+// Fast path for GET and simple SET on keys whose primary is this node. Consecutive commands are
+// served as one batch, directly from the request bytes. Hot path: bench:resp.
 
 import { lapsed, lapsedRead } from "../../driver/shard/refusals.js";
 import { announcesCommands } from "../../redis/key-events.js";

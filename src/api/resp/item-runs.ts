@@ -1,5 +1,5 @@
-// Runs one connection's commands on items. Those on one slot take effect in their order, wherever
-// the slot is; all others run side by side.
+// Schedules one connection's data commands. Commands on the same slot take effect in order, on
+// whichever node the slot is; all others run concurrently.
 
 import { emptyBytes } from "../../base/bytes.js";
 import type { Slot } from "../../model/ids.js";

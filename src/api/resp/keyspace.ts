@@ -1,5 +1,5 @@
-// Commands on all keys of a database at once: listing, counting and removing them, shard by
-// shard, in steps that hold nobody up.
+// Scans, counts and flushes all keys of a Redis database. Scans go shard by shard in small pages,
+// so that they do not block other clients.
 
 import { setTimeout as delay, setImmediate as nextTurn } from "node:timers/promises";
 import { emptyBytes } from "../../base/bytes.js";

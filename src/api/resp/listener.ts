@@ -1,5 +1,5 @@
-// The Redis doors of a node. Both speak the same protocol: over the cluster port, clients find the
-// right node themselves; over the proxy port, this node finds it for them.
+// A node's Redis listeners. On the cluster port, clients route requests themselves, as with Redis
+// Cluster; on the proxy port, this node forwards requests to the right primary.
 
 import { randomInt } from "node:crypto";
 import { createServer, type Server, type Socket } from "node:net";

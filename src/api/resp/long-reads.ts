@@ -1,6 +1,6 @@
-// Reads that return a whole collection, or a long part of one. Each step returns some thousand
-// elements, so that others have their turn in between, and the parts are joined for the client. If
-// the collection changes meanwhile, it is read again from the start.
+// Reads a large collection in chunks of a few thousand elements, so that other clients are served
+// in between, and joins the chunks into one reply. If the collection changes meanwhile, the read
+// restarts.
 
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { concatBytes, fromUtf8, utf8 } from "../../base/bytes.js";

@@ -1,4 +1,4 @@
-// The fields of INFO about a node. Tools read them.
+// Builds the reply to INFO, with the sections and field names that Redis monitoring tools expect.
 
 import { createHash } from "node:crypto";
 import { totalmem } from "node:os";

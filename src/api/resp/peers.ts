@@ -1,5 +1,5 @@
-// Messages between the Redis doors of the nodes: where they are, messages to subscribers, and
-// scripts. All of it needs cluster version 2.
+// Node-to-node messages of the Redis listeners: address discovery, Pub/Sub fan-out, script
+// distribution and client listings. All of them require at least cluster version 2.
 
 import {
   bytes,

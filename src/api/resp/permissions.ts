@@ -1,5 +1,5 @@
-// The permission of every Redis command, and the check that enforces it. A command that has no
-// entry is denied to everybody, so a new command cannot be left open by accident.
+// The permission that each Redis command requires (RBAC), and the check that enforces it. A command
+// without an entry is denied to everyone, so a new command cannot be left open by accident.
 
 import type { Permission } from "../../model/access.js";
 import { isHelp } from "../../redis/commands/command.js";

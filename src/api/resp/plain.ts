@@ -1,5 +1,6 @@
-// The commands that most programs send most of the time, as plain requests of the data plane: they
-// need no step, and so they work in every cluster version. Hot path: bench:resp.
+// Translates the most common Redis commands (GET, SET, INCR, DEL and variants) to native data plane
+// requests. They bypass the Redis engine, so they work in every cluster version.
+// Hot path: bench:resp.
 
 import { emptyBytes } from "../../base/bytes.js";
 import type { Executed } from "../../driver/shard/shard-call.js";

@@ -1,5 +1,5 @@
-// The steps of clients of Redis while the old server of an import decides: their commands run there
-// word for word, and its replies go back as they are.
+// Relays Redis commands to the source server while it is still authoritative during an import.
+// Commands and replies pass through unchanged.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { utf8 } from "../../base/bytes.js";

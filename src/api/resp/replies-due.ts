@@ -1,5 +1,5 @@
-// Replies of one client in the order of its requests, from the first one that is not there yet. It
-// also counts what they keep in memory.
+// One client's queue of pending replies, which keeps them in request order and counts the memory
+// that they hold.
 
 import type { Reply } from "../../resp/reply.js";
 import type { ReplyWriter, RespVersion } from "../../resp/reply-writer.js";

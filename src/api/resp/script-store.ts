@@ -1,5 +1,5 @@
-// Scripts by their hash, so that clients need not send them again. Every node gets those that are
-// loaded; in memory only, as in Redis.
+// The Lua script cache, keyed by SHA-1 digest for EVALSHA. SCRIPT LOAD distributes a script to all
+// nodes. As in Redis, the cache is in memory only.
 
 import { createHash } from "node:crypto";
 import { checkScript } from "../../redis/lua/run-script.js";

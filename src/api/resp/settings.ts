@@ -1,5 +1,5 @@
-// The settings of CONFIG GET and CONFIG SET. Those by which Redis tunes its memory, its log and its
-// timers are remembered, since tools and tests set them, but change nothing here.
+// The parameters of CONFIG GET and CONFIG SET. Most of Redis' memory, logging and timer parameters
+// are stored, because tools and tests set them, but have no effect here.
 
 import type { Action } from "../../model/access.js";
 import { matchesGlob } from "../../model/glob.js";

@@ -1,6 +1,6 @@
-// The commands that one client has sent together for a slot of another node. Forwarded requests are
-// parked and repeated each by itself, so two that are under way could change places. One at a time
-// is therefore under way, and carries as many commands as it can (PROTOCOL §16).
+// Runs one client's pipelined commands for a slot on another node, in order. Forwarded requests are
+// queued and retried independently, so two in flight could be reordered. Only one is therefore in
+// flight at a time, carrying as many commands as it can (PROTOCOL §16).
 
 import { emptyBytes } from "../../base/bytes.js";
 import type { ErrorCode } from "../../model/cache-error.js";

@@ -1,5 +1,5 @@
-// Commands such as MGET and DEL, whose keys may be in several slots: how such a command is divided
-// into one share for each slot, and how the replies of the shares are joined.
+// Splits multi-key commands such as MGET and DEL into one share per slot, and merges the replies of
+// the shares.
 
 import { emptyBytes, fromUtf8 } from "../../base/bytes.js";
 import type { Slot } from "../../model/ids.js";

@@ -1,5 +1,5 @@
-// Rejections that are knowable before a transaction runs. Each of them aborts the whole
-// transaction: otherwise a DEL would run although the command that saves its data was rejected.
+// Validates a command when MULTI queues it. Any rejection that is known in advance aborts the whole
+// transaction; otherwise a DEL could run although the command that saves its data was rejected.
 
 import { CacheError } from "../../model/cache-error.js";
 import { demandOneSlot, keysOf } from "../../redis/commands/command.js";

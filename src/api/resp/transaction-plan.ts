@@ -1,5 +1,5 @@
-// Turns the queued commands of a transaction into stages that run one after another. All commands
-// and scripts on one slot become one step, so that a rejection undoes them together.
+// Turns a transaction's queued commands into stages that run in sequence. All commands and scripts
+// on one slot become one atomic operation (step), so that a rejection rolls them back together.
 
 import { emptyBytes } from "../../base/bytes.js";
 import type { Slot } from "../../model/ids.js";

@@ -1,5 +1,5 @@
-// EXEC: checks the whole transaction, then runs the stages of its plan. A step that is rejected
-// has no effect, and no later command of its slot runs. Other slots may commit.
+// EXEC: validates the whole transaction, then runs the stages of its plan. A rejected step has no
+// effect, and no later command on its slot runs. Other slots may still commit.
 
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { CacheError } from "../../model/cache-error.js";

@@ -1,5 +1,6 @@
-// Lets a client wait until a command finds something. The shard's primary knows who came first.
-// This node asks it again from time to time, since no request lasts for ever.
+// The client's side of blocking commands such as BLPOP and XREAD. The shard's primary keeps the
+// order of waiters; this node renews the request periodically, because every request has a
+// deadline.
 
 import { emptyBytes } from "../../base/bytes.js";
 import { type ClientId, clientId } from "../../model/ids.js";

@@ -1,4 +1,5 @@
-// What a connection runs on: a socket, or whatever another door puts in its place.
+// The transport interface of a Redis connection, implemented by sockets and by the HTTP and import
+// adapters, with helpers to authenticate and close it.
 
 import type { AccessGuard, Caller } from "../admission/guard.js";
 import type { RateLimiter } from "../admission/rate-limiter.js";

@@ -1,5 +1,5 @@
-// How far a connection has written in each shard, and WAIT, which asks how many copies have that.
-// Hot path: bench:resp.
+// Implements WAIT: tracks a connection's last write in each shard, and counts the replicas that
+// have those writes. Hot path: bench:resp.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { utf8 } from "../../base/bytes.js";

@@ -1,5 +1,5 @@
-// The forms in which Redis packs small collections into one string. Numbers come out as their text,
-// as clients get them.
+// Decodes Redis' compact encodings of small collections: listpack, ziplist and intset. Integers are
+// returned as text, as clients see them.
 
 import { DamagedFile } from "./rdb-input.js";
 

@@ -1,4 +1,4 @@
-// The keys of an RDB file, as Redis 2.6 to 8.8 and Valkey up to 9 write it.
+// Reads the keys of an RDB snapshot file written by Redis 2.6 to 8.8 or Valkey up to 9.
 
 import { CacheError } from "../../model/cache-error.js";
 import { messageOf, shownKey } from "../connection.js";

@@ -1,5 +1,5 @@
-// The bytes of an RDB file, read from front to back: its lengths, its strings with their
-// compression, and its checksum.
+// Buffered sequential reader for RDB files: length encoding, strings with LZF compression, and the
+// CRC-64 checksum.
 
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 

@@ -1,4 +1,4 @@
-// A stream in an RDB file, with its groups, their consumers and their pending entries.
+// Decodes a stream in an RDB file, with its consumer groups, consumers and pending entries.
 
 import { groupPart, type Part, pendingPart, streamParts } from "../key-content.js";
 import { listpack } from "./packed-lists.js";

@@ -1,4 +1,5 @@
-// The values of an RDB file, by the number of their type. Each is read while its parts are used.
+// Decoders for the value types of an RDB file, by type number. Values are read lazily, as their
+// chunks are consumed.
 
 import type { Word } from "../connection.js";
 import { type Field, fieldParts, inParts, NotCopyable, type Part } from "../key-content.js";

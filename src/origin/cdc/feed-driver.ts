@@ -1,5 +1,5 @@
-// Runs a change feed against the real world: asks the database what readers see, sends batches to
-// the cache, and confirms positions of the log.
+// Connects the pure change feed to I/O: polls PostgreSQL for transaction visibility and replica
+// replay, sends invalidation batches to the cache, and confirms WAL positions.
 
 import { setMaxListeners } from "node:events";
 import { setTimeout as delay } from "node:timers/promises";

@@ -1,7 +1,7 @@
-// Sends invalidations to the cache until it has confirmed them, and no faster than its nodes take
-// them: a transaction of a million rows must not cost a node its lease. The keys of a namespace
-// have a lane for each node, so that one that does not answer holds up only its own. What fails
-// waits in its lane together with what comes later, so a cache in trouble gets no more requests.
+// Sends CDC invalidations to the cache with retries and backpressure, so that a transaction of a
+// million rows cannot cost a node its lease. Keys are queued per namespace and node, so an
+// unresponsive node delays only its own. Failed requests are merged with later ones, so retries add
+// no load.
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { Targets } from "../../changes/targets.js";

@@ -1,6 +1,6 @@
-// The place in the log that a worker leaves to the next one, where slots end with their worker. For
-// two minutes, the server goes on with a statement whose client has gone, and whose connection
-// has a temporary slot. So nothing can hold the log for longer, whatever happens.
+// Hands the WAL position to the next worker when replication slots are temporary. A copy of the
+// slot is held by a statement that PostgreSQL keeps running for two minutes after the client
+// disconnects, so WAL is never retained for longer.
 
 import { once } from "node:events";
 import { setTimeout as delay } from "node:timers/promises";

@@ -1,4 +1,5 @@
-// Translates the decoded messages of PostgreSQL's logical replication for the change feed.
+// Translates decoded PostgreSQL logical replication (pgoutput) messages into events of the change
+// feed.
 
 import type { Pgoutput } from "pg-logical-replication";
 import type { ChangeFeed } from "../../changes/change-feed.js";

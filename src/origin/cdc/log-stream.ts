@@ -1,4 +1,5 @@
-// One connection that follows the database's log, from finding its slot until it breaks.
+// One logical replication connection for change data capture (CDC), from opening its slot until it
+// ends.
 
 import type { Duplex } from "node:stream";
 import type { Client, ClientConfig } from "pg";

@@ -1,6 +1,6 @@
-// Tells applications which tables the worker follows for cached results of queries, and up to where
-// changes are invalidated. What they read there expires unless a worker renews it, so that they ask
-// the database again soon after the last worker has ended.
+// Publishes query caching metadata to applications: which tables the worker follows, and the WAL
+// position up to which changes are invalidated. The metadata expires unless a worker renews it, so
+// applications fall back to the database soon after the last worker stops.
 
 import { createHash } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";

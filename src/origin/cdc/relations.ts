@@ -1,5 +1,5 @@
-// What a database's catalogue says about all tables and views, for applications that cache queries:
-// what else a write changes, and why a result may depend on more than rows.
+// Reads the catalog facts about all tables and views that query caching needs: what else a write
+// changes (cascades, triggers), and what besides rows a result depends on (policies, functions).
 
 import type { FollowedTable, ViewParts } from "../../sdk/query-board.js";
 import type { Database } from "../database.js";

@@ -1,4 +1,5 @@
-// The database's replicas that loaders read from, as far as the worker has to wait for them.
+// Reads the WAL replay position of the PostgreSQL replicas that loaders read from, which
+// invalidations must wait for.
 
 import type { LogPosition } from "../../changes/log-position.js";
 import { CacheError } from "../../model/cache-error.js";

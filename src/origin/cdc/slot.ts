@@ -1,4 +1,5 @@
-// Finds or makes the replication slot of a worker, step by step as `nextSlotStep` says.
+// Finds, creates and cleans up a worker's logical replication slot. `nextSlotStep` makes the
+// decisions.
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { Client } from "pg";

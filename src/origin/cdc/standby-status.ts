@@ -1,4 +1,5 @@
-// What a client of PostgreSQL's replication tells the server about itself.
+// Encodes the standby status updates by which a replication client reports its WAL position to
+// PostgreSQL.
 
 import type { LogPosition } from "../../changes/log-position.js";
 

@@ -1,4 +1,5 @@
-// Watches the mapped tables beside the stream of the log, and does what `nextWatchStep` says.
+// Polls the mapped tables for schema changes, which logical replication does not report, and
+// invalidates what they affect. `nextWatchStep` makes the decisions.
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { LogPosition } from "../../changes/log-position.js";

@@ -1,5 +1,5 @@
-// What `holdfast origin check` says of a database, and how it writes names into SQL: always with
-// their schema, since whoever runs the SQL may have another search path.
+// The findings of `holdfast origin check`, and the quoting of names in their SQL. Table names are
+// always schema-qualified, since the SQL may run with a different search path.
 
 /** Something that is missing in the database. */
 export type OriginFinding = {

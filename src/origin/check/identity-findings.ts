@@ -1,5 +1,6 @@
-// What the log lacks of the old values of changed rows. REPLICA IDENTITY FULL gives it everything,
-// but PostgreSQL refuses updates of such a table while any publication has a part of its columns.
+// Checks that a table's replica identity puts the required old column values in the WAL. REPLICA
+// IDENTITY FULL logs them all, but PostgreSQL rejects updates of such a table while any publication
+// omits some of its columns.
 
 import { nameOf } from "../../changes/schema-snapshot.js";
 import { better, needed, type OriginFinding, quoted, tableInSql } from "./finding.js";

@@ -1,6 +1,6 @@
-// Tries what a worker will do, since a catalogue does not say whether it works: opens the worker's
-// own connections, makes a temporary slot, reads a row of each table, and writes one and undoes it.
-// Short limits keep it from getting into anybody's way.
+// The live tests of `holdfast origin check`, for what the catalog cannot show: connects as the
+// worker would, creates a temporary slot, reads a row of each table, and writes one and rolls it
+// back. Short timeouts keep it from blocking other sessions.
 
 import type { ClientConfig, PoolClient } from "pg";
 import { connectionTo, type Database, databaseTrouble } from "../database.js";

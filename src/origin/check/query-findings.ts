@@ -1,5 +1,5 @@
-// What keeps results of queries from being cached, if those of all tables are to be: tables that
-// are not published, or that PostgreSQL would refuse to change once they are.
+// Checks a database for query caching on all tables: finds tables that are not published, or whose
+// updates PostgreSQL would reject once they are.
 
 import { pictureOf } from "../catalogue.js";
 import type { Database } from "../database.js";

@@ -1,4 +1,4 @@
-// What a worker needs of the server itself: its settings, and the rights of the worker's user.
+// Checks the PostgreSQL server settings and role privileges that logical replication requires.
 
 import type { Database } from "../database.js";
 import { type OriginFinding, quoted } from "./finding.js";

@@ -1,4 +1,4 @@
-// What `holdfast origin check` has to know of a mapped table and its publication.
+// Catalog queries about a mapped table and its publication, for `holdfast origin check`.
 
 import type { SchemaSnapshot } from "../../changes/schema-snapshot.js";
 import type { Database } from "../database.js";

@@ -1,5 +1,5 @@
-// What the log lacks of the mapped tables: the publication, and the old values of changed rows. The
-// findings stand in an order in which their SQL never makes PostgreSQL refuse a write of others.
+// Checks that the mapped tables exist, are published and log their old values. Findings are ordered
+// so that applying their SQL never makes PostgreSQL reject other sessions' writes.
 
 import { nameOf } from "../../changes/schema-snapshot.js";
 import { pictureOf } from "../catalogue.js";

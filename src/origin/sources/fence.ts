@@ -1,5 +1,5 @@
-// The fence in a database (PROTOCOL §14). For each slot of a namespace it has the last batch that
-// was written, so that one which was delayed anywhere can never overwrite a newer one.
+// Fencing for write-behind (PROTOCOL §14). A table in the origin database records the last batch
+// written for each slot of a namespace, so that a delayed batch can never overwrite a newer one.
 
 import type { PoolClient } from "pg";
 import type { FlushPart } from "../../model/flush.js";

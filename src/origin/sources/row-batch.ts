@@ -1,5 +1,5 @@
-// Writes many rows of a table in one transaction. What the table will never take is left out, and
-// named.
+// Writes a write-behind batch to a table in one transaction. Rows that the table rejects, or that
+// other transactions have locked, are skipped and reported.
 
 import type { PoolClient } from "pg";
 import type { Template } from "../../changes/template.js";

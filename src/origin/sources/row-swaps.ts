@@ -1,5 +1,5 @@
-// Rows of one transaction that exchange unique values: each wants one that another of them has. One
-// after the other, all would be refused.
+// Writes rows that swap unique values within one transaction. Written one at a time, each would
+// violate the unique constraint.
 
 import type { PoolClient } from "pg";
 import { isOfRow, serverCode } from "../server-errors.js";

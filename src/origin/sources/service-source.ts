@@ -1,5 +1,5 @@
-// Loads items from an HTTP service. It keeps the last responses in order to ask for changes only
-// (ETag, Last-Modified), and follows Cache-Control.
+// Read-through loads from an HTTP service. Honors Cache-Control and Retry-After, and keeps recent
+// responses for conditional requests (ETag, Last-Modified).
 
 import CachePolicy from "http-cache-semantics";
 import { LRUCache } from "lru-cache";

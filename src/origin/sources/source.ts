@@ -1,4 +1,4 @@
-// The worker's interface to the origin of a namespace: a table, or a service.
+// The worker's interface to the origin of a namespace: a PostgreSQL table or an HTTP service.
 
 import type { Flushed, FlushPart } from "../../model/flush.js";
 

@@ -1,4 +1,5 @@
-// The sources of all namespaces that a worker knows: tables with keys, and services.
+// Builds the source of each namespace that a worker is configured for, from its table mappings and
+// HTTP services.
 
 import type { Database } from "../database.js";
 import type { OriginSettings } from "../origin-options.js";

@@ -1,4 +1,4 @@
-// The columns of a table, as far as writes need to know them.
+// Reads the column metadata of a table that writes need.
 
 import type { Database } from "../database.js";
 

@@ -1,6 +1,6 @@
-// The SQL that reads and writes the rows of a table as items. Names of tables and columns come from
-// the configuration and the catalogue, and are quoted; all data travels as parameters, and as the
-// text that the client or the database wrote: JavaScript's numbers have fewer digits.
+// The SQL that reads and writes table rows as cache items. Table and column names come from the
+// configuration and the catalog, and are quoted. Data is passed as parameters, in its original
+// text, because JavaScript numbers would lose precision.
 
 import { isUtf8 } from "node:buffer";
 import type { PoolClient } from "pg";

@@ -1,4 +1,5 @@
-// Loads and writes rows of a table as items: one at a time, or many in one transaction.
+// A PostgreSQL table as an origin: read-through loads, write-through of single rows, and
+// write-behind batches in one transaction.
 
 import { utf8 } from "../../base/bytes.js";
 import type { Template } from "../../changes/template.js";

@@ -1,4 +1,5 @@
-// Commands on the bits of a string. The first bit is the highest of the first byte.
+// Redis bitmap commands, such as SETBIT, BITCOUNT, BITOP and BITFIELD. Bit 0 is the most
+// significant bit of the first byte.
 
 import { emptyBytes } from "../../base/bytes.js";
 import type { Reply } from "../../resp/reply.js";

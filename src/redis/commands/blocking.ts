@@ -1,5 +1,6 @@
-// Commands that wait until they find something to take. Each first tries what its relative does
-// that does not wait, and says what it would wait for. In transactions and scripts nobody waits.
+// Blocking list and sorted set commands, such as BLPOP and BZPOPMIN. Each tries its non-blocking
+// variant first, and otherwise reports the keys to wait for. They never block inside transactions
+// or scripts.
 
 import { emptyBytes } from "../../base/bytes.js";
 import type { Reply } from "../../resp/reply.js";

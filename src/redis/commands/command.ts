@@ -1,6 +1,6 @@
-// Commands of the Redis protocol are data with one function each. The tables of commands, their
-// help and docs/reference/redis-compatibility.md follow from it. Commands on items run in a step at
-// the shard's primary.
+// The definition of a Redis command: metadata (arity, key positions, flags) and one function.
+// Command tables, help and docs/reference/redis-compatibility.md are derived from it. Data commands
+// run in an atomic operation (step) on the shard's primary.
 
 import type { Problem } from "../../model/argument-check.js";
 import { CacheError } from "../../model/cache-error.js";

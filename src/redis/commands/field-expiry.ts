@@ -1,4 +1,5 @@
-// Commands on the times to live of a hash's fields (../types/paged/expiring-hash.ts).
+// Hash field TTL commands, such as HEXPIRE, HTTL and HPERSIST (see
+// ../types/paged/expiring-hash.ts).
 
 import { emptyBytes } from "../../base/bytes.js";
 import type { Reply } from "../../resp/reply.js";

@@ -1,4 +1,4 @@
-// GEOSEARCH and the older GEORADIUS: the members of a sorted set that lie in a circle or a box.
+// GEOSEARCH and the older GEORADIUS: find the members of a sorted set within a circle or a box.
 
 import { emptyBytes } from "../../base/bytes.js";
 import type { Reply } from "../../resp/reply.js";

@@ -1,4 +1,5 @@
-// Commands on points on the earth, which are members of sorted sets (../types/geohash.ts).
+// GEOADD, GEODIST, GEOHASH and GEOPOS. Positions are stored as sorted set scores (see
+// ../types/geohash.ts).
 
 import { emptyBytes } from "../../base/bytes.js";
 import type { Reply } from "../../resp/reply.js";

@@ -1,4 +1,4 @@
-// Commands on hashes: fields with their values.
+// Redis hash commands, such as HSET, HGET and HINCRBY.
 
 import { emptyBytes, utf8 } from "../../base/bytes.js";
 import { ok, type Reply } from "../../resp/reply.js";

@@ -1,4 +1,4 @@
-// Commands that estimate how many different elements there were.
+// PFADD, PFCOUNT and PFMERGE: HyperLogLog commands that estimate the number of distinct elements.
 
 import { emptyBytes } from "../../base/bytes.js";
 import { ok, type Reply } from "../../resp/reply.js";

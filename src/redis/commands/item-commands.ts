@@ -1,4 +1,4 @@
-// All commands on items, by name.
+// The table of all Redis data commands, which run on a shard, with lookup by name.
 
 import { tagsProblem } from "../../model/argument-check.js";
 import { bitCommands } from "./bits.js";

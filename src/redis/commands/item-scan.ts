@@ -1,4 +1,4 @@
-// HSCAN, SSCAN and ZSCAN. They return a small collection at once, and large ones page by page.
+// HSCAN, SSCAN and ZSCAN. A small collection is returned in one call, a large one page by page.
 
 import { emptyBytes } from "../../base/bytes.js";
 import { matchesGlob } from "../../model/glob.js";

@@ -1,4 +1,4 @@
-// Commands on keys of any kind: deleting, expiry, and what is known of an item.
+// Redis commands on keys of any type, such as DEL, EXPIRE, TTL, RENAME, COPY and OBJECT.
 
 import { bytesEqual, emptyBytes } from "../../base/bytes.js";
 import { ok, type Reply } from "../../resp/reply.js";

@@ -1,4 +1,4 @@
-// Commands on lists. Those that wait for a value are in blocking.ts.
+// Redis list commands. The blocking variants are in blocking.ts.
 
 import { bytesEqual, emptyBytes } from "../../base/bytes.js";
 import { ok, type Reply } from "../../resp/reply.js";

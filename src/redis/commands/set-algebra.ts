@@ -1,4 +1,4 @@
-// Commands that compare sets, or move members between them. All keys are in one slot.
+// Set intersection, union and difference, and SMOVE. All keys must be in one slot.
 
 import { bytesEqual, emptyBytes } from "../../base/bytes.js";
 import type { Reply } from "../../resp/reply.js";

@@ -1,4 +1,4 @@
-// Commands on sets: members without an order.
+// Redis commands on a single set, such as SADD, SMEMBERS and SPOP.
 
 import { emptyBytes } from "../../base/bytes.js";
 import type { Reply } from "../../resp/reply.js";

@@ -1,4 +1,4 @@
-// Words of commands that say how many keys follow.
+// Parses the `numkeys key [key ...]` arguments of multi-key commands.
 
 import { type Args, bigintOf, CommandError, syntaxError } from "../types/args.js";
 

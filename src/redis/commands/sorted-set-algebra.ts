@@ -1,4 +1,5 @@
-// Commands that compare sorted sets. Plain sets count as sorted ones with the score 1.
+// Sorted set intersection, union and difference. A plain set counts as a sorted set whose scores
+// are all 1.
 
 import { emptyBytes } from "../../base/bytes.js";
 import type { Reply } from "../../resp/reply.js";

@@ -1,4 +1,4 @@
-// Commands on sorted sets.
+// Redis sorted set commands, such as ZADD, ZRANGE and ZPOPMIN.
 
 import { emptyBytes } from "../../base/bytes.js";
 import type { Reply } from "../../resp/reply.js";

@@ -1,4 +1,4 @@
-// SORT: the elements of a collection in order, by themselves or by other keys of its slot.
+// SORT and SORT_RO: sort a collection's elements by value, or by other keys in the same slot.
 
 import { emptyBytes } from "../../base/bytes.js";
 import type { Reply } from "../../resp/reply.js";

@@ -1,4 +1,4 @@
-// Commands on the groups of streams: who reads for them, and what is not acknowledged.
+// Stream consumer group commands: XGROUP, XACK, XPENDING, XCLAIM and XAUTOCLAIM.
 
 import { emptyBytes } from "../../base/bytes.js";
 import { ok, type Reply } from "../../resp/reply.js";

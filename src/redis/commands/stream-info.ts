@@ -1,4 +1,4 @@
-// XINFO: what a stream has, and how far its groups are.
+// XINFO: describes a stream, its consumer groups and their consumers.
 
 import { emptyBytes } from "../../base/bytes.js";
 import type { Reply } from "../../resp/reply.js";

@@ -1,5 +1,5 @@
-// XREAD and XREADGROUP: entries of several streams behind an id, or those that nobody of a group
-// has read. With BLOCK they wait until there is one.
+// XREAD and XREADGROUP: read the entries after an ID, or those not yet delivered to a consumer
+// group. With BLOCK they wait for an entry.
 
 import { emptyBytes } from "../../base/bytes.js";
 import type { Reply } from "../../resp/reply.js";

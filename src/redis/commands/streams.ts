@@ -1,4 +1,4 @@
-// Commands on the entries of streams. Those on groups are in stream-groups.ts.
+// Stream commands such as XADD, XRANGE and XTRIM. Consumer group commands are in stream-groups.ts.
 
 import { emptyBytes } from "../../base/bytes.js";
 import { ok, type Reply } from "../../resp/reply.js";

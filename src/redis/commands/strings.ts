@@ -1,4 +1,4 @@
-// Commands on strings and counters.
+// Redis string and counter commands, such as GET, SET, INCR and MGET.
 
 import { concatBytes, emptyBytes, utf8 } from "../../base/bytes.js";
 import { ok, type Reply } from "../../resp/reply.js";

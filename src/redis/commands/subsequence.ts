@@ -1,4 +1,4 @@
-// LCS: the longest subsequence that two strings have in common.
+// LCS: the longest common subsequence of two strings.
 
 import { emptyBytes } from "../../base/bytes.js";
 import type { Reply } from "../../resp/reply.js";

@@ -1,4 +1,4 @@
-// The library `bit` for scripts: operations on whole numbers of 32 bits with a sign.
+// The `bit` library for Lua scripts: bitwise operations on signed 32-bit integers.
 
 import { utf8 } from "../../base/bytes.js";
 import { failLua, type LuaState, lua } from "./interpreter.js";

@@ -1,4 +1,5 @@
-// What the scripts of one step may take. Their node does nothing else meanwhile.
+// Instruction, time and memory limits for the Lua scripts of one atomic operation (step). A running
+// script blocks its node.
 
 /** Both count milliseconds since an arbitrary moment. */
 export type ScriptClock = {

@@ -1,5 +1,6 @@
-// Scripts of Redis are written for Lua 5.1, whose only numbers are doubles. The interpreter also
-// has the integers of Lua 5.3, with 32 bits, which would wrap around. No script gets one.
+// Makes every Lua number a double, as in Lua 5.1, for which Redis scripts are written. The
+// interpreter also has the integers of Lua 5.3, with 32 bits, which would overflow; scripts never
+// see them.
 
 import { textOf } from "../types/args.js";
 

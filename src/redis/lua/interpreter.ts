@@ -1,6 +1,6 @@
-// The Lua interpreter, with the numbers of Lua 5.1, for which scripts of Redis are written, and
-// with a limit on what a script may do. The interpreter offers no such settings, so a few of its
-// functions are replaced.
+// Loads the Lua interpreter and patches it for Lua 5.1 number semantics, which Redis scripts
+// expect, and for resource limits. It has no settings for either, so a few of its functions are
+// replaced.
 
 import { createRequire } from "node:module";
 import { fromUtf8, utf8 } from "../../base/bytes.js";

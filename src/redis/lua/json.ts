@@ -1,5 +1,5 @@
-// The library `cjson` for scripts: values to JSON and back. Strings are bytes there, so JSON is
-// written and read as bytes, too.
+// The `cjson` library for Lua scripts. Lua strings are bytes, so JSON is encoded and decoded as
+// bytes too.
 
 import { Writer } from "../../base/binary.js";
 import { emptyBytes, utf8 } from "../../base/bytes.js";

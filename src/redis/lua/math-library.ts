@@ -1,5 +1,5 @@
-// The functions of the library `math` that Lua 5.1 has and later versions lack, or have otherwise.
-// All of them take texts for numbers, as scripts get them in `ARGV`.
+// The `math` functions of Lua 5.1 that later versions removed or changed. All accept numeric
+// strings, since that is how `ARGV` passes numbers.
 
 import { type LuaState, lauxlib, lua } from "./interpreter.js";
 

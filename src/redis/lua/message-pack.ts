@@ -1,4 +1,4 @@
-// The library `cmsgpack` for scripts: values to MessagePack and back.
+// The `cmsgpack` library for Lua scripts: MessagePack encoding and decoding.
 
 import { DecodeError, Writer } from "../../base/binary.js";
 import { emptyBytes } from "../../base/bytes.js";

@@ -1,5 +1,5 @@
-// Numbers as `printf` of C writes them. JavaScript rounds halves in another way, writes exponents
-// with fewer digits, and ends at 10^21.
+// Formats numbers as C's `printf` does. JavaScript rounds ties differently, writes shorter
+// exponents, and has no fixed notation from 10^21 on.
 
 /** One conversion, such as `%08.3f`, without its width. */
 export type Conversion = {

@@ -1,5 +1,6 @@
-// Lua's patterns: the little language of string.find, match, gmatch and gsub. The interpreter's own
-// functions could search for minutes within one instruction; here each step counts.
+// The Lua pattern matcher behind string.find, match, gmatch and gsub. The interpreter's own could
+// run for minutes within one instruction; this one counts each matching step against the script's
+// limits.
 
 /** The pattern is none; the message is Lua's. */
 export class PatternError extends Error {

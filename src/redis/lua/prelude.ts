@@ -1,5 +1,5 @@
-// The environment of scripts: the libraries that Redis offers, as in Lua 5.1. All scripts share it,
-// since making it takes longer than most of them run. As in Redis, none can change it.
+// The Lua 5.1 sandbox that scripts run in, with the libraries that Redis provides. All scripts
+// share it, since creating it takes longer than most of them run. As in Redis, it is read-only.
 
 /**
  * Lua code that is given libraries by name, `setSealed(table, isSealed)` and `spendError()`. It

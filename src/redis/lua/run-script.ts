@@ -1,4 +1,5 @@
-// Runs a script of Redis. Its commands are given by the caller; what it returns becomes a reply.
+// Compiles and runs a Redis Lua script, and provides the `redis` library. The caller supplies the
+// command executor; the script's return value becomes the reply.
 
 import { createHash } from "node:crypto";
 import { utf8 } from "../../base/bytes.js";

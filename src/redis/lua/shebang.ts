@@ -1,4 +1,4 @@
-// The first line of a script may say how it may run: `#!lua flags=no-writes`.
+// Parses a script's shebang line, such as `#!lua flags=no-writes`.
 
 import { fromUtf8, utf8 } from "../../base/bytes.js";
 import { CommandError } from "../types/args.js";

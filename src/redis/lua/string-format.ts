@@ -1,4 +1,4 @@
-// `string.format` as in Lua 5.1, where every conversion takes any number.
+// `string.format` with Lua 5.1 semantics, where every conversion accepts any number.
 
 import { emptyBytes } from "../../base/bytes.js";
 import { bytesOf, textOf } from "../types/args.js";

@@ -1,5 +1,5 @@
-// The functions of Lua's library `string` that search. They replace the interpreter's own, whose
-// time nothing would bound.
+// The search functions of Lua's `string` library. They replace the interpreter's own, whose running
+// time is unbounded.
 
 import { emptyBytes } from "../../base/bytes.js";
 import {

@@ -1,4 +1,4 @@
-// The library `struct` for scripts: numbers and texts to bytes of fixed formats, and back.
+// The `struct` library for Lua scripts: packs and unpacks numbers and strings in binary formats.
 
 import { Writer } from "../../base/binary.js";
 import { emptyBytes } from "../../base/bytes.js";

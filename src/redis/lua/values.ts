@@ -1,4 +1,4 @@
-// Values between scripts and replies, by the rules of Redis.
+// Converts between Lua values and RESP replies, following Redis' rules.
 
 import { fromUtf8, utf8 } from "../../base/bytes.js";
 import { errorReply, type Reply } from "../../resp/reply.js";

@@ -1,4 +1,5 @@
-// The words of a request: text, numbers, and the errors that clients know.
+// Parses Redis command arguments as text and numbers, and defines the standard Redis errors that
+// clients match on.
 
 import { byteText } from "../../base/bytes.js";
 import { CacheError } from "../../model/cache-error.js";

@@ -1,10 +1,10 @@
-// How commands read and change hashes, sets, lists and sorted sets, whatever their size. A small
-// collection is decoded whole; a large one is in pages (paged/entry-tree.ts), and a change writes
-// one or two of them.
+// The interfaces through which commands read and change hashes, sets, lists and sorted sets of any
+// size. A small collection is decoded whole; a large one is stored in pages (paged/entry-tree.ts),
+// of which a change writes one or two.
 //
-// `items.list(key)` and its relatives open a collection, an empty one if there is no item. After
-// changes, `items.putList(key, list)` and its relatives write it, or remove an empty one. Names
-// have one character for each byte (`textOf`).
+// `items.list(key)` and its counterparts open a collection, an empty one if the key is missing.
+// After a change, `items.putList(key, list)` and its counterparts store it, or delete it if it is
+// empty. Names are strings with one character per byte (`textOf`).
 
 /** A member of a sorted set. */
 export type Scored = readonly [member: string, score: number];

@@ -1,4 +1,4 @@
-// The two forms in which each kind of collection is stored: whole in its item, or in pages.
+// The two storage encodings of each collection type: inline in its item, or in pages.
 
 import { emptyBytes } from "../../base/bytes.js";
 import { bytesOf } from "./args.js";

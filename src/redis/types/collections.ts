@@ -1,6 +1,6 @@
-// Hashes, sets, lists and sorted sets as the values of items. A mark before the content tells them
-// from strings: no text in UTF-8 begins with it, and other values hardly ever do. Behind the mark
-// and the kind comes a small collection as a whole, or where the pages of a large one begin.
+// Encodes hashes, sets, lists and sorted sets as item values. A prefix distinguishes them from
+// strings: no UTF-8 text begins with it, and other values rarely do. The prefix and the type are
+// followed by either a small collection inline or the root pages of a large one.
 
 import { Reader, Writer } from "../../base/binary.js";
 import { bytesOf, textOf } from "./args.js";

@@ -1,5 +1,4 @@
-// Numbers with a fraction, as INCRBYFLOAT adds them: in decimal digits, so that 0.1 and 0.2 make
-// 0.3.
+// Decimal arithmetic for INCRBYFLOAT, so that 0.1 plus 0.2 is 0.3.
 
 import { CommandError, textOf } from "./args.js";
 

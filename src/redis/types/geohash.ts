@@ -1,6 +1,6 @@
-// Points on the earth as scores of a sorted set, as Redis has them: 26 bits of the longitude and of
-// the latitude, interleaved. Points that are near each other mostly share their first bits, so an
-// area is a few ranges of scores.
+// Encodes positions as sorted set scores, as Redis does: 26 bits each of longitude and latitude,
+// interleaved. Nearby points usually share their leading bits, so an area maps to a few score
+// ranges.
 
 /** In degrees. */
 export type Point = { readonly longitude: number; readonly latitude: number };

@@ -1,5 +1,5 @@
-// HyperLogLog sketches as the strings that Redis stores, so that GET and SET move them between the
-// two servers. A string is a header of 16 bytes and 16,384 registers, dense or sparse:
+// HyperLogLog sketches in Redis' string format, so that GET and SET can move them between Redis and
+// Holdfast. A sketch is a 16-byte header and 16,384 registers, dense or sparse:
 //
 //   "HYLL" | 0 = dense, 1 = sparse | 3 unused | last count (u64; top bit set = outdated)
 //

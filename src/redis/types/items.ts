@@ -1,4 +1,5 @@
-// The items of one slot as commands see them: strings and collections with a time to live.
+// The view of one slot's items that Redis commands run against: typed strings and collections with
+// TTLs.
 
 import { DecodeError } from "../../base/binary.js";
 import type { Random } from "../../base/random.js";

@@ -1,5 +1,5 @@
-// MurmurHash64A, by which Redis places elements in a HyperLogLog. It computes in halves of 32 bits,
-// since BigInt would take ten times as long.
+// MurmurHash64A, which Redis uses to hash HyperLogLog elements. It computes with 32-bit halves,
+// since BigInt would be ten times slower.
 
 /** A number of 64 bits. Each half is a signed integer of 32 bits. */
 export type Halves = { high: number; low: number };

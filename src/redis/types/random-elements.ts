@@ -1,4 +1,5 @@
-// Elements chosen at random, in a time that grows with their number and not with the collection.
+// Random sampling of a collection's elements, in time proportional to the sample size rather than
+// the collection's.
 
 import type { Random } from "../../base/random.js";
 import { CommandError } from "./args.js";

@@ -1,4 +1,4 @@
-// Parts of a sorted set: by rank, by score or by name, in both directions.
+// Parses and resolves sorted set ranges: by rank, by score or lexicographic, in either direction.
 
 import { CommandError, integerOf, textOf } from "./args.js";
 import type { Range, Scored, Scores } from "./collection-access.js";

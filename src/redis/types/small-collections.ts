@@ -1,5 +1,5 @@
-// Collections that are decoded whole: small ones, those of clusters with an older release, and
-// results on their way to a client.
+// In-memory collections that are decoded whole: small ones, those of clusters that still run an
+// older release, and intermediate results.
 
 import type {
   Elements,

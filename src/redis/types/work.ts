@@ -1,5 +1,5 @@
-// What one step may do. Its node serves nobody else meanwhile, so commands count the elements that
-// they read or change beyond those that the request names.
+// Limits the work of one atomic operation (step), which blocks its node while it runs. Commands
+// count the elements that they read or change beyond those named in the request.
 
 import { CacheError } from "../../model/cache-error.js";
 import { askForLess } from "../../resp/reply-writer.js";

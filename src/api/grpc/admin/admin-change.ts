@@ -1,5 +1,5 @@
-// The parts that all changes by operators share: their identity in the request, and their log entry
-// in the reply.
+// Shared wrapper for AdminService methods that change the cluster: reads the request id that makes
+// retries idempotent, and responds with the Raft log index of the change.
 
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
 import type { Instant } from "../../../base/time.js";

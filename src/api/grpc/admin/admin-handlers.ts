@@ -1,4 +1,5 @@
-// AdminService over gRPC: translates requests for the operators' service, and its replies back.
+// gRPC handlers of AdminService: translate requests for the admin service, and its results back.
+// Status, node, namespace and voter methods are here; the other groups are in the adjacent files.
 
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
 import type { Command } from "../../../control/commands/command.js";

@@ -1,4 +1,5 @@
-// Translates what operators see to messages of AdminService.
+// Converts cluster status, namespaces, history, data loss records and Raft status to AdminService
+// messages.
 
 import {
   type ControlState,

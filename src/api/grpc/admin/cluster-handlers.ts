@@ -1,4 +1,4 @@
-// The cluster-wide part of AdminService: settings, version, backup.
+// AdminService handlers for cluster settings, cluster version upgrades and backups.
 
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
 import type { ControlState } from "../../../control/state/control-state.js";

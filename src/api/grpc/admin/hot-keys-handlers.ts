@@ -1,4 +1,4 @@
-// The part of AdminService for hot keys.
+// AdminService handler that lists hot keys.
 
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
 import type { cache } from "../../../gen/messages.js";

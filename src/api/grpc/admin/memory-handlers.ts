@@ -1,4 +1,4 @@
-// The part of AdminService for what fills the memory, and for moves of it.
+// AdminService handlers that report memory usage and move memory between namespaces.
 
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
 import type { cache } from "../../../gen/messages.js";

@@ -1,4 +1,4 @@
-// The part of AdminService for the counters of namespaces.
+// AdminService handler for per-namespace statistics.
 
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
 import type { cache } from "../../../gen/messages.js";

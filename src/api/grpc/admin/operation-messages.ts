@@ -1,4 +1,5 @@
-// Translates operations and plans of moves to messages of AdminService.
+// Converts long-running operations (moves, splits, merges, drains), their progress, and rebalance
+// plans to AdminService messages.
 
 import { loadsOf } from "../../../control/leader/placement/rebalance.js";
 import type { ControlState } from "../../../control/state/control-state.js";

@@ -1,4 +1,4 @@
-// The part of AdminService about regions: what each has, and the settings that place shards there.
+// AdminService handler that lists regions with their nodes, replicas and placement settings.
 
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
 import type { cache } from "../../../gen/messages.js";

@@ -1,4 +1,5 @@
-// The part of AdminService that moves data: moves, splits, merges, rebalances and their operations.
+// AdminService handlers for resharding: move, split, merge and rebalance shards, and list or cancel
+// those operations.
 
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
 import type { cache } from "../../../gen/messages.js";

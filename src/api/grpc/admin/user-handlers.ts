@@ -1,4 +1,4 @@
-// The part of AdminService for users, their roles and tokens.
+// AdminService handlers for users, roles and tokens.
 
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
 import type { cache } from "../../../gen/messages.js";

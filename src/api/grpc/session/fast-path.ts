@@ -1,5 +1,5 @@
-// Answers the plain gets and sets in a frame of a request stream, straight from its bytes and into
-// the frame of answers. Hot path: bench:sdk.
+// Fast path of a request stream: serves simple gets and sets directly from the request frame's
+// bytes into the response frame. Hot path: bench:sdk.
 
 import type { ShardFastPath } from "../../../driver/shard/fast-path.js";
 import { lapsed, lapsedRead } from "../../../driver/shard/refusals.js";

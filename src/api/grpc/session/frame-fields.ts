@@ -1,5 +1,5 @@
-// Reads fields of a stream frame by hand: texts that repeat from one operation to the next, and
-// reads that may get a lease.
+// Hand-written decoding of request stream fields: a cache for strings that repeat between
+// operations, and reads that request a load lease.
 
 import { emptyView, rangesEqual, viewOf } from "../../../base/byte-ranges.js";
 import { cache } from "../../../gen/messages.js";

@@ -1,5 +1,5 @@
-// Accepts streams of frames on sockets. They stand for calls of gRPC methods: the same rules say
-// who may open one, and the same handlers serve it.
+// Accepts frame streams on raw sockets. Each stands in for a gRPC call, with the same access rule
+// and the same handler.
 
 import type { Socket } from "node:net";
 import { status } from "@grpc/grpc-js";

@@ -1,5 +1,5 @@
-// The load leases that a stream's client holds. When the client disconnects, callers that wait for
-// its loads get them.
+// Tracks the load leases granted to a stream's client, and releases them when it disconnects so
+// that a waiting caller can take over the load.
 
 import type { Executed } from "../../../driver/shard/shard-call.js";
 import type { DataRequest, LoadRequest } from "../../../model/data-request.js";

@@ -1,6 +1,6 @@
-// The `insync` sets of one request stream that wait for the copies of their shards. Each is a row
-// of a table, and no object. Those that one answer of a copy releases leave in one frame, and are
-// timed together. Hot path: bench:sdk.
+// The `insync` sets of one request stream that await acknowledgement by their shard's replicas.
+// They are rows of parallel arrays, to avoid allocation. Sets released by one acknowledgement are
+// sent in one frame and timed together. Hot path: bench:sdk.
 
 import { type Instant, longAgo } from "../../../base/time.js";
 import type { ShardFastPath } from "../../../driver/shard/fast-path.js";

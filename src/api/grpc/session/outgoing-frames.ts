@@ -1,5 +1,5 @@
-// The outgoing answers of one request stream. While one frame is being sent, the next one fills. So
-// a busy stream sends few large frames, and an idle one sends at once.
+// Double-buffers the responses of one request stream: the next frame fills while one is being sent.
+// A busy stream thus sends few large frames, and an idle one responds immediately.
 
 import { limits } from "../../../model/limits.js";
 import type { FrameStream } from "../../../stream/frame-stream.js";

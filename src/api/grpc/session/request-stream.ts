@@ -1,6 +1,6 @@
-// One client's request stream: reads batches of operations and answers each as soon as possible.
-// Plain gets and sets are answered while their frame is being read. All others take the same path
-// as unary calls. Hot path: bench:sdk.
+// Serves one client's request stream (CacheService.Session): reads batches of operations and
+// responds to each as soon as it completes. Simple gets and sets are served while their frame is
+// read; all others take the same path as unary calls. Hot path: bench:sdk.
 
 import type { ShardFastPath } from "../../../driver/shard/fast-path.js";
 import type { Executed } from "../../../driver/shard/shard-call.js";

@@ -1,4 +1,5 @@
-// All request streams of one node, whatever carries them.
+// Tracks all request streams of a node, over gRPC or raw sockets, so that they share one time
+// budget and can be drained at shutdown.
 
 import type { FrameStream } from "../../../stream/frame-stream.js";
 import type { Caller } from "../../admission/guard.js";

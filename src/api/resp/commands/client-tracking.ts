@@ -1,4 +1,5 @@
-// CLIENT TRACKING and what belongs to it: a client says what it keeps in its own process.
+// CLIENT TRACKING, CACHING and TRACKINGINFO: the commands that configure client-side caching. The
+// invalidations themselves are in ../push/tracking.ts.
 
 import { emptyBytes } from "../../../base/bytes.js";
 import {

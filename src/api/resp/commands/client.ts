@@ -1,4 +1,4 @@
-// CLIENT: what the node knows of its clients, and what they ask of their connection.
+// The CLIENT command: lists, names, kills, unblocks and configures connections.
 
 import { emptyBytes } from "../../../base/bytes.js";
 import {

@@ -1,4 +1,4 @@
-// Commands about the cluster: which node serves which slots.
+// The CLUSTER command, which reports the node that serves each slot.
 
 import { emptyBytes } from "../../../base/bytes.js";
 import { slotOf } from "../../../model/slot.js";

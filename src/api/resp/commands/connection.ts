@@ -1,4 +1,4 @@
-// Commands on the client's own connection.
+// Redis commands on the client's own connection, such as PING, AUTH, HELLO, SELECT and RESET.
 
 import { emptyBytes } from "../../../base/bytes.js";
 import { type Args, CommandError, syntaxError, textOf, upper } from "../../../redis/types/args.js";

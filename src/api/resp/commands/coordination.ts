@@ -1,4 +1,4 @@
-// Rate limits and locks for clients of Redis, as the SDK has them.
+// HOLDFAST.LIMIT and HOLDFAST.LOCK: the SDK's rate limits and distributed locks for Redis clients.
 
 import { CacheError } from "../../../model/cache-error.js";
 import {

@@ -1,4 +1,4 @@
-// Commands that send messages to subscribers, and the ones that subscribe.
+// Redis Pub/Sub commands: SUBSCRIBE, PUBLISH, PUBSUB and their pattern and shard variants.
 
 import { emptyBytes } from "../../../base/bytes.js";
 import { matchesGlob } from "../../../model/glob.js";

@@ -1,4 +1,5 @@
-// Lua scripts. A script runs as one step on the slot of its keys.
+// EVAL, EVALSHA and SCRIPT. A Lua script runs as one atomic operation (step) on the slot of its
+// keys.
 
 import { emptyBytes, utf8 } from "../../../base/bytes.js";
 import { limits } from "../../../model/limits.js";

@@ -1,4 +1,5 @@
-// Commands about the node, its databases and its commands.
+// Redis server and keyspace commands, such as SCAN, KEYS, DBSIZE, FLUSHDB, INFO, CONFIG and
+// COMMAND.
 
 import { emptyBytes } from "../../../base/bytes.js";
 import { CacheError } from "../../../model/cache-error.js";

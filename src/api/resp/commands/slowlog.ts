@@ -1,4 +1,5 @@
-// SLOWLOG: the latest slow commands of this node's clients (../command-stats.ts).
+// SLOWLOG: the most recent slow commands of this node's clients, as recorded by
+// ../command-stats.ts.
 
 import { type Args, bigintOf, upper } from "../../../redis/types/args.js";
 import { errorReply, ok, type Reply } from "../../../resp/reply.js";

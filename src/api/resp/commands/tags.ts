@@ -1,4 +1,4 @@
-// Invalidation by tag, for clients of Redis.
+// HOLDFAST.INVALIDATE: invalidation by tag for Redis clients.
 
 import { tagsProblem } from "../../../model/argument-check.js";
 import { CacheError } from "../../../model/cache-error.js";

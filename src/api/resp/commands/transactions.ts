@@ -1,4 +1,4 @@
-// The commands of transactions. EXEC itself is in ../transaction-run.ts.
+// MULTI, EXEC, DISCARD, WATCH and UNWATCH. Queued commands are executed by ../transaction-run.ts.
 
 import { emptyBytes } from "../../../base/bytes.js";
 import type { Slot } from "../../../model/ids.js";

@@ -1,4 +1,4 @@
-// WAIT: returns once enough copies have what the connection has written (../written-shards.ts).
+// WAIT: blocks until enough replicas have the connection's writes (see ../written-shards.ts).
 
 import { needsVersion } from "../../../model/cluster-version.js";
 import { limits } from "../../../model/limits.js";

@@ -1,6 +1,6 @@
-// Follows the changes of all shards at their primaries, while somebody here needs them. It asks a
-// few times a second for what is new since a position, so that nothing is missed in silence: when a
-// part is missing, or a primary does not answer, that is told.
+// Polls the primaries of all shards for changes, every 10 ms while a client of this node uses
+// CLIENT TRACKING. Each poll resumes from a log position, so no change is lost silently: missing
+// events or an unresponsive primary are reported as a gap.
 
 import { list, message } from "../../../base/shape.js";
 import { after, type Instant } from "../../../base/time.js";

@@ -1,5 +1,5 @@
-// Keyspace notifications: publishes the events that a namespace's `keyspace_events` chooses, to the
-// subscribers of all nodes. As in Redis, an event that nobody hears is gone.
+// Redis keyspace notifications: publishes the events selected by a namespace's `keyspace_events` to
+// subscribers on all nodes. As in Redis, an event without a subscriber is lost.
 
 import { concatBytes } from "../../../base/bytes.js";
 import type { RemovalCause, RemovalListener } from "../../../model/shard-store.js";

@@ -1,6 +1,6 @@
-// A client's own changes, for clients that must not hear of them with those of others: NOLOOP and
-// BCAST. A write's record is known only when it is answered, and the change may be heard before.
-// So changes that are heard while a write is on its way wait for the answer.
+// Filters a client's own writes out of its tracking invalidations, for NOLOOP and BCAST. A write's
+// log record is known only from its response, and its event can arrive earlier, so events are held
+// back while a write is in flight.
 
 import type { Sequence, ShardId } from "../../../model/ids.js";
 

@@ -1,5 +1,5 @@
-// Subscribers of this node, and messages to those of all nodes. Best effort, as in Redis: a message
-// that nobody hears is gone.
+// Redis Pub/Sub: this node's subscriptions, and message delivery to subscribers on all nodes.
+// Delivery is best effort, as in Redis: messages are not stored.
 
 import { matchesGlob } from "../../../model/glob.js";
 import { bytesOf, textOf } from "../../../redis/types/args.js";

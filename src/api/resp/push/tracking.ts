@@ -1,5 +1,6 @@
-// CLIENT TRACKING: clients keep values in their own process, and are told when to forget them. What
-// is told follows the replies that it concerns, so that no client keeps a value that is on its way.
+// Server-assisted client-side caching (CLIENT TRACKING): records which keys clients have read and
+// sends them invalidations. An invalidation is ordered after the reply that it concerns, so that a
+// client cannot cache a stale value that was still in flight.
 
 import type { Sequence, ShardId } from "../../../model/ids.js";
 import type { ShardMap } from "../../../model/shard-map.js";

@@ -1,22 +1,19 @@
-// The interface of collections whose changes cost the same at any size. The entries of a large
-// collection are in pages of some kilobytes that belong to its item (model/step.ts), so that a
-// change writes one or two of them.
+// The interface of paged collections, whose updates cost the same at any size. The entries of a
+// large collection are stored in pages of a few kilobytes that belong to its item (model/step.ts),
+// so an update writes one or two pages.
 //
-// A new type of collection uses them so:
+// To add a collection type:
 //
-// 1. It gets a kind in ../collections.ts: `kindOf` tells it from the first bytes of an item's
-//    value.
-// 2. `items.trees(key, kind)` opens its trees in a step, or new ones if there is no item. Each
-//    tree keeps its entries in the order of their keys (`seek`), or, without keys, by index
-//    (`seekPlace`). A log whose ids ascend appends with `insert(tree.end(), id, entry)`, which
-//    fills pages whole.
-// 3. After changes, `items.putTrees(key, kind, trees)` writes the item. It removes one whose first
-//    tree is empty, with all its pages. `items.remove(key)` does so at any time.
+// 1. Give it a kind in ../collections.ts. `kindOf` reads the kind from a value's first bytes.
+// 2. Open its trees with `items.trees(key, kind)`, which creates them if the key is missing. A tree
+//    orders its entries by key (`seek`) or, without keys, by index (`seekPlace`). A log with
+//    ascending ids appends with `insert(tree.end(), id, entry)`, which fills pages completely.
+// 3. After a change, store the item with `items.putTrees(key, kind, trees)`. That deletes the item
+//    and its pages if the first tree is empty; `items.remove(key)` deletes it at any time.
 //
-// Everything that a step changes is one record, all or nothing, and pages live, expire, move and
-// are evicted with their item. So a type needs no code outside of its commands. Those that return
-// many elements ask `items.returned` which of them this step returns: nobody else is served
-// meanwhile.
+// All changes of a step form one atomic record, and pages expire, move and are evicted with their
+// item, so a type needs no code besides its commands. A command that returns many elements asks
+// `items.returned` which of them this step returns, because it blocks the node while it runs.
 
 /** An entry, as views of its page: read or copy them before the next change of the tree. */
 export type Entry = {

@@ -1,6 +1,6 @@
-// A hash in which fields expire. Beside the values it has two trees: the deadlines by field, and
-// the fields by deadline. Reads may not change anything, so they only skip the fields that are due;
-// every write removes some of them.
+// A hash with per-field TTLs. Besides the values it has two trees: deadlines by field, and fields
+// by deadline. Reads must not modify anything, so they only skip expired fields; every write
+// removes some.
 
 import { emptyBytes } from "../../../base/bytes.js";
 import { bytesOf, textOf } from "../args.js";

@@ -1,10 +1,10 @@
-// The bytes of pages. A leaf has entries, one after the other:
+// The byte layout of B+ tree pages. A leaf page is a sequence of entries:
 //
 //   key length (varint) | value length (varint) | key | value
 //
-// A page above leaves has a row for each page below it, in order. The key tells the pages apart: it
-// is above all keys before the page, and not above those in it. The first row's key counts as lower
-// than any other.
+// An internal page has one row per child, in order. The row's separator key is greater than all
+// keys before the child, and not greater than those in it. The first row's key counts as lower than
+// any other.
 //
 //   page (u32) | entries in it and below (u32) | key length (varint) | key
 

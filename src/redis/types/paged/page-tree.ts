@@ -1,5 +1,5 @@
-// Entries in pages, as a B+ tree that counts: every row above the leaves says how many entries are
-// below it, so that indexes are found like keys. See entry-tree.ts for its use.
+// A counted B+ tree over pages: each internal row stores the number of entries below it, so lookup
+// by index is as fast as by key. See entry-tree.ts for its use.
 
 import { concatBytes, emptyBytes } from "../../../base/bytes.js";
 import { CacheError } from "../../../model/cache-error.js";

@@ -1,5 +1,5 @@
-// Hashes, sets, lists and sorted sets in pages. Each change finds its entries and writes their
-// pages; nothing reads a whole collection.
+// Paged implementations of large hashes, sets, lists and sorted sets. An update touches only the
+// pages of its entries, and never reads the whole collection.
 
 import { emptyBytes } from "../../../base/bytes.js";
 import { bytesOf, textOf } from "../args.js";

@@ -1,4 +1,5 @@
-// Scores as bytes: as numbers, and so that the order of the bytes is that of the numbers.
+// Two binary encodings of sorted set scores: a plain double, and an order-preserving one for use in
+// tree keys.
 
 import { concatBytes } from "../../../base/bytes.js";
 

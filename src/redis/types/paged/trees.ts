@@ -1,4 +1,4 @@
-// The trees of one collection, which share its pages.
+// The B+ trees of one collection, and the allocation of the pages that they share.
 
 import type { Random } from "../../../base/random.js";
 import type { StepPages } from "../../../model/step.js";

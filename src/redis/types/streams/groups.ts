@@ -1,6 +1,5 @@
-// The groups of a stream: how far each has read, who reads for it, and the entries that were given
-// to somebody and not acknowledged. They are rows of the stream's trees, so that a change writes
-// few of them.
+// Stream consumer groups: their last delivered ID, their consumers and their pending entries. These
+// are stored as rows of the stream's trees, so that an update writes little.
 
 import { Reader, Writer } from "../../../base/binary.js";
 import { bytesOf, textOf } from "../args.js";

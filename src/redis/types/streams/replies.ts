@@ -1,4 +1,4 @@
-// Streams as commands open them, and entries as clients get them.
+// Helpers for stream commands: open and store a stream, and format entries as replies.
 
 import type { Reply } from "../../../resp/reply.js";
 import type { Items } from "../items.js";

@@ -1,5 +1,5 @@
-// The ids of a stream's entries: milliseconds and a number, each of 64 bits. Here they are one
-// number, so that they compare and count as such.
+// Stream entry IDs: a 64-bit millisecond time and a 64-bit sequence number, held as one bigint so
+// that they compare and increment directly.
 
 import { bigintOf, CommandError, textOf } from "../args.js";
 

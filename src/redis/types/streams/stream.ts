@@ -1,5 +1,5 @@
-// A stream: entries in the order of their ids, and what it remembers of those that are gone. Its
-// groups are in groups.ts.
+// A Redis stream: entries in ID order, and metadata about deleted ones. Consumer groups are in
+// groups.ts.
 
 import { Reader, Writer } from "../../../base/binary.js";
 import { bytesOf, CommandError } from "../args.js";

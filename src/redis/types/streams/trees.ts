@@ -1,6 +1,6 @@
-// What a stream consists of: trees of keys with values, in the order of the keys. They are in
-// pages, so that a change writes one or two of them (../paged/entry-tree.ts). New streams begin as
-// a whole, and stay so while nodes of an older release take part.
+// The storage of a stream: ordered key-value trees, paged so that an update writes one or two pages
+// (../paged/entry-tree.ts). New streams start inline, and stay so while the cluster has nodes of an
+// older release.
 
 import type { Reader, Writer } from "../../../base/binary.js";
 import type { Entry, EntryTree, Spot } from "../paged/entry-tree.js";
