@@ -6,37 +6,43 @@ import type { ImportPhase } from "../model/namespace-config.js";
 import type { CacheClient } from "../sdk/cache-client.js";
 import { json } from "../sdk/codec.js";
 
-/** The state of one namespace's import, as its importer last told it. */
+/** The progress of one namespace's live import from Redis, as last reported by its importer. */
 export type ImportStatus = {
   readonly namespace: string;
+  /** The name of the importer that has claimed the namespace. */
   readonly importer: string;
-  /** "host:port/database". */
+  /** The source server, as "host:port/database". */
   readonly source: string;
   readonly phase: ImportPhase;
-  /** Whether every key has been copied since changes were last missed. */
+  /** Whether a full scan has copied every key since changes were last missed. */
   readonly isComplete: boolean;
-  /** Keys that the present or last pass has seen, and how many the deciding side has. */
+  /** Keys visited by the current or last full scan. */
   readonly scanned: number;
+  /** Keys on the authoritative side: the source before the cutover, the cluster after it. */
   readonly keys: number;
-  /** Changed keys that the other side still lacks. */
+  /** Changed keys that are not yet copied to the other side. */
   readonly pending: number;
-  /** Keys that cannot be copied, and some of them with the reason. */
+  /** Keys that cannot be copied. */
   readonly skipped: number;
+  /** Examples of skipped keys, each with the reason. */
   readonly skippedKeys: readonly string[];
-  /** Keys that were compared on both sides, those that differed, and the last of them. */
+  /** Sampled keys that were compared on both sides. */
   readonly compared: number;
+  /** Compared keys that differed. */
   readonly different: number;
+  /** The most recent keys that differed. */
   readonly differentKeys: readonly string[];
-  /** Requests of the cluster's clients that the old server has answered. */
+  /** Client requests that the cluster relayed to the source server. */
   readonly relayed: number;
-  /** Other clients that have just used the old server; null = it does not tell. */
+  /** Clients that recently used the source server directly; `null` if it does not list them. */
   readonly oldClients: readonly string[] | null;
-  /** Since when the old server is no longer asked, as an ISO date. */
+  /** The time of the cutover in ISO 8601 format; `null` before it. */
   readonly switchedAt: string | null;
-  /** Why the old server tells of no changes. */
+  /** The error with which the authoritative side refused change tracking, if it did. */
   readonly deafness: string | null;
+  /** The current error, if any. */
   readonly trouble: string | null;
-  /** The last wish that it has ended, and why it was refused. */
+  /** The last completed request to switch or go back, with the reason if it was refused. */
   readonly answer: { readonly id: string; readonly refusal: string | null } | null;
 };
 

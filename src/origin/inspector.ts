@@ -8,13 +8,15 @@ import { jsonParts } from "../base/json-parts.js";
 import type { CacheClient } from "../sdk/cache-client.js";
 import type { Source, SourceItem } from "./sources/source.js";
 
-/** The result of an inspection. */
+/** The result of comparing sampled cache items with their rows. */
 export type OriginInspection = {
-  /** Items that were sampled, and those that could be compared with a row. */
+  /** Items sampled. */
   readonly sampled: number;
+  /** Sampled items that could be compared with a row. */
   readonly compared: number;
-  /** Items that stayed wrong, and some of their keys. */
+  /** Items that were still stale after the time allowed for an invalidation. */
   readonly wrong: number;
+  /** The keys of up to 20 stale items. */
   readonly wrongKeys: readonly Uint8Array[];
 };
 

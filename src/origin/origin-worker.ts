@@ -29,43 +29,53 @@ import { loadPg } from "./packages.js";
 import { Fence } from "./sources/fence.js";
 import { sourcesOf } from "./sources/sources.js";
 
-/** The present work of a worker. */
+/** The state of a worker's change data capture (CDC). */
 export type OriginState =
-  /** It finds its place in the database's log. */
+  /** Opening its replication slot. */
   | "starting"
-  /** It invalidates what changes. */
+  /** Following the WAL and invalidating changed items. */
   | "following"
-  /** Another worker does that. */
+  /** On standby: another worker holds the replication slot. */
   | "waiting"
-  /** It tries again after a failure: see `trouble`. */
+  /** Retrying after an error, or the WAL omits some changes; see {@link OriginStatus.trouble}. */
   | "failing"
-  /** It has no tables to follow. */
+  /** Only serving loads and writes: it has no tables to follow. */
   | "serving"
+  /** Stopped by {@link OriginWorker.close}. */
   | "closed";
 
+/** A worker's state, and its counters since it started. */
 export type OriginStatus = {
+  /** The configured name, or else `hostname.pid`. */
   readonly name: string;
   readonly state: OriginState;
-  /** Why it last failed, while it does. */
+  /** The current error, or what the worker is blocked on; `undefined` when it is healthy. */
   readonly trouble: string | undefined;
-  /** Bytes of the database's log that it has read but not finished. */
+  /** Replication lag: bytes of WAL that were received but are not fully processed. */
   readonly lagBytes: number;
-  /** Changed rows in mapped tables, and keys, tags and namespaces that were invalidated. */
+  /** Row changes seen in mapped tables. */
   readonly changes: number;
+  /** Keys, tags and whole namespaces invalidated. */
   readonly invalidated: number;
-  /** Items that it loaded and wrote for nodes. */
+  /** Read-through loads requested by nodes. */
   readonly loads: number;
+  /** Write-through and write-behind writes requested by nodes. */
   readonly writes: number;
+  /** Failed tasks, failed invalidation attempts and replication errors. */
   readonly failures: number;
-  /** Items that it compared with their rows, and those that stayed wrong. */
+  /** Cached items compared with their rows. */
   readonly inspected: number;
+  /** Inspected items that were stale. */
   readonly wrong: number;
-  /** The databases of an old Redis that it follows now. */
+  /** The live imports from Redis that this worker is running, one per database. */
   readonly imports: readonly ImportStatus[];
 };
 
-/** Where a worker writes its log. Default: nowhere. */
-export type OriginReports = { readonly logger?: Logger | undefined };
+/** Diagnostic output of a worker. */
+export type OriginReports = {
+  /** Receives state changes, warnings and errors. Default: nothing is logged. */
+  readonly logger?: Logger | undefined;
+};
 
 type Databases = { readonly primary: Database; readonly replicas: readonly Database[] };
 
@@ -80,6 +90,12 @@ const importAgainMs = 1000;
 const inspectionEveryMs = 10_000;
 const inspectionSample = 50;
 
+/**
+ * Connects the cache to its origin. The worker invalidates items when their PostgreSQL rows change
+ * (change data capture), and serves read-through loads and write-through or write-behind writes.
+ * For high availability, run several with the same options: one follows the WAL, and another takes
+ * over if it stops.
+ */
 export class OriginWorker implements AsyncDisposable {
   readonly #settings: OriginSettings;
   readonly #reports: OriginReports;
@@ -138,11 +154,11 @@ export class OriginWorker implements AsyncDisposable {
   }
 
   /**
-   * Connects to the cache and begins to work. It goes on by itself when the database or the cache
-   * fails, until it is closed.
+   * Connects to the cache and starts a worker. Until it is closed, the worker retries after
+   * failures of the database or the cache.
    * @throws {CacheError} INVALID_ARGUMENT when an option is malformed
    * @throws {CacheError} UNIMPLEMENTED when an optional package is missing
-   * @throws {CacheError} NO_PRIMARY when no node of the cache can be reached
+   * @throws {CacheError} NO_PRIMARY when no cache node is reachable
    */
   static async start(options: OriginOptions, reports: OriginReports = {}): Promise<OriginWorker> {
     const settings = originSettings(options);
@@ -171,6 +187,7 @@ export class OriginWorker implements AsyncDisposable {
     return new OriginWorker(settings, reports, { cache, databases, tasks, close, dial });
   }
 
+  /** Returns the current state and counters. */
   status(): OriginStatus {
     const { failures, ...done } = this.#tasks.counts;
     return {
@@ -186,17 +203,18 @@ export class OriginWorker implements AsyncDisposable {
   }
 
   /**
-   * Compares up to `sample` cached items of a namespace with their rows. An item that is wrong at
-   * first gets a few seconds, since an invalidation may be on its way.
+   * Compares up to `sample` cached items of a namespace with their rows. An item that differs is
+   * checked again for a few seconds, since its invalidation may be in flight.
+   * @throws {RangeError} when the namespace has no key mapping
    */
   inspect(namespace: string, sample: number): Promise<OriginInspection> {
     return this.#tasks.inspect(namespace, sample, this.#end.signal);
   }
 
   /**
-   * Stops, and confirms to the database what is done. With `keepsPosition`, a worker that begins
-   * within two minutes goes on from there, also where slots may not outlast their workers. The
-   * database cannot be dropped meanwhile.
+   * Stops the worker and confirms the processed WAL position to the database. With `keepsPosition`,
+   * a worker that starts within two minutes resumes from that position, even if replication slots
+   * are temporary. The database cannot be dropped during that time.
    */
   async close({ keepsPosition = false }: { readonly keepsPosition?: boolean } = {}): Promise<void> {
     this.#keepsPosition = keepsPosition;
@@ -208,7 +226,7 @@ export class OriginWorker implements AsyncDisposable {
     await this.#cache.close();
   }
 
-  /** The same as {@link close}. */
+  /** Calls {@link close}, for `await using`. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }

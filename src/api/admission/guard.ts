@@ -238,7 +238,7 @@ export class Guard {
       );
     if (of.issuedAt < user.certificatesSince) {
       const [issued, since] = [of.issuedAt, user.certificatesSince].map(timeText);
-      const times = `it was issued at ${issued}, before the revocation at ${since}`;
+      const times = `it was issued at ${issued}, before the cutoff of ${since}`;
       return unauthenticated(
         `the client certificate of ${of.name} is revoked: ${times}; issue a new one`,
       );

@@ -1,4 +1,4 @@
-/** A request that does not decode. It takes the request's place, so that the handler refuses it. */
+/** Replaces a gRPC request that cannot be decoded, so that its handler can return a clear error. */
 export class MalformedRequest {
   readonly reason: string;
 

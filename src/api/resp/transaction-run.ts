@@ -51,7 +51,7 @@ const undoneSince = 4;
 /** The errors with the code ITEM_TOO_LARGE that concern one item, and not the size of a step. */
 const ofOneItem = /^ERR (?:value has|the item's footprint)/;
 
-/** Of older primaries: the errors of scripts that Redis would have served. */
+/** Before `undoneSince`: errors of scripts that Redis would have run. Keep these fragments. */
 const notInRedis = /^CROSSSLOT |has had no effect/;
 
 /** Commands that change the watched keys of their own transaction. */

@@ -1,2 +1,2 @@
-/** Clients choose what they send by the version of Redis. */
+/** The Redis version that INFO and HELLO report. Clients choose their commands by it. */
 export const redisVersion = "7.4.0";

@@ -35,7 +35,7 @@ export type ChangeFeedOptions = {
 
 type ShardCursor = { epoch: Epoch; sequence: Sequence; heardAt: Instant };
 
-/** Milliseconds between two questions to a node, and that it has to answer. */
+/** The polling interval, and the timeout of one poll, in milliseconds. */
 const pauseMs = 10;
 const answerMs = 1000;
 const versionNeeded = 2;
@@ -46,7 +46,7 @@ export class ChangeFeed {
   readonly #asking = new Set<NodeId>();
   #renumbering = 0;
   #timer: NodeJS.Timeout | undefined;
-  /** Those that wait until everything up to an instant is heard. */
+  /** Callers that wait for all changes up to an instant. */
   #waiting: { readonly since: Instant; readonly done: () => void }[] = [];
 
   constructor(options: ChangeFeedOptions) {
@@ -68,7 +68,7 @@ export class ChangeFeed {
     this.#cursors.clear();
   }
 
-  /** Resolves once all changes until now were heard, or a primary is silent for too long. */
+  /** Resolves once all changes up to now are delivered, or a primary has timed out. */
   caughtUp(): Promise<void> {
     return new Promise((done) => {
       this.#waiting.push({ since: this.#options.clock.now(), done });
@@ -87,7 +87,7 @@ export class ChangeFeed {
     });
   }
 
-  /** Whether every change of the slot from now on will be heard, or missed aloud. */
+  /** Whether every change of the slot from now on will be delivered or reported as a gap. */
   covers(slot: Slot): boolean {
     const map = this.#options.map();
     const shard = map.shards[map.slotTable[slot] ?? -1];
@@ -131,7 +131,7 @@ export class ChangeFeed {
     const question = { to, method: "door-news", payload, deadline: after(now, answerMs) } as const;
     this.#options.calls.call({ ...question, decode: feedAnswer.decode }, (outcome) => {
       this.#asking.delete(to);
-      // The answer is as old as the question.
+      // The response is only known to be current as of the request.
       if (outcome.kind === "answered" && this.#timer !== undefined) this.#take(outcome.answer, now);
     });
   }
