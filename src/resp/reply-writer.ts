@@ -248,7 +248,7 @@ export function encodeReplies(replies: readonly Reply[], version: RespVersion): 
   });
 }
 
-/** How every error ends that a shorter read would avoid. */
+/** Ends every error that a smaller read would avoid. Nodes of all versions match on this text. */
 export const askForLess = "ask for less at once";
 
 function tooLong(bytesMax: number): CacheError {
