@@ -195,7 +195,7 @@ describe.skipIf(!hasRedis)("an import that follows (needs redis-server 7 or newe
       cluster(),
     );
     await eventually(async () => {
-      expect((await run("switch", "-n", "small")).err).toMatch(/lacks \d+ of 500 keys/);
+      expect((await run("switch", "-n", "small")).err).toMatch(/is missing \d+ of 500 keys/);
     });
   });
 

@@ -143,10 +143,7 @@ describe.skipIf(!hasRedis)("a single import (needs redis-server 7 or newer)", ()
       [Buffer.from(""), "the file is empty"],
       [Buffer.from("*2\r\n$6\r\nSELECT\r\n"), "this is an append-only file"],
       [Buffer.concat([whole, Buffer.from("*2\r\n")]), "followed by append-only file"],
-      [
-        Buffer.from("REDIS0099\x63\x01k\0"),
-        `the key "k" of type 99 of Redis's format 99 is unknown`,
-      ],
+      [Buffer.from("REDIS0099\x63\x01k\0"), 'key "k" has unknown type 99 in Redis RDB version 99'],
     ] as const) {
       writeFileSync(file, bytes);
       expect(await run(file)).toMatchObject({ code: 1, err: expect.stringContaining(cause) });

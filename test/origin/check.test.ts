@@ -109,7 +109,7 @@ describe.skipIf(isMissing)("the check of an origin", () => {
       about('lacks USAGE on schema "shop"'),
       about('hide rows of "shop"."secrets"'),
       about('lacks USAGE on schema "shop"'),
-      about('may not select, insert, update, delete in "shop"."carts"'),
+      about('lacks SELECT, INSERT, UPDATE, DELETE on "shop"."carts"'),
       about('"shop"."carts" has no unique index'),
       about("may not create the tables that write_behind requires"),
     ]);

@@ -116,7 +116,9 @@ it("ends a connection that sends no requests, even if the client stays", async (
 
 it("names the limit of a value that is too long, and goes on with the client", async () => {
   const long = limits.respBulkBytesMax + 1;
-  await expect(redis.set("long", Buffer.alloc(long))).rejects.toThrow(`at most ${long - 1} bytes`);
+  await expect(redis.set("long", Buffer.alloc(long))).rejects.toThrow(
+    `the limit of ${long - 1} bytes`,
+  );
   expect(await redis.ping()).toBe("PONG");
 });
 

@@ -156,7 +156,7 @@ describe("plain requests", () => {
     ["/", ["HELLO", "3"], "not available over HTTP"],
     ["/", ["BGSAVE"], "is not supported by Holdfast"],
     ["/get", "", "wrong number of arguments"],
-    ["/get/%zz", "", "malformed"],
+    ["/get/%zz", "", "invalid percent-encoding"],
   ])("says what is wrong with %s %j", async (path, body, reason) => {
     const { status, text } = await ask(path, body);
     expect(status).toBe(400);

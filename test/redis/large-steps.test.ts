@@ -20,7 +20,7 @@ const times = <T>(length: number, one: (at: number) => T) =>
 it("refuses a transaction whose replies are too long together", async () => {
   await redis.set("a", large);
   const gets = redis.multi(times(1000, () => ["get", "a"]));
-  await expect(gets.exec()).rejects.toThrow(/more than 15728640 bytes/);
+  await expect(gets.exec()).rejects.toThrow(/would exceed 15728640 bytes/);
 });
 
 it("refuses to copy one large element thousands of times", async () => {
@@ -37,7 +37,7 @@ it("refuses to copy one large element thousands of times", async () => {
 it("ends scripts that would go on for minutes within one instruction", async () => {
   expect(await redis.eval("return #string.rep('', 2e9)", 0)).toBe(0);
   const doubled = "local t = {} for i = 1, 40 do t = { t, t } end return t";
-  await expect(redis.eval(doubled, 0)).rejects.toThrow(/the script takes more/);
+  await expect(redis.eval(doubled, 0)).rejects.toThrow(/the script exceeded the (?:time )?limit/);
 });
 
 it("lets a reader catch up with a stream of large entries", async () => {
@@ -90,7 +90,7 @@ it("does not begin anew while a scan removes most of what it sees", async () => 
 it("counts the scans of a transaction", async () => {
   await redis.sadd("s", times(2000, String));
   const scans = redis.multi(times(100, () => ["sscan", "s", "0", "COUNT", "2000"]));
-  await expect(scans.exec()).rejects.toThrow(/more than 20000 elements/);
+  await expect(scans.exec()).rejects.toThrow(/exceeds 20000 elements/);
 });
 
 it("refuses a step whose collections together change more pages than a record holds", async () => {

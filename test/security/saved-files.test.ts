@@ -88,7 +88,7 @@ describe("a node refuses", () => {
     ["of the same kind", () => generateKeyPairSync("ec", { namedCurve: "P-256" })],
   ])("a key %s that is not the certificate's", async (_, make) => {
     const other = saved(make().privateKey.export({ type: "pkcs8", format: "pem" }) as string);
-    const text = `${other} does not match the certificate in ${pair.cert}`;
+    const text = `the private key in ${other} does not match the certificate in ${pair.cert}`;
     expect(await refusal({ key: other })).toBe(text);
   });
 

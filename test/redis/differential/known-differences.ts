@@ -16,7 +16,7 @@ const unknownCommands = [
   "XACKDEL s g IDS 1 1-0",
 ];
 
-const tooManyElements = /more than 20000 elements/;
+const tooManyElements = /exceeds 20000 elements/;
 const longSet = ["SADD", "s", ...times(20_001, String)];
 const longSortedSet = ["ZADD", "z", ...times(40_002, (n) => [`${n}`, `${n}`])];
 const sketches = times(365, (n) => `h${n}`);
