@@ -1,7 +1,6 @@
-// Judges vitest's JSON results. With `--failed FILE` it prints the test files that failed, one a
-// line: few of them are worth a second run, since a busy machine can hold up a test that waits for
-// real processes. With `STEPS NAME…` it prints "N passed, N failed" for the named runs and so many
-// failed steps, and fails if anything failed.
+// Evaluates vitest's JSON results. `--failed FILE` prints the test files that may run a second time,
+// one per line. `STEPS NAME…` prints "N passed, N failed" for the named runs and that number of
+// failed steps, and exits with 1 if anything failed.
 import { readFileSync } from "node:fs";
 import { relative } from "node:path";
 
@@ -27,11 +26,25 @@ const failuresOf = (file) =>
 
 const passesOf = (file) => file.assertionResults.filter(({ status }) => status === "passed").length;
 
-/** A checker has found lost or stale data. That it does not happen every time makes it worse. */
-const hasViolation = (file) =>
-  file.assertionResults.some(({ failureMessages = [] }) =>
-    failureMessages.some((message) => /\bViolation\b|\bI\d+: |\blinearizability: /.test(message)),
+/** Failures that a busy machine causes: a taken port, a slow start, a request that timed out. */
+const environmental = /EADDRINUSE|address already in use|did not start|^CacheError\b/i;
+/** Failures that may concern data. One that does not happen every time is worse, not better. */
+const finding = /AssertionError|Violation|\b(?:lost|stale)\b/;
+
+/** A test fails with its own messages, and a file that fails in a hook or on import with one. */
+function messagesOf(file) {
+  const messages = file.assertionResults.flatMap(({ failureMessages }) => failureMessages ?? []);
+  return file.message ? [...messages, file.message] : messages;
+}
+
+function mayRunAgain(file) {
+  // Stack frames hold file names, which say nothing about the failure.
+  const messages = messagesOf(file).map((message) => message.replace(/\n\s+at .*/g, ""));
+  return (
+    messages.length > 0 &&
+    messages.every((message) => environmental.test(message) && !finding.test(message))
   );
+}
 
 const sumOf = (files, count) => files.reduce((sum, file) => sum + count(file), 0);
 
@@ -47,7 +60,7 @@ function filesOfRun(name) {
 
 if (process.argv[2] === "--failed") {
   const failed = (readFiles(process.argv[3]) ?? []).filter((file) => failuresOf(file) > 0);
-  if (failed.length <= maxFilesAgain && !failed.some(hasViolation)) {
+  if (failed.length <= maxFilesAgain && failed.every(mayRunAgain)) {
     for (const { name } of failed) console.log(relative(process.cwd(), name));
   }
 } else {

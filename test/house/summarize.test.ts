@@ -36,7 +36,7 @@ it("forgives a file that passes at its second run, and names it", () => {
   );
 });
 
-it("offers no second run after a violated invariant", () => {
+it("offers a second run only for failures that the machine can cause", () => {
   const again = (message: string): string => {
     using tree = makeScratch();
     const assertionResults = [{ status: "failed", failureMessages: [message] }];
@@ -45,7 +45,16 @@ it("offers no second run after a violated invariant", () => {
     return tree.node("scripts/summarize.mjs", "--failed", "long.json").stdout;
   };
   expect(again("Error: listen EADDRINUSE")).toBe("b\n");
-  expect(again("Violation: I10: an acknowledged write is gone")).toBe("");
+  expect(again("CacheError: timed out\n    at test/stale.test.ts:1:1")).toBe("b\n");
+  for (const message of [
+    "Violation: I10: an acknowledged write is gone",
+    "AssertionError: expected 'old' to be 'new'",
+    "AssertionError: promise rejected CacheError: EADDRINUSE instead of resolving",
+    "CacheError: writes of this session were lost",
+    "Error: timed out waiting until the row is invalidated",
+  ]) {
+    expect(again(message), message).toBe("");
+  }
 });
 
 it("counts a test that fails twice once, and other failed steps beside it", () => {
