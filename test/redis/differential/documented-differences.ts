@@ -16,7 +16,7 @@ export const documentedDifferences: Readonly<Record<string, ListedDifference>> =
   "LCS compares strings of up to 4 KiB": {
     steps: [direct(`MSET a ${"a".repeat(4200)} b ${"b".repeat(4200)}`, "LCS a b LEN")],
     holdfast: /LCS supports/,
-    excuses: ({ holdfast }) => String(holdfast).startsWith("-ERR LCS compares"),
+    excuses: ({ holdfast }) => String(holdfast).startsWith("-ERR LCS supports"),
   },
   "INCRBYFLOAT rounds differently in the last digits": {
     steps: [direct("SET n 1000.1", "INCRBYFLOAT n 0.1")],
