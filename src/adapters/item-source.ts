@@ -15,7 +15,7 @@ export type ItemNamespace<Value> = {
   readonly codec: Codec<Value>;
   /** The settings that a namespace for such items should have, as `cachectl` takes them. */
   readonly settings?: string;
-  /** Whether a program creates the namespace, so that nobody has to be told to. */
+  /** Whether another program creates the namespace, so that no warning is needed. */
   readonly isCreatedElsewhere?: boolean;
 };
 
@@ -29,7 +29,7 @@ export class ItemSource<Value> {
   readonly #source: CacheSource;
   readonly #target: ItemNamespace<Value>;
   #connection: Promise<Connection<Value>> | undefined;
-  /** Why the last attempt failed. While there is a reason, nobody waits for the next attempt. */
+  /** The last connection error. While it is set, callers do not wait for the next attempt. */
   #failure: unknown;
   #failedAt = Number.NEGATIVE_INFINITY;
 
@@ -46,7 +46,7 @@ export class ItemSource<Value> {
     this.#connection = Promise.resolve(this.#begin(source));
   }
 
-  /** @throws the error of the connection, at once while the cache is known to be away */
+  /** @throws the connection error, immediately while the cache is known to be unavailable */
   items(): Promise<NamespaceClient<Value>> {
     if (this.#connection === undefined && performance.now() - this.#failedAt >= retryMs) {
       const connection = this.#connect(this.#source as () => Promise<Cache>);
@@ -89,7 +89,7 @@ export class ItemSource<Value> {
     return { cache, items };
   }
 
-  /** Many frameworks keep the errors of their stores to themselves, and nothing would be stored. */
+  /** Warns if the namespace is missing, since many frameworks swallow their stores' errors. */
   async #lookForNamespace(cache: Cache): Promise<void> {
     const { namespace, settings = "" } = this.#target;
     const error: unknown = await cache
@@ -103,7 +103,7 @@ export class ItemSource<Value> {
   }
 }
 
-/** Whether the cluster, or the part of it that was asked, cannot be reached for now. */
+/** Whether the error means that the cluster, or part of it, is temporarily unavailable. */
 export function isAway(error: unknown): boolean {
   return error instanceof CacheError && error.retryable && error.code !== "OVERLOADED";
 }

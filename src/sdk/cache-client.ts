@@ -81,7 +81,7 @@ function nearCacheOf(
   follows?: (shard: ShardView) => boolean,
 ): NearCache {
   let asked = 0;
-  // A loop over near-cache hits can keep one turn open for ever. Its time must still advance.
+  // A loop over near cache hits can keep one turn open indefinitely. Its time must still advance.
   const near = (): number => (++asked % nearAnswersPerLook === 0 ? turn.refreshed() : turn.now());
   return new NearCache({
     settings,
@@ -120,7 +120,7 @@ export class CacheClient implements AsyncDisposable {
   readonly #measured: MeasuredRegion;
   readonly #own = new SlotSequences();
   readonly #underWay = new UnderWay();
-  /** The cluster whose sequences the client's own writes have. */
+  /** The cluster that the sequence numbers of this client's own writes belong to. */
   #clusterId = "";
   readonly #streams: NodeStreams;
   readonly #parts: WatchedParts;

@@ -18,7 +18,7 @@ export type CallOptions = {
   readonly onRetry?: ((error: CacheError) => void) | undefined;
 };
 
-/** Stands for options that the caller has left out, which need no check. */
+/** The default for omitted options; it needs no validation. */
 export const noOptions: CallOptions = {};
 
 export const callNames: Names<CallOptions> = { timeoutMs: true, signal: true, onRetry: true };

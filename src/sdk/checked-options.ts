@@ -4,8 +4,8 @@ import { redactedIn } from "../base/redaction.js";
 import { CacheError } from "../model/cache-error.js";
 
 /**
- * Errors about options quote what is wrong, and a URL with a password can end up in any field.
- * @throws {CacheError} that of `check`, without the passwords in the options
+ * Validation errors quote the invalid value, and a URL with a password can end up in any field.
+ * @throws {CacheError} the error of `check`, with passwords redacted
  */
 export function checkedOptions<Options, Settings>(
   options: Options,
@@ -28,7 +28,7 @@ export function unknownFieldName(given: object, name: string): string {
   return hasValue ? name : "(a field without a value; quote values that contain commas)";
 }
 
-/** The field `endpoints_only`, which is text if an environment variable gave it. */
+/** Parses `endpoints_only`, which is a string if it came from an environment variable. */
 export function endpointsOnlyOf(given: unknown): boolean | undefined {
   if (given === undefined || typeof given === "boolean") return given;
   if (given === "true" || given === "false") return given === "true";

@@ -34,7 +34,7 @@ export const text: Codec<string> = {
 
 /** Returns a codec that stores values as UTF-8 JSON. `null` is allowed, `undefined` is not. */
 export function json<Value>(): Codec<Value> {
-  // Always the same object: the near cache tells codecs apart by identity.
+  // Always the same object: the near cache distinguishes codecs by identity.
   return anyJson as Codec<Value>;
 }
 

@@ -24,7 +24,7 @@ export type CompressionOptions = {
 };
 
 type Method = {
-  /** Its number in the head. */
+  /** The algorithm's id in the header. */
   readonly id: number;
   readonly pack: (plain: Uint8Array) => Uint8Array;
   readonly unpack: (packed: Uint8Array, bounds: { maxOutputLength: number }) => Uint8Array;
@@ -33,16 +33,16 @@ type Method = {
 /** Newer versions of Node.js have these. */
 type Zstd = { zstdCompressSync?: Method["pack"]; zstdDecompressSync?: Method["unpack"] };
 
-/** No UTF-8 has the byte F5. */
+/** The byte F5 never occurs in UTF-8. */
 const mark = [0xf5, 0x48, 0x46, 0x5a];
 const headBytes = mark.length + 5;
-/** Instead of an algorithm: a value that is not compressed, but happens to begin with the mark. */
+/** The algorithm id of an uncompressed value that happens to begin with the magic bytes. */
 const verbatim = 0;
-/** Compression must save this part. Nodes round sizes up by as much. */
+/** The minimum saving, as a fraction. Nodes round allocation sizes up by as much. */
 const savedPartMin = 1 / 8;
 const usual = { minBytes: 1024, maxBytes: 64 * 2 ** 20 };
 
-// The levels are fast ones, since the application waits: brotli's default takes 100 times as long.
+// Fast levels, because the application waits: brotli's default level takes 100 times as long.
 const methods: Readonly<Record<CompressionAlgorithm, Method>> = {
   brotli: {
     id: 1,
@@ -89,7 +89,7 @@ export function compressed<Value>(
   return {
     encode(value) {
       const plain = codec.encode(value);
-      // The caller says what is wrong with anything else.
+      // The caller reports results that are not bytes.
       if (!ArrayBuffer.isView(plain) || plain.BYTES_PER_ELEMENT !== 1) return plain;
       if (plain.length > maxBytes) {
         const text = `the value has ${plain.length} bytes; the codec's maxBytes is ${maxBytes}`;
@@ -126,7 +126,7 @@ function withHead(body: Uint8Array, head: { id: number; length: number }): Uint8
   return stored;
 }
 
-/** The result has memory of its own. @throws {Error} naming what is wrong with the value */
+/** Decompresses into a new buffer. @throws {Error} if the value is corrupt or too large */
 function unpacked(stored: Uint8Array, maxBytes: number): Uint8Array {
   const id = stored[mark.length];
   const length = new DataView(stored.buffer, stored.byteOffset).getUint32(mark.length + 1, true);

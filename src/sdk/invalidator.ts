@@ -34,7 +34,7 @@ const tryTimeoutMs = 2000;
 const lastAttemptMs = 100;
 /** The timeout for `wait: "all"`: the values of an unresponsive near cache expire by then. */
 const everybodyTimeoutMs = 4000;
-/** A node passes so many keys on to their primaries. More are sent to each primary directly. */
+/** Up to this many keys go to one node, which forwards them. More go directly to each primary. */
 const passedOnMax = 16;
 /** Namespaces invalidated at the same time. Each one fans out to every shard. */
 const namespacesAtOnce = 32;
@@ -158,7 +158,7 @@ export class Invalidator {
     const wait = waits[options.wait ?? "in-sync"];
     const mode = options.soft ? Mode.SOFT : Mode.HARD;
     const patience = wait > waits["in-sync"] ? everybodyTimeoutMs : tryTimeoutMs;
-    // The node that is asked may be in another region.
+    // The receiving node may be in another region.
     const region = options.wait === "region" ? this.#parts.router.region : "";
     const tried = new Set<string>();
     let uncertain = false;
@@ -178,7 +178,7 @@ export class Invalidator {
         const question = { attempt, attemptsMax: settings.attemptsMax, now: now(), deadline };
         const again = error.retryable && failureOf(error) !== undefined;
         const delay = again && !options.signal?.aborted ? nextDelay(question, backoff) : undefined;
-        // The next attempt could not finish in time. Its time-out would say less than this error.
+        // Another attempt could not finish in time, and its timeout would say less than this error.
         const isLate = now() + (delay ?? 0) > deadline - lastAttemptMs;
         if (delay === undefined || isLate) throw final(error, uncertain);
         tried.clear();
@@ -229,7 +229,7 @@ function worst(errors: readonly unknown[], isBegun: boolean): unknown {
   return final(cacheErrors.length === 1 ? first : together(first, cacheErrors), isUncertain);
 }
 
-/** One error for all parts: each may name others that did not confirm. */
+/** Combines the errors of all parts, since each may name different unconfirmed targets. */
 function together(first: CacheError, all: readonly CacheError[]): CacheError {
   const texts = [...new Set(all.map(({ message }) => message))];
   if (texts.length === 1) return first;

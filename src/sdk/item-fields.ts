@@ -87,8 +87,8 @@ function isByteArray(value: unknown): value is Uint8Array {
 }
 
 /**
- * The form of a value, however large. It never changes.
- * @throws {CacheError} INVALID_ARGUMENT when the codec has none
+ * Encodes a value of any size into a buffer that the caller cannot modify.
+ * @throws {CacheError} INVALID_ARGUMENT if the codec cannot encode it
  */
 export function encoded<Value>(codec: Codec<Value>, value: Value): Uint8Array {
   const stored = lentForm(codec, value);
@@ -122,8 +122,8 @@ export function ttlOf(ttl: Ttl | undefined): number {
 }
 
 /**
- * Like {@link durationOf}, for the time that an item is kept. Above the limit means the limit:
- * nobody who asks for twenty years, or for Infinity, wants an error.
+ * Like {@link durationOf}, for TTLs and grace periods. Clamps to the limit instead of failing,
+ * since twenty years or Infinity both mean "as long as possible".
  */
 export function keepingTime(name: string, given: number | string, min: number): number {
   const ms = typeof given === "string" ? parsed(given) : given;
@@ -142,7 +142,7 @@ export function durationOf(name: string, given: number | string, min: number, ma
   throw new CacheError("INVALID_ARGUMENT", `${text}, not ${JSON.stringify(given)}`);
 }
 
-/** The durations that calls name again and again; cleared when full. */
+/** A cache of parsed duration strings; cleared when full. */
 const durations = new Map<string, number>();
 const durationsMax = 256;
 

@@ -115,7 +115,7 @@ export class NamespaceClient<Value> {
   readonly #parts: NamespaceParts;
   readonly #name: string;
   readonly #encodedName: Encoded;
-  /** What all its sets have in common, from the first one on. */
+  /** The encoded fields common to all its sets; created by the first one. */
   #common: Encoded | undefined;
   /** The problem with the name, if any. Every operation is refused with it. */
   readonly #misnamed: Problem | undefined;
@@ -131,7 +131,7 @@ export class NamespaceClient<Value> {
 
   /** In a session's namespace: what the session has seen. */
   readonly #seen: SeenSlots | undefined;
-  /** How the namespace wants to be read, by the map that it was looked up in. */
+  /** The namespace's read policy, and the map that it was taken from. */
   #policy: ReadPolicy | undefined;
   #policyOf: ClusterMap | undefined;
 
@@ -170,7 +170,7 @@ export class NamespaceClient<Value> {
     return this.#get(key, options);
   }
 
-  /** Not to be overridden: what calls it here is a part of another call. */
+  /** Private, so that instrumented subclasses do not count internal reads as separate calls. */
   #get(key: Key, options: GetOptions): Promise<Value | undefined> {
     const kept = this.#nearValue(key, options);
     if (kept !== undefined) return kept.answer as Promise<Value>;
@@ -463,7 +463,7 @@ export class NamespaceClient<Value> {
     this.#notifiedReader()?.wrote(key, sequence);
   }
 
-  /** How reads that name no mode are to be done; undefined = by the primary. */
+  /** The policy for reads without an explicit mode; undefined = read from the primary. */
   #followed(): ReadPolicy | undefined {
     const { map } = this.#parts.router;
     if (map !== this.#policyOf) {
@@ -473,7 +473,7 @@ export class NamespaceClient<Value> {
     return this.#policy;
   }
 
-  /** For loads: reads a key from a copy near by, if the namespace allows that. */
+  /** For loads: reads a key from a nearby replica, if the namespace allows that. */
   #readNearby(key: Key, timeoutMs: number): Promise<Lookup<Value>> | undefined {
     const { router, now } = this.#parts;
     if (this.#seen !== undefined || this.#followed() === undefined) return undefined;
@@ -547,7 +547,7 @@ export class NamespaceClient<Value> {
     );
   }
 
-  /** The near cache that is told of every change: the application's, or that of the hot keys. */
+  /** The near cache to notify of this client's writes: the application's, or the hot key cache. */
   #notifiedReader(): NearReader<Value> | undefined {
     const own = this.#hot?.own;
     if (this.#appReader !== undefined || own === undefined) return this.#appReader;
@@ -562,7 +562,7 @@ export class NamespaceClient<Value> {
   #copyRead(mode: ReadMode, asked: ReadMode | undefined): CopyRead {
     if (mode !== "session") return {};
     if (this.#seen !== undefined) return { seen: this.#seen };
-    // The namespace wants it: the whole client is then one session.
+    // The namespace's default mode is session, so the whole client acts as one session.
     if (asked === undefined) return {};
     throw new CacheError("INVALID_ARGUMENT", "readMode session requires client.session()");
   }

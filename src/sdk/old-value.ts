@@ -3,7 +3,7 @@
 
 import { CacheError } from "../model/cache-error.js";
 
-/** Errors that the same value will always meet. */
+/** Errors that recur on every attempt with the same value. */
 const lasting: ReadonlySet<string> = new Set(["INVALID_ARGUMENT", "ITEM_TOO_LARGE"]);
 
 export function isUnstorable(error: unknown): error is CacheError {
@@ -12,9 +12,9 @@ export function isUnstorable(error: unknown): error is CacheError {
 
 /**
  * Removes the old value, unless the cache may have the only copy.
- * @param error why the new one cannot be stored
- * @param mayDrop whether the namespace's items can always be had again
- * @returns the same error, which now also says what has become of the old value
+ * @param error why the new value cannot be stored
+ * @param mayDrop whether the namespace's items can always be reloaded
+ * @returns the same error, extended by what happened to the old value
  */
 export async function withoutOld(
   { code, message, cause, details }: CacheError,

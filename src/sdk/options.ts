@@ -121,7 +121,7 @@ export type ClientSettings = {
   readonly tryTimeoutMs: number;
   readonly attemptsMax: number;
   readonly clientId: ClientId;
-  /** The name that people see. */
+  /** The display name, without the random suffix. */
   readonly name: string;
   readonly near: NearSettings | undefined;
   readonly hotKeys: boolean;
@@ -135,7 +135,7 @@ const defaultTryTimeoutMs = 600;
 const uniqueBytes = 12;
 /** The room that the unique part and its separator leave in an id. */
 const nameMax = limits.clientIdMax - 2 * uniqueBytes - 1;
-/** Proofs of freshness come five times a second. A shorter bound would leave gaps. */
+/** Freshness probes run five times a second. A shorter bound would leave gaps. */
 const nearStalenessMsMin = 250;
 const defaultAttemptsMax = 100;
 /** The longest delay that a Node.js timer supports. */

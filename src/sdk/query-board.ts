@@ -9,13 +9,12 @@ export const queriesName = "queries";
 export type KeyKind = "number" | "text" | "uuid";
 
 export type FollowedTable = {
-  /** Another one = its columns, or who sees which rows, are not what they were. */
+  /** Changes when the table's columns or row visibility change. */
   readonly version: string;
   /** The columns of the primary key; none = its rows have no tags of their own. */
   readonly key: readonly (readonly [column: string, kind: KeyKind])[];
   /**
-   * The tables that its row-level security looks at, if that decides who sees which rows: any, if
-   * there are functions in it.
+   * With row-level security: the tables that its policies read, or "any" if they call functions.
    */
   readonly guards?: readonly string[] | "any";
   /** The functions that its row-level security calls. */
@@ -28,7 +27,7 @@ export type FollowedTable = {
 export type ViewParts = {
   readonly reads: readonly string[];
   readonly calls: readonly string[];
-  /** Another one = it was defined anew. */
+  /** Changes when the view is redefined. */
   readonly version: string;
 };
 
@@ -36,14 +35,14 @@ export type ViewParts = {
 export type QueryBoard = {
   /** Whether the worker also waits for replicas. */
   readonly hasReplicas: boolean;
-  /** By their names, as {@link tableName} gives them. A text says why one cannot be followed. */
+  /** By {@link tableName}. A string is the reason why that table cannot be tracked. */
   readonly tables: Readonly<Record<string, FollowedTable | string>>;
   readonly views: Readonly<Record<string, ViewParts>>;
   /** The names of the database's own functions that may write: the VOLATILE ones. */
   readonly writers: readonly string[];
 };
 
-/** Names a database among all those that share the cache. The worker and the application ask it. */
+/** Identifies a database among those that share the cache. Worker and application both run it. */
 export const databaseIdQuery = `SELECT system_identifier::text || '.' || (
   SELECT oid FROM pg_database WHERE datname = current_database()) FROM pg_control_system()`;
 
@@ -59,17 +58,17 @@ export function tableName(schema: string, table: string): string {
   return `${schema}.${table}`;
 }
 
-/** On each result that may change with any row of a table. */
+/** The tag of results that depend on any row of a table. */
 export function tableTag(database: string, table: string): string {
   return `${database} ${table}`;
 }
 
-/** On each result that has only tags of single rows, for changes that concern all of them. */
+/** The tag of results that otherwise have only row tags, for changes to the whole table. */
 export function wholeTag(database: string, table: string): string {
   return `${tableTag(database, table)} *`;
 }
 
-/** On each result that changes only with one row. */
+/** The tag of results that depend on one row. */
 export function rowTag(database: string, table: string, key: readonly string[]): string {
   return `${tableTag(database, table)} =${key.join("/")}`;
 }

@@ -14,11 +14,11 @@ const variables = [
   "HOLDFAST_TOKEN",
 ];
 
-/** Outlives the copies of this module, too. */
+/** A global symbol, so that reloaded copies of this module share the registry. */
 const registryKey = Symbol.for("holdfast.clients");
 const home = globalThis as { [registryKey]?: Map<string, Entry<Closable>> };
 
-/** What clients must have in common to share one; undefined = this one is not to be shared. */
+/** The key under which a client is shared; undefined if it must not be shared. */
 export function sharedName({ shared, ...options }: ConnectOptions): string | undefined {
   // In tests, several clients often stand for several processes.
   if (!(shared ?? process.env["NODE_ENV"] !== "test")) return undefined;
@@ -30,12 +30,12 @@ export function sharedName({ shared, ...options }: ConnectOptions): string | und
   try {
     return JSON.stringify([sorted, variables.map((name) => process.env[name])]);
   } catch {
-    // They cannot be compared. `connect` itself judges them.
+    // The options are not serializable. `connect` validates them.
     return undefined;
   }
 }
 
-/** The client of this name, connected if there is none. It closes when all who took it have. */
+/** Returns the client for this key, connecting if needed. It closes with its last user. */
 export async function sharedClient<Client extends Closable>(
   name: string,
   connect: () => Promise<Client>,
@@ -60,9 +60,7 @@ export async function sharedClient<Client extends Closable>(
 
 type On = (...given: unknown[]) => () => void;
 
-/**
- * The client, but for `close`, which ends what was heard through this one, and calls `leave` once.
- */
+/** A proxy of the client whose `close` removes its own listeners and calls `leave` once. */
 function closingWith<Client extends Closable>(client: Client, leave: () => Promise<void>): Client {
   let left: Promise<void> | undefined;
   const heard = new Set<() => void>();

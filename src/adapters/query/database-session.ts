@@ -8,7 +8,7 @@ import { codeChangesSettings, setCommand } from "./sql-words.js";
 export type Ask = (sql: string) => Promise<readonly Readonly<Record<string, unknown>>[]>;
 
 export type SessionFacts = {
-  /** As workers name it. */
+  /** The database id, as workers compute it. */
   readonly database: string;
   /** Where tables without a schema are looked for. */
   readonly schemas: readonly string[];
@@ -93,7 +93,7 @@ export class DatabaseSession {
     return this.#asking.then(() => this.#factsAt(performance.now()) ?? "the session is unknown");
   }
 
-  /** Somebody has changed the settings of one connection, and nobody knows who gets it next. */
+  /** Disables caching: one connection's settings have changed, and any caller may get it next. */
   spoil(text: string): void {
     this.#spoiled = text;
   }
@@ -133,7 +133,7 @@ export class DatabaseSession {
       };
       this.#nextAt = now + validMs;
     } catch (error) {
-      // What was known stays: while the database is away, nobody has changed it.
+      // Keep the previous facts: they cannot change while the database is down.
       this.#nextAt = performance.now() + againMs;
       if (this.#facts === undefined) {
         const reason = error instanceof Error ? error.message : String(error);
@@ -147,7 +147,9 @@ export class DatabaseSession {
     }
   }
 
-  /** Settings may change for good. If an earlier answer comes again, connections differ. */
+  /**
+   * Settings may change permanently. If an earlier value returns, the pool's connections differ.
+   */
   #noteChange(text: string, now: number): void {
     const { text: former = "" } = this.#facts ?? {};
     const replacedAt = this.#past.get(text) ?? Number.NEGATIVE_INFINITY;

@@ -14,7 +14,7 @@ export const queriesSource = { namespace: queriesName, isCreatedElsewhere: true 
 const lookMs = 1000;
 
 export type CachedBoard = QueryBoard & {
-  /** Whether no worker says so any more. */
+  /** Whether the worker has stopped renewing it. */
   readonly isOver: boolean;
 };
 
@@ -32,7 +32,9 @@ export class FollowedTables {
     this.#source = new ItemSource(cache, { ...queriesSource, codec: json<unknown>() });
   }
 
-  /** A promise only if nothing valid is known. undefined = no worker has said anything. */
+  /**
+   * Returns a promise only if no valid status is cached; undefined if no worker has published one.
+   */
   get(database: string): CachedBoard | undefined | Promise<CachedBoard | undefined> {
     const now = performance.now();
     if (this.#database !== database) {
@@ -45,7 +47,7 @@ export class FollowedTables {
     return this.#looking.then(() => this.#boardAt(performance.now()));
   }
 
-  /** The position in the database's log, as text; undefined = it is not known. */
+  /** The WAL position (LSN) up to which changes are invalidated; undefined if unknown. */
   async position(database: string): Promise<string | undefined> {
     const items = await this.#source.items();
     return (await items.get(positionKey(database))) as string | undefined;
@@ -68,7 +70,7 @@ export class FollowedTables {
         this.#until = askedAt + (lookup.ttlMs ?? 0);
       } else this.#until = 0;
     } catch (error) {
-      // What is known counts as long as the worker meant it to.
+      // The cached status stays valid until its TTL ends.
       this.warnIfDenied(error);
     } finally {
       this.#lookedAt = performance.now();

@@ -64,7 +64,7 @@ export function kyselyCache(
   return new QueryCache(cache, options, { kind: "kysely", ask, classes: [intervals] });
 }
 
-/** Hears what the statements of a pool do. */
+/** Observes the statements of a pool. */
 export type Listener = Pick<QueryCache, "wrote" | "notice" | "callsWriter">;
 
 /** What the statements on one connection have done. Writes count once their transaction ends. */
@@ -173,7 +173,7 @@ export class CachedConnection implements Connection {
     }
     if (read.gap !== undefined) this.#queries.notice(query.sql, false);
     let isAwaited = true;
-    // A result is also loaded behind an answer, when this connection has been given back.
+    // A background refresh may run after this connection has been released.
     const load = async () =>
       (await (isAwaited ? this.#real().then(execute) : this.#lend(execute))).rows;
     try {

@@ -13,13 +13,15 @@ export class ReserveHooks {
   readonly #lent = new WeakSet<Connection>();
   #isHeard = false;
 
-  /** @param hasScope whether the application says for whom each result is */
+  /** @param hasScope whether the application sets the option `scope` */
   constructor(listener: Pick<Listener, "notice">, hasScope: boolean) {
     this.#listener = listener;
     this.#hasScope = hasScope;
   }
 
-  /** The hook has run when a connection is first seen, so only its next run can be heard. */
+  /**
+   * The hook has already run when a connection is first seen, so only its next run is observable.
+   */
   async hearOnce(lend: Lend): Promise<void> {
     for (let tries = 0; !this.#isHeard && tries < triesMax; tries++) await lend(async () => {});
     this.#isHeard = true;

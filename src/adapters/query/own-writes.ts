@@ -4,7 +4,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 
-/** Milliseconds between two looks, and after a failure. */
+/** The polling interval's range, and the delay after a failure, in milliseconds. */
 const lookMsMin = 2;
 const lookMsMax = 200;
 const againMs = 200;
@@ -12,9 +12,9 @@ const againMs = 200;
 export type OwnWritesParts = {
   /** The oldest transaction that writes now, and the next one. */
   readonly running: () => Promise<{ readonly oldest: bigint; readonly next: bigint }>;
-  /** The end of the database's log now. */
+  /** The current end of the database's WAL. */
   readonly end: () => Promise<string>;
-  /** Up to where everything is invalidated. */
+  /** The WAL position up to which everything is invalidated. */
   readonly position: () => Promise<string | undefined>;
 };
 
@@ -97,7 +97,7 @@ export class OwnWrites {
   }
 }
 
-/** Looks less and less often. */
+/** Polls with exponential backoff. */
 async function until(isSo: () => Promise<boolean>): Promise<void> {
   for (let pauseMs = lookMsMin; !(await isSo()); pauseMs = Math.min(1.2 * pauseMs, lookMsMax)) {
     await delay(pauseMs, undefined, { ref: false });

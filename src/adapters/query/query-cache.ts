@@ -59,7 +59,7 @@ export class QueryCache {
   #items: NamespaceClient<Uint8Array> | undefined;
   #board: CachedBoard | undefined;
   #facts: SessionFacts | undefined;
-  /** Whether something was written before the database had said its name. */
+  /** Whether a write happened before the database was identified. */
   #hasEarlyWrites = false;
 
   /** @throws {CacheError} INVALID_ARGUMENT when `cache` is neither a client nor a function */
@@ -222,11 +222,11 @@ export class QueryCache {
     } catch (error) {
       this.#followed.warnIfDenied(error);
       if (own === undefined && !(error instanceof CacheError)) throw error;
-      // The database has all the queries that its budget allows.
+      // The origin's load limit is reached, so do not query the database directly.
       if (own === undefined && (error as CacheError).code === "ORIGIN_BUSY") throw error;
       if (error instanceof Unkeepable) this.#forgo(query, error);
       this.#explain(query, "miss", begunAt, plan, undefined);
-      // The database's own error, or a result that the cache does not take or not wait for.
+      // A database error, or a result that the cache rejected or timed out on.
       return own === undefined ? load() : own.result;
     }
     if (own === undefined && stored !== undefined) {
@@ -245,7 +245,9 @@ export class QueryCache {
     }
   }
 
-  /** Nobody invalidates any more: what is cached counts only while the database is away. */
+  /**
+   * Without a worker, nothing is invalidated: cached results are used only if the database is down.
+   */
   async #withoutWorker<Result>(
     query: ReadQuery,
     plan: Plan,
@@ -284,7 +286,7 @@ export class QueryCache {
     this.#warn(`${name}: ${reason}`);
   }
 
-  /** Tells once of each reason: such queries always go to the database. */
+  /** Warns once per reason why queries bypass the cache. */
   #warn(reason: string): string {
     if (this.#warned.has(reason) || this.#warned.size >= reportedMax) return reason;
     this.#warned.add(reason);

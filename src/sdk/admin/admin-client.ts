@@ -637,7 +637,7 @@ export class AdminClient {
       readonly tryMs: number;
       /** The node to begin with. Default: any. */
       readonly first?: string;
-      /** Finds the nodes that hang, once another must be tried. They come last. */
+      /** Finds unresponsive nodes once a retry is needed. They are tried last. */
       readonly silent?: () => Promise<readonly string[]>;
     },
     attemptAt: (address: string, timeoutMs: number) => Promise<Result>,
@@ -676,7 +676,7 @@ export class AdminClient {
   }
 }
 
-/** @throws {CacheError} INVALID_ARGUMENT when the caller's timeout is not above 0 */
+/** @throws {CacheError} INVALID_ARGUMENT if the caller's timeout is not above 0 */
 function waitOf(options: AdminOptions, settings: AdminParts["settings"]): number {
   return Math.min(timeoutOf(options) ?? settings.timeoutMs, timeoutMsMax);
 }

@@ -5,7 +5,7 @@ import type { CacheError } from "../../model/cache-error.js";
 import type { TraceContext } from "../../model/trace-context.js";
 import type { Operation } from "./operation.js";
 
-/** Starts attempts, and is told what becomes of them. */
+/** Starts attempts, and is notified of their outcomes. */
 export type AttemptOwner = {
   /** When the caller stops waiting, in monotonic milliseconds. */
   readonly deadline: number;
@@ -16,11 +16,11 @@ export type AttemptOwner = {
   answered(attempt: Attempt, result: unknown): void;
   /** The node refused, or the connection was lost. */
   failed(attempt: Attempt, error: CacheError): void;
-  /** The attempt had no answer in its time. It stays open. */
+  /** The attempt timed out. It stays open, since a response may still arrive. */
   overdue(attempt: Attempt): void;
   /** Whether the shard has moved since the routing. A silent node then means nothing. */
   isOvertaken(attempt: Attempt): boolean;
-  /** Whether no answer is to be expected any more, although the attempt's time is not over. */
+  /** Whether no response can be expected, although the attempt has not timed out yet. */
   isInVain?(attempt: Attempt): boolean;
   /** The deadline passed while the attempt was at this node, or queued for it. */
   expired(address: string): void;
@@ -40,7 +40,7 @@ export class Attempt {
   declare readonly operation: Operation;
   declare readonly route: Destination;
   declare startedAt: number;
-  /** When its owner is told that there is no answer yet. */
+  /** When its owner is notified that the response is overdue. */
   declare overdueAt: number;
   /** Identifies it on the stream. −1 = not written yet, or answered. */
   declare tag: number;

@@ -15,13 +15,13 @@ import { invalidatedShardOf, type ShardReceipt } from "../receipt.js";
 
 /** How a call failed, as far as a retry depends on it. */
 export type FailureKind =
-  /** The node answered with an error. */
+  /** The node responded with an error. */
   | "answered"
   /** No connection could be made, so nothing was sent. */
   | "unreachable"
   /** The connection was lost after the request was sent. */
   | "dropped"
-  /** No answer came in time. */
+  /** No response arrived in time. */
   | "silent";
 
 /** The `details` of every {@link CacheError} from a call. */
@@ -31,9 +31,11 @@ export type FailureDetails = {
   readonly shard: ShardView | undefined;
   /** For an invalidation: the shards that it did not reach. */
   readonly unreached: readonly ShardReceipt[];
-  /** Whether the node refused because it hears nothing of the cluster's majority. */
+  /**
+   * Whether the node rejected the request because it is partitioned from the cluster's majority.
+   */
   readonly isCutOff?: boolean;
-  /** Milliseconds after which to come back, as the node says; 0 = it says nothing. */
+  /** The node's suggested retry delay in milliseconds; 0 = none. */
   readonly retryAfterMs?: number;
 };
 
@@ -141,7 +143,7 @@ export function unbegunError(signal: AbortSignal): CacheError {
   return new CacheError("DEADLINE_EXCEEDED", text, { cause: signal.reason });
 }
 
-/** The node's answer does not decode, or the application's codec failed on the value. */
+/** The response cannot be decoded, or the application's codec failed on the value. */
 export function unreadableError(error: unknown): CacheError {
   if (error instanceof CacheError) return error;
   const why = error instanceof Error ? error.message : String(error);

@@ -4,18 +4,18 @@
 export type DetourParts = {
   /** Monotonic milliseconds. */
   readonly now: () => number;
-  /** Whether a node answers. Resolves within a second or so. */
+  /** Pings a node. Resolves within about a second. */
   readonly answers: (address: string) => Promise<boolean>;
 };
 
-/** Milliseconds between two questions to a primary that is passed round. */
+/** Milliseconds between pings of a bypassed primary. */
 const askMs = 1000;
 
 type Detour = { readonly via: string; askedAt: number };
 
 export class Detours {
   readonly #parts: DetourParts;
-  /** By the address of the primary that does not answer this client. */
+  /** Keyed by the address of the unreachable primary. */
   readonly #ways = new Map<string, Detour>();
 
   constructor(parts: DetourParts) {
@@ -35,25 +35,25 @@ export class Detours {
   }
 
   /**
-   * Some node that reaches what the client does not, for requests to several shards.
-   * @param leads whether a node still is a primary: one that died is never passed round again
+   * Any detour node, for requests to several shards.
+   * @param leads whether a node is still a primary; detours around dead nodes are ignored
    */
   toAny(leads: (address: string) => boolean): string | undefined {
     for (const primary of this.#ways.keys()) if (leads(primary)) return this.to(primary);
     return undefined;
   }
 
-  /** A node has answered for a primary that was silent. */
+  /** Records that `via` served a request for an unresponsive primary. */
   noteDetour(primary: string, via: string): void {
     this.#ways.set(primary, { via, askedAt: this.#parts.now() });
   }
 
-  /** This node did not help. */
+  /** Removes the detours through a node that failed. */
   failed(via: string): void {
     for (const [primary, way] of this.#ways) if (way.via === via) this.#ways.delete(primary);
   }
 
-  /** Requests return to the primary once it answers: none of them has to find that out. */
+  /** Pings the primary in the background, and removes the detour once it responds. */
   #ask(primary: string, way: Detour): void {
     const { now, answers } = this.#parts;
     if (now() - way.askedAt < askMs) return;

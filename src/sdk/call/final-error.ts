@@ -20,7 +20,7 @@ export type EndedCourse = {
  */
 export function finalError(failure: CacheError, ended: EndedCourse): CacheError {
   const error = errorOf(failure, ended);
-  // It arose from a timer or a socket. The lines of the stack would fill a log and lead nowhere.
+  // The error came from a timer or socket, so its stack trace would only clutter logs.
   error.stack = String(error);
   return error;
 }

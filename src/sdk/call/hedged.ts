@@ -65,13 +65,13 @@ export function askAround<Reply>(
 
 /** The last failure, or one error for all if no node can be reached. */
 function summary(failures: readonly unknown[], addresses: readonly string[]): unknown {
-  // A node's answer says more than a failed connection.
+  // A node's error is more informative than a failed connection.
   const answered = failures.findLast((failure) => failureOf(failure)?.kind === "answered");
   const last = answered ?? failures.at(-1);
   if (!failures.every((failure) => failureOf(failure)?.kind === "unreachable")) {
     if (!(last instanceof CacheError) || last.outcome === "refused") return last;
     if (last.code === "SHUTTING_DOWN") return new CacheError(last.code, last.message);
-    // A question has no effect, so its outcome is never in doubt.
+    // A query has no effect, so its outcome is never in doubt.
     const { message, details } = last;
     return new CacheError("DEADLINE_EXCEEDED", message, { cause: last, details });
   }

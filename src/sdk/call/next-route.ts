@@ -20,7 +20,7 @@ export type Past = {
   readonly tried: readonly FailedTry[];
   /** Where the latest attempt went. */
   readonly lastAddress: string | undefined;
-  /** Whether the last node that was asked said that it is cut off. */
+  /** Whether the last node tried reported that it is partitioned. */
   readonly isCutOffThere: boolean;
 };
 
@@ -51,7 +51,7 @@ function wasAsked(address: string, { lastAddress, tried }: Past): boolean {
   return lastAddress === address || tried.some((one) => one.address === address);
 }
 
-/** A copy that may answer instead of the primary: the nearest, or one that has less to do. */
+/** A replica that may serve the read instead of the primary: the nearest, or a less busy one. */
 function copyRoute(
   { router, streams }: RouteParts,
   { slot, spreads }: Operation,
@@ -64,13 +64,13 @@ function copyRoute(
   return router.lessBusy(slot, tried, at, (address) => streams.openAt?.(address) ?? 0);
 }
 
-/** While the region is cut off, its own nodes notice first when it no longer is. */
+/** While the region is partitioned, its own nodes are the first to notice the recovery. */
 function entryOf({ reachability }: RouteParts, past: Past): string | undefined {
-  // After a node near by that is cut off, another one there: those elsewhere may be silent.
+  // After a partitioned local node, try another local one: remote nodes may not respond.
   if (past.isCutOffThere) return reachability.undecided ?? reachability.entry;
   const address = reachability.entry;
   if (address === undefined || past.lastAddress !== address) return address;
-  // The entry did not answer either. Silence elsewhere says nothing against it.
+  // The entry node did not respond either. Timeouts at other nodes say nothing about it.
   reachability.endPartition();
   return undefined;
 }

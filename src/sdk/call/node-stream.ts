@@ -42,9 +42,8 @@ export type NodeStreamParts = {
 /** The limit on unanswered operations until the node has announced its own. */
 const firstWindow = 4096;
 /**
- * The initial limit on operations in flight. It grows by one with every answer within `quickMs`,
- * and shrinks by one with every answer slower than `slowMs`. A node that has just started, or is
- * busy, is thus not overloaded.
+ * The initial in-flight limit. It grows by one for each response within `quickMs`, and shrinks by
+ * one for each slower than `slowMs`, so that a busy or just started node is not overloaded.
  */
 const firstPace = 512;
 const leastPace = 64;
@@ -80,9 +79,9 @@ const spareFramesMax = 8;
  */
 const progressMs = 400;
 /**
- * How many attempts at a silent node one sweep (50 a second) may repeat elsewhere, unless their
- * shard has moved. The number starts low and doubles, since repeating all at once would overload
- * the next node.
+ * How many attempts at an unresponsive node one sweep (50 per second) may retry elsewhere, unless
+ * their shard has moved. It starts low and doubles, since retrying all at once would overload the
+ * next node.
  */
 const probesLeast = 8;
 const probesMost = 64;
@@ -281,8 +280,8 @@ export class NodeStream {
   }
 
   /**
-   * Whether the node is still working towards this attempt: it answers, but has answered nothing
-   * that was written later. Asking another node would only make both busier.
+   * Whether this attempt is merely queued: the node responds, but not yet to anything written
+   * later. Retrying elsewhere would only add load to both nodes.
    */
   #isInLine({ ticket }: Attempt, now: number): boolean {
     return ticket > this.#reached && now - this.#answeredAt < this.#progressMs();
@@ -485,8 +484,8 @@ export class NodeStream {
     if (result.field === resultField.error) {
       const bytes = this.#reader.buffer.subarray(result.at, result.end);
       const refusal = errorOfMessage(cache.v1.Error.decode(bytes));
-      // The node accepted this stream's credentials once, and ends it now. Another stream begins
-      // with those that the application has by now, and tells whether they are still wrong.
+      // The stream's credentials are no longer accepted. A new stream uses the application's
+      // current ones, and reports an error if those are invalid too.
       const isStale = refusal.code === "UNAUTHENTICATED";
       attempt.owner.failed(
         attempt,

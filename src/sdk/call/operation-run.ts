@@ -86,11 +86,11 @@ export class OperationRun<Result> implements AttemptOwner, Run {
     const { router, budget, reachability, detours } = this.parts;
     const { slot, anyCopy } = this.operation;
     this.span?.answeredBy(address);
-    // Only a primary's answer shows that the region is not cut off.
+    // Only a primary's response proves that the region is not partitioned.
     if (reachability.entry !== undefined && !anyCopy) reachability.endPartition();
     router.answered(slot);
     this.retries?.answeredBy(address);
-    // Reads near by take no detour, but must end one that is over: the next cut may take it, too.
+    // Replica reads take no detour, but must clear an obsolete one before the next partition.
     if (anyCopy && detours?.isEmpty === false) {
       detours.to(router.primaryAddress(router.shardOf(slot)));
     }
@@ -116,7 +116,9 @@ export class OperationRun<Result> implements AttemptOwner, Run {
     return this.parts.router.epochOf(this.operation.slot) > routedBy;
   }
 
-  /** A read that left the region just before it was known to be cut off. A write may yet count. */
+  /**
+   * True for a read sent out of the region just before a partition was detected; not for writes.
+   */
   isInVain({ address }: Attempt): boolean {
     const { reachability, router } = this.parts;
     if (reachability.entry === undefined || this.operation.anyCopy !== true) return false;

@@ -73,7 +73,7 @@ export class Retries implements Past {
     );
   }
 
-  /** Remembers a node that has answered for a primary which does not answer this client. */
+  /** Records a detour through a node that served a request for an unresponsive primary. */
   answeredBy(address: string): void {
     if (this.#attempts < 2 || this.#operation.anyCopy) return;
     const { router, detours } = this.#parts;
@@ -138,7 +138,7 @@ export class Retries implements Past {
     return detourOf(this.#parts, this.#operation, this) !== undefined;
   }
 
-  /** Whether no other node can help, after one has said that it is cut off. */
+  /** Whether no other node can help, after one has reported that it is partitioned. */
   #isIsolatedAt({ address }: Attempt): boolean {
     return this.#parts.reachability.refused(address);
   }
@@ -218,7 +218,7 @@ export class Retries implements Past {
     const attempt = this.#attempts;
     const { attemptsMax } = settings;
     if (learned && attempt < attemptsMax) return 0;
-    // The node is well, but this client asks too much of it. That uses up no attempt elsewhere.
+    // The node is healthy but rate-limits this client, so it is not marked as failed.
     const { retryAfterMs = 0 } = failureOf(failure) ?? {};
     if (retryAfterMs > 0) {
       const pauseMs = retryAfterMs * (1 + Math.random());

@@ -66,7 +66,7 @@ export class SecureChannels {
     const host = address.slice(0, address.lastIndexOf(":")).replace(/^\[|\]$/g, "");
     return {
       secureContext: this.#context(),
-      // A node's certificate proves that it is one, whatever address it has by now.
+      // A node certificate is valid at any address, since node addresses can change.
       checkServerIdentity: (_name, certificate) => {
         const named = certifiedNameOf(certificate.subjectaltname ?? "", 0);
         return named?.kind === "node" ? undefined : checkServerIdentity(host, certificate);
@@ -80,13 +80,15 @@ export class SecureChannels {
     return token === undefined ? undefined : authorizationOf(token);
   }
 
-  /** The present one. The one before serves on while files are replaced, or not valid yet. */
+  /**
+   * The current context. The previous one stays in use while new files are unreadable or invalid.
+   */
   #context(): SecureContext {
     try {
       const read = contextOf(this.#settings.tls, this.#read);
       if (isValidNow(read) || !isValidNow(this.#read)) this.#read = read;
     } catch {
-      // The files were right when the client began, and will be again.
+      // The files were valid at startup, and are probably being replaced.
     }
     return this.#read.context;
   }

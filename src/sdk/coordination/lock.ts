@@ -46,9 +46,9 @@ const pauseMsMin = 2;
 const pauseMsMax = 250;
 /** Milliseconds for which a waiter keeps its place in the queue without polling. */
 const placeMs = 5000;
-/** Clocks may run at different rates: a holder counts the lock as lost a little earlier. */
+/** Allows for clock drift: a holder considers the lock lost slightly early. */
 const ownShare = 0.97;
-/** Timers of Node.js fire at once above 24 days; a lock is renewed long before. */
+/** Node.js timers fire immediately above 24 days; a lock is renewed long before that. */
 const timerMsMax = 86_400_000;
 /** The values of `LockRequest.Want`. */
 const [take, renew, leave] = [0, 1, 2];
@@ -78,7 +78,7 @@ export class LockCall {
   readonly #key: Key;
   readonly #settings: LockSettings;
   readonly #owner = randomUUID();
-  /** By `performance.now()`: until then the lock is surely held. */
+  /** The `performance.now()` time until which the lock is certainly held. */
   #until = 0;
 
   constructor(ask: Ask, key: Key, settings: LockSettings) {
@@ -110,7 +110,7 @@ export class LockCall {
     } finally {
       ended.abort();
       const leaving = renewing.then(() => this.#leave());
-      // A lost lock is no reason to wait for a cluster that does not answer.
+      // After losing the lock, do not wait for a cluster that may be unresponsive.
       if (!lost.signal.aborted) await leaving;
     }
   }
@@ -125,26 +125,26 @@ export class LockCall {
         const asked = performance.now();
         const answer = await this.#attempt(last);
         this.#until = asked + ttlMs * ownShare;
-        // After a slow answer, little of the holder's time is left: asking again renews it.
+        // After a slow response, little of the TTL is left. Another request renews it.
         const isFresh = performance.now() - asked < ttlMs / 3;
         if (answer.fence > 0 && (isFresh || performance.now() > last)) return answer.fence;
         if (answer.fence > 0) continue;
         const leftMs = last - performance.now();
         if (leftMs <= 0) throw busyError(this.#key, waitMs, answer);
-        // Those that are far behind ask rarely, and nobody misses the end of a holder's time.
+        // Callers far back in the queue poll rarely, but never sleep past the holder's expiry.
         const restMs = Math.min(pace.pauseMs(answer.ahead), placeMs / 5);
         const pause = answer.heldMs > 0 ? Math.min(restMs, answer.heldMs + 1) : restMs;
         await delay(Math.min(leftMs, pause), undefined, signal === undefined ? {} : { signal });
       }
     } catch (error) {
-      // Also when an answer was lost: this call may have the lock.
+      // A response may have been lost, so this call may hold the lock.
       void this.#leave();
       signal?.throwIfAborted();
       throw error;
     }
   }
 
-  /** Asks for the lock. A failover does not end the wait before `last`. */
+  /** Requests the lock, retrying through failovers until `last`. */
   async #attempt(last: number): Promise<Answer> {
     const { waitMs, signal } = this.#settings;
     for (;;) {
@@ -186,7 +186,7 @@ export class LockCall {
         this.#until = asked + ttlMs * ownShare;
         if (fence > 0 && !lost.signal.aborted) arm();
       } catch (error) {
-        // The next attempt, or the timer, decides: the lock is held until then anyway.
+        // The lock is held until the timer fires, so a later renewal may still succeed.
         if (isAccessError(error)) denial = error;
         restMs = pauseMsMax;
       }
@@ -194,7 +194,7 @@ export class LockCall {
     clearTimeout(timer);
   }
 
-  /** If this fails, the lock ends by itself. */
+  /** Releases the lock. If that fails, the lock expires. */
   async #leave(): Promise<void> {
     await this.#question(leave, 0).catch(() => undefined);
   }
@@ -217,12 +217,12 @@ export class LockCall {
   }
 }
 
-/** Follows how fast a queue moves, so that a caller asks again before it is its turn. */
+/** Estimates how fast the queue moves, so that a waiter polls just before its turn. */
 class Pace {
   #eachMs = pauseMsMin;
   #before = { ahead: 0, at: 0 };
 
-  /** @param ahead how many come first now */
+  /** @param ahead the current number of callers ahead */
   pauseMs(ahead: number): number {
     const at = performance.now();
     const moved = this.#before.ahead - ahead;

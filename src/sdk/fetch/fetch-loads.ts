@@ -17,7 +17,7 @@ const hardMsMax = 60_000;
 const ownErrors =
   /^(?:INVALID_ARGUMENT|KEY_TOO_LARGE|UNKNOWN_NAMESPACE|UNAUTHENTICATED|PERMISSION_DENIED)$/;
 
-/** The right to load a key: the lease, and the value that it replaces. */
+/** A load lease, and the stale value that the load replaces. */
 type Claim<Value> = { readonly token: Uint8Array; readonly stale: Value | undefined };
 
 export class FetchLoads<Value> {
@@ -32,8 +32,9 @@ export class FetchLoads<Value> {
   }
 
   load(key: Key, loader: Loader<Value>, options: LoadOptions<Value>): Promise<Value | undefined> {
-    // Callers share no load here. One that began before an invalidation has an old value, and edge
-    // runtimes end a request's work with the request. The lease lets only one of them load.
+    // Loads are not coalesced here: one that began before an invalidation has an old value, and
+    // edge runtimes cancel a request's work when the request ends. The lease still allows only one
+    // load.
     const running = this.#begin(key, loader, options);
     const { signal } = options;
     if (signal === undefined) return running;
@@ -55,7 +56,7 @@ export class FetchLoads<Value> {
     for (;;) {
       const waitMs = Math.max(0, until - Date.now());
       const reply = await this.#ask(key, hardMs, waitMs, options);
-      // Without the cache, the origin is better than an error.
+      // If the cache is unavailable, fall back to the origin.
       if (reply === undefined) return (await this.#run(loader, undefined, hardMs)).value;
       const status = reply.number(1);
       const value = status === hit || status === stale ? this.#read(reply) : undefined;
@@ -75,7 +76,7 @@ export class FetchLoads<Value> {
     }
   }
 
-  /** Asks for the value, or for the right to load it. Undefined = the cache is unavailable. */
+  /** Requests the value or the load lease. Returns undefined if the cache is unavailable. */
   async #ask(
     key: Key,
     hardMs: number,
@@ -94,7 +95,7 @@ export class FetchLoads<Value> {
       return await this.#calls.call("CacheService/Get", fields, {}, waitMs);
     } catch (error) {
       if ((error as CacheError).code === "PERMISSION_DENIED") {
-        // A reader gets no lease, but it gets what is cached.
+        // The reader role gets no lease, but may read cached values.
         const reply = await this.#calls.call("CacheService/Get", fields.slice(0, 2));
         if (reply.number(1) === hit || reply.number(1) === negative) return reply;
       }
@@ -103,7 +104,7 @@ export class FetchLoads<Value> {
     }
   }
 
-  /** Undefined = the codec cannot read it, and the origin answers. */
+  /** Returns undefined if the codec cannot decode the value; it is then loaded from the origin. */
   #read(reply: ProtoMessage): Value | undefined {
     try {
       return this.#codec.decode(reply.bytes(2));
@@ -180,7 +181,7 @@ export class FetchLoads<Value> {
         [12, concernOf(options)],
       ];
     } catch (error) {
-      // The next caller gets the right to load at once.
+      // Release the lease, so that the next caller gets it immediately.
       await this.#calls.call("CacheService/Fill", [...lease, [6, true]]).catch(() => undefined);
       throw error;
     }

@@ -131,7 +131,7 @@ export class FetchNamespace<Value> {
   ): Promise<ProtoMessage> {
     this.#calls.written.add(this.name);
     identity.clientId ||= `fetch.${crypto.randomUUID()}`;
-    // Only while nothing else runs is it sure that all outcomes are here.
+    // All earlier results are known to have arrived only if no other write is in flight.
     const acked = identity.running++ === 0 ? identity.last : undefined;
     const numbered: ProtoField[] = [
       [12, identity.clientId],

@@ -11,7 +11,7 @@ import type { LoadSettings } from "./load-options.js";
 import { checkEnds, isInLoader, nameOfLoad } from "./running-loads.js";
 import type { SharedByKey } from "./shared-by-key.js";
 
-/** Backoff after a node had no room for a waiting caller; it spreads the retries. */
+/** Jittered backoff after a node's wait queue was full. */
 const crowdedBackoff: BackoffOptions = { initialMs: 50, maxMs: 1000, random: Math.random };
 /** Errors in the caller's own arguments. Loading without the cache would only hide them. */
 const ownErrors: ReadonlySet<string> = new Set([
@@ -40,13 +40,15 @@ export class Claims<Value> {
   }
 
   /**
-   * The first question, which the node answers at once: a caller that waits for a load cannot tell
-   * a silent node from a busy one. For each key, one caller of this client asks in this way, and
-   * its answer tells the others that they may wait. So a stampede costs no more requests than it
-   * has callers. All that follows the answer hangs on one promise, since `getOrLoad` is as fast as
-   * its hits. It must be a promise: a loader runs in the asynchronous context of its caller.
-   * @param answered gets undefined as {@link ask} returns it
-   * @param failed gets what {@link ask} throws
+   * The first request, to which the node responds immediately; a waiting caller could not
+   * distinguish a dead node from a busy one. Only one caller per key in this client sends it, and
+   * its response shows the others that they may wait. A stampede thus costs at most one request per
+   * caller.
+   *
+   * Everything after the response is chained to a single promise, because hit latency dominates
+   * `getOrLoad`. It must be a promise so that the loader runs in its caller's async context.
+   * @param answered receives undefined where {@link ask} would return it
+   * @param failed receives what {@link ask} would throw
    */
   first<Result>(
     question: LoadQuestion<Value>,
@@ -106,12 +108,12 @@ export class Claims<Value> {
     return this.#afterNearby(question, reading);
   }
 
-  /** Takes a value from a copy near by. Only a miss goes on to the primary, for the lease. */
+  /** Uses a hit from a nearby replica. Only a miss goes on to the primary, for the lease. */
   async #afterNearby(
     question: LoadQuestion<Value>,
     reading: NonNullable<ReturnType<LoadHome<Value>["nearby"]>>,
   ): Promise<Claim<Value> | undefined> {
-    // The claim will fail too, and say why.
+    // If this fails, the claim fails too and reports the reason.
     const read = await reading.catch(() => undefined);
     if (read?.status === "HIT") return { ...hit, value: read.value };
     return this.#orWithout(question, () => this.#askPrimary(question, 0));
@@ -119,19 +121,19 @@ export class Claims<Value> {
 
   #askPrimary(question: LoadQuestion<Value>, waitMs: number): Promise<Claim<Value> | undefined> {
     const { fallback, reachability, now } = this.#home.parts;
-    // Another operation has already found that the cluster is out of reach.
+    // Another operation has already found the cluster unreachable.
     if (reachability.isDown && !fallback.isOpen) fallback.failed(now(), Number.POSITIVE_INFINITY);
     if (question.settings.strict || !fallback.isOpen) return this.#calls.claim(question, waitMs);
     if (fallback.mayProbe(now())) void this.#probe(question);
     return Promise.resolve(undefined);
   }
 
-  /** The cache has failed, and the caller may load without it. @throws the error if it may not */
+  /** Records a cache failure before falling back to the origin. @throws if no fallback applies */
   #noteTrouble(error: unknown, settings: LoadSettings<Value>, askedAt: number): undefined {
     const { name: namespace, parts } = this.#home;
     const { fallback, now, events } = parts;
     if (!(error instanceof CacheError) || isFinal(error, settings)) throw error;
-    // With less time than a node may take, a missing answer says nothing about the node.
+    // A timeout shorter than one attempt's says nothing about the node's health.
     const isHasty = settings.hardMs < parts.settings.tryTimeoutMs;
     if (!isHasty || error.code === "NO_PRIMARY") fallback.failed(now(), now() - askedAt);
     events.emit("loadTrouble", { namespace, what: "no-cache", error });
@@ -144,19 +146,18 @@ export class Claims<Value> {
     try {
       this.#calls.giveBack(question.key, await this.#calls.claim(question, 0));
     } catch (error) {
-      // The cache is back, and the next caller gets its refusal.
+      // The cache is reachable again, and the next caller gets the access error.
       if (isAccessError(error)) fallback.worked();
       else fallback.failed(now(), 0);
     }
   }
 
   /**
-   * Goes on from a first answer until other callers' loads have ended, so that it never returns
-   * LOADING.
-   * @param begunAt when the first question was asked, by `performance.now()`
-   * @throws {CacheError} DEADLINE_EXCEEDED when they took longer than `hardTimeout`
-   * @throws {CacheError} ORIGIN_BUSY when the origin's budget was used up for so long
-   * @throws {CacheError} INVALID_ARGUMENT when the other load waits for this caller
+   * Continues from the first response until other callers' loads have ended; never returns LOADING.
+   * @param begunAt the `performance.now()` time of the first request
+   * @throws {CacheError} DEADLINE_EXCEEDED if they took longer than `hardTimeout`
+   * @throws {CacheError} ORIGIN_BUSY if the origin's load limit was reached for that long
+   * @throws {CacheError} INVALID_ARGUMENT if the other load waits for this caller
    */
   async settle(
     question: LoadQuestion<Value>,
@@ -177,7 +178,7 @@ export class Claims<Value> {
       }
       claim = await this.ask(question, waitMs);
       const left = until - performance.now();
-      // The answer came early: the node has no room for another waiting caller.
+      // An early response means that the node's wait queue is full.
       if (claim?.status === "LOADING" && left > waitMs / 2) {
         await delay(Math.min(left, backoffDelay(refused++, crowdedBackoff)));
       }
@@ -193,7 +194,7 @@ function isFinal(error: unknown, { strict }: { readonly strict: boolean }): bool
   );
 }
 
-/** The origin's budget was used up for the caller's whole time. */
+/** The error for a caller that the origin's load limit blocked until its timeout. */
 export function busyError(hardMs: number): CacheError {
   const text = `the origin's limits allowed no load within ${hardMs} ms`;
   return new CacheError("ORIGIN_BUSY", `${text}; see origin_concurrency and origin_rate`);

@@ -2,13 +2,13 @@
 // arrived before it was sent. A later caller may know of a newer change, so it needs its own.
 
 export class Flight<Result> {
-  /** Set by whoever asks for the answer, who also calls {@link answers} at the right moments. */
+  /** Set by the caller that starts the flight, which also calls {@link answers}. */
   declare result: Promise<Result>;
   /** When the turn ended in which it began, by `performance.now()`; undefined = not yet. */
   sentAt: number | undefined;
-  /** Makes the answer for each caller but the first; undefined = they may share it. */
+  /** Copies the result for each caller after the first; undefined if they may share it. */
   copy: (() => Result) | undefined;
-  /** Whether the answer now depends on a running loader. */
+  /** Whether the result now depends on a running loader. */
   isLoading = false;
   #callers = 0;
   #answered = 0;
@@ -23,12 +23,12 @@ export class Flight<Result> {
     return this.#callers;
   }
 
-  /** The answer will be valid for the first `callers` callers, or more. */
+  /** Marks the result as valid for at least the first `callers` callers. */
   answers(callers: number): void {
     this.#answered = Math.max(this.#answered, callers);
   }
 
-  /** Whether the answer is valid for the caller at this place. */
+  /** Whether the result is valid for the caller with this ticket. */
   isFor(ticket: number): boolean {
     return ticket <= this.#answered;
   }

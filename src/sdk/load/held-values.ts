@@ -3,13 +3,13 @@
 
 import type { StoredForm } from "../stored-form.js";
 
-/** The most values; the oldest go first. */
+/** The maximum number of values; the oldest are evicted first. */
 const heldMax = 1000;
 
 type Held<Value> = {
   readonly value: StoredForm<Value> | undefined;
   readonly until: number;
-  /** How often the cache had worked when the load began. */
+  /** The count of successful cache operations when the load began. */
   readonly worked: number;
 };
 
@@ -20,8 +20,8 @@ export class HeldValues<Value> {
   readonly #values = new Map<string, Held<Value>>();
 
   /**
-   * The value under a name, if it may still be used.
-   * @param worked how often the cache has worked so far: through it, changes may have been made
+   * Returns a value if it is still usable.
+   * @param worked the count of successful cache operations, any of which may have changed the value
    */
   find(name: string, now: number, worked: number): UsableValue<Value> | undefined {
     const held = this.#values.get(name);

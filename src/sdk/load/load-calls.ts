@@ -33,10 +33,10 @@ const lease = cache.v1.GetRequest.LeaseMode.IF_MISS_OR_STALE;
 /** How long a caller waits for its own fill. It already has the value. */
 const fillMs = 1000;
 
-/** Milliseconds after which a user who was denied a lease asks again: its roles may change. */
+/** Milliseconds before a user who was denied a lease tries again, since roles may change. */
 const deniedMs = 1000;
 
-/** The longest pause, in milliseconds, for a key whose load has failed. */
+/** The maximum backoff, in milliseconds, for a key whose load has failed. */
 const restMs = 1000;
 /** Keys whose last load failed while a stale value was available; cleared when full. */
 const troubled = new Set<string>();
@@ -60,7 +60,7 @@ export type StampedSet = {
   readonly ifAbsent: true;
 };
 
-/** A caller's question for a key, with all that is worked out once for it. */
+/** A caller's request for a key, with its precomputed encoding. */
 export type LoadQuestion<Value> = Question<LoadSettings<Value>> & { readonly item: ItemBytes };
 
 /** @throws {CacheError} when the key is invalid */
@@ -83,16 +83,16 @@ export type LoadHome<Value> = {
   };
   /** The near cache's value for a key. */
   readonly kept: (key: Key) => { readonly value: unknown } | undefined;
-  /** Reads from a copy near by, if the namespace allows that; undefined = ask the primary. */
+  /** Reads from a nearby replica, if the namespace allows that; undefined = use the primary. */
   readonly nearby: (
     key: Key,
     timeoutMs: number,
   ) => Promise<{ readonly status: string; readonly value?: Value }> | undefined;
   /** For how many milliseconds a value that was loaded without the cache may be used. */
   readonly heldMs: () => number;
-  /** Whether the namespace's items can always be had again from their origin. */
+  /** Whether the namespace's items can always be reloaded from their origin. */
   readonly mayDrop: () => boolean;
-  /** For how long the absence of a value is remembered; undefined = nobody has told. */
+  /** The negative caching TTL in milliseconds; undefined if no node has reported it. */
   readonly negativeMs: () => number | undefined;
   /** Starts a read whose hit the near cache may keep. */
   readonly keep: (key: Key) => Keep<Value> | undefined;
@@ -113,7 +113,7 @@ export class LoadCalls<Value> {
   readonly #home: LoadHome<Value>;
   readonly #warned = new Set<string>();
   readonly #claimant: Claimant<Value>;
-  /** The last refusal of a lease, and until when none is asked for. */
+  /** The last denial of a lease, and until when no lease is requested. */
   #denied: { readonly error: CacheError; readonly until: number } | undefined;
 
   constructor(home: LoadHome<Value>) {
@@ -259,8 +259,8 @@ export class LoadCalls<Value> {
   }
 
   /**
-   * How long to keep `null`. Most loaders mean by it that the origin has no such value. It stays a
-   * value that readers get, but lives no longer than the memory of an absent one.
+   * The TTL and grace period for `null`, by which most loaders mean "not found". Readers get it as
+   * a value, but it is cached no longer than the negative caching TTL.
    */
   #livesOfNull({
     ttlMs,
@@ -338,7 +338,7 @@ export class LoadCalls<Value> {
     parts.events.emit("loadTrouble", { namespace, what: "unreadable", error });
   }
 
-  /** @param unused whether the origin has nothing to do with it */
+  /** @param unused whether the lease ends without a failure of the origin */
   #end(key: Uint8Array, token: Uint8Array, unused: boolean): void {
     // If this fails too, the lease expires by itself.
     this.#fill(key, { token, failed: true, unused }).catch(() => undefined);

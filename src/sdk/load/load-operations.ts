@@ -16,7 +16,7 @@ import { type Keep, type NearReply, nearReplyOf } from "../near/near-reader.js";
 const { GetResponse } = cache.v1;
 const { Status } = GetResponse;
 
-/** The cache's answer to a caller that can load the value. */
+/** The cache's response to a caller that can load the value. */
 export type Claim<Value> = {
   /** UNREADABLE = the codec cannot read a value that no other caller is replacing. */
   readonly status: "HIT" | "STALE" | "MISS" | "NEGATIVE" | "LOADING" | "UNREADABLE";
@@ -27,7 +27,7 @@ export type Claim<Value> = {
   readonly loadStamp: number;
   /** With a lease: milliseconds that the load may take; the node may allow less than asked. */
   readonly leaseMs?: number | undefined;
-  /** With LOADING: nobody loads the value, since the origin's budget is used up. */
+  /** With LOADING: no caller is loading the value, because the origin's load limit is reached. */
   readonly originBusy?: boolean;
   /** With MISS: why this user may read but not store the value. */
   readonly denial?: CacheError;
@@ -43,7 +43,7 @@ const statuses: Readonly<Record<number, Claim<unknown>["status"]>> = {
   [Status.LOADING]: "LOADING",
 };
 
-/** Whoever claims keys. One object serves all claims. */
+/** Callbacks for claim responses. One object serves all claims of a namespace. */
 export type Claimant<Value> = {
   readonly codec: Codec<Value>;
   readonly hot?: HotNamespace | undefined;
@@ -51,7 +51,7 @@ export type Claimant<Value> = {
   readonly saw: (slot: Slot, sequence: number) => void;
   /** Called when the codec cannot read a value. */
   readonly unreadable: (error: unknown) => void;
-  /** Told by nodes: the loads a second that this client may do while it cannot reach the cache. */
+  /** Receives a node's share of the loads per second allowed while the cache is unreachable. */
   readonly rated: (node: string, perSecond: number) => void;
   /** Called with a lease that arrived after the caller had left. */
   readonly giveBack: (key: Key, token: Uint8Array) => void;

@@ -29,7 +29,7 @@ import { distinctName, SharedByKey } from "./shared-by-key.js";
 /** A key that this caller has to load. */
 type Owed<Value> = { readonly key: Key; readonly at: number; readonly claim: Claim<Value> };
 
-/** A key whose first answer is here. */
+/** A key whose first response has arrived. */
 type Begun<Value> = {
   readonly question: LoadQuestion<Value>;
   readonly claim: Claim<Value> | undefined;
@@ -64,7 +64,7 @@ export class Loads<Value> {
     this.#claims = new Claims(home, this.#calls);
   }
 
-  /** See {@link NamespaceClient.getOrLoad}. Few promises: it is as fast as its hits. */
+  /** See {@link NamespaceClient.getOrLoad}. Creates few promises, to keep hits fast. */
   one(given: Key, loader: Loader<Value>, options: LoadOptions<Value>): Promise<Value | undefined> {
     try {
       demand(this.#home.misnamed);
@@ -101,7 +101,7 @@ export class Loads<Value> {
     return this.#join(flight, question, loader, signal);
   }
 
-  /** If the flight's answer is too old for this caller, takes the next. */
+  /** Joins a flight, and moves to the next one if the result is too old for this caller. */
   #join(
     flight: Flight<Value | undefined>,
     question: LoadQuestion<Value>,
@@ -134,7 +134,7 @@ export class Loads<Value> {
     flight.result = this.#claims.first(question, answered, failed);
     flight.join();
     this.#flights.add(question, flight);
-    // The request is sent at the end of this turn. Callers until then share the answer.
+    // The request is sent at the end of this turn. Callers until then share the response.
     if (this.#begun.push(flight) === 1) nextTick(this.#closeTurn);
     return flight.result;
   }
@@ -249,8 +249,9 @@ export class Loads<Value> {
   }
 
   /**
-   * Loads while the cache is unavailable: few at once, and no faster than the nodes allowed before.
-   * @throws {CacheError} ORIGIN_BUSY if the caller's turn would come too late
+   * Loads while the cache is unavailable, with limited concurrency and at the rate that the nodes
+   * last allowed.
+   * @throws {CacheError} ORIGIN_BUSY if the load could not start in time
    */
   async #alone<Result>(load: () => Promise<Result>, { hardMs }: LoadSettings<Value>) {
     const turnMs = this.#turnMs(hardMs);
@@ -289,7 +290,7 @@ export class Loads<Value> {
     return (await this.#claims.ask(questionOf(key, settings))) ?? nothing;
   }
 
-  /** Continues after the first answer, which was no plain hit. */
+  /** Continues after a first response that was not a plain hit. */
   async #goOn(
     { question, claim: first, begunAt }: Begun<Value>,
     loader: Loader<Value>,
@@ -318,7 +319,7 @@ export class Loads<Value> {
       };
       const { value } = await this.#fallback.run(load, settings.hardMs);
       if (until > now()) this.#held.keep(name, { value, until, worked });
-      // Without the cache, no changes are heard of: one load has to do for all callers.
+      // Without the cache, no invalidations arrive, so one load must serve all callers.
       if (this.#fallback.isOpen) flight.answers(flight.callers);
       return value?.asHit();
     }

@@ -2,7 +2,7 @@
 // each client its share in advance, so the total stays near the origin's limit without
 // coordination.
 
-/** Numbers of nodes that have not been heard for this much longer than others are dropped. */
+/** A node's rate is dropped once it is this many milliseconds older than the newest. */
 const keptMs = 60_000;
 
 export class OriginPace {
@@ -32,15 +32,15 @@ export class OriginPace {
   }
 
   /**
-   * Takes the next turn to load. Returns how long to wait for it, or undefined if that is longer
-   * than `patienceMs`. Turns are apart at random, so that clients that lost the cache at the same
-   * moment do not load at the same moments.
+   * Reserves the next load. Returns the wait in milliseconds, or undefined if it exceeds
+   * `patienceMs`. The spacing is jittered, so that clients that lost the cache together do not load
+   * together.
    */
   take(now: number, patienceMs: number): number | undefined {
     const { perSecond } = this;
     if (perSecond === undefined) return 0;
     const apartMs = 1000 / perSecond;
-    // After a pause, too, the first load comes at random: others may have paused as well.
+    // The first load after an idle period is jittered too, since others may have been idle.
     const at = Math.max(this.#next, now + this.#random() * apartMs);
     if (at - now > patienceMs) return undefined;
     this.#next = at + apartMs * (0.5 + this.#random());

@@ -9,7 +9,7 @@ import type { LoadSettings } from "./load-options.js";
 /** The settings that decide how long a caller waits, and for what. */
 export type Patience = Pick<LoadSettings<never>, "softMs" | "hardMs" | "strict">;
 
-/** What the callers of a key share, and where it stands in its table. */
+/** A hash table entry: the value that a key's callers share, and the next entry of its bucket. */
 type Entry<Shared> = Question & {
   readonly shared: Shared;
   next: Entry<Shared> | undefined;
@@ -25,7 +25,7 @@ export type Question<Settings extends Patience = Patience> = {
 
 /** A power of two. */
 const rowsMin = 16;
-/** So many units at the end of a key count for its hash. */
+/** The number of trailing characters or bytes of a key that are hashed. */
 const endLength = 6;
 
 export class SharedByKey<Shared> {

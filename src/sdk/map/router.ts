@@ -198,8 +198,8 @@ export class Router {
   }
 
   /**
-   * The nearest copy of a slot's shard, for reads that any copy may answer. undefined when no copy
-   * is nearer than the primary, or when this operation has failed before.
+   * The nearest replica of a slot's shard, for reads that any replica may serve. Undefined if none
+   * is nearer than the primary, or if this operation has already failed once.
    */
   nearest(slot: Slot, failed: readonly FailedTry[], now: number): Route | undefined {
     const shard = this.shardOf(slot);
@@ -221,10 +221,10 @@ export class Router {
   }
 
   /**
-   * The less busy of two random nodes, for reads of a hot key that any node may answer: that evens
-   * the load out almost as well as asking all would (Mitzenmacher 2001). Nodes without a copy
-   * remember what the primary answered them. undefined as for {@link nearest}.
-   * @param busy how much a node has to do for this client
+   * The less busy of two random nodes, for hot key reads that any node may serve. This balances
+   * load almost as well as comparing all nodes (Mitzenmacher 2001). Nodes without a replica briefly
+   * cache the primary's response. Undefined as for {@link nearest}.
+   * @param busy the number of this client's requests in flight at a node
    */
   lessBusy(
     slot: Slot,
@@ -262,8 +262,8 @@ export class Router {
   }
 
   /**
-   * A node besides those tried. In-sync copies come first, since one of them takes over. But after
-   * a node in another region, one of the client's own: it knows whether the region is cut off.
+   * An untried node. In-sync replicas come first, since one of them will be promoted. After a node
+   * in another region, a local one comes first, since it knows whether the region is partitioned.
    */
   #other(shard: ShardView | undefined, tried: ReadonlySet<string>, now: number): string {
     const copies = (shard?.inSync ?? [])

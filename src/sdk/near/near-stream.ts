@@ -24,9 +24,9 @@ const probesMax = 16;
 export class NearStream {
   readonly #parts: NearStreamParts;
   readonly #followed = new Map<ShardId, { readonly shard: NearShard; readonly request: number }>();
-  /** Shards whose news the node has started to send. */
+  /** Shards whose events the node has started to send. */
   readonly #begun = new Set<NearShard>();
-  /** Shards whose news stopped coming here, and until when they were fresh at that time. */
+  /** Shards whose events stopped arriving here, and until when they were fresh at that time. */
   readonly #interrupted = new Map<NearShard, number>();
   /** When the latest probes were sent, by their numbers. */
   readonly #sentAt = new Map<number, number>();
@@ -67,7 +67,7 @@ export class NearStream {
     this.probe();
   }
 
-  /** Stops following a shard here. Later news of it from this node are ignored. */
+  /** Unsubscribes from a shard. Its later events from this node are ignored. */
   leave(shard: NearShard): void {
     this.#followed.delete(shard.id);
     this.#interrupt(shard);

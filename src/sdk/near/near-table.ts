@@ -15,7 +15,7 @@ export type NearEvent =
   | { readonly kind: "namespace"; readonly namespace: string }
   | { readonly kind: "lost"; readonly after: number };
 
-/** The news of one shard. */
+/** The invalidation events of one shard. */
 export type NearNews = {
   readonly epoch: NearShard["epoch"];
   readonly sequence: Sequence;
@@ -45,9 +45,9 @@ export class NearTable {
   readonly #bySlot: NearShard[] = new Array(slotCount).fill(nowhere);
   /** The sequence of the last change in each slot. */
   readonly #changed = new Float64Array(slotCount);
-  /** Counts news. Later news have greater moments. */
+  /** A logical clock, advanced by each batch of events. */
   #moment = 1;
-  /** The moment of the last news that affected more than single keys. */
+  /** The moment of the last event that affected more than single keys. */
   #wide = 0;
   #bytes = 0;
   #count = 0;
@@ -133,7 +133,7 @@ export class NearTable {
     if (item !== undefined) this.#remove(item);
   }
 
-  /** Applies news of a shard's stream. */
+  /** Applies the events of a shard's stream. */
   apply(shard: NearShard, news: NearNews): void {
     const moment = ++this.#moment;
     if (news.slots !== undefined) this.#assign(shard, news.slots);
