@@ -1,10 +1,10 @@
-// All shard copies of one process. It opens, configures and drops them according to the control
-// state, sends their messages in one frame per peer and turn, and submits their proposals.
+// The shard replicas of one process. Opens, configures, splits, merges and drops them as the shard
+// map changes, runs their timers, and sends their messages in one batch per peer.
 
 import { assert } from "../../base/assert.js";
 import { after, type Duration, type Instant, isSameBeat, longAgo } from "../../base/time.js";
 import { WorkList } from "../../base/work-list.js";
-import type { Command, SealedCopies } from "../../control/commands/command.js";
+import type { SealedCopies } from "../../control/commands/command.js";
 import type { PositionReport, PrimaryReport, ReleasedShard } from "../../control/lease/message.js";
 import { hashOfAddress, shardOfAddress } from "../../control/origin/key-address.js";
 import type { Origins } from "../../control/origin/origins.js";
@@ -21,22 +21,17 @@ import {
   isReplaced,
   isWithin,
   type Member,
-  memberText,
   type Shard,
   type SlotRange,
-  sameMember,
 } from "../../model/shard-map.js";
 import type { CacheEngine, ShardStore } from "../../model/shard-store.js";
-import type { Clock } from "../../ports/clock.js";
-import type { Logger } from "../../ports/logger.js";
-import type { Metrics } from "../../ports/metrics.js";
 import type { PeerTransport } from "../../ports/peer-transport.js";
 import type { Timers } from "../../ports/timers.js";
 import type { RoundCounter } from "../../replication/backup.js";
 import { CatchUpPacer } from "../../replication/catch-up-pacer.js";
 import { Contacts, contactMs } from "../../replication/contacts.js";
 import { LogMemory } from "../../replication/log-memory.js";
-import type { ReplicaEvent, ReplicaReady } from "../../replication/ready.js";
+import type { ReplicaReady } from "../../replication/ready.js";
 import type { RestoredCopy } from "../../replication/sealed-copy.js";
 import type { HotKeys } from "../hot-keys/hot-keys.js";
 import { Allowances } from "./allowances.js";
@@ -48,12 +43,11 @@ import type { LoadEnds } from "./load-ends.js";
 import { join, joiningsOf } from "./merged-copies.js";
 import { PairFrames } from "./pair-frames.js";
 import { Reclaimer } from "./reclaimer.js";
+import { ReplicaReports, type ReplicaReportsOptions } from "./replica-reports.js";
 import { ShardDriver, type ShardDriverOptions } from "./shard-driver.js";
-import { ShardEvents } from "./shard-events.js";
 import { LoadWaiters } from "./shard-loads.js";
 
-export type ShardTableOptions = {
-  readonly self: Member;
+export type ShardTableOptions = ReplicaReportsOptions & {
   readonly engine: CacheEngine;
   /** The node's memory for items. Its replication logs may use a part of this size in addition. */
   readonly memoryBytes: number;
@@ -62,18 +56,11 @@ export type ShardTableOptions = {
   readonly origins: Origins;
   readonly loadEnds: LoadEnds;
   readonly transport: PeerTransport;
-  readonly clock: Clock;
   readonly timers: Timers;
-  readonly logger: Logger;
-  readonly metrics: Metrics;
   readonly hasLease: (shard: ShardId, epoch: Epoch) => boolean;
   /** Whether no earlier primary may still answer for the shard. */
   readonly isAlone: (shard: ShardId, epoch: Epoch) => boolean;
   readonly mapVersion: () => MapVersion;
-  /** Whether the leader's last confirmation of this process is recent. */
-  readonly confirmedLately: () => boolean;
-  /** Submits a command. With `retry`, repeats it until it is in the log. */
-  readonly submit: (command: Command, retry: boolean) => void;
   /** Called with news for the leader: a release is complete, or a config is effective. */
   readonly onNews: () => void;
   readonly wake: () => void;
@@ -114,10 +101,9 @@ export class ShardTable {
   /** Whether some shards may only fill a part of their shares. */
   #areLimited = false;
   #ticks = 0;
-  #losses: ControlState["losses"] = [];
   #state: ControlState = initialControlState;
   readonly #reclaimer: Reclaimer;
-  readonly #events: ShardEvents;
+  readonly #reports: ReplicaReports;
   readonly #logMemory: LogMemory;
   /** Copies still to be read from the disk, with their shards' epochs, and the one being read. */
   #awaited = new Map<ShardId, Epoch>();
@@ -145,10 +131,10 @@ export class ShardTable {
       allowances: this.#allowances,
       drain: this.#drain,
       drainSoon: (driver) => this.#dirty.add(driver),
-      onDropped: (shard, items) => this.#noteDropped(shard, items),
+      onDropped: (shard, items) => this.#reports.noteDroppedItems(shard, items),
     });
     this.room = new Evictor(options.engine, this.#drivers);
-    this.#events = new ShardEvents(options.logger);
+    this.#reports = new ReplicaReports(options);
     this.#logMemory = new LogMemory(options.memoryBytes);
     this.#reclaimer = new Reclaimer({
       shards: () => this.#drivers.keys(),
@@ -185,7 +171,7 @@ export class ShardTable {
     this.#state = next;
     this.isAtRest = false;
     this.#allTickedAt = longAgo;
-    this.#losses = next.losses;
+    this.#reports.losses = next.losses;
     // Before the map, since it affects what a new primary writes.
     this.#options.engine.speak(next.clusterVersion);
     this.#frames.speak(next.clusterVersion);
@@ -286,7 +272,7 @@ export class ShardTable {
     const shard = this.#state.shards[store.shard];
     this.#awaited.delete(store.shard);
     this.#reading = undefined;
-    if (copy.dropped > 0) this.#noteDropped(store.shard, copy.dropped);
+    if (copy.dropped > 0) this.#reports.noteDroppedItems(store.shard, copy.dropped);
     this.#open(store, this.#state, { restored: { copy, now } });
     if (shard !== undefined) this.#configure(shard, this.#state, now);
     this.#options.wake();
@@ -295,7 +281,7 @@ export class ShardTable {
   /** Why awaited copies will not come any more; undefined when all have. */
   missing(): string | undefined {
     const { size } = this.#awaited;
-    return size === 0 ? undefined : `${size} copies are not there`;
+    return size === 0 ? undefined : `${size} replicas have not been restored`;
   }
 
   /** Ends every change of the copies here, for good. Returns what is to be written down of them. */
@@ -364,7 +350,7 @@ export class ShardTable {
     this.#reclaimer.tick(1 + this.#quietTicks);
     this.#quietTicks = 0;
     this.isAtRest = isAtRest && !this.#reclaimer.isBusy && !this.room.isBusy;
-    this.#events.tick(now);
+    this.#reports.events.tick(now);
     for (const [shard, at] of this.#dropAt) if (at <= now) this.#drop(shard);
   }
 
@@ -416,7 +402,7 @@ export class ShardTable {
   stop(): void {
     this.isStopped = true;
     this.#configsSince = undefined;
-    this.#events.finish();
+    this.#reports.events.finish();
     for (const driver of this.#drivers.values()) {
       driver.stop();
       this.#options.engine.drop(driver.shard);
@@ -441,7 +427,7 @@ export class ShardTable {
     for (const { replica } of this.#drivers.values()) if (replica.lacksRoom) isRoomAwaited = true;
     allowances.own = engine.allowance(isRoomAwaited);
     if (before === 1 && allowances.own < 1) {
-      logger.warn("memory is short: shards may not fill their budgets", { part: allowances.own });
+      logger.warn("memory is low; reducing shard budgets", { part: allowances.own });
     }
     metrics.gauge("holdfast_memory_allowance", allowances.own);
     metrics.gauge("holdfast_replication_log_bytes", this.#logMemory.bytes);
@@ -480,24 +466,12 @@ export class ShardTable {
       if (!holds) return;
       driver = this.#open(this.#options.engine.open(shard.id), state);
     }
-    this.#noteShrink(driver.record, shard, now);
+    this.#reports.noteShrink(driver.record, shard, now);
     driver.configure(shard, state, now);
     if (holds) this.#dropAt.delete(shard.id);
     else if (!this.#dropAt.has(shard.id)) {
       // ⚑ drop-after-leases
       this.#dropAt.set(shard.id, after(now, 2 * state.settings.leaseWaitMs));
-    }
-  }
-
-  /** Logs which copies the primary here now does without. */
-  #noteShrink(before: Shard | undefined, shard: Shard, now: Instant): void {
-    const { self } = this.#options;
-    if (before?.epoch !== shard.epoch || !sameMember(shard.primary, self)) return;
-    for (const member of before.inSync) {
-      if (hasMember(shard.inSync, member)) continue;
-      const fields = { member: memberText(member) };
-      const message = "copies left the in-sync set";
-      this.#events.note(shard.id, { level: "warn", message, fields }, now);
     }
   }
 
@@ -631,71 +605,8 @@ export class ShardTable {
   };
 
   #carryOut(driver: ShardDriver, ready: ReplicaReady): void {
-    const { self, submit, clock, metrics } = this.#options;
     // ⚑ drop-after-entry
     if (ready.released !== undefined) this.#options.onNews();
-    for (const { expect, inSync } of ready.proposals) {
-      // A primary that hears nobody is about to be replaced by the copies that it believes to be
-      // dead. The proposal is repeated later.
-      const shrinks = driver.record?.inSync.some((member) => !hasMember(inSync, member));
-      // ⚑ in-sync-kept-while-deaf
-      if (shrinks && !this.#options.confirmedLately()) continue;
-      submit({ kind: "change-in-sync", expect, by: self, inSync }, false);
-    }
-    for (const loss of ready.lossReports) {
-      if (this.#owesReport(driver.shard, loss.fromEpoch)) {
-        submit({ kind: "report-loss", shard: driver.shard, by: self, ...loss }, true);
-      }
-      if (loss.lostCount === 0) continue;
-      const { lostCount, ...fields } = loss;
-      const message = "records of a deposed primary are lost";
-      const event = { level: "warn", message, fields, counts: { lostCount } } as const;
-      this.#events.note(driver.shard, event, clock.now());
-    }
-    for (const event of ready.events) this.#note(driver.shard, event);
-    for (const dropped of ready.dropped) {
-      metrics.count("holdfast_replication_dropped_total", 1, { reason: dropped.reason });
-    }
-  }
-
-  #noteDropped(shard: ShardId, items: number): void {
-    const { clock, metrics } = this.#options;
-    metrics.count("holdfast_invalid_items_dropped_total", items);
-    const message = "dropped items with invalid tags that an older release stored";
-    this.#events.note(shard, { level: "warn", message, counts: { items } }, clock.now());
-  }
-
-  /** Whether a loss still needs this process's report. After a hand-over, none does. */
-  #owesReport(shard: ShardId, fromEpoch: Epoch): boolean {
-    return this.#losses.some(
-      (loss) =>
-        loss.shard === shard &&
-        loss.fromEpoch === fromEpoch &&
-        loss.lostCount === "unknown" &&
-        sameMember(loss.from, this.#options.self),
-    );
-  }
-
-  #note(shard: ShardId, event: ReplicaEvent): void {
-    const { clock, metrics } = this.#options;
-    const now = clock.now();
-    metrics.count("holdfast_replication_events_total", 1, { kind: event.kind });
-    switch (event.kind) {
-      case "rewound": {
-        const { keysFetched } = event;
-        metrics.count("holdfast_rewind_keys_fetched_total", keysFetched);
-        const message = "copies rewound";
-        this.#events.note(shard, { level: "info", message, counts: { keysFetched } }, now);
-        return;
-      }
-      case "needs-full": {
-        const message = "copies need a full catch-up";
-        const level = event.reason === "cannot-apply" ? "warn" : "info";
-        this.#events.note(shard, { level, message, fields: { reason: event.reason } }, now);
-        return;
-      }
-      default:
-        this.#events.note(shard, { level: "debug", message: event.kind }, now);
-    }
+    this.#reports.handle(driver, ready);
   }
 }

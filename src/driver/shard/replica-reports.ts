@@ -1,0 +1,124 @@
+// Passes on what the replicas of this process report: in-sync set changes and lost writes go to the
+// Raft log, and replication events go to the logger and the metrics.
+
+import type { Instant } from "../../base/time.js";
+import type { Command } from "../../control/commands/command.js";
+import type { ControlState } from "../../control/state/control-state.js";
+import type { Epoch, ShardId } from "../../model/ids.js";
+import {
+  hasMember,
+  type Member,
+  memberText,
+  type Shard,
+  sameMember,
+} from "../../model/shard-map.js";
+import type { Clock } from "../../ports/clock.js";
+import type { Logger } from "../../ports/logger.js";
+import type { Metrics } from "../../ports/metrics.js";
+import type { ReplicaEvent, ReplicaReady } from "../../replication/ready.js";
+import type { ShardDriver } from "./shard-driver.js";
+import { ShardEvents } from "./shard-events.js";
+
+export type ReplicaReportsOptions = {
+  readonly self: Member;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly metrics: Metrics;
+  /** Whether the leader has recently confirmed this process's lease. */
+  readonly confirmedLately: () => boolean;
+  /** Submits a command. With `retry`, repeats it until it is in the Raft log. */
+  readonly submit: (command: Command, retry: boolean) => void;
+};
+
+export class ReplicaReports {
+  /** Combines equal log messages of many shards into one line. */
+  readonly events: ShardEvents;
+  /** The loss records of the current control state. */
+  losses: ControlState["losses"] = [];
+  readonly #options: ReplicaReportsOptions;
+
+  constructor(options: ReplicaReportsOptions) {
+    this.#options = options;
+    this.events = new ShardEvents(options.logger);
+  }
+
+  /** Handles the output of one replica. */
+  handle({ shard, record }: ShardDriver, ready: ReplicaReady): void {
+    const { self, submit, clock, metrics } = this.#options;
+    for (const { expect, inSync } of ready.proposals) {
+      // An isolated primary is about to be replaced by the replicas that it considers dead. The
+      // proposal is repeated later.
+      const shrinks = record?.inSync.some((member) => !hasMember(inSync, member));
+      // ⚑ in-sync-kept-while-deaf
+      if (shrinks && !this.#options.confirmedLately()) continue;
+      submit({ kind: "change-in-sync", expect, by: self, inSync }, false);
+    }
+    for (const loss of ready.lossReports) {
+      if (this.#owesReport(shard, loss.fromEpoch)) {
+        submit({ kind: "report-loss", shard, by: self, ...loss }, true);
+      }
+      if (loss.lostCount === 0) continue;
+      const { lostCount, ...fields } = loss;
+      const message = "unreplicated writes of a former primary were lost";
+      const event = { level: "warn", message, fields, counts: { lostCount } } as const;
+      this.events.note(shard, event, clock.now());
+    }
+    for (const event of ready.events) this.#note(shard, event);
+    for (const dropped of ready.dropped) {
+      metrics.count("holdfast_replication_dropped_total", 1, { reason: dropped.reason });
+    }
+  }
+
+  /** Logs the replicas that left the in-sync set of a shard whose primary is this process. */
+  noteShrink(before: Shard | undefined, shard: Shard, now: Instant): void {
+    const { self } = this.#options;
+    if (before?.epoch !== shard.epoch || !sameMember(shard.primary, self)) return;
+    for (const member of before.inSync) {
+      if (hasMember(shard.inSync, member)) continue;
+      const fields = { member: memberText(member) };
+      const message = "replicas left the in-sync set";
+      this.events.note(shard.id, { level: "warn", message, fields }, now);
+    }
+  }
+
+  noteDroppedItems(shard: ShardId, items: number): void {
+    const { clock, metrics } = this.#options;
+    metrics.count("holdfast_invalid_items_dropped_total", items);
+    const message = "dropped items with invalid tags that an older release stored";
+    this.events.note(shard, { level: "warn", message, counts: { items } }, clock.now());
+  }
+
+  /** Whether a loss record still needs this process's count. None does after a handover. */
+  #owesReport(shard: ShardId, fromEpoch: Epoch): boolean {
+    return this.losses.some(
+      (loss) =>
+        loss.shard === shard &&
+        loss.fromEpoch === fromEpoch &&
+        loss.lostCount === "unknown" &&
+        sameMember(loss.from, this.#options.self),
+    );
+  }
+
+  #note(shard: ShardId, event: ReplicaEvent): void {
+    const { clock, metrics } = this.#options;
+    const now = clock.now();
+    metrics.count("holdfast_replication_events_total", 1, { kind: event.kind });
+    switch (event.kind) {
+      case "rewound": {
+        const { keysFetched } = event;
+        metrics.count("holdfast_rewind_keys_fetched_total", keysFetched);
+        const message = "replicas rolled back diverged writes";
+        this.events.note(shard, { level: "info", message, counts: { keysFetched } }, now);
+        return;
+      }
+      case "needs-full": {
+        const message = "replicas need a full resynchronization";
+        const level = event.reason === "cannot-apply" ? "warn" : "info";
+        this.events.note(shard, { level, message, fields: { reason: event.reason } }, now);
+        return;
+      }
+      default:
+        this.events.note(shard, { level: "debug", message: event.kind }, now);
+    }
+  }
+}
