@@ -243,7 +243,7 @@ describe("with a local cluster", () => {
       await client.admin.createNamespace(name, { max_bytes: "1mb", origin: "read_through" });
     }
     // In the first column of the table.
-    const [table = ""] = /^\| field \|.*?\n\n/ms.exec(page("guides/postgres-cdc.md")) ?? [];
+    const [table = ""] = /^\| Field \|.*?\n\n/ms.exec(page("guides/postgres-cdc.md")) ?? [];
     expectAllFields(config, table, /(?<=^\| [^|]*)`(\w+)`/gm);
     await runWorker("origin", config);
   });
