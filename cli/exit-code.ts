@@ -48,7 +48,7 @@ export function exitCodeOfSignal(signal: EndingSignal): ExitCode {
 /** A failure, as it is reported. */
 export type Failure = {
   readonly exitCode: ExitCode;
-  /** A code of docs/errors, or USAGE, INTERRUPTED or OUTPUT. */
+  /** A code of docs/reference/errors.md, or USAGE, INTERRUPTED or OUTPUT. */
   readonly code: string;
   readonly outcome: "refused" | "indeterminate";
   readonly message: string;

@@ -56,8 +56,16 @@ export function addImport(program: Command, register: RegisterVerb): void {
   const status = group.command("status").description("show the progress of each migration");
   register(status, showStatus, uses);
   for (const [turn, description, forced] of [
-    ["switch", "cut over to Holdfast; keep replicating to the source", "keys or clients remain"],
-    ["back", "roll back: make the source authoritative again", "the source is missing changes"],
+    [
+      "switch",
+      "cut over to Holdfast; keep replicating to the source server",
+      "keys or clients remain",
+    ],
+    [
+      "back",
+      "roll back: make the source server authoritative again",
+      "the source server is missing changes",
+    ],
   ] as const) {
     const command = group.command(turn).description(description);
     command.option("--force", `proceed even if ${forced}`);
@@ -65,7 +73,7 @@ export function addImport(program: Command, register: RegisterVerb): void {
   }
   const finish = group
     .command("finish")
-    .description("stop replicating to the source after the cutover; irreversible")
+    .description("stop replicating to the source server after the cutover; irreversible")
     .option("--force", "before the cutover: abort the migration and empty the namespace");
   register<Forced>(finish, (context, { options }) => finishAll(context, options), uses);
 }
@@ -171,12 +179,14 @@ function linesOf(status: ImportStatus): string[] {
     ...status.differentKeys.map((key) => `differed: ${key}`),
     ...(status.skipped > 0 ? [`${status.skipped} keys cannot be copied`] : []),
     ...status.skippedKeys.map((example) => `skipped ${example}`),
-    ...(oldClients?.length ? [`clients still on the source: ${oldClients.join(", ")}`] : []),
+    ...(oldClients?.length ? [`clients still on the source server: ${oldClients.join(", ")}`] : []),
     ...(status.deafness
       ? [`no change notifications, so the cutover recopies all keys: ${status.deafness}`]
       : []),
     ...(status.trouble ? [`error: ${status.trouble}`] : []),
-    ...(isReady ? ["no other client uses the source: ready for `cachectl import switch`"] : []),
+    ...(isReady
+      ? ["no other client uses the source server: ready for `cachectl import switch`"]
+      : []),
   ];
 }
 
@@ -184,7 +194,7 @@ async function showStatus(context: Context): Promise<ExitCode> {
   const views = await importsOf(await context.connected(), context.options.namespace);
   const textOf = ({ namespace, phase, status }: ImportView): string => {
     if (status !== null) return linesOf(status).join("\n  ");
-    const effect = phase === "switched" ? "the source is falling behind" : "requests fail";
+    const effect = phase === "switched" ? "the source server is falling behind" : "requests fail";
     return `${namespace}: ${phase}, but no importer is running, so ${effect}`;
   };
   context.emit(views, () => views.map(textOf).join("\n") || "no migration in progress");
@@ -200,7 +210,8 @@ async function namespacesUnderWay(context: Context): Promise<string[]> {
 
 async function turnAll(context: Context, turn: "switch" | "back", { force = false }: Forced) {
   const namespaces = await namespacesUnderWay(context);
-  const who = turn === "switch" ? "Holdfast is authoritative" : "the source is authoritative again";
+  const who =
+    turn === "switch" ? "Holdfast is authoritative" : "the source server is authoritative again";
   for (const [at, namespace] of namespaces.entries()) {
     const goesOn = "interrupted; `cachectl import status` shows which side is authoritative";
     using progress = context.progress({ what: `preparing ${namespace}`, total: undefined, goesOn });
@@ -219,7 +230,9 @@ async function turnAll(context: Context, turn: "switch" | "back", { force = fals
 
 async function finishAll(context: Context, { force = false }: Forced): Promise<ExitCode> {
   const namespaces = await namespacesUnderWay(context);
-  await context.confirmed(`Permanently stop replicating ${namespaces.join(", ")} to the source?`);
+  await context.confirmed(
+    `Permanently stop replicating ${namespaces.join(", ")} to the source server?`,
+  );
   for (const namespace of namespaces) {
     await context.change("finishing the import", finishImport(context.client, namespace, force));
   }

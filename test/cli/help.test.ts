@@ -16,14 +16,19 @@ const settingsOf: Readonly<Record<string, readonly Row[]>> = {
   "cluster set": Object.entries(clusterSettingHelp),
 };
 
-/** Each command that `--help` lists, with the options and settings that it documents. */
+/** Each command that `--help` lists, with the names and descriptions that it documents. */
 function pagesOf(command: Command, path: readonly string[]): [string, readonly Row[]][] {
   const help = command.createHelp();
   const options = help.visibleOptions(command).map((one): Row => [one.flags, one.description]);
   const name = path.join(" ");
   const inner = help.visibleCommands(command).filter((one) => command.commands.includes(one));
+  const commands = inner.map((one): Row => [help.subcommandTerm(one), one.description()]);
+  const args = help
+    .visibleArguments(command)
+    .filter((one) => one.description !== "")
+    .map((one): Row => [one.name(), one.description]);
   return [
-    [name, [...options, ...(settingsOf[name] ?? [])]],
+    [name, [...args, ...options, ...commands, ...(settingsOf[name] ?? [])]],
     ...inner.flatMap((one) => pagesOf(one, [...path, one.name()])),
   ];
 }

@@ -109,7 +109,7 @@ describe.skipIf(!hasRedis)("an import that follows (needs redis-server 7 or newe
     await ours.del("deleted");
     await writeSamples(ours);
     expect((await run("status")).out).toContain(
-      "no importer is running, so the source is falling behind",
+      "no importer is running, so the source server is falling behind",
     );
     await using other = await OldRedis.start();
     await expect(follow(other.url)).rejects.toThrow(/is being imported from/);
