@@ -5,7 +5,7 @@ import fastify from "fastify";
 import { afterEach, describe, expect, it } from "vitest";
 import { type RateLimitOptions, rateLimit } from "../../src/adapters/limit.js";
 import { FakeCache } from "../../src/sdk/testing.js";
-import { freePort } from "../server/one-node.js";
+import { freePort } from "../support/port-block.js";
 
 const closing: (() => unknown)[] = [];
 afterEach(async () => {

@@ -14,7 +14,7 @@ import {
   type TimeBudget,
 } from "../support/command-line.js";
 import { holdfastVersion, processorUsOfThreads } from "../support/machine.js";
-import { RedisPeer, redisVersion } from "../support/redis-peer.js";
+import { RedisProcess, redisVersion } from "../support/redis-server.js";
 import { median, rounded } from "../support/samples.js";
 
 type Args = readonly (string | number)[];
@@ -254,9 +254,9 @@ async function bench(wish: BenchWish, _budget: TimeBudget): Promise<BenchResult>
   const options = { nodes: 2, basePort, leaseMs, memory: "1gb", shards: 4 };
   await using cluster = await BenchCluster.start(options);
   await cluster.letLead("n1", options.shards);
-  await using peer = await RedisPeer.start(basePort + redisOffset, 0);
+  await using peer = await RedisProcess.start({ port: basePort + redisOffset });
   const ours = { port: basePort + proxyOffset, pid: cluster.program("n1").pid ?? 0 };
-  const theirs = { port: peer.port, pid: peer.pids[0] ?? 0 };
+  const theirs = { port: peer.port, pid: peer.pid };
   const costs: Record<string, { writes: Costs; reads: Costs }> = {};
   for (const [name, subject] of Object.entries({ holdfast: ours, redis: theirs })) {
     say(name);

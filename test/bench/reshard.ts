@@ -15,7 +15,7 @@ import {
 } from "../support/command-line.js";
 import { holdfastVersion } from "../support/machine.js";
 import { RedisCluster } from "../support/redis-cluster.js";
-import { redisVersion } from "../support/redis-peer.js";
+import { redisVersion } from "../support/redis-server.js";
 import { median, quantile, rounded } from "../support/samples.js";
 
 /** One of the two clusters, as the benchmark sees it. */

@@ -2,24 +2,14 @@
 // written down, beside a Redis that saves and loads as many; what a node that missed some writes is
 // sent; and a rolling restart as an application feels it.
 
-import { type ChildProcess, spawn } from "node:child_process";
-import { once } from "node:events";
-import { mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { Redis } from "ioredis";
 import { table } from "../../cli/output/table.js";
 import { BenchCluster } from "../support/cluster.js";
-import {
-  type BenchResult,
-  type BenchWish,
-  removeOnExit,
-  runBench,
-  say,
-} from "../support/command-line.js";
+import { type BenchResult, type BenchWish, runBench, say } from "../support/command-line.js";
 import { holdfastVersion } from "../support/machine.js";
-import { redisVersion } from "../support/redis-peer.js";
+import { RedisProcess, redisVersion } from "../support/redis-server.js";
 import { quantile, rounded } from "../support/samples.js";
 
 const valueBytes = 1000;
@@ -88,27 +78,14 @@ async function bytesReadAtRest(pid: number | undefined): Promise<number> {
 
 /** Seconds that a Redis needs to save and load as many items as a node has. */
 async function redisRestart(port: number, count: number): Promise<number> {
-  const folder = mkdtempSync(join(tmpdir(), "holdfast-redis-"));
-  removeOnExit(folder);
-  const words = ["--port", `${port}`, "--bind", "127.0.0.1", "--dir", folder, "--save", ""];
-  const start = (): ChildProcess => spawn("redis-server", words, { stdio: "ignore" });
-  let server = start();
-  const client = new Redis(port, { enableAutoPipelining: true, retryStrategy: () => 50 });
-  client.on("error", () => undefined);
-  try {
-    await write((key, value) => client.set(key, value), range(count), "v");
-    const from = performance.now();
-    await client.call("SHUTDOWN", "SAVE").catch(() => undefined);
-    if (server.exitCode === null) await once(server, "exit");
-    server = start();
-    // A client is told to wait as long as it loads.
-    while ((await client.dbsize().catch(() => 0)) < count) await delay(20);
-    return (performance.now() - from) / 1000;
-  } finally {
-    client.disconnect();
-    server.kill("SIGKILL");
-    rmSync(folder, { recursive: true, force: true });
-  }
+  await using server = await RedisProcess.start({ port });
+  const client = server.client({ enableAutoPipelining: true, retryStrategy: () => 50 });
+  await write((key, value) => client.set(key, value), range(count), "v");
+  const from = performance.now();
+  await client.call("SHUTDOWN", "SAVE").catch(() => undefined);
+  await server.restart();
+  while ((await client.dbsize().catch(() => 0)) < count) await delay(20);
+  return (performance.now() - from) / 1000;
 }
 
 const range = (count: number): number[] => Array.from({ length: count }, (_, at) => at);

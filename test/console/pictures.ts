@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { openGuard } from "../../src/api/admission/guard.js";
 import { Console } from "../../src/api/console/console.js";
 import { HttpServer } from "../../src/api/http/server.js";
-import { freePort } from "../server/one-node.js";
+import { freePort } from "../support/port-block.js";
 import { openBrowser } from "./browser.js";
 import { SimulatedSource } from "./simulated-source.js";
 

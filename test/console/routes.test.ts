@@ -7,7 +7,7 @@ import { HttpServer } from "../../src/api/http/server.js";
 import { CacheError } from "../../src/model/cache-error.js";
 import { build } from "../built-programs.js";
 import { eventually } from "../eventually.js";
-import { freePort } from "../server/one-node.js";
+import { freePort } from "../support/port-block.js";
 import { SimulatedSource } from "./simulated-source.js";
 
 const source = new SimulatedSource(3, 16);

@@ -8,11 +8,11 @@ import { type CacheClient, connect, text } from "../../src/sdk/index.js";
 import { cachectl } from "../cli/run-cachectl.js";
 import { eventually } from "../eventually.js";
 import { type RedisNode, startRedisNode } from "../redis/redis-node.js";
-import { freePort } from "../server/one-node.js";
-import { hasRedis, OldRedis } from "../support/redis-server.js";
+import { freePort } from "../support/port-block.js";
+import { hasRedis7, RedisProcess } from "../support/redis-server.js";
 import { contentsOf, writeSamples } from "./sample-keys.js";
 
-describe.skipIf(!hasRedis)("an import that follows (needs redis-server 7 or newer)", () => {
+describe.skipIf(!hasRedis7())("an import that follows (needs redis-server 7 or newer)", () => {
   let door: RedisNode;
   let cache: CacheClient;
   let ours: Redis;
@@ -41,7 +41,7 @@ describe.skipIf(!hasRedis)("an import that follows (needs redis-server 7 or newe
   });
 
   it("shows each side what the other has written at once, and keeps all of it", async () => {
-    await using old = await OldRedis.start();
+    await using old = await RedisProcess.start();
     const theirs = old.client({ protocol: 2 });
     await writeSamples(theirs);
     await old.client({ db: 5 }).set("k", "five");
@@ -74,7 +74,7 @@ describe.skipIf(!hasRedis)("an import that follows (needs redis-server 7 or newe
   });
 
   it("loses no increment, and shows no older value, while it switches and goes back", async () => {
-    await using old = await OldRedis.start();
+    await using old = await RedisProcess.start();
     await using _importer = await follow(old.url);
     await untilCopied();
     const state = { isOver: false, counted: 0, doubtful: 0 };
@@ -100,7 +100,7 @@ describe.skipIf(!hasRedis)("an import that follows (needs redis-server 7 or newe
   });
 
   it("brings every type back, and the deletes that no importer has heard", async () => {
-    await using old = await OldRedis.start();
+    await using old = await RedisProcess.start();
     const theirs = old.client({ protocol: 2 });
     await theirs.multi().set("deleted", 1).setrange("huge", 9_000_000, "x").exec();
     const first = await follow(old.url);
@@ -111,7 +111,7 @@ describe.skipIf(!hasRedis)("an import that follows (needs redis-server 7 or newe
     expect((await run("status")).out).toContain(
       "no importer is running, so the source server is falling behind",
     );
-    await using other = await OldRedis.start();
+    await using other = await RedisProcess.start();
     await expect(follow(other.url)).rejects.toThrow(/is being imported from/);
     await using _second = await follow(old.url);
     await ours.pexpire("list:small", 3_600_000);
@@ -122,7 +122,7 @@ describe.skipIf(!hasRedis)("an import that follows (needs redis-server 7 or newe
   });
 
   it("serves the SDK: loads once, and stores no load that a delete has overtaken", async () => {
-    await using old = await OldRedis.start();
+    await using old = await RedisProcess.start();
     const theirs = old.client();
     await theirs.set("warm", "from Redis", "EX", 100);
     await using _importer = await follow(old.url);
@@ -160,7 +160,7 @@ describe.skipIf(!hasRedis)("an import that follows (needs redis-server 7 or newe
   });
 
   it("aborts a transaction whose watched key was changed on the old server", async () => {
-    await using old = await OldRedis.start();
+    await using old = await RedisProcess.start();
     await using _importer = await follow(old.url);
     await untilCopied();
     await ours.watch("stock");
@@ -171,7 +171,7 @@ describe.skipIf(!hasRedis)("an import that follows (needs redis-server 7 or newe
   });
 
   it("refuses a switch that would lose clients or keys, and a namespace in use", async () => {
-    await using old = await OldRedis.start();
+    await using old = await RedisProcess.start();
     await ours.set("precious", 1);
     await expect(follow(old.url)).rejects.toThrow(/is not empty/);
     await ours.del("precious");
@@ -200,7 +200,7 @@ describe.skipIf(!hasRedis)("an import that follows (needs redis-server 7 or newe
   });
 
   it("copies what changed while its connections were broken, and follows a flush", async () => {
-    await using old = await OldRedis.start();
+    await using old = await RedisProcess.start();
     const theirs = old.client();
     await theirs.mset("flushed", 1, "kept", 1);
     await using _importer = await follow(old.url);
@@ -221,7 +221,9 @@ describe.skipIf(!hasRedis)("an import that follows (needs redis-server 7 or newe
 
   it("follows a server that tells nothing of itself, from the file of a worker", async () => {
     const hidden = ["CLIENT", "CONFIG", "PSYNC", "SYNC", "CLUSTER", "ROLE", "DUMP"];
-    await using old = await OldRedis.start(hidden.flatMap((one) => ["--rename-command", one, ""]));
+    await using old = await RedisProcess.start({
+      flags: hidden.flatMap((one) => ["--rename-command", one, ""]),
+    });
     await cache.admin.setNamespace("default", { import: "none" });
     const options = { cache: door.endpoint, import: old.url };
     const first = await OriginWorker.start(options);
@@ -258,7 +260,9 @@ describe.skipIf(!hasRedis)("an import that follows (needs redis-server 7 or newe
 
   it("follows a Redis Cluster, also while a slot moves", async () => {
     const start = async () =>
-      OldRedis.start(["--cluster-enabled", "yes", "--cluster-port", `${await freePort()}`]);
+      RedisProcess.start({
+        flags: ["--cluster-enabled", "yes", "--cluster-port", `${await freePort()}`],
+      });
     await using left = await start();
     await using right = await start();
     const [a, b] = [left.client(), right.client()];

@@ -7,15 +7,15 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { RdbFile } from "../../src/importer/rdb/rdb-file.js";
 import { cachectl, cachectlJson } from "../cli/run-cachectl.js";
 import { type RedisNode, startRedisNode } from "../redis/redis-node.js";
-import { freePort } from "../server/one-node.js";
-import { hasRedis, OldRedis, oldPrograms } from "../support/redis-server.js";
+import { freePort } from "../support/port-block.js";
+import { hasRedis7, RedisProcess, redisPrograms } from "../support/redis-server.js";
 import { contentsOf, writeSamples } from "./sample-keys.js";
 
-describe.skipIf(!hasRedis)("a single import (needs redis-server 7 or newer)", () => {
+describe.skipIf(!hasRedis7())("a single import (needs redis-server 7 or newer)", () => {
   let door: RedisNode;
   const words = (...more: string[]) => ["import", ...more, "--endpoints", door.endpoint];
   const run = (...more: string[]) => cachectl(words(...more));
-  const saved = async (old: OldRedis): Promise<string> => {
+  const saved = async (old: RedisProcess): Promise<string> => {
     await old.client({ protocol: 2 }).save();
     return join(old.folder, "dump.rdb");
   };
@@ -25,31 +25,37 @@ describe.skipIf(!hasRedis)("a single import (needs redis-server 7 or newer)", ()
   beforeEach(() => door.client().flushall());
   afterAll(() => door[Symbol.asyncDispose]());
 
-  it.each(oldPrograms)("copies every type from $name, and from its file", async ({ program }) => {
-    // With this policy, a file says for each key when it was used.
-    await using old = await OldRedis.start(["--maxmemory-policy", "allkeys-lru"], program);
-    const client = old.client({ protocol: 2 });
-    await writeSamples(client);
-    await old.client({ db: 3, protocol: 2 }).set("elsewhere", "three");
-    const expected = await contentsOf(client);
-    for (const source of [old.url, await saved(old)]) {
-      const { code, json } = await cachectlJson(words(source));
-      const copied = Object.keys(expected).length;
-      expect(json).toMatchObject([
-        { database: 0, namespace: "default", copied, skippedKeys: [] },
-        { database: 3, namespace: "db3", copied: 1 },
-      ]);
-      expect(code).toBe(0);
-      expect(await contentsOf(door.client({ protocol: 2 }))).toEqual(expected);
-      expect(await door.client({ db: 3 }).get("elsewhere")).toBe("three");
-      await door.client().flushall();
-    }
-  });
+  it.each(redisPrograms())(
+    "copies every type from $name, and from its file",
+    async ({ program }) => {
+      // With this policy, a file says for each key when it was used.
+      await using old = await RedisProcess.start({
+        flags: ["--maxmemory-policy", "allkeys-lru"],
+        program,
+      });
+      const client = old.client({ protocol: 2 });
+      await writeSamples(client);
+      await old.client({ db: 3, protocol: 2 }).set("elsewhere", "three");
+      const expected = await contentsOf(client);
+      for (const source of [old.url, await saved(old)]) {
+        const { code, json } = await cachectlJson(words(source));
+        const copied = Object.keys(expected).length;
+        expect(json).toMatchObject([
+          { database: 0, namespace: "default", copied, skippedKeys: [] },
+          { database: 3, namespace: "db3", copied: 1 },
+        ]);
+        expect(code).toBe(0);
+        expect(await contentsOf(door.client({ protocol: 2 }))).toEqual(expected);
+        expect(await door.client({ db: 3 }).get("elsewhere")).toBe("three");
+        await door.client().flushall();
+      }
+    },
+  );
 
-  it.each(oldPrograms.filter(({ major }) => major >= 8))(
+  it.each(redisPrograms().filter(({ major }) => major >= 8))(
     "reads the fields that expire in a file of $name",
     async ({ program }) => {
-      await using old = await OldRedis.start([], program);
+      await using old = await RedisProcess.start({ program });
       const client = old.client();
       // A long value makes the hash a table.
       for (const [key, value] of [
@@ -71,7 +77,7 @@ describe.skipIf(!hasRedis)("a single import (needs redis-server 7 or newer)", ()
   );
 
   it("keeps what the cluster has unless told otherwise, and drops what has expired", async () => {
-    await using old = await OldRedis.start();
+    await using old = await RedisProcess.start();
     const [theirs, ours] = [old.client(), door.client()];
     await theirs.multi().set("text", "old").rpush("list", "old").set("brief", 1, "PX", 1000).exec();
     await ours.multi().set("text", "new").rpush("list", "new").exec();
@@ -85,7 +91,7 @@ describe.skipIf(!hasRedis)("a single import (needs redis-server 7 or newer)", ()
   });
 
   it("names the keys that it cannot take, and takes all others", async () => {
-    await using old = await OldRedis.start();
+    await using old = await RedisProcess.start();
     await old.client().multi().setrange("huge", 9_000_000, "x").set("", 1).set("fine", 1).exec();
     for (const source of [old.url, await saved(old)]) {
       const { code, out } = await run(source, "--replace");
@@ -96,7 +102,7 @@ describe.skipIf(!hasRedis)("a single import (needs redis-server 7 or newer)", ()
   });
 
   it("leaves no part of a collection that the namespace has no room for", async () => {
-    await using old = await OldRedis.start();
+    await using old = await RedisProcess.start();
     const elements = Array.from({ length: 9000 }, (_, at) => `${at}`.padEnd(200));
     await old.client().rpush("queue", ...elements);
     const create = ["namespace", "create", "tight", "max_bytes=1mb", "redis_db=40"];
@@ -107,7 +113,7 @@ describe.skipIf(!hasRedis)("a single import (needs redis-server 7 or newer)", ()
   });
 
   it("skips the value of a module, and reads on behind it", async () => {
-    await using old = await OldRedis.start();
+    await using old = await RedisProcess.start();
     const id = Buffer.from("ReJSON-RLAA", "base64url");
     const value = [
       Buffer.from("\x07\x03doc\x81", "latin1"),
@@ -123,7 +129,7 @@ describe.skipIf(!hasRedis)("a single import (needs redis-server 7 or newer)", ()
   });
 
   it("imports nothing of a damaged file, and says what is wrong with it", async () => {
-    await using old = await OldRedis.start();
+    await using old = await RedisProcess.start();
     const client = old.client();
     await client.multi().set("a", "first value").hset("h", "a", 1).xadd("s", "1-1", "a", 1).exec();
     await client
@@ -157,7 +163,7 @@ describe.skipIf(!hasRedis)("a single import (needs redis-server 7 or newer)", ()
   });
 
   it("signs in as a user over TLS, and shows no password when that fails", async () => {
-    await using files = await OldRedis.start();
+    await using files = await RedisProcess.start();
     const [cert, key] = [join(files.folder, "cert.pem"), join(files.folder, "key.pem")];
     const request = "req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=old";
     const rest = ["-addext", "subjectAltName=IP:127.0.0.1", "-out", cert, "-keyout", key];
@@ -165,7 +171,7 @@ describe.skipIf(!hasRedis)("a single import (needs redis-server 7 or newer)", ()
     const port = await freePort();
     const tls = ["--tls-port", `${port}`, "--tls-cert-file", cert, "--tls-key-file", key];
     const flags = [...tls, "--tls-ca-cert-file", cert, "--requirepass", "other"];
-    await using old = await OldRedis.start(flags);
+    await using old = await RedisProcess.start({ flags });
     const client = old.client({ password: "other" });
     await client.call("ACL", ..."SETUSER mover on >s3/cr#t ~* +@all -@dangerous".split(" "));
     await client.set("k", "v");

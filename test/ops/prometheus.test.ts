@@ -8,7 +8,8 @@ import { parse } from "yaml";
 import { connect } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
 import { home } from "../house/scratch.js";
-import { freePort, startOneNode } from "../server/one-node.js";
+import { startOneNode } from "../server/one-node.js";
+import { freePort } from "../support/port-block.js";
 
 const isMissing = spawnSync("prometheus", ["--version"]).error !== undefined;
 if (isMissing) process.stderr.write("ops: skipped, no prometheus on the PATH\n");

@@ -16,7 +16,8 @@ import { joined } from "../../src/server/node/join-cluster.js";
 import { type RunningNode, startNode } from "../../src/server/node/start-node.js";
 import { cachectl, cachectlJson } from "../cli/run-cachectl.js";
 import { eventually } from "../eventually.js";
-import { freePort, type OneNode, startOneNode } from "../server/one-node.js";
+import { type OneNode, startOneNode } from "../server/one-node.js";
+import { freePort } from "../support/port-block.js";
 import { noPostgres, OwnPostgres, postgresPrograms } from "./own-postgres.js";
 
 const isMissing = postgresPrograms() === undefined;

@@ -19,7 +19,7 @@ import { PurgeWorker } from "../../src/purge/purge-worker.js";
 import { type CacheClient, connect, tagHeaders, text } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
 import { type RedisNode, startRedisNode } from "../redis/redis-node.js";
-import { freePort } from "../server/one-node.js";
+import { freePort } from "../support/port-block.js";
 
 let door: RedisNode;
 let cache: CacheClient;

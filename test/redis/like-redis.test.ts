@@ -1,6 +1,5 @@
 // The Redis door beside Redis itself: the same requests get the same replies. It needs
 // redis-server.
-import { execFileSync, spawn } from "node:child_process";
 import { connect as connectTo } from "node:net";
 import { Redis } from "ioredis";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -9,7 +8,7 @@ import { permissionOf } from "../../src/api/resp/permissions.js";
 import { mix32 } from "../../src/base/hash.js";
 import { connect } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
-import { freePort } from "../server/one-node.js";
+import { RedisProcess, redisVersion } from "../support/redis-server.js";
 import { type RedisNode, startRedisNode } from "./redis-node.js";
 import { repliesIn } from "./resp-text.js";
 import { sameEstimates, sameEvents, sameFieldExpiry, samePlaces } from "./same-extras.js";
@@ -17,16 +16,6 @@ import { sameRequests } from "./same-requests.js";
 import { sameStreams } from "./same-streams.js";
 import { sameTogether } from "./same-together.js";
 import { sameWaits } from "./same-waits.js";
-
-/** The minor version of the installed Redis 7; undefined = there is none. */
-function redisMinor(): number | undefined {
-  try {
-    const minor = /v=7\.(\d+)/.exec(String(execFileSync("redis-server", ["--version"])))?.[1];
-    return minor === undefined ? undefined : Number(minor);
-  } catch {
-    return undefined;
-  }
-}
 
 /** A server's answer to these lines. It answers the last one when it has answered all. */
 function ask(port: number, lines: readonly string[]): Promise<string[]> {
@@ -60,21 +49,20 @@ function seeded(seed: number): () => number {
   return () => (mix32(count++) >>> 0) / 2 ** 32;
 }
 
-const minor = redisMinor();
+/** The minor version of the installed Redis 7; undefined = there is none. */
+const minor = /^7\.(\d+)/.exec(redisVersion() ?? "")?.[1];
 
 describe.skipIf(minor === undefined)("beside redis-server", () => {
   let door: RedisNode;
   let port = 0;
-  let redis: ReturnType<typeof spawn>;
+  let redis: RedisProcess;
   beforeAll(async () => {
-    port = await freePort();
-    const flags = ["--port", String(port), "--save", "", "--bind", "127.0.0.1"];
-    redis = spawn("redis-server", flags, { stdio: "ignore" });
+    redis = await RedisProcess.start();
+    port = redis.port;
     door = await startRedisNode();
-    await eventually(() => ask(port, []));
   });
   afterAll(async () => {
-    redis.kill();
+    await redis[Symbol.asyncDispose]();
     await door[Symbol.asyncDispose]();
   });
 
@@ -97,7 +85,7 @@ describe.skipIf(minor === undefined)("beside redis-server", () => {
     await (lines[0]?.startsWith("SCAN") ? eventually(compare) : compare());
   });
 
-  it.skipIf((minor ?? 0) < 4)("answers like Redis 7.4: fields that expire", async () => {
+  it.skipIf(Number(minor) < 4)("answers like Redis 7.4: fields that expire", async () => {
     const lines = sameFieldExpiry.trim().split(/\s*\n\s*/);
     expect(await ask(door.proxy, lines)).toEqual(await ask(port, lines));
   });

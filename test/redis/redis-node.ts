@@ -8,7 +8,7 @@ import { readNodeConfig } from "../../src/server/config/node-config.js";
 import { joined } from "../../src/server/node/join-cluster.js";
 import { type RunningNode, startNode } from "../../src/server/node/start-node.js";
 import { eventually } from "../eventually.js";
-import { freePort } from "../server/one-node.js";
+import { freePort } from "../support/port-block.js";
 
 /**
  * The options that the tests set; the type of the one left out disagrees with the constructor's.

@@ -5,7 +5,7 @@ import { CacheError, connect, type FetchOptions, json, text } from "../../src/sd
 import { connect as connectFully } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
 import { type RedisNode, startRedisNode } from "../redis/redis-node.js";
-import { freePort } from "../server/one-node.js";
+import { freePort } from "../support/port-block.js";
 
 let door: RedisNode;
 beforeAll(async () => {

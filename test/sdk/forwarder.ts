@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { headerBytes, preface } from "../../src/stream/packets.js";
-import { freePort } from "../server/one-node.js";
+import { freePort } from "../support/port-block.js";
 
 /** "host:port" to forward to, or what happens to connections instead. */
 export type Behaviour = "refuse" | "drop" | (string & {});

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { connect } from "node:tls";
 import { Redis } from "ioredis";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { freePort } from "../server/one-node.js";
+import { freePort } from "../support/port-block.js";
 import { type SecureNode, startSecureNode } from "./secure-node.js";
 
 let secure: SecureNode;

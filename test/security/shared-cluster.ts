@@ -12,7 +12,7 @@ import { joined } from "../../src/server/node/join-cluster.js";
 import { startNode } from "../../src/server/node/start-node.js";
 import { eventually, until } from "../eventually.js";
 import { PlainClient } from "../redis/plain-client.js";
-import { freePort } from "../server/one-node.js";
+import { freePort } from "../support/port-block.js";
 import { startSecureNode } from "./secure-node.js";
 
 /** The databases of the teams, beside `default`. */

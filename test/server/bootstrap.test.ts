@@ -10,7 +10,7 @@ import { readNodeConfig } from "../../src/server/config/node-config.js";
 import { joined } from "../../src/server/node/join-cluster.js";
 import { type RunningNode, startNode } from "../../src/server/node/start-node.js";
 import { eventually } from "../eventually.js";
-import { freePort } from "./one-node.js";
+import { freePort } from "../support/port-block.js";
 
 let data: string;
 let ports: ReadonlyMap<string, number>;

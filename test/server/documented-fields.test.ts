@@ -13,7 +13,7 @@ import { eventually } from "../eventually.js";
 import { home } from "../house/scratch.js";
 import { OwnPostgres, postgresPrograms } from "../origin/own-postgres.js";
 import { PortBlock } from "../support/port-block.js";
-import { RedisPeer, redisVersion } from "../support/redis-peer.js";
+import { RedisProcess, redisVersion } from "../support/redis-server.js";
 
 /** By flag; `true` is a flag without a value. */
 type Flags = Readonly<Record<string, string | true>>;
@@ -227,7 +227,7 @@ describe("with a local cluster", () => {
     await using postgres = await OwnPostgres.start();
     await postgres.sql("CREATE TABLE users (id int PRIMARY KEY, name text)");
     await postgres.sql("CREATE PUBLICATION cached FOR ALL TABLES");
-    await using redis = await RedisPeer.start(ports.base + 190, 0);
+    await using redis = await RedisProcess.start({ port: ports.base + 190 });
     const users = { namespace: "users", key: "{id}", tags: ["{id}"], value: "name", follow: true };
     const service = { url: `http://${local(ports.base + 182)}/{key}`, headers: { accept: "*/*" } };
     const config = {

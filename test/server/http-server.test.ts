@@ -2,7 +2,7 @@
 import { connect } from "node:net";
 import { expect, it } from "vitest";
 import { HttpServer } from "../../src/api/http/server.js";
-import { freePort } from "./one-node.js";
+import { freePort } from "../support/port-block.js";
 
 it("cuts a client that sends half a request and waits", async () => {
   const sources = {

@@ -8,7 +8,8 @@ import { type NodeConfig, readNodeConfig } from "../../src/server/config/node-co
 import { joined } from "../../src/server/node/join-cluster.js";
 import { startNode } from "../../src/server/node/start-node.js";
 import { eventually } from "../eventually.js";
-import { freePort, type OneNode, startOneNode } from "./one-node.js";
+import { freePort } from "../support/port-block.js";
+import { type OneNode, startOneNode } from "./one-node.js";
 
 let first: OneNode;
 let data: string;

@@ -8,7 +8,8 @@ import { MemoryBalancer } from "../../src/service/memory/memory-balancer.js";
 import { MemoryReports } from "../../src/service/memory/memory-reports.js";
 import { cachectl, cachectlJson } from "../cli/run-cachectl.js";
 import { eventually } from "../eventually.js";
-import { freePort, type OneNode, startOneNode } from "./one-node.js";
+import { freePort } from "../support/port-block.js";
+import { type OneNode, startOneNode } from "./one-node.js";
 
 let node: OneNode;
 let client: CacheClient;

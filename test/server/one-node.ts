@@ -1,7 +1,6 @@
 // A real node in this process, alone in its cluster, and a client that knows nothing but the .proto
 // files: what an outsider meets.
 import { mkdtempSync, rmSync } from "node:fs";
-import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import {
@@ -20,6 +19,7 @@ import { readNodeConfig } from "../../src/server/config/node-config.js";
 import { type RunningNode, startNode } from "../../src/server/node/start-node.js";
 import { eventually } from "../eventually.js";
 import { home } from "../house/scratch.js";
+import { freePort } from "../support/port-block.js";
 
 /** A message as proto-loader gives it: names as in the .proto, enums as text, longs as numbers. */
 export type Message = Record<string, unknown>;
@@ -56,28 +56,6 @@ export type OneNode = AsyncDisposable & {
   /** Opens a stream of replies. */
   stream(method: string, request: Message): ClientReadableStream<Message>;
 };
-
-/** The system may offer a port again that a test is about to use. */
-const givenPorts = new Set<number>();
-
-/** A port that nobody uses now. */
-export async function freePort(): Promise<number> {
-  const port = await offeredPort();
-  if (givenPorts.has(port)) return freePort();
-  givenPorts.add(port);
-  return port;
-}
-
-function offeredPort(): Promise<number> {
-  return new Promise((resolve, reject) => {
-    const server = createServer();
-    server.once("error", reject);
-    server.listen(0, "127.0.0.1", () => {
-      const address = server.address();
-      server.close(() => resolve(typeof address === "object" ? (address?.port ?? 0) : 0));
-    });
-  });
-}
 
 /**
  * Starts the node and waits until it serves all shards.

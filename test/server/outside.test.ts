@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import { HttpServer } from "../../src/api/http/server.js";
 import { Outside } from "../../src/server/node/outside.js";
-import { freePort } from "./one-node.js";
+import { freePort } from "../support/port-block.js";
 
 /** A node as far as `Outside` looks at it, which ticks every second of its own time. */
 function nodeWith(facts: object) {

@@ -2,7 +2,7 @@
 import { connect } from "node:net";
 import { expect, it } from "vitest";
 import { WaitingRoom } from "../../src/server/node/waiting-room.js";
-import { freePort } from "./one-node.js";
+import { freePort } from "../support/port-block.js";
 
 it("closes although a prober's handshake ends only afterwards", async () => {
   const port = await freePort();

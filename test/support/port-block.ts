@@ -50,3 +50,25 @@ function listenOn(port: number): Promise<Server | undefined> {
     server.listen(port, "127.0.0.1", () => resolve(server.unref()));
   });
 }
+
+/** The system may offer a port again that a test is about to use. */
+const givenPorts = new Set<number>();
+
+/** A port that nobody uses now. */
+export async function freePort(): Promise<number> {
+  const port = await offeredPort();
+  if (givenPorts.has(port)) return freePort();
+  givenPorts.add(port);
+  return port;
+}
+
+function offeredPort(): Promise<number> {
+  return new Promise((resolve, reject) => {
+    const server = createServer();
+    server.once("error", reject);
+    server.listen(0, "127.0.0.1", () => {
+      const address = server.address();
+      server.close(() => resolve(typeof address === "object" ? (address?.port ?? 0) : 0));
+    });
+  });
+}

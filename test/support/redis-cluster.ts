@@ -1,18 +1,13 @@
 // Redis Cluster as the peer of moves: three masters without replicas and without persistence, which
 // is when resharding is fastest, and the program that moves slots between them.
 
-import { type ChildProcess, execFile, spawn } from "node:child_process";
-import { once } from "node:events";
-import { mkdtempSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { execFile } from "node:child_process";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
-import { Cluster, Redis } from "ioredis";
-import { removeOnExit } from "./command-line.js";
+import { Cluster } from "ioredis";
+import { RedisProcess } from "./redis-server.js";
 
 const run = promisify(execFile);
-const masters = 3;
 const startMsMax = 30_000;
 /** Keys that `redis-cli` moves by one MIGRATE; its default is 10. */
 const keysPerMigrate = 1000;
@@ -20,38 +15,24 @@ const keysPerMigrate = 1000;
 /** A running Redis Cluster. */
 export class RedisCluster implements AsyncDisposable {
   readonly client: Cluster;
-  readonly #ports: readonly number[];
-  readonly #servers: readonly ChildProcess[];
+  readonly masters: readonly RedisProcess[];
   #ids: readonly string[] = [];
 
-  private constructor(ports: readonly number[], servers: readonly ChildProcess[]) {
-    this.#ports = ports;
-    this.#servers = servers;
+  private constructor(masters: readonly RedisProcess[]) {
+    this.masters = masters;
     this.client = new Cluster(
-      ports.map((port) => ({ host: "127.0.0.1", port })),
+      masters.map(({ port }) => ({ host: "127.0.0.1", port })),
       { lazyConnect: true, enableAutoPipelining: true },
     );
   }
 
   /** Starts it and waits until every slot is served. */
   static async start(basePort: number): Promise<RedisCluster> {
-    const ports = Array.from({ length: masters }, (_, at) => basePort + at);
-    const servers = ports.map((port) => {
-      const dir = mkdtempSync(join(tmpdir(), "holdfast-redis-"));
-      removeOnExit(dir);
-      const location = ["--port", `${port}`, "--bind", "127.0.0.1", "--dir", dir];
-      const bare = ["--save", "", "--appendonly", "no", "--cluster-enabled", "yes"];
-      return spawn("redis-server", [...location, ...bare], { stdio: "ignore" });
-    });
-    const cluster = new RedisCluster(ports, servers);
-    process.once("exit", () => cluster.#kill());
+    const flags = ["--cluster-enabled", "yes"];
+    const start = (at: number) => RedisProcess.start({ port: basePort + at, flags });
+    const cluster = new RedisCluster(await Promise.all([0, 1, 2].map(start)));
     await cluster.#form();
     return cluster;
-  }
-
-  /** The masters' processes and ports. */
-  get masters(): readonly { readonly pid: number; readonly port: number }[] {
-    return this.#servers.map(({ pid = 0 }, at) => ({ pid, port: this.#ports[at] ?? 0 }));
   }
 
   /** Moves so many slots from one master to another. */
@@ -59,25 +40,18 @@ export class RedisCluster implements AsyncDisposable {
     const [source, target] = [this.#ids[from], this.#ids[to]];
     const ends = ["--cluster-from", `${source}`, "--cluster-to", `${target}`];
     const how = ["--cluster-slots", `${slots}`, "--cluster-pipeline", `${keysPerMigrate}`];
-    await this.#tell("reshard", `127.0.0.1:${this.#ports[0]}`, ...ends, ...how);
+    await this.#tell("reshard", `127.0.0.1:${this.masters[0]?.port}`, ...ends, ...how);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.client.disconnect();
-    const ends = this.#servers.map((server) =>
-      server.exitCode === null && server.signalCode === null ? once(server, "exit") : undefined,
-    );
-    this.#kill();
-    await Promise.all(ends);
+    await Promise.all(this.masters.map((master) => master[Symbol.asyncDispose]()));
   }
 
   async #form(): Promise<void> {
     const deadline = performance.now() + startMsMax;
-    const patient = { retryStrategy: () => 50, maxRetriesPerRequest: null };
-    const nodes = this.#ports.map((port) => new Redis({ port, ...patient }));
-    for (const node of nodes) node.on("error", () => undefined);
-    await Promise.all(nodes.map((node) => node.ping()));
-    await this.#tell("create", ...this.#ports.map((port) => `127.0.0.1:${port}`));
+    const nodes = this.masters.map((master) => master.client());
+    await this.#tell("create", ...this.masters.map(({ port }) => `127.0.0.1:${port}`));
     for (const node of nodes) {
       while (!String(await node.cluster("INFO")).includes("cluster_state:ok")) {
         if (performance.now() > deadline) throw new Error("Redis Cluster did not come up");
@@ -96,9 +70,5 @@ export class RedisCluster implements AsyncDisposable {
       const why = stdout?.split("\n").find((line) => line.includes("ERR"));
       throw new Error(`redis-cli --cluster ${verb} failed: ${why}`);
     });
-  }
-
-  #kill(): void {
-    for (const server of this.#servers) server.kill("SIGKILL");
   }
 }

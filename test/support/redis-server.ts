@@ -1,83 +1,146 @@
-// A real Redis or Valkey to import from. OLD_REDIS_SERVERS names more programs than `redis-server`,
-// with colons between them.
-import { type ChildProcess, execFileSync, spawn } from "node:child_process";
+// The launcher of Redis and Valkey servers for tests, benchmarks and demos. Servers listen on
+// loopback and persist nothing unless they are told to.
+import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import { Redis, type RedisOptions } from "ioredis";
-import { eventually } from "../eventually.js";
-import { freePort } from "../server/one-node.js";
+import { removeOnExit } from "./command-line.js";
+import { firstLineOf } from "./machine.js";
+import { freePort } from "./port-block.js";
 
-type ClientOptions = Omit<RedisOptions, "replyMapping">;
+const defaultProgram = "redis-server";
+const startMsMax = 300_000;
 
-/** The installed ones, each with its name and version. */
-export const oldPrograms = ["redis-server", ...(process.env["OLD_REDIS_SERVERS"] ?? "").split(":")]
-  .filter((program) => program !== "")
-  .flatMap((program) => {
-    try {
-      const said = String(execFileSync(program, ["--version"]));
-      const [, maker, version = ""] = /^(\w+) server v=(\S+)/.exec(said) ?? [];
-      return { program, name: `${maker} ${version}`, major: Number.parseInt(version, 10) };
-    } catch {
-      return [];
-    }
+/** The installed ones of `redis-server` and the colon-separated programs in OLD_REDIS_SERVERS. */
+export function redisPrograms(): { program: string; name: string; major: number }[] {
+  const others = (process.env["OLD_REDIS_SERVERS"] ?? "").split(":").filter(Boolean);
+  return [defaultProgram, ...others].flatMap((program) => {
+    const [, maker, version] = versionLine(program) ?? [];
+    if (version === undefined) return [];
+    return { program, name: `${maker} ${version}`, major: Number.parseInt(version, 10) };
   });
+}
 
-export const hasRedis = oldPrograms.some(({ program, major }) => {
-  return program === "redis-server" && major >= 7;
-});
+/** The version of `redis-server`, such as "7.0.15"; undefined when it is not installed. */
+export function redisVersion(): string | undefined {
+  return versionLine(defaultProgram)?.[2];
+}
 
-export class OldRedis implements AsyncDisposable {
+/** Whether `redis-server` is version 7 or newer. */
+export function hasRedis7(): boolean {
+  return Number.parseInt(redisVersion() ?? "0", 10) >= 7;
+}
+
+function versionLine(program: string): RegExpExecArray | null {
+  return /^(\w+) server v=(\S+)/.exec(firstLineOf(program, ["--version"]) ?? "");
+}
+
+export type RedisProcessOptions = {
+  /** Default: a free port. */
+  readonly port?: number;
+  readonly flags?: readonly string[];
+  /** Default: `redis-server`. */
+  readonly program?: string | undefined;
+};
+
+/** One running server. It is killed when it is disposed of, or when this process exits. */
+export class RedisProcess implements AsyncDisposable {
   readonly port: number;
-  readonly folder = mkdtempSync(join(tmpdir(), "holdfast-old-"));
-  readonly #server: ChildProcess;
+  readonly folder = mkdtempSync(join(tmpdir(), "holdfast-redis-"));
+  readonly #options: RedisProcessOptions;
   readonly #clients: Redis[] = [];
+  #child: ChildProcess | undefined;
 
-  private constructor(program: string, port: number, flags: readonly string[]) {
+  private constructor(port: number, options: RedisProcessOptions) {
     this.port = port;
-    const location = [
-      "--port",
-      `${port}`,
-      "--bind",
-      "127.0.0.1",
-      "--dir",
-      this.folder,
-      "--save",
-      "",
-    ];
-    this.#server = spawn(program, [...location, ...flags], { stdio: ["ignore", "pipe", "ignore"] });
+    this.#options = options;
+    removeOnExit(this.folder);
   }
 
-  static async start(flags: readonly string[] = [], program = "redis-server"): Promise<OldRedis> {
-    const old = new OldRedis(program, await freePort(), flags);
-    let log = "";
-    old.#server.stdout?.on("data", (data) => {
-      log += data;
-    });
-    await eventually(() => {
-      const isOver = old.#server.exitCode !== null;
-      if (!isOver && !/ready to accept/i.test(log)) throw new Error(log);
-    });
-    if (old.#server.exitCode !== null) throw new Error(log);
-    return old;
+  /**
+   * Starts a server and waits until it accepts connections.
+   * @throws {Error} with the server's log if it exits, for example because the port is in use
+   */
+  static async start(options: RedisProcessOptions = {}): Promise<RedisProcess> {
+    const server = new RedisProcess(options.port ?? (await freePort()), options);
+    await server.#spawn();
+    return server;
+  }
+
+  get pid(): number {
+    return this.#child?.pid ?? 0;
   }
 
   get url(): string {
     return `redis://127.0.0.1:${this.port}`;
   }
 
-  /** It is closed with the server. */
-  client(options: ClientOptions = {}): Redis {
+  /** A client that is closed with the server. */
+  client(options: Omit<RedisOptions, "replyMapping"> = {}): Redis {
     const client = new Redis(this.port, "127.0.0.1", options);
     client.on("error", () => undefined);
     this.#clients.push(client);
     return client;
   }
 
+  /** Starts a replica of this server and waits until it is connected. */
+  async startReplica(port: number): Promise<RedisProcess> {
+    const client = this.client();
+    await client.config("SET", "repl-diskless-sync-delay", "0");
+    const flags = ["--replicaof", "127.0.0.1", `${this.port}`];
+    const replica = await RedisProcess.start({ ...this.#options, port, flags });
+    const deadline = performance.now() + startMsMax;
+    while (!(await client.info("replication")).includes(`port=${port},`)) {
+      if (performance.now() > deadline) throw new Error(`the replica on ${port} did not connect`);
+      await delay(50);
+    }
+    client.disconnect();
+    return replica;
+  }
+
+  /** Waits for the server to exit after a SHUTDOWN, and starts it again on the same folder. */
+  async restart(): Promise<void> {
+    await this.#exited();
+    await this.#spawn();
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     for (const client of this.#clients) client.disconnect();
-    if (this.#server.kill("SIGKILL")) await once(this.#server, "exit");
+    this.#child?.kill("SIGKILL");
+    await this.#exited();
     rmSync(this.folder, { recursive: true, force: true });
+  }
+
+  async #exited(): Promise<void> {
+    const child = this.#child;
+    if (child?.exitCode === null && child.signalCode === null) await once(child, "exit");
+  }
+
+  /** Readiness is read from the log, because another server might respond on the port. */
+  #spawn(): Promise<void> {
+    const { program = defaultProgram, flags = [] } = this.#options;
+    const location = ["--port", `${this.port}`, "--bind", "127.0.0.1", "--dir", this.folder];
+    const args = [...location, "--save", "", "--appendonly", "no", ...flags];
+    const child = spawn(program, args, { stdio: ["ignore", "pipe", "pipe"] });
+    this.#child = child;
+    const kill = () => child.kill("SIGKILL");
+    process.once("exit", kill);
+    const timeout = setTimeout(kill, startMsMax);
+    return new Promise<void>((resolve, reject) => {
+      let log = "";
+      const read = (data: Buffer): void => {
+        log = (log + data).slice(-8192);
+        if (/ready to accept/i.test(log)) resolve();
+      };
+      child.stdout.on("data", read);
+      child.stderr.on("data", read);
+      child.once("error", reject).once("close", () => {
+        process.off("exit", kill);
+        reject(new Error(`${program} did not start on port ${this.port}:\n${log}`));
+      });
+    }).finally(() => clearTimeout(timeout));
   }
 }

@@ -1,20 +1,22 @@
 // redis-server and memcached as peers: started on loopback with nothing on disk, filled over one
 // connection with pipelined commands of their own protocols, their memory read from the kernel.
 
-import { type ChildProcess, spawn } from "node:child_process";
+import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 import { busyAddresses } from "../../../src/platform/free-ports.js";
 import { firstLineOf, residentBytes } from "../../support/machine.js";
+import { RedisProcess } from "../../support/redis-server.js";
 import { keyLength, valueLength, writeKey } from "./workload.js";
+
+type Server = AsyncDisposable & { readonly pid: number };
 
 /** How one of them is run and spoken to. */
 type Kind = {
   readonly program: string;
   readonly version: RegExp;
-  /** The words that start it; it stays in the foreground. */
-  readonly words: (port: number) => readonly string[];
+  readonly start: (port: number) => Promise<Server>;
   /** One set with a TTL of a day, the key's place left free. */
   readonly set: string;
   /** Asks for the number of items, and how the answer says it. */
@@ -30,10 +32,7 @@ const kinds = {
   redis: {
     program: "redis-server",
     version: /v=([\d.]+)/,
-    words: (port) => [
-      ...["--port", String(port), "--bind", "127.0.0.1", "--daemonize", "no"],
-      ...["--save", "", "--appendonly", "no"],
-    ],
+    start: (port) => RedisProcess.start({ port }),
     set: `*5\r\n$3\r\nSET\r\n$16\r\n${keyPart}\r\n$64\r\n${value}\r\n$2\r\nEX\r\n$5\r\n86400\r\n`,
     count: "DBSIZE\r\n",
     counted: /:(\d+)\r\n$/,
@@ -41,16 +40,26 @@ const kinds = {
   memcached: {
     program: "memcached",
     version: /([\d.]+)/,
-    // Slabs that grow by a tenth hold these items with the least waste.
-    words: (port) => [
-      ...["-l", "127.0.0.1", "-p", String(port), "-U", "0", "-u", "nobody"],
-      ...["-m", String(memoryMib), "-f", "1.1"],
-    ],
+    start: startMemcached,
     set: `set ${keyPart} 0 86400 64 noreply\r\n${value}\r\n`,
     count: "stats\r\n",
     counted: /STAT curr_items (\d+)\r\n(?:.*\r\n)*END\r\n$/,
   },
 } as const satisfies Record<string, Kind>;
+
+async function startMemcached(port: number): Promise<Server> {
+  const location = ["-l", "127.0.0.1", "-p", String(port), "-U", "0", "-u", "nobody"];
+  // Slabs that grow by a tenth hold these items with the least waste.
+  const memory = ["-m", String(memoryMib), "-f", "1.1"];
+  const child = spawn("memcached", [...location, ...memory], { stdio: "ignore" });
+  process.once("exit", () => child.kill("SIGKILL"));
+  return {
+    pid: child.pid ?? 0,
+    async [Symbol.asyncDispose]() {
+      if (child.kill("SIGKILL")) await once(child, "exit");
+    },
+  };
+}
 
 /** The peers by name. */
 export type PeerName = keyof typeof kinds;
@@ -69,15 +78,15 @@ export function peerVersion(name: PeerName): string | undefined {
 /** A running peer with one connection to it. */
 export class CachePeer implements AsyncDisposable {
   readonly #kind: Kind;
-  readonly #process: ChildProcess;
+  readonly #server: Server;
   readonly #socket: Socket;
   #filled = 0;
   /** The end of what it answered. */
   #answer = "";
 
-  private constructor(kind: Kind, process: ChildProcess, socket: Socket) {
+  private constructor(kind: Kind, server: Server, socket: Socket) {
     this.#kind = kind;
-    this.#process = process;
+    this.#server = server;
     this.#socket = socket;
     socket.on("data", (bytes) => {
       this.#answer = (this.#answer + bytes.toString("latin1")).slice(-8192);
@@ -89,8 +98,7 @@ export class CachePeer implements AsyncDisposable {
     const kind: Kind = kinds[name];
     let port = basePort;
     while ((await busyAddresses([`127.0.0.1:${port}`])).length > 0) port++;
-    const child = spawn(kind.program, kind.words(port), { stdio: "ignore" });
-    process.once("exit", () => child.kill("SIGKILL"));
+    const server = await kind.start(port);
     const deadline = performance.now() + startMsMax;
     while (performance.now() < deadline) {
       const socket = connect({ host: "127.0.0.1", port, noDelay: true });
@@ -98,16 +106,16 @@ export class CachePeer implements AsyncDisposable {
         once(socket, "connect").then(() => true),
         once(socket, "error").then(() => false),
       ]).catch(() => false);
-      if (isOpen) return new CachePeer(kind, child, socket);
+      if (isOpen) return new CachePeer(kind, server, socket);
       await delay(50);
     }
-    child.kill("SIGKILL");
+    await server[Symbol.asyncDispose]();
     throw new Error(`${name} did not listen on port ${port} within ${startMsMax} ms`);
   }
 
   /** Resident bytes now. */
   residentBytes(): number {
-    return residentBytes(this.#process.pid ?? 0);
+    return residentBytes(this.#server.pid);
   }
 
   /** Sets items until there are so many, and resolves once they are counted. */
@@ -139,9 +147,7 @@ export class CachePeer implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#socket.destroy();
-    if (this.#process.exitCode !== null || this.#process.signalCode !== null) return;
-    this.#process.kill("SIGKILL");
-    await once(this.#process, "exit");
+    await this.#server[Symbol.asyncDispose]();
   }
 
   /** Resolves when the bytes are on their way: the buffer may then be written again. */

@@ -8,7 +8,7 @@ import { BenchCluster } from "../../support/cluster.js";
 import { say } from "../../support/command-line.js";
 import { home, processorUsOfThreads } from "../../support/machine.js";
 import { RedisCluster } from "../../support/redis-cluster.js";
-import { redisVersion } from "../../support/redis-peer.js";
+import { redisVersion } from "../../support/redis-server.js";
 import type { HotOutcome, HotSubject, HotTargets, HotTask } from "./client.js";
 
 const clients = 8;

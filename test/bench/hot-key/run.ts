@@ -10,7 +10,7 @@ import {
   type TimeBudget,
 } from "../../support/command-line.js";
 import { holdfastVersion } from "../../support/machine.js";
-import { redisVersion } from "../../support/redis-peer.js";
+import { redisVersion } from "../../support/redis-server.js";
 import { median, quantile, rounded } from "../../support/samples.js";
 import type { HotSubject, HotTask } from "./client.js";
 import { type FleetOutcome, HotFleet } from "./fleet.js";

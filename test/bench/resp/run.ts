@@ -15,7 +15,7 @@ import {
   type TimeBudget,
 } from "../../support/command-line.js";
 import { firstLineOf, holdfastVersion, processorUsOfThreads } from "../../support/machine.js";
-import { RedisPeer, redisVersion } from "../../support/redis-peer.js";
+import { RedisProcess, redisVersion } from "../../support/redis-server.js";
 import { median, rounded } from "../../support/samples.js";
 import { idleBytesMax, measureIdle } from "./idle.js";
 
@@ -56,11 +56,11 @@ async function bench(wish: BenchWish, budget: TimeBudget): Promise<BenchResult> 
   // A node that shares its cores with this load must not lose its lease by it.
   const options = { nodes: 1, basePort: wish.basePort, leaseMs };
   await using cluster = await BenchCluster.start(options);
-  await using peer = await RedisPeer.start(wish.basePort + redisOffset, 0);
+  await using peer = await RedisProcess.start({ port: wish.basePort + redisOffset });
   if (wish.only?.has("full")) await limitBoth(cluster, peer.port);
   const subjects = {
     holdfast: { port: wish.basePort + proxyOffset, pid: cluster.program("n1").pid ?? 0 },
-    redis: { port: peer.port, pid: peer.pids[0] ?? 0 },
+    redis: { port: peer.port, pid: peer.pid },
   };
   const cases = pipelines.flatMap((pipeline) => verbs.map((verb): Case => ({ verb, pipeline })));
   const roundsByCase = new Map(cases.map((one) => [one, [] as Round[]]));

@@ -17,7 +17,7 @@ import {
   type TimeBudget,
 } from "../../support/command-line.js";
 import { holdfastVersion, home, processorUsOfThreads } from "../../support/machine.js";
-import { RedisPeer, redisVersion } from "../../support/redis-peer.js";
+import { RedisProcess, redisVersion } from "../../support/redis-server.js";
 import { measureNear, nearRatio } from "./near.js";
 import { SubjectProcess, Together } from "./process.js";
 import { benchProcesses } from "./processes.js";
@@ -73,11 +73,12 @@ async function measureGets(wish: BenchWish, hasRedis: boolean, budget: TimeBudge
   const echoAddress = `127.0.0.1:${wish.basePort + echoOffset}`;
   subjects.use(await startEcho(echoAddress));
   const redisPort = wish.basePort + redisOffset;
-  const redis = hasRedis ? subjects.use(await RedisPeer.start(redisPort, 0)) : undefined;
+  const redisPids: number[] = [];
+  if (hasRedis) redisPids.push(subjects.use(await RedisProcess.start({ port: redisPort })).pid);
   const rows: [SubjectProcess, Row][] = [];
   const ms = wish.quick ? quick.ms : full.ms;
   const row = (kind: SubjectKind, operation: "get" | "load", inFlight: number): Row => {
-    const servers = kind === "holdfast" ? pidsOf(cluster, ["n1"]) : (redis?.pids ?? []);
+    const servers = kind === "holdfast" ? pidsOf(cluster, ["n1"]) : redisPids;
     return { kind, load: { operation, inFlight, ms }, runs: [], servers, processorUs: [] };
   };
   const add = async (kind: SubjectKind, address: string, depths: readonly number[]) => {
@@ -102,13 +103,17 @@ async function measureSets(wish: BenchWish, hasRedis: boolean, budget: TimeBudge
   await evictNothing(cluster);
   await using subjects = new Together();
   const redisPort = wish.basePort + redisOffset;
-  const redis = hasRedis ? subjects.use(await RedisPeer.start(redisPort, 1)) : undefined;
+  const redisPids: number[] = [];
+  if (hasRedis) {
+    const primary = subjects.use(await RedisProcess.start({ port: redisPort }));
+    redisPids.push(primary.pid, subjects.use(await primary.startReplica(redisPort + 1)).pid);
+  }
   const nodes = pidsOf(cluster, ["n1", "n2"]);
   const rows: [SubjectProcess, Row][] = [];
   const add = async (kind: SubjectKind, address: string) => {
     const subject = subjects.use(await SubjectProcess.start(kind, address));
     const ms = wish.quick ? quick.ms : full.ms;
-    const servers = kind === "holdfast" ? nodes : (redis?.pids ?? []);
+    const servers = kind === "holdfast" ? nodes : redisPids;
     for (const [operation, inFlight] of writes) {
       const load: Load = { operation, inFlight, ms };
       rows.push([subject, { kind, load, runs: [], servers, processorUs: [] }]);

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { BenchCluster } from "../../support/cluster.js";
 import { say } from "../../support/command-line.js";
-import { RedisPeer, redisVersion } from "../../support/redis-peer.js";
+import { RedisProcess, redisVersion } from "../../support/redis-server.js";
 import { ColdFleet, type CrowdReport } from "./fleet.js";
 
 const budget = 30;
@@ -38,7 +38,7 @@ async function onRedis(port: number): Promise<Run[]> {
     say("Redis is not installed: skipped (apt-get install redis-server)");
     return [];
   }
-  await using peer = await RedisPeer.start(port, 0);
+  await using peer = await RedisProcess.start({ port });
   await using fleet = await ColdFleet.start("redis", `127.0.0.1:${peer.port}`);
   const report = await fleet.ask(crowd);
   return [{ name: `Redis ${version} with ioredis`, color: "#b3261e", report }];

@@ -3,16 +3,14 @@
 // Does any reader get an outdated value? What do the hit ratio and the database notice?
 
 import { type ChildProcess, execFile, spawn } from "node:child_process";
-import { mkdtempSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs, promisify } from "node:util";
-import { Redis } from "ioredis";
+import type { Redis } from "ioredis";
 import { importsOf } from "../../../src/importer/index.js";
 import { BenchCluster } from "../../support/cluster.js";
-import { removeOnExit, say } from "../../support/command-line.js";
+import { say } from "../../support/command-line.js";
 import { firstLineOf } from "../../support/machine.js";
+import { RedisProcess } from "../../support/redis-server.js";
 import { rounded } from "../../support/samples.js";
 import { type Address, Instance, Shop } from "./shop.js";
 
@@ -176,18 +174,7 @@ async function main(): Promise<void> {
     process.stderr.write(`demo:move-in: needs ${wish.server}; --server names another program\n`);
     process.exit(noServerCode);
   }
-  const folder = mkdtempSync(join(tmpdir(), "holdfast-move-in-"));
-  removeOnExit(folder);
-  start(wish.server, [
-    "--port",
-    `${oldPort}`,
-    "--bind",
-    "127.0.0.1",
-    "--save",
-    "",
-    "--dir",
-    folder,
-  ]);
+  await using redis = await RedisProcess.start({ port: oldPort, program: wish.server });
   const leaseMs = wish.lease === undefined ? undefined : Number(wish.lease);
   await using cluster = await BenchCluster.start({
     nodes: Number(wish.nodes),
@@ -195,13 +182,7 @@ async function main(): Promise<void> {
     basePort,
     leaseMs,
   });
-  const old = new Redis(oldPort, "127.0.0.1");
-  // Another server at this port is somebody's own.
-  if (!(await old.info("server")).includes(`process_id:${children[0]?.pid}\r`)) {
-    throw new Error(`port ${oldPort} is in use: choose another --base-port`);
-  }
-  const { move, facts } = await play(cluster, old);
-  old.disconnect();
+  const { move, facts } = await play(cluster, redis.client());
   const { tally, findings } = move.shop;
   const [alone, ...later] = move.stages;
   const perThousand = ({ loads, reads }: Stage) => rounded((1000 * loads) / reads);

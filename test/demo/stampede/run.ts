@@ -9,7 +9,7 @@ import { slotOf } from "../../../src/model/slot.js";
 import type { CacheClient } from "../../../src/sdk/index.js";
 import { BenchCluster } from "../../support/cluster.js";
 import { say } from "../../support/command-line.js";
-import { RedisPeer, redisVersion } from "../../support/redis-peer.js";
+import { RedisProcess, redisVersion } from "../../support/redis-server.js";
 import { Fleet, type StormReport } from "./fleet.js";
 
 const clients = 8;
@@ -89,7 +89,7 @@ async function onHoldfast(basePort: number, apart: boolean) {
 async function onRedis(port: number) {
   const version = redisVersion();
   if (version === undefined) return "not installed: skipped (apt-get install redis-server)";
-  await using peer = await RedisPeer.start(port, 0);
+  await using peer = await RedisProcess.start({ port });
   await using fleet = await Fleet.start("redis", `127.0.0.1:${peer.port}`, clients);
   const redis = new Redis({ port: peer.port });
   const quiet = await fleet.storm("quiet", requests);

@@ -1,11 +1,11 @@
 // Starts Redis 8 and a Holdfast node, and opens the same session on both.
 import { connect } from "../../../src/sdk/index.js";
-import { OldRedis, oldPrograms } from "../../support/redis-server.js";
+import { RedisProcess, redisPrograms } from "../../support/redis-server.js";
 import { startRedisNode } from "../redis-node.js";
 import { Connection } from "./connection.js";
 import { isError } from "./messages.js";
 
-export const redis8 = oldPrograms.find(({ name }) => name.startsWith("Redis 8."))?.program;
+export const redis8 = redisPrograms().find(({ name }) => name.startsWith("Redis 8."))?.program;
 
 export const databases = { sharded: 0, singleSlot: 9 } as const;
 
@@ -20,7 +20,10 @@ export type Servers = AsyncDisposable & {
 
 export async function startServers(): Promise<Servers> {
   // `hz` is the resolution of blocking timeouts, and SORT ALPHA follows the locale.
-  const redis = await OldRedis.start(["--hz", "500", "--locale-collate", "C"], redis8);
+  const redis = await RedisProcess.start({
+    flags: ["--hz", "500", "--locale-collate", "C"],
+    program: redis8,
+  });
   const node = await startRedisNode({ memory: "1gb" });
   await using client = await connect({ endpoints: [node.endpoint], shared: false });
   const settings = { one_slot: "true", redis_db: String(databases.singleSlot) };
