@@ -1,7 +1,7 @@
 // Workers that end and begin again where slots may not outlast their workers, as with PostgreSQL's
 // own settings. A session has an open transaction all the while, for which a new slot would wait.
 import type { Client } from "pg";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { OriginWorker } from "../../src/origin/index.js";
 import { type CacheClient, connect, json } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
@@ -31,6 +31,7 @@ describe.skipIf(isMissing)("a worker whose slot ends with it", () => {
       CREATE PUBLICATION holdfast FOR TABLE plans`);
     idle = await postgres.connect();
   });
+  afterEach(() => idle.query("ROLLBACK"));
   afterAll(async () => {
     await idle?.end();
     await cache?.close();
@@ -59,7 +60,9 @@ describe.skipIf(isMissing)("a worker whose slot ends with it", () => {
     expect(first.status().loads).toBe(loads + 1);
     await idle.query("BEGIN; INSERT INTO others VALUES (1)");
     await first.close({ keepsPosition: true });
-    expect(await slots()).toMatchObject([{ temporary: true }]);
+    // PostgreSQL drops the worker's own slot when its backend exits, shortly after the disconnect.
+    await eventually(async () => expect(await slots()).toMatchObject([{ temporary: true }]));
+    expect(await slots()).not.toEqual(before);
     await postgres.sql("UPDATE plans SET price = 11 WHERE id = 1");
     await using next = await start();
     await isFollowing(next);
@@ -68,7 +71,6 @@ describe.skipIf(isMissing)("a worker whose slot ends with it", () => {
     expect(await plans().get("2")).toMatchObject({ price: 10 });
     expect(next.status().loads).toBe(1);
     await eventually(async () => expect(await slots()).toEqual(before));
-    await idle.query("ROLLBACK");
   });
 
   it("writes while it waits for a slot of its own, and says for whom", async () => {
