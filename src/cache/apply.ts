@@ -1,4 +1,5 @@
-// Applies records: the only way to change a shard, with the same result on every copy.
+// Applies replication records to a shard. This is the only way to change one, and it has the same
+// result on every replica.
 
 import { assert, unreachable } from "../base/assert.js";
 import type {
@@ -154,7 +155,7 @@ function applyInvalidateAll(
   sequence: Sequence,
 ): void {
   const isInvalidated = namespaces.invalidate(id, { sequence, counts });
-  assert(isInvalidated, () => `a namespace that is invalidated runs here: ${id}`);
+  assert(isInvalidated, () => `invalidated namespace ${id} is configured in this shard`);
 }
 
 function applyInvalidation(
@@ -339,6 +340,9 @@ function remember(
 
 function running(state: ShardState, id: NamespaceId, kind: DataRecord["kind"]): Namespace {
   const namespace = state.namespace(id);
-  assert(namespace !== undefined, () => `a ${kind} record names a namespace that runs here: ${id}`);
+  assert(
+    namespace !== undefined,
+    () => `namespace ${id} of a ${kind} record is configured in this shard`,
+  );
   return namespace;
 }

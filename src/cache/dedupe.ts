@@ -1,13 +1,13 @@
-// The outcomes of clients' mutations, so that a retry is answered and never applied twice (PROTOCOL
-// §5).
+// Retry deduplication: stores the outcome of each client mutation, so that a retry gets the same
+// response and is not applied twice (PROTOCOL §5).
 //
-// Only records change this table. A client's session ends when a TIME record finds that it was
-// silent for limits.clientSessionMs. Its rows are then dropped, but its highest request number is
-// kept, for a limited number of forgotten clients. So a retry from an expired session is refused
-// (every number up to the highest), while a higher number was certainly never applied here and
-// begins a new session. The limit of this rule: a retry counts as new if it comes after its session
-// expired *and* after the sessions of limits.dedupeClientsMax other clients expired later. Callers
-// stay well below that: SDK and forwarders give up within 60 s, while a session lasts 10 min.
+// Only records change this table. A TIME record expires sessions that were idle for
+// limits.clientSessionMs. Their outcomes are dropped, but the highest request number is retained
+// for a bounded number of clients. A request up to that number is rejected; a higher one was never
+// applied here and starts a new session.
+// A retry is mistaken for a new request only after its own session and limits.dedupeClientsMax
+// later ones have expired. The SDK and forwarding nodes stop retrying within 60 s, while a session
+// lasts 10 min.
 
 import { DecodeError, type Reader, type Writer } from "../base/binary.js";
 import type { Dedupe } from "../model/data-record.js";
@@ -282,7 +282,7 @@ function decodeSession(reader: Reader): Session {
   const session = newSession(reader.string(), reader.varint(), reader.varint());
   session.silentSince = reader.optional((from) => shardTime(from.f64()));
   if (session.silentSince !== undefined && !Number.isFinite(session.silentSince)) {
-    throw new DecodeError(`shard time ${session.silentSince}`);
+    throw new DecodeError(`invalid shard time ${session.silentSince}`);
   }
   reader.list((from) => {
     const seq = from.varint();

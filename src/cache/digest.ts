@@ -1,4 +1,4 @@
-// A hash of a shard's contents, equal on equal copies (I21): live items in any order, and tables.
+// Hashes a shard's tables and live items, independently of order, to compare replicas (I21).
 
 import { Writer } from "../base/binary.js";
 import { crc32c } from "../base/checksum.js";

@@ -1,6 +1,6 @@
-// The dirty items of a shard: those that their origin does not have yet (PROTOCOL §14). The items
-// themselves are stored like all others. These rows are a part of the shard's tables, so copies,
-// snapshots, restarts and both halves of a split have them.
+// Tracks a shard's dirty items: write-behind changes not yet flushed to the origin (PROTOCOL §14).
+// The items are stored normally. This index is part of the shard's tables, so it survives
+// replication, restarts and splits.
 
 import { byteText } from "../base/bytes.js";
 import { bytes, counter, double, flag, list, struct, type ValueOf } from "../base/shape.js";

@@ -1,6 +1,6 @@
-// The short cuts for plain gets and sets. They use key and value where these lie in a frame, and
-// create nothing unless they evict. Each does what the general way would do, or declines; the
-// fuzzer compares them. Hot path: bench:resp.
+// The store's fast path for plain gets and sets. It reads key and value in place and allocates only
+// when it evicts. Each function matches the general path or declines; the fuzzer compares the two.
+// Hot path: bench:resp.
 
 import type { Sequence } from "../model/ids.js";
 import { limits } from "../model/limits.js";

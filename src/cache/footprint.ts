@@ -1,5 +1,5 @@
-// The memory that an item is charged for in its namespace's budget. It depends only on lengths, so
-// it is equal on every copy, whatever the memory layout (PROTOCOL §C2).
+// The bytes that an item counts against its namespace's budget. The footprint depends only on
+// lengths, so all replicas agree on it regardless of memory layout (PROTOCOL §C2).
 
 import { utf8Length } from "../base/bytes.js";
 import type { PagesOf } from "../model/data-record.js";

@@ -1,4 +1,4 @@
-// The hash of a key, by which a shard finds its item and orders a walk.
+// The key hash, which determines an item's index position and scan order.
 
 import { hash32, mix32 } from "../base/hash.js";
 import type { NamespaceId } from "../model/ids.js";

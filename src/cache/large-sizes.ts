@@ -1,5 +1,5 @@
-// The sizes of a namespace's large items in one shard, so that the largest are found without a walk
-// over all items. It takes a few bytes for each 16 KiB.
+// Tracks the sizes of a namespace's large items in one shard, to find the largest without a full
+// scan. The overhead is a few bytes per 16 KiB.
 
 import { largeItemBytes } from "../model/item-sample.js";
 

@@ -1,5 +1,5 @@
-// The load leases of one shard (PROTOCOL §C4), by the hashes of their keys. Only records change
-// them, so every copy has them, and they survive a clean hand-over.
+// The load leases of one shard (PROTOCOL §C4), indexed by key hash. They are replicated as records,
+// so they survive a planned handover.
 
 import { bits32, counter, double, list, pair, struct, type ValueOf } from "../base/shape.js";
 import type { Sequence, ShardTime } from "../model/ids.js";

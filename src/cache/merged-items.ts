@@ -1,6 +1,6 @@
-// The items of merged shards, until each has moved to the shard that they became: on demand, or
-// gradually, hottest first. The stamps of two shards cannot be compared. So each item is judged by
-// the tables of its part when it moves, and the merged shard begins without any invalidation.
+// Migrates items from two merged shards into the new shard, on access or in the background, hottest
+// first. Stamps of different shards are not comparable, so each item is validated against its
+// source shard's tables, and the new shard starts with no invalidations.
 
 import type { NamespaceId, Sequence, ShardTime } from "../model/ids.js";
 import type { StorePast } from "../model/shard-store.js";

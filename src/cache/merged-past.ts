@@ -1,5 +1,5 @@
-// What a merged shard keeps of its parts (PROTOCOL §7). Each part had sequences and a clock of its
-// own, and items and sessions still have these numbers. The slot says whose they are.
+// The history that a merged shard retains of its source shards (PROTOCOL §7). Items and sessions
+// still carry each source's sequences and clock; the slot identifies the source.
 
 import { counter, list, struct, type ValueOf } from "../base/shape.js";
 import type { Sequence, Slot } from "../model/ids.js";

@@ -1,5 +1,5 @@
-// The namespaces of one shard. Most shards never see an item of most namespaces. For an unused
-// namespace, only the state is kept that all copies must agree on.
+// The namespaces of one shard. Most have no items in a given shard, and for those only the
+// replicated metadata is allocated.
 
 import type { NamespaceId, Sequence } from "../model/ids.js";
 import { type NamespaceStats, noCounts } from "../model/namespace-stats.js";

@@ -338,9 +338,9 @@ export class Namespace {
     if (maxItemBytes > 0 && maxItemBytes < bytes) {
       return { bytes: maxItemBytes, limit: "max_item_bytes" };
     }
-    const short = this.allowance < 1 ? " while memory is short" : "";
+    const short = this.allowance < 1 ? " under memory pressure" : "";
     if (isCommon && this.bytesMax < bytes) {
-      return { bytes: this.bytesMax, limit: `what one shard may have of max_bytes${short}` };
+      return { bytes: this.bytesMax, limit: `the per-shard limit of max_bytes${short}` };
     }
     if (isCommon) return { bytes, limit: "max_bytes" };
     return { bytes, limit: `the shard's share of max_bytes${short}` };

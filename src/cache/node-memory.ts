@@ -166,7 +166,11 @@ export class NodeMemory {
   addOwner(owner: Owner, seed: number): number {
     if (this.#vacant.length === 0 && this.#owners.length > ownersMax) this.#freeRemains();
     const number = this.#vacant.pop() ?? this.#owners.length;
-    if (number > ownersMax) throw new OutOfMemory(`${ownersMax} namespaces of shards have items`);
+    if (number > ownersMax)
+      throw new OutOfMemory(
+        `out of memory: the node is at its limit of ${ownersMax} non-empty ` +
+          "(namespace, shard) pairs",
+      );
     this.#owners[number] = owner;
     owner.order?.attach(this.#useOrder(owner.namespace), number);
     this.layout.seedOwner(number, seed);
@@ -216,7 +220,7 @@ export class NodeMemory {
 
   /** The error of a copy that cannot follow, since a group of items does not fit. */
   groupTooLarge(items: number): Error {
-    return new OutOfMemory(`no memory for ${items} items of one step`);
+    return new OutOfMemory(`out of memory: cannot allocate ${items} items for an atomic operation`);
   }
 
   /** Writes a new item. @throws {OutOfMemory} */
@@ -263,7 +267,7 @@ export class NodeMemory {
     };
     if (this.#makeRoom(isCreated)) return item;
     this.#noteFull();
-    throw new OutOfMemory(`no memory for an item of ${bytes} bytes`);
+    throw new OutOfMemory(`out of memory: cannot allocate an item of ${bytes} bytes`);
   }
 
   #noteFull(): false {

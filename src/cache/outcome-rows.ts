@@ -1,4 +1,5 @@
-// The outcomes of one client's mutations as plain numbers, since every write adds and drops some.
+// One client's deduplication entries, stored as plain numbers because every write adds and removes
+// some.
 
 import { NumberQueue } from "../base/number-queue.js";
 import type { MutationOutcome } from "../model/data-record.js";

@@ -1,4 +1,4 @@
-// What the pages of a step's record contain afterwards (PROTOCOL §18).
+// Applies the page edits in an atomic operation's record to compute the new pages (PROTOCOL §18).
 
 import type { PageChange, PageEdit } from "../model/data-record.js";
 import { rareFields } from "../model/data-record.js";

@@ -1,6 +1,6 @@
-// Which pages belong to which item (PROTOCOL §18). Pages are in the shard's index, but in no order
-// of eviction and no count: whatever happens to their item happens to them. When it leaves, they
-// are freed little by little, and not before nobody can take back the record that removed it.
+// Maps the pages of large collections to their owning item (PROTOCOL §18). Pages are indexed, but
+// are evicted, expired and counted only through that item. After its removal they are freed
+// incrementally, once the removal can no longer be rolled back.
 
 import { bytesEqual } from "../base/bytes.js";
 import type { PagesOf } from "../model/data-record.js";

@@ -1,4 +1,4 @@
-// The counters of shard copies that are no longer here, so that a node's totals never fall.
+// Retains the counters of dropped replicas, so that a node's totals stay monotonic.
 
 import type { NamespaceId, ShardId } from "../model/ids.js";
 import { countNames, type NamespaceStats, sumOfCounts } from "../model/namespace-stats.js";

@@ -1,5 +1,5 @@
-// Takes a sample of a shard's items. A walk goes by hash, so its first items are a
-// random sample. Large items are sampled apart, since a few of them may fill most of the memory.
+// Samples a shard's items. Scans run in hash order, so the first items are a random sample. Large
+// items are sampled separately, since a few of them may use most of the memory.
 
 import type { NamespaceId, ShardTime } from "../model/ids.js";
 import {

@@ -546,7 +546,10 @@ export class CacheShardStore implements ShardStore {
 
   #namespaceOf(id: NamespaceId): Namespace {
     const namespace = this.#state.namespace(id);
-    assert(namespace !== undefined, () => `an installed item's namespace runs here: ${id}`);
+    assert(
+      namespace !== undefined,
+      () => `namespace ${id} of an installed item is configured in this shard`,
+    );
     return namespace;
   }
 

@@ -1,5 +1,5 @@
-// The namespace configs on a node. Nearly all shards have the same ones, but each reads them from
-// its own records. Equal ones are stored once.
+// Interns namespace configurations. Each shard decodes its own from its records, but nearly all are
+// equal, so a node stores them once.
 
 import type { NamespaceId } from "../model/ids.js";
 import { limits } from "../model/limits.js";

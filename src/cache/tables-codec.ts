@@ -1,6 +1,5 @@
-// The encoding of a shard's tables: all state that belongs to no single key. Equal tables have
-// equal encodings, except for remembered tags, which differ between copies
-// (docs/internals/adr/0020).
+// Encodes a shard's tables: all state that belongs to no single key. Equal tables have equal
+// encodings, except for retained tag stamps, which may differ between replicas (ADR 20).
 
 import { DecodeError, Writer } from "../base/binary.js";
 import {

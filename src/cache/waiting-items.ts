@@ -1,5 +1,5 @@
-// The items of shards that were split or merged, until each has moved to the shard that now owns
-// its slot: on demand, or gradually, hottest first. So there is no pause, however many they are.
+// Migrates items to their new shard after a split or merge, on access or in the background, hottest
+// first, so that the pause does not depend on the number of items.
 
 import type { NamespaceId } from "../model/ids.js";
 import type { SlotRange } from "../model/shard-map.js";

@@ -1,5 +1,5 @@
-// A walk over a shard's items in the order of hashes. It can be continued at any time, and is
-// correct under concurrent writes, because a hash never changes. Hot path: bench:reshard.
+// A resumable scan of a shard's items in hash order. It is correct under concurrent writes because
+// a key's hash never changes. Hot path: bench:reshard.
 
 import { Writer } from "../base/binary.js";
 import { expiryBit, insyncBit, rareFields } from "../model/data-record.js";

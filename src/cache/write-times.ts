@@ -1,5 +1,5 @@
-// When the records of a shard were written. The age of an item follows from its version: so items
-// need no field for it. Hot path: bench:engine.
+// Maps a shard's sequence numbers to write times. An item's age follows from its version, so items
+// need no timestamp field. Hot path: bench:engine.
 
 import type { Sequence, ShardTime } from "../model/ids.js";
 

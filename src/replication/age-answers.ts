@@ -1,5 +1,5 @@
-// The primary's side of proofs of age (PROTOCOL §13): it remembers what it has told each node, so
-// that an idle shard costs one comparison and no bytes.
+// The primary's side of staleness proofs for bounded reads (PROTOCOL §9). It tracks what it last
+// sent to each node, so that an idle shard costs one comparison and no bytes.
 
 import type { Instant } from "../base/time.js";
 import type { Epoch, Incarnation, NodeId, Sequence, ShardId, ShardTime } from "../model/ids.js";

@@ -1,5 +1,5 @@
-// The question and the answer by which a copy learns how old its data can be. One exchange covers
-// all shards that two nodes share, and names only those whose position has changed.
+// The request and response from which a replica bounds its staleness. One exchange covers all
+// shards that two nodes share, and lists only those whose position changed.
 
 import { counter, double, list, message, struct, type ValueOf } from "../base/shape.js";
 import { position } from "../model/data-request.js";

@@ -1,5 +1,5 @@
-// The copy's side of proofs of age (PROTOCOL §13): what the primaries have answered, and how old
-// the data of a copy can be at most.
+// The replica's side of staleness proofs (PROTOCOL §9): derives the maximum age of its data from
+// the primaries' responses.
 
 import type { Instant } from "../base/time.js";
 import type { Epoch, Incarnation, NodeId, Sequence, ShardId } from "../model/ids.js";

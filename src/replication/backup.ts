@@ -1,5 +1,5 @@
-// A copy that follows a primary for one epoch, whether in sync, behind, rewinding or joining. It
-// applies the stream in order, acks it, and reports its position when something is missing.
+// The backup role for one epoch, whether in sync, lagging, rewinding or joining. It applies and
+// acknowledges records in order, and reports its position when it detects a gap.
 
 import { DecodeError } from "../base/binary.js";
 import { after, type Instant } from "../base/time.js";

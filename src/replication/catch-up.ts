@@ -1,5 +1,5 @@
-// Full catch-up (PROTOCOL §7), both sending and assembling: the tables in parts, the hottest items,
-// then a walk over all items. A chunk's place in the stream is where it was read.
+// Sends and receives a full resynchronization (PROTOCOL §7): the tables, the hottest items, then a
+// scan of all items. Each chunk is ordered in the stream at the sequence at which it was read.
 
 import type { Instant } from "../base/time.js";
 import type { Sequence, ShardTime } from "../model/ids.js";

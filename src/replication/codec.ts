@@ -1,5 +1,5 @@
-// Replication messages as bytes. A frame carries the messages of all shards that two nodes share
-// and names both processes: messages of another incarnation do not count.
+// Encodes replication messages. A frame carries the messages of all shards that two nodes share. It
+// names both incarnations, so that messages from or to a replaced process are ignored.
 
 import { DecodeError, Reader, Writer } from "../base/binary.js";
 import { bytesIn, viewOf } from "../base/byte-ranges.js";
@@ -124,12 +124,13 @@ export function decodeFrame(
   const plain = new PlainReader(bytes, view, items);
   const version = reader.u8();
   const isNumbered = version === format.numbered;
-  if (!isNumbered && version !== format.plain) throw new DecodeError(`frame format ${version}`);
+  if (!isNumbered && version !== format.plain)
+    throw new DecodeError(`unsupported frame format ${version}`);
   const from = incarnation(reader.varint());
   const to = incarnation(reader.varint());
   const parts = reader.varint();
   if (parts === 0 || parts > allowanceParts)
-    throw new DecodeError(`allowance of ${parts} thousandths`);
+    throw new DecodeError(`invalid allowance of ${parts} thousandths`);
   const messages = reader.list(() => decodeMessage(reader, plain, onDropped));
   const number = isNumbered ? reader.varint() : 0;
   const answer = isNumbered ? decodeAnswer(reader) : undefined;
@@ -177,7 +178,7 @@ function decodeMessage(
   if (code !== appendCode && code !== ackCode) return decodeRare(reader, onDropped);
   reader.u8();
   const shard = reader.varint();
-  if (shard >= limits.shardsMax) throw new DecodeError(`shard ${shard}`);
+  if (shard >= limits.shardsMax) throw new DecodeError(`invalid shard ${shard}`);
   const head = { epoch: epoch(reader.varint()), round: reader.varint() };
   if (code === ackCode) {
     return {
@@ -224,7 +225,7 @@ function decodeRecords(
   onDropped: OnDropped,
 ): StreamRecord[] {
   const count = reader.varint();
-  if (count > reader.remaining) throw new DecodeError(`${count} records in too few bytes`);
+  if (count > reader.remaining) throw new DecodeError(`frame is too short for ${count} records`);
   // An array that grows would take room for sixteen, and most appends have two or three.
   const records = new Array<StreamRecord>(count);
   for (let at = 0; at < count; at++) {

@@ -1,5 +1,5 @@
-// What the primaries of one process know together of the processes that hold their copies. While
-// nothing happens, the heartbeat of one copy stands for all others on the same node.
+// Per-peer liveness, shared by all primaries of a process. While shards are idle, one replica's
+// heartbeat covers all replicas on the same node.
 
 import { type Duration, type Instant, isSameBeat } from "../base/time.js";
 import type { Incarnation, NodeId } from "../model/ids.js";

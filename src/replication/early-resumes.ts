@@ -1,5 +1,5 @@
-// Copies that report before their primary knows them: the record that adds a copy often reaches the
-// copy first. Without this, the copy would begin only after it has repeated its report.
+// Buffers resume messages from replicas that the primary does not know yet. A new replica often
+// applies the map change first, and would otherwise have to wait for its retry.
 
 import { after, type Duration, type Instant } from "../base/time.js";
 import { type Member, sameMember } from "../model/shard-map.js";

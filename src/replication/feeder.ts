@@ -1,5 +1,5 @@
-// The primary's sending: each copy gets the records it lacks, within its window. A copy that
-// reports its position is told to continue, to rewind, or to start from nothing.
+// Sends each replica the records that it lacks, within its flow control window. When a replica
+// reports its position, decides whether it continues, rewinds or resynchronizes in full.
 
 import { after, type Instant } from "../base/time.js";
 import type { Sequence } from "../model/ids.js";

@@ -1,5 +1,5 @@
-// Compares the epochs of copies. A message of a lower epoch is refused; one of a higher epoch
-// waits until the shard's record has caught up (PROTOCOL §1).
+// Epoch fencing between replicas. A message with a lower epoch is rejected; one with a higher epoch
+// is held until the local shard map catches up (PROTOCOL §1).
 
 import { assert } from "../base/assert.js";
 import type { Epoch } from "../model/ids.js";

@@ -1,5 +1,5 @@
-// The in-sync set as its primary keeps it (PROTOCOL §5, the maximal-set rule): an ack needs every
-// member of committed ∪ proposed, and a copy counts already before it is proposed.
+// The primary's view of the in-sync set (PROTOCOL §5, the maximal-set rule). A write needs acks
+// from every member of committed ∪ proposed, and from a joining replica before it is proposed.
 
 import { after, type Duration, type Instant } from "../base/time.js";
 import type { Sequence } from "../model/ids.js";

@@ -1,5 +1,5 @@
-// A full catch-up of a copy that has most items already (PROTOCOL §12): it names them, range by
-// range, and the walk sends only the others. This is what the primary knows of them.
+// The primary's side of a differential resynchronization (PROTOCOL §12). The replica lists the
+// items that it already has, range by range, and the scan skips them.
 
 import { after, type Duration, type Instant } from "../base/time.js";
 import type { HeldRange, IsHeld } from "../model/shard-store.js";

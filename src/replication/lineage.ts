@@ -1,5 +1,5 @@
-// A copy's lineage: the epochs of its records and where each began. Two lineages show the last
-// sequence that both copies share (PROTOCOL §6.5; Kafka KIP-101 and KIP-279).
+// A replica's epoch history (lineage), with the first sequence of each epoch. Comparing two
+// lineages yields the last common sequence (PROTOCOL §6.5; Kafka KIP-101 and KIP-279).
 
 import { assert } from "../base/assert.js";
 import { counter, list, struct, type ValueOf } from "../base/shape.js";

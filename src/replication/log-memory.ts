@@ -1,5 +1,5 @@
-// Limits the memory of all replication logs of a process together. The limit is for the whole node,
-// so a busy shard, or one whose copy is away, can use what the others leave free.
+// One memory limit for all replication logs of a process, so that a busy shard, or one with an
+// unreachable replica, can use what the others do not need.
 
 import { limits } from "../model/limits.js";
 

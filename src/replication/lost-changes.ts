@@ -1,6 +1,6 @@
-// Changes that only copies of a lost region have (PROTOCOL §13). When such a copy returns, it names
-// them before it gives them up, and the primary of the region that took over logs them again as
-// invalidations: they may have been acknowledged.
+// Recovers invalidations after a region failover (PROTOCOL §13). A returning replica lists the
+// changes that only it has before discarding them. They may have been acknowledged, so the new
+// primary logs them as invalidations.
 
 import { toHex } from "../base/bytes.js";
 import { type DataRecord, recordsIn } from "../model/data-record.js";

@@ -1,4 +1,4 @@
-// The effects of a replica: messages go to the driver at once, all else waits until it drains them.
+// A replica's output. Messages go to the driver immediately; other effects queue until drained.
 
 import type { Member } from "../model/shard-map.js";
 import type { ReplicationMessage } from "./message.js";

@@ -1,7 +1,6 @@
-// The stream of frames from one process to another (PROTOCOL §5). Frames are numbered, and one
-// answer acknowledges all appends of consecutive frames. It only stands for the acks that their
-// copies would have sent, so whatever is lost is repaired by shard, as if those had been lost.
-// Hot path: bench:sdk.
+// Cumulative acknowledgement of the numbered frames between two processes (PROTOCOL §5). One
+// acknowledgement replaces the per-shard acks for consecutive frames. Frames are never
+// retransmitted: each shard recovers from loss by itself. Hot path: bench:sdk.
 
 import { NumberQueue } from "../base/number-queue.js";
 import type { Epoch, Sequence, ShardId } from "../model/ids.js";

@@ -1,5 +1,5 @@
-// A shard's primary for one epoch: it orders the records, counts the copies' acks and maintains the
-// in-sync set. Created anew for every epoch, so that no state of an older one remains.
+// The primary role for one epoch: orders records, counts acks and maintains the in-sync set. Each
+// epoch gets a new instance, so no state carries over.
 
 import { assert } from "../base/assert.js";
 import { after, type Instant, later, longAgo } from "../base/time.js";
@@ -92,7 +92,7 @@ export class Primary {
       () => `ordinal ${shard.ordinal} does not rise above ${copy.last}`,
     );
     copy.beginUnder(shard);
-    assert(copy.complete, () => `I10: an incomplete copy of shard ${shard.id} was promoted`);
+    assert(copy.complete, () => `I10: an incomplete replica of shard ${shard.id} was promoted`);
     copy.led.add(shard.epoch);
     this.#inSync = new InSyncSet(copy.self, shard, settings().retryMs);
     const acked = () => this.#acked;

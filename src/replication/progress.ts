@@ -1,5 +1,5 @@
-// The primary's knowledge of one copy: the records sent, in flight and acked, and since
-// when it has been silent or stuck.
+// The primary's progress tracker for one replica: records sent, in flight and acknowledged, and how
+// long the replica has been unresponsive or stalled.
 
 import { NumberQueue } from "../base/number-queue.js";
 import { after, type Duration, type Instant, longAgo } from "../base/time.js";

@@ -1,5 +1,5 @@
-// The results that a replica gives its driver: messages, and the proposals and events that are
-// drained together, and the order in which to act on them.
+// The types of a replica's output (messages, proposals and events), and the order in which the
+// driver must process it.
 
 import type { Epoch, Sequence, ShardId } from "../model/ids.js";
 import type { Member, ShardExpectation } from "../model/shard-map.js";

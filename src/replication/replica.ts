@@ -1,5 +1,5 @@
-// One copy of one shard on one node, as the driver uses it. The shard's record decides whether it
-// acts as primary or backup. Pure and synchronous.
+// The replication state machine of one shard on one node. It acts as primary or backup according to
+// the shard map. Pure and synchronous.
 
 import { assert } from "../base/assert.js";
 import type { Instant } from "../base/time.js";

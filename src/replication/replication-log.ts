@@ -1,7 +1,6 @@
-// A bounded window of a copy's latest records. It serves lagging copies, and tells a rewinding copy
-// which keys to fetch again. Records are kept as bytes in a few large pieces: millions of objects
-// on the heap would make garbage collection stop the process. Records that every copy has are
-// mostly dropped.
+// A bounded log of a replica's latest records, used to catch up lagging replicas and to find the
+// keys that a rewind must fetch. Records are stored in a few large buffers, because millions of
+// heap objects would cause long GC pauses. Most fully replicated records are dropped.
 
 import { assert } from "../base/assert.js";
 import { Reader, Writer } from "../base/binary.js";

@@ -1,5 +1,5 @@
-// Conducts a rewind by key at the copy that must rewind (PROTOCOL §6.5): asks for every key that
-// its lost records name, then for the tables, and reports what was lost.
+// The replica's side of a rewind (PROTOCOL §6.5): fetches every key in its diverged records, then
+// the tables, and reports the lost writes.
 
 import type { Instant } from "../base/time.js";
 import { noSequence } from "../model/sequence.js";

@@ -1,6 +1,6 @@
-// A copy between two processes of its node (PROTOCOL §12): the old one writes it down once nothing
-// can change it any more, the new one goes on from there as if it had only been silent. Parts are
-// small, so that neither has to hold a second copy.
+// Serializes a replica for the shutdown checkpoint and restores it (PROTOCOL §12). The restored
+// replica resumes as if it had been disconnected. Data is streamed in small parts, so that memory
+// use does not double.
 
 import { DecodeError, Reader } from "../base/binary.js";
 import {
@@ -190,7 +190,7 @@ export class CopyReader {
         return;
       case "end":
         if (this.#items + this.#dropped !== next.items)
-          throw new DecodeError("items of a copy are missing");
+          throw new DecodeError("the replica's checkpoint is missing items");
         this.#end(store);
     }
   }
@@ -201,7 +201,7 @@ export class CopyReader {
   }
 
   #begin(next: Head): void {
-    if (this.#store !== undefined) throw new DecodeError("a copy has no end");
+    if (this.#store !== undefined) throw new DecodeError("the replica's checkpoint is truncated");
     this.#store = this.#open(next.shard);
     this.#head = next;
     this.#tables = [];

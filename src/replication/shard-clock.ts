@@ -1,5 +1,5 @@
-// A shard's own time (PROTOCOL §5): it runs at the primary's monotonic rate and comes with every
-// message, so that expiry never compares wall clocks of two nodes.
+// The shard clock (PROTOCOL §5). It advances with the primary's monotonic clock and is sent in
+// every message, so that expiry never compares the wall clocks of two nodes.
 
 import type { Instant } from "../base/time.js";
 import { type ShardTime, shardTime } from "../model/ids.js";

@@ -1,5 +1,5 @@
-// The data that a rewinding copy sets aside (PROTOCOL §6.5): the names of lost keys, the answers,
-// the tables and the stream. It switches to them in one step and keeps its old state until then.
+// Stages the data of a rewind (PROTOCOL §6.5): diverged keys, their current values, the tables and
+// new records. The replica keeps its old state until it can switch atomically.
 
 import { assert } from "../base/assert.js";
 import { toHex } from "../base/bytes.js";

@@ -1,5 +1,5 @@
-// A record of the stream as bytes: the same on the wire and in every copy's log, so it is encoded
-// only once, by the primary that logs it.
+// The encoding of a replication record. It is the same on the wire and in every replica's log, so
+// the primary encodes each record once.
 
 import { type Reader, Writer } from "../base/binary.js";
 import type { DataRecord } from "../model/data-record.js";

@@ -1,6 +1,5 @@
-// Accepts data requests on any node. It runs a request here, forwards it once to the shard's
-// primary, or parks it until there is one. Every request ends by its deadline, with an answer or a
-// clear refusal.
+// Routes data requests: runs each locally, forwards it once to the shard's primary, or queues it
+// until there is one. Every request gets a response or an error by its deadline.
 
 import { emptyBytes } from "../base/bytes.js";
 import { counter, message, struct, text } from "../base/shape.js";
@@ -230,7 +229,7 @@ export class CacheService {
     }
     // ⚑ who-left-is-not-sent-on
     if (ongoing.options.caller?.hasLeft === true) {
-      this.#giveUp(ongoing, "DEADLINE_EXCEEDED", "the caller has left");
+      this.#giveUp(ongoing, "DEADLINE_EXCEEDED", "the caller cancelled the request");
       return;
     }
     const map = this.#node.map();
@@ -322,7 +321,7 @@ export class CacheService {
     if (executed.ok || executed.error.code !== "UNKNOWN_NAMESPACE" || ongoing.isCurrent)
       return false;
     if (!this.#newNamespaces.add(ongoing)) {
-      this.#giveUp(ongoing, "OVERLOADED", "too many requests name a namespace that may be new");
+      this.#giveUp(ongoing, "OVERLOADED", "too many pending requests for unknown namespaces");
     }
     return true;
   }
@@ -331,7 +330,8 @@ export class CacheService {
   #caughtUp(ongoing: RequestContext, confirmed: boolean): void {
     ongoing.isCurrent = true;
     if (confirmed) this.#dispatch(ongoing, this.#node.clock.now());
-    else this.#giveUp(ongoing, "NO_LEADER", "no leader confirms that there is no such namespace");
+    else
+      this.#giveUp(ongoing, "NO_LEADER", "unknown namespace, and no Raft leader to confirm that");
   }
 
   #forward(ongoing: RequestContext, shard: Shard, to: NodeId, now: Instant): void {
@@ -456,7 +456,7 @@ export class CacheService {
       return;
     }
     if (this.#parking.add(ongoing, shard)) return;
-    this.#giveUp(ongoing, "OVERLOADED", "too many requests wait for an owner on this node");
+    this.#giveUp(ongoing, "OVERLOADED", "too many requests are waiting for a primary on this node");
   }
 
   #progress(atTick = false): void {
@@ -548,7 +548,8 @@ export class CacheService {
     const now = this.#node.clock.now();
     const stale = isCopyRead(request) && shard && this.#copies.readStale(request, shard, now);
     if (stale) this.#finish(ongoing, { ok: true, reply: stale });
-    else this.#giveUp(ongoing, "NO_PRIMARY", "this node is cut off from the cluster's majority");
+    else
+      this.#giveUp(ongoing, "NO_PRIMARY", "this node is partitioned from the cluster's majority");
   }
 
   #giveUp(ongoing: RequestContext, code: ErrorCode, message: string): void {

@@ -1,5 +1,5 @@
-// What a door needs of the cache to answer requests. The layers between a door and the shards
-// (meter, origins, namespaces of one slot) each take this and offer it again.
+// The cache interface that listeners call. Each layer between a listener and the shards (metering,
+// origins, single-slot mapping) wraps and implements it.
 
 import type { CacheService } from "./cache-service.js";
 

@@ -1,5 +1,5 @@
-// What a node keeps and answers for one client that stays connected, apart from its requests: its
-// near cache, its load leases, and its share of an origin's budget.
+// The per-connection state of a client: its near cache subscription, its load leases, and its share
+// of the origin load limit.
 
 import type { NearTerms } from "../model/data-request.js";
 import type { CacheService } from "./cache-service.js";

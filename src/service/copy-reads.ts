@@ -1,6 +1,5 @@
-// Reads that a copy answers instead of the primary (PROTOCOL §9). Bounded reads need a proof of the
-// copy's age. Session reads need a copy with everything that the session has seen. Otherwise the
-// read goes to the primary.
+// Serves reads from a replica (PROTOCOL §9). A bounded read needs a staleness proof, and a session
+// read needs everything that the session has seen. Otherwise the read goes to the primary.
 
 import { counter, message, optional } from "../base/shape.js";
 import type { Instant } from "../base/time.js";

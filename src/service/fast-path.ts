@@ -1,6 +1,6 @@
-// Answers the plain gets and sets that a door has read at once, for keys that this node leads. What
-// is the same for all of them happens once: the clock is read before the batch, and the lease is
-// checked after it. Whatever this declines goes to `execute`. Hot path: bench:resp.
+// Serves a listener's batch of plain gets and sets on local primaries. The clock is read once
+// before the batch, and the lease is checked once after it. Declined requests go to `execute`.
+// Hot path: bench:resp.
 
 import { type Instant, longAgo } from "../base/time.js";
 import { type NamespaceRecord, readModeOf } from "../control/state/control-state.js";

@@ -1,4 +1,4 @@
-// The encoding of requests that a node forwards to a shard's owner, and of the answers.
+// Encodes the requests that a node forwards to a shard's primary, and their responses.
 
 import {
   bytes,

@@ -1,4 +1,4 @@
-// The return of a load lease that nobody will redeem, so that the next caller gets it at once.
+// Releases an abandoned load lease, so that the next caller gets it immediately.
 
 import { after } from "../base/time.js";
 import { unusedLoad } from "../driver/shard/shard-loads.js";

@@ -1,7 +1,6 @@
-// Lists the keys of a namespace, some at a time. A cursor is a slot and a hash in the walk
-// order of its shard, so it stays valid whatever moves. When a shard has been split, the part
-// behind the cut is listed again, and a merged one from its beginning: a key may come twice, but
-// none is missed. Several shards are asked at once where one is not enough for a page.
+// Lists a namespace's keys page by page. A cursor is a slot and a key hash, so it survives
+// resharding. After a split or merge a range is scanned again: keys may repeat, but none is missed.
+// Several shards are queried in parallel when one cannot fill a page.
 
 import { emptyBytes } from "../base/bytes.js";
 import type { Instant } from "../base/time.js";
@@ -94,7 +93,7 @@ export class KeyScan {
   ): void {
     const present = this.#options.clusterVersion();
     if (present < versionNeeded) {
-      respond(needsVersion("a list of keys", { needed: versionNeeded, present }));
+      respond(needsVersion("listing keys", { needed: versionNeeded, present }));
       return;
     }
     const home = this.#options.slots?.homeOf(request.namespace);
@@ -292,7 +291,7 @@ class Page {
         const next = { mark: isOfPart ? 0 : mark, cursor: isMergedSince ? 0 : reply.cursor };
         this.#replies.set(at, { ...reply, ...next });
       } else {
-        const text = "a scan was answered with something else";
+        const text = "unexpected response to a scan";
         this.#replies.set(at, new CacheError("INTERNAL", text));
       }
       this.goOn();

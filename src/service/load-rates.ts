@@ -1,5 +1,5 @@
-// Tells clients how fast they may load while they cannot reach the cache: what the origin takes
-// from this node's shards, divided by the clients that load from them.
+// Computes the rate at which each client may load from the origin during a cache outage: the
+// origin's capacity for this node's shards, divided among the clients that load from them.
 
 import { after, type Duration, type Instant } from "../base/time.js";
 

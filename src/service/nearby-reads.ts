@@ -1,5 +1,5 @@
-// Reads that a copy on another node of the region answers. A node that has no copy of a shard asks
-// there first: the primary may be an ocean away.
+// Forwards a read to a replica in the same region when this node has none, to avoid a cross-region
+// round trip to the primary.
 
 import { counter, flag, message, optional, struct } from "../base/shape.js";
 import { after, earlier, type Instant } from "../base/time.js";

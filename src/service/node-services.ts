@@ -105,8 +105,8 @@ function createOriginServices<Worker extends WorkerView>(node: NodeDriver, cache
     namespaces: () => node.state.namespaces,
     onTick: (listener) => node.onTick(listener),
     onTrouble: (namespace, trouble) => {
-      if (trouble === undefined) logger.info("the origin takes late writes again", { namespace });
-      else logger.warn("late writes wait for their origin", { namespace, reason: trouble });
+      if (trouble === undefined) logger.info("write-behind flush resumed", { namespace });
+      else logger.warn("write-behind flush stalled", { namespace, reason: trouble });
     },
   });
   // The driver's own numbers come from the seed itself.

@@ -1,5 +1,5 @@
-// The cache as clients see it, with the keys of namespaces that keep them in one slot. Whatever
-// comes this way is stored behind the namespace's hash tag, and all else passes unchanged.
+// The cache layer for single-slot namespaces. It prefixes their keys with the namespace's hash tag
+// and passes other requests through.
 
 import type { Respond } from "../driver/shard/shard-call.js";
 import type { DataRequest } from "../model/data-request.js";

@@ -1,5 +1,5 @@
-// The namespaces that keep all their keys in one slot (model/one-slot.ts), as whoever translates
-// between the keys of callers and those of stored items asks for them.
+// Looks up single-slot namespaces (model/one-slot.ts) for code that translates between client keys
+// and stored keys.
 
 import type { NamespaceId, Slot } from "../model/ids.js";
 import type { NamespaceConfig } from "../model/namespace-config.js";

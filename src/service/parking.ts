@@ -1,4 +1,4 @@
-// Requests that wait until their shard has a primary that serves.
+// Queues requests until their shard has a serving primary.
 
 import type { Instant } from "../base/time.js";
 import { valueBytesOf } from "../model/data-request.js";

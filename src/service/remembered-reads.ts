@@ -1,5 +1,5 @@
-// Answers of other nodes' primaries that this node remembers for a moment. Clients spread the reads
-// of a hot key over all nodes. Those without a copy would pass each of them on to the primary.
+// Briefly caches hot key responses from remote primaries. Clients spread such reads over all nodes,
+// and a node without a replica would otherwise forward every one.
 
 import { toHex } from "../base/bytes.js";
 import type { Instant } from "../base/time.js";

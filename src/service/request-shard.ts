@@ -1,4 +1,4 @@
-// Where a request belongs: a slot whose owner answers it, and the shard that has this slot now.
+// Maps a request to its slot and to the shard that currently owns that slot.
 
 import type { DataRequest } from "../model/data-request.js";
 import { type Slot, slot } from "../model/ids.js";

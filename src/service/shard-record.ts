@@ -1,4 +1,4 @@
-// The part of a shard's record that errors carry, so that the receiver knows where to go.
+// The routing information that errors carry, so that the caller can retry at the right node.
 
 import { counter, struct, text, type ValueOf } from "../base/shape.js";
 import { slotRange } from "../model/data-request.js";

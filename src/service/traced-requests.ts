@@ -1,5 +1,4 @@
-// Names the traces of applications in the log of the node, so that a slow or failed call can be
-// followed to what the nodes did for it.
+// Logs requests with the application's trace id, to correlate slow or failed calls with node logs.
 
 import { RateBucket } from "../base/rate-bucket.js";
 import type { Instant } from "../base/time.js";

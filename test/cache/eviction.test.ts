@@ -69,7 +69,7 @@ describe("lru", () => {
     lone.recordsPerCheck = 50;
     for (let i = 0; i < 2700; i++) put(lone, `k${i}`);
     const large = setRequest("large", "v".repeat(100_000));
-    expect(lone.refusal(large)).toMatch(/^OVERLOADED: many items must leave/);
+    expect(lone.refusal(large)).toMatch(/^OVERLOADED: the write needs many evictions/);
     let steps = 0;
     for (let left = lone.store.overflow(900); left.length > 0; left = lone.store.overflow(900)) {
       expect(left.length).toBeLessThanOrEqual(900);

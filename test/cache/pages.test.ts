@@ -72,7 +72,7 @@ describe("pages", () => {
     shard.store.countFor(true);
     const grow = step("{k}a");
     while (count < 50) shard.send(grow);
-    expect(shard.refusal(grow)).toMatch(/ITEM_TOO_LARGE.*one shard may have.* 41943040 bytes/);
+    expect(shard.refusal(grow)).toMatch(/ITEM_TOO_LARGE.*per-shard limit.* 41943040 bytes/);
     expect(shard.store.overflow(10)).toEqual([]);
     expect(shard.stats()?.bytes).toBeGreaterThan(36 * mib);
   });

@@ -49,7 +49,7 @@ describe("a step", () => {
   it("has no effect when its program fails, or when it may only read", () => {
     const shard = shardWith();
     expect(shard.refusal(step("fail {k}a"))).toContain("the program gives up");
-    expect(shard.refusal(step("put v {k}a", { isRead: true }))).toContain("may only read");
+    expect(shard.refusal(step("put v {k}a", { isRead: true }))).toContain("read-only operation");
     expect(shard.refusal(step("put v elsewhere"))).toContain("in one slot");
     expect(shard.read("{k}a")).toBeUndefined();
     expect(shard.evaluate(step("read {k}a")).kind).toBe("answer");
@@ -105,7 +105,7 @@ describe("a step", () => {
     shard.send(setRequest("other", "v"));
     shard.send(step(`put ${"v".repeat(250)} ${keys.join(" ")}`));
     const refusal = shard.refusal(step(`put ${"v".repeat(400)} ${keys.join(" ")}`));
-    expect(refusal).toMatch(/OUT_OF_MEMORY.*the step writes 10 items/);
+    expect(refusal).toMatch(/OUT_OF_MEMORY.*the operation writes 10 items/);
     expect(shard.present(["other", ...keys])).toHaveLength(11);
   });
 
@@ -126,7 +126,9 @@ describe("a step", () => {
       result: undefined,
     };
     const next = sequence(shard.last + 1);
-    expect(() => shard.store.apply(next, group, shardTime(1000))).toThrow("6 items of one step");
+    expect(() => shard.store.apply(next, group, shardTime(1000))).toThrow(
+      "6 items for an atomic operation",
+    );
     expect(shard.present(keys)).toEqual([]);
     shard.log({ ...group, changes: keys.slice(0, 2).map(set) });
     expect(shard.present(keys)).toEqual(keys.slice(0, 2));

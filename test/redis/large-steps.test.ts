@@ -100,7 +100,7 @@ it("refuses a step whose collections together change more pages than a record ho
   for (const list of lists)
     for (let round = 0; round < 17; round++) await redis.rpush(list, ...some);
   const trims = redis.multi(lists.map((list) => ["ltrim", list, "0", "8599"]));
-  await expect(trims.exec()).rejects.toThrow(/at most 16384 pages/);
+  await expect(trims.exec()).rejects.toThrow(/at most 16384 collection pages/);
   expect(await redis.ltrim("{q}a", 0, 8599)).toBe("OK");
   expect(await redis.llen("{q}b")).toBe(17_000);
 });

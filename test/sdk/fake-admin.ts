@@ -54,7 +54,7 @@ export class FakeAdmin {
       })),
       rebalance: (request: cache.v1.RebalanceRequest) => {
         if (this.#cluster.settled)
-          throw new Refusal("CONFLICT", "the load is even: nothing to move");
+          throw new Refusal("CONFLICT", "the cluster is balanced: nothing to move");
         return this.#begin(request.requestId, { kind: "rebalance", to: "", node: "", ...request });
       },
       listOperations: dated(({ ids }: cache.v1.ListOperationsRequest) => ({

@@ -65,7 +65,7 @@ it("neither answers nor shows an insync set before the copies have it", () => {
   expect([get("strict"), answers]).toEqual([undefined, []]);
   driver.configure(shard(6, [self]), state, instant(20));
   driver.settleReplies();
-  expect(answers).toMatchObject([{ error: { message: "too few copies are in sync" } }]);
+  expect(answers).toMatchObject([{ error: { message: "not enough in-sync replicas" } }]);
   expect(set("b", "strict", true)).toBe(false);
 });
 

@@ -1,5 +1,5 @@
-// Limits how much of their budgets a node's shards may fill while its memory is short. After the
-// loss of a node, the others may have more copies than their budgets were planned for.
+// Scales down the budgets of a node's shards under memory pressure. After a node fails, the others
+// may hold more replicas than the budgets were planned for.
 
 /** The memory that one namespace of one shard uses here, and its share, in bytes. */
 export type Holding = {

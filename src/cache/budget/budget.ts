@@ -1,5 +1,5 @@
-// What a namespace's budget lacks for a write, or after it has shrunk, and the evictions that make
-// up for it. Choosing evicts nothing, since only records do.
+// Computes how far a write or a lowered limit puts a namespace over budget, and selects the items
+// to evict. They are removed only when the eviction records are applied.
 
 import type { ShardTime } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";

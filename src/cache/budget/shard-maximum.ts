@@ -1,5 +1,5 @@
-// The most bytes that one shard may have of a namespace, whatever the others leave (ADR 24). A
-// split or merge may give it more than is usual, and then the maximum is doubled until that fits.
+// The hard limit on a namespace's bytes in one shard, regardless of what other shards use (ADR 24).
+// If a split or merge leaves a shard above it, the limit is doubled until the shard fits.
 
 import { limits } from "../../model/limits.js";
 import type { ResolvedNamespace } from "../../model/shard-store.js";

@@ -1,5 +1,5 @@
-// The budget that the shards of a namespace have together, as far as this node leads them. A single
-// shard may use more than its share, so that large items fit and rarely used shards waste nothing.
+// Pools a namespace's budget across the primary shards of one node. A shard may exceed its own
+// share, so that large items fit and idle shards waste no memory.
 
 import type { NamespaceId } from "../../model/ids.js";
 import type { StoredConfig } from "../../model/namespace-config.js";

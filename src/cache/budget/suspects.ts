@@ -1,4 +1,4 @@
-// The namespaces of one shard that may exceed their budgets, so that a turn need not look at all.
+// Tracks which namespaces of a shard may be over budget, so that a turn need not check them all.
 
 import type { Namespace } from "../namespace.js";
 import type { NamespaceTable } from "../namespace-table.js";

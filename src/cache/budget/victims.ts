@@ -1,6 +1,6 @@
-// One choice of the items that leave a namespace. With a common budget they are the coldest of all
-// shards that the node leads; a shard that has no such budget, or has reached its own maximum,
-// gives its own. Items may change their places here, but none leaves. Hot path: bench:resp.
+// Selects eviction victims in a namespace. With a pooled budget they are the coldest items of all
+// the node's primaries; a shard without one, or at its own limit, evicts its own items. Selection
+// may reorder items but removes none. Hot path: bench:resp.
 
 import type { ShardTime } from "../../model/ids.js";
 import type { Eviction } from "../../model/shard-store.js";

@@ -1,7 +1,7 @@
-// Finds out what a namespace would miss at other sizes. A sample of its keys, chosen by their hash,
-// runs through miniature caches that are smaller by the same factor. Sources: Waldspurger et al.,
-// "Efficient MRC Construction with SHARDS" (FAST 2015) and "Cache Modeling and Optimization using
-// Miniature Simulations" (ATC 2017). Hot path: bench:curve.
+// Estimates a namespace's miss ratio curve. A hash-based sample of its keys runs through miniature
+// caches that are scaled down by the sampling rate. Sources: Waldspurger et al., "Efficient MRC
+// Construction with SHARDS" (FAST 2015) and "Cache Modeling and Optimization using Miniature
+// Simulations" (ATC 2017). Hot path: bench:curve.
 
 import type { ShardTime } from "../../model/ids.js";
 import { type CurveCounts, curveScales } from "../../model/miss-curve.js";

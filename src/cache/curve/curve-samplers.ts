@@ -1,5 +1,5 @@
-// The curve samplers of a node. Together they keep to a bound of memory and one of processor time,
-// however many namespaces and requests there are: their samples become smaller instead.
+// The miss ratio curve samplers of a node. They share a memory limit and a CPU limit, and lower
+// their sampling rates as namespaces and requests increase.
 
 import type { NamespaceId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";

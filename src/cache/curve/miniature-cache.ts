@@ -1,5 +1,5 @@
-// A namespace at another size, in miniature: its policy on a sample of its keys. Its items expire
-// and are invalidated on their own, since a larger cache would have loaded them at other times.
+// Simulates a namespace at another size by running its eviction policy on a sample of keys. It
+// tracks expiry and invalidation itself, since a larger cache would load items at other times.
 
 import type { ShardTime } from "../../model/ids.js";
 import type { EvictionPolicy } from "../../model/namespace-config.js";

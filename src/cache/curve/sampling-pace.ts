@@ -1,6 +1,6 @@
-// Keeps one curve sampler to its share of the node's time. When requests are too many, the sample
-// becomes smaller. When it is as small as it may be, the sampler pauses instead, and then simulates
-// a stretch of requests without gaps: single requests that are left out would distort the curve.
+// Limits the CPU time of one curve sampler by lowering its sampling rate. At the minimum rate it
+// alternates between pausing and simulating consecutive requests, because skipping individual
+// requests would distort the curve.
 
 import { limits } from "../../model/limits.js";
 

@@ -1,5 +1,6 @@
-// The default eviction order. In a small cache all rules vote, since their shadows know every key.
-// A larger one uses the rule that does best on a sample of the keys. Hot path: bench:hit-ratio.
+// The default, adaptive eviction policy. In a small cache the shadow caches track every key, and
+// all algorithms vote. A larger cache uses the algorithm that does best on a sample of keys.
+// Hot path: bench:hit-ratio.
 
 import { assert } from "../../base/assert.js";
 import type { PolicyOrder } from "./eviction-order.js";

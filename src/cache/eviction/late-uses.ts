@@ -1,6 +1,5 @@
-// Uses of items that a large order is told of together. Each use changes the item's neighbours and
-// counters, which are far apart in memory. Together, the processor reads them at the same time, and
-// not one after the other. Hot path: bench:engine.
+// Buffers item accesses and applies them to a large eviction order in batches. Each access touches
+// scattered memory, and batching lets the CPU overlap the cache misses. Hot path: bench:engine.
 
 import type { Handle, ItemAccess } from "./item-access.js";
 

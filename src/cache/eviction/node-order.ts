@@ -1,5 +1,4 @@
-// The eviction order of a namespace on a node: one for the items of all shards that it leads
-// (ADR 42).
+// A namespace's node-wide eviction order, shared by all primary shards on the node (ADR 42).
 
 import type { EvictionPolicy } from "../../model/namespace-config.js";
 import type { ItemAccess } from "./item-access.js";

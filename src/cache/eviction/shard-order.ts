@@ -1,6 +1,6 @@
-// Where the items of one namespace in one copy are ranked: in the node's order while the copy
-// leads, otherwise in an order of its own. A bit of each item says in which, so they change over
-// one by one. Hot path: bench:engine.
+// Ranks one namespace's items in one replica: in the node-wide eviction order on a primary, in a
+// private order otherwise. A bit per item records which, so items migrate incrementally after a
+// role change. Hot path: bench:engine.
 
 import { assert } from "../../base/assert.js";
 import type { EvictionPolicy } from "../../model/namespace-config.js";

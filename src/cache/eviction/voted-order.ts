@@ -1,5 +1,5 @@
-// The order of a small cache under the default policy. The shadows in the trials see every key
-// then, so every rule votes for the items that its shadow holds. Hot path: bench:hit-ratio.
+// The adaptive eviction policy for small caches. The shadow caches see every key, so each algorithm
+// votes to keep the items that its shadow holds. Hot path: bench:hit-ratio.
 
 import { assert } from "../../base/assert.js";
 import type { EvictionOrder } from "./eviction-order.js";

@@ -1,6 +1,6 @@
-// Expiration by TIME records (PROTOCOL §5). Everything that expires at or before a record's time is
-// dead at once. Its memory is freed in steps, and only after the record is acknowledged, since a
-// copy may have to undo the record.
+// Expiration by TIME records (PROTOCOL §5). Items due by a record's time become invisible at once.
+// Their memory is freed incrementally, and only after the record is acknowledged, since a replica
+// may have to roll it back.
 
 import type { Sequence, ShardTime } from "../../model/ids.js";
 

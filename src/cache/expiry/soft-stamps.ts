@@ -1,6 +1,5 @@
-// Soft invalidations by tag and namespace (PROTOCOL §C3). They make items stale, not dead. Stale
-// items may be served while a new value is loaded, until their grace after the last soft
-// invalidation ends.
+// Soft invalidation by tag and namespace (PROTOCOL §C3), which marks items stale. They may be
+// served during revalidation, until the grace period after the last soft invalidation ends.
 
 import {
   counter,

@@ -1,5 +1,5 @@
-// Decides whether an item that no read hits is still useful: as a stale value within its grace, or
-// as the knowledge that the origin has none. Also decides when to load a new value early.
+// Decides whether an item that is not fresh can still be served, as a stale value within its grace
+// period or as a negative cache entry, and when to refresh a value early.
 
 import { mix32 } from "../../base/hash.js";
 import type { ShardTime } from "../../model/ids.js";

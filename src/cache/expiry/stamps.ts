@@ -1,5 +1,5 @@
-// Invalidation by stamps: which items are dead, and which values come too late to be stored
-// (PROTOCOL §C3). There are no sets of keys and no clocks. Only sequences are compared.
+// Decides which items are invalidated and which loads began too early to be stored (PROTOCOL §C3).
+// It only compares sequence numbers (stamps), and needs neither key sets nor clocks.
 
 import type { Sequence, ShardTime } from "../../model/ids.js";
 import type { Handle } from "../eviction/item-access.js";

@@ -1,5 +1,5 @@
-// Frees items that invalidations and time have killed. Each copy does so on its own, without
-// records, but only up to the acknowledged sequence, since later records may have to be undone.
+// Frees invalidated and expired items. Each replica sweeps independently, without records, but only
+// up to the acknowledged sequence, since later records may be rolled back.
 
 import type { Sequence } from "../../model/ids.js";
 import { walkEnd } from "../../model/shard-store.js";

@@ -1,4 +1,4 @@
-// Small numbers for the epochs in the versions of a node's items, of which few are in use at once.
+// Maps the few epochs in use on a node to small codes, which shorten the version in item headers.
 // Hot path: bench:engine.
 
 import type { Epoch } from "../../model/ids.js";

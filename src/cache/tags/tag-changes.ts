@@ -1,5 +1,5 @@
-// The changes of tags' stamps that a rewind may have to undo, oldest first. They are not objects on
-// the heap: each lives until every copy has it, long enough to move to the old generation.
+// The undo log of tag stamps for rewinds, oldest first. Entries are not heap objects, because they
+// live until every replica acknowledges them and would be promoted to the old generation.
 
 import type { Sequence } from "../../model/ids.js";
 

@@ -1,9 +1,8 @@
-// The last invalidation of each tag in one shard, as long as it may be needed
-// (docs/internals/adr/0020). Hot path: bench:tags. It answers three questions: whether an item was
-// killed, by which record, and whether a load began too long ago. For the first two, a stamp is no
-// longer needed once this copy has freed all items that it killed. For the third, each namespace
-// remembers the last forgotten stamp. So copies may forget at different times, and still have the
-// same live items.
+// The sequence of each tag's last invalidation in one shard (ADR 20). Hot path: bench:tags.
+// It determines whether an item is invalidated, by which record, and whether a load is too old to
+// store. A stamp can be discarded once this replica has freed the items that it invalidated; each
+// namespace retains the highest discarded stamp to reject older loads. Replicas may therefore
+// discard stamps at different times and still have the same live items.
 
 import { assert } from "../../base/assert.js";
 import { utf8 } from "../../base/bytes.js";

@@ -1,5 +1,4 @@
-// Decides a write whose origin gets it later (PROTOCOL §14). Like all decisions here, it changes
-// nothing. The record marks the item as dirty.
+// Evaluates a write-behind write (PROTOCOL §14) into a record that marks the item dirty.
 
 import { emptyBytes, utf8 } from "../../base/bytes.js";
 import { type DirtyRecord, type MutationOutcome, rareFields } from "../../model/data-record.js";
@@ -99,8 +98,9 @@ function tooMuchWaits(
   // ⚑ dirty-is-bounded
   const isTooMuch = items > 1 && bytes > namespace.share.bytes * dirtyPart;
   if (items <= limits.dirtyItemsMax && !isTooMuch) return undefined;
-  const text = `${waiting.items} items of ${namespace.settings.name} wait here for their origin`;
-  return refuse("ORIGIN_BUSY", `${text}, and there is no room for more`);
+  const text =
+    `this shard has ${waiting.items} unflushed items of namespace ` + `${namespace.settings.name}`;
+  return refuse("ORIGIN_BUSY", `write-behind backlog is full: ${text}; check the origin worker`);
 }
 
 /** How long a deleted item answers that there is none, at most. It is clean long before. */

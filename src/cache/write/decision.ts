@@ -1,5 +1,5 @@
-// One write while it is decided: what every kind of write looks up, and the answers that all of
-// them give in the same way. A decision changes nothing; only its records do.
+// The context for evaluating one write: lookups and responses that all kinds of write share.
+// Evaluation has no side effects; only applying its records changes the shard.
 
 import { unreachable } from "../../base/assert.js";
 import { hash32 } from "../../base/hash.js";
@@ -32,7 +32,8 @@ export type Writer = {
 export const done: MutationOutcome = { status: "STORED", value: 0, expiresAt: 0 as ShardTime };
 
 /** Only another write for the same origin may replace a dirty item. */
-export const stillDirty = "the origin does not have the item's last change yet";
+export const stillDirty =
+  "the item has a write-behind change that is not yet flushed to the origin";
 
 export class Decision {
   readonly state: ShardState;

@@ -1,5 +1,6 @@
-// The road of every write: a repetition is answered, the namespace is found, and the write's kind
-// decides against the present state, without changing it. Its records are physical and idempotent.
+// The entry point for every write: deduplicates retries, resolves the namespace, and evaluates the
+// write against the current state without changing it. The resulting records are physical and
+// idempotent.
 
 import { unreachable } from "../../base/assert.js";
 import type { RequestIdentity } from "../../model/data-request.js";
@@ -88,11 +89,11 @@ function answerRetry(
   if (earlier.kind === "new") return undefined;
   if (earlier.kind === "expired") {
     const text = `request_seq ${identity.requestSeq} of client ${identity.clientId}`;
-    return refuse("REQUEST_EXPIRED", `${text} is older than the remembered outcomes`);
+    return refuse("REQUEST_EXPIRED", `${text} is too old to be deduplicated`);
   }
   const { outcome, version, insync, result } = earlier.row;
   if (kind === "step" && result === undefined) {
-    const text = "the step has taken effect, but its result was too long to be remembered";
+    const text = "command applied; reply too large to replay on retry";
     return refuse("INDETERMINATE", text);
   }
   const concern = writeConcern ?? state.named(namespace)?.config.writeConcern ?? "insync";

@@ -1,4 +1,4 @@
-// Decides the end of a load: it stores the value, or a note that the origin has none.
+// Evaluates the result of a load, storing either the value or a negative cache entry.
 
 import { emptyBytes } from "../../base/bytes.js";
 import { isRetryable } from "../../model/cache-error.js";

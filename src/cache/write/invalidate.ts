@@ -1,4 +1,4 @@
-// Decides the writes that take values away: of a key, of tags, or of a whole namespace.
+// Evaluates deletes and invalidations of a key, of tags, or of a whole namespace.
 
 import type { DataRecord } from "../../model/data-record.js";
 import type { DeleteRequest, InvalidateShardRequest } from "../../model/data-request.js";

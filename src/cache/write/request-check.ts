@@ -1,4 +1,4 @@
-// The engine's checks of requests, using the common checks of model/argument-check.
+// Validates write requests in the engine, using the shared checks of model/argument-check.
 
 import { fromUtf8 } from "../../base/bytes.js";
 import {

@@ -1,4 +1,4 @@
-// Makes room for what a write stores: in its namespace's budget, and in the node's memory.
+// Checks that a write fits its namespace's budget and the node's memory, and plans evictions.
 
 import { needsVersion, spokenVersions } from "../../model/cluster-version.js";
 import { type EvictRecord, hasKeptFields, rareFields } from "../../model/data-record.js";
@@ -66,14 +66,15 @@ export function roomFor(
       : undefined;
   if (tooMuch !== undefined) return tooMuch;
   const victims = evictionsFor(state, namespace, demand);
-  if (victims === "later") return wait(state, namespace, growth, "many items must leave for it");
+  if (victims === "later") return wait(state, namespace, growth, "the write needs many evictions");
   if (victims === "never") {
     const { name } = namespace.settings;
     if (!namespace.evicts) {
-      return refuse("OUT_OF_MEMORY", `namespace ${name} is full here and has eviction none`);
+      return refuse("OUT_OF_MEMORY", `namespace ${name} is full and has eviction=none`);
     }
-    if (othersMayLeave(namespace)) return wait(state, namespace, growth, "other items must leave");
-    return refuse("ORIGIN_BUSY", `all items of ${name} here are dirty`);
+    if (othersMayLeave(namespace))
+      return wait(state, namespace, growth, "the namespace is over budget");
+    return refuse("ORIGIN_BUSY", `namespace ${name} is full of unflushed write-behind items`);
   }
   const evictions: EvictRecord[] = [];
   const elsewhere: Eviction[] = [];
@@ -84,7 +85,7 @@ export function roomFor(
   // Logs nothing that this node could not apply. Copies that cannot follow are left behind.
   const version = (last + evictions.length + 1) as Sequence;
   if (!state.memory.keepRoomForAll(pages.length === 0 ? items : [...items, ...pages], version)) {
-    const text = "the memory of this node is exhausted";
+    const text = "the node is out of memory; add memory or nodes, or lower max_bytes";
     if (!namespace.evicts) return refuse("OUT_OF_MEMORY", text);
     const { budget } = namespace;
     // Many writes may wait, and each needs memory.
@@ -117,7 +118,7 @@ function tooLarge(namespace: Namespace, bytes: number, isPaged: boolean): Refusa
   }
   const { maxItems } = namespace.config;
   if (maxItems === 0 || namespace.budget.itemsMax >= 1) return undefined;
-  return refuse("ITEM_TOO_LARGE", `max_items of ${maxItems} leaves this shard's slots no item`);
+  return refuse("ITEM_TOO_LARGE", `max_items=${maxItems} allows no items in this shard; raise it`);
 }
 
 /** A step is one record, so all that it writes must fit at the same time. */
@@ -129,8 +130,8 @@ function exceedsBudget(namespace: Namespace, stored: Amount, growth: Amount): Re
   const lacksItems = isLimited && growth.items > 0 && stored.items > budget.itemsMax;
   if (!lacksBytes && !lacksItems) return undefined;
   const most = isLimited ? `${budget.itemsMax} items and ${bytesMax} bytes` : `${bytesMax} bytes`;
-  const text = `the step writes ${stored.items} items and ${stored.bytes} bytes in all`;
-  return refuse("OUT_OF_MEMORY", `${text}; the namespace may have ${most} here`);
+  const text = `the operation writes ${stored.items} items totalling ${stored.bytes} bytes`;
+  return refuse("OUT_OF_MEMORY", `${text}; the namespace's limit in this shard is ${most}`);
 }
 
 /** Whether items of other shards can make room. */
@@ -155,6 +156,6 @@ function wait(state: ShardState, namespace: Namespace, growth: Amount, why: stri
     namespace.ownWanted = Math.max(namespace.ownWanted, Math.min(growth.bytes, bytesMax));
   }
   state.suspects.add(namespace);
-  const refusal = refuse("OVERLOADED", `${why}: room is being made, try again`);
+  const refusal = refuse("OVERLOADED", `${why}: eviction is in progress, try again`);
   return { ...refusal, isEarly: true };
 }

@@ -1,4 +1,4 @@
-// Decides the writes that give one item a value or a lifetime: set, increment and touch.
+// Evaluates the writes that change one item's value or TTL: set, increment and touch.
 
 import { utf8 } from "../../base/bytes.js";
 import {

@@ -1,4 +1,4 @@
-// The pages of one item as a step sees them, with the changes that it has made (PROTOCOL §18).
+// An atomic operation's view of one item's pages, including its pending changes (PROTOCOL §18).
 
 import { CacheError } from "../../model/cache-error.js";
 import type { PageChange, PageEdit, PagesOf } from "../../model/data-record.js";
@@ -24,7 +24,7 @@ type Draft = {
 const editHeadBytes = 8;
 
 export function tooManyPages(): CacheError {
-  const text = `a step changes at most ${limits.stepPagesMax} pages of collections`;
+  const text = `an atomic operation can change at most ${limits.stepPagesMax} collection pages`;
   return new CacheError("ITEM_TOO_LARGE", `${text}: change fewer elements at once`);
 }
 

@@ -1,5 +1,5 @@
-// Decides a whole step against the present state, without changing it (PROTOCOL §16). A program
-// reads and writes through a view. The resulting changes become one record.
+// Evaluates an atomic operation (a step) without changing the shard (PROTOCOL §16). Its program
+// reads and writes through a view, and the buffered changes become one record.
 
 import { byteText, emptyBytes, utf8Length } from "../../base/bytes.js";
 import { demand } from "../../model/argument-check.js";
@@ -55,9 +55,12 @@ export function decideStep(
 ): Evaluation {
   const { clusterVersion } = decision.state.rules;
   if (clusterVersion < since) {
-    return refusalOf(needsVersion("a step", { needed: since, present: clusterVersion }));
+    return refusalOf(
+      needsVersion("an atomic operation", { needed: since, present: clusterVersion }),
+    );
   }
-  if (program === undefined) return refuse("UNIMPLEMENTED", "this node has no program for steps");
+  if (program === undefined)
+    return refuse("UNIMPLEMENTED", "this node has no engine for atomic operations");
   const view = new StepView(decision, request);
   let result: Uint8Array;
   let changes: GroupChange[];
@@ -307,7 +310,7 @@ class StepView implements StepItems {
       if (change.kind === "set") for (const tag of change.tags) bytes += utf8Length(tag);
     }
     if (bytes <= limits.taggedStepBytesMax) return;
-    const text = `a step writes at most ${limits.taggedStepBytesMax} bytes, including tags`;
+    const text = `an atomic operation writes at most ${limits.taggedStepBytesMax} bytes with tags`;
     throw new CacheError("ITEM_TOO_LARGE", text);
   }
 
@@ -315,7 +318,10 @@ class StepView implements StepItems {
   #count(bytes: number): void {
     this.#bytes += bytes;
     if (this.#bytes <= limits.stepBytesMax) return;
-    throw new CacheError("ITEM_TOO_LARGE", `a step writes at most ${limits.stepBytesMax} bytes`);
+    throw new CacheError(
+      "ITEM_TOO_LARGE",
+      `an atomic operation writes at most ${limits.stepBytesMax} bytes`,
+    );
   }
 
   #pagesOf(pages: PagesOf): DraftPages {
@@ -327,14 +333,18 @@ class StepView implements StepItems {
   }
 
   #draftForWrite(key: Uint8Array): Draft {
-    if (this.#request.isRead) throw new CacheError("INVALID_ARGUMENT", "this step may only read");
+    if (this.#request.isRead)
+      throw new CacheError("INVALID_ARGUMENT", "cannot write in a read-only operation");
     const draft = this.#draftOf(key);
     if (this.#decision.state.dirty.has(this.#decision.namespace.id, key)) {
       throw new CacheError("ORIGIN_BUSY", stillDirty);
     }
     if (draft.change === undefined) this.#count(key.length);
     if (this.#drafts.size <= this.#keysMax) return draft;
-    throw new CacheError("ITEM_TOO_LARGE", `a step uses at most ${this.#keysMax} keys`);
+    throw new CacheError(
+      "ITEM_TOO_LARGE",
+      `an atomic operation uses at most ${this.#keysMax} keys`,
+    );
   }
 
   #draftOf(key: Uint8Array): Draft {
@@ -343,7 +353,10 @@ class StepView implements StepItems {
     if (existing !== undefined) return existing;
     demand(checkKey(key));
     if (slotOf(key) !== this.#slot) {
-      throw new CacheError("INVALID_ARGUMENT", "all keys of a step must be in one slot");
+      throw new CacheError(
+        "INVALID_ARGUMENT",
+        "all keys of an atomic operation must be in one slot",
+      );
     }
     const draft = this.#read(key);
     this.#drafts.set(id, draft);

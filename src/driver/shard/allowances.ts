@@ -1,6 +1,6 @@
-// How much of their budgets shards may fill, given the memory of this process and its peers. Each
-// process sends its value with every replication frame. A primary uses the lowest value of all
-// copies, since only its records evict.
+// Tracks the fraction of their budgets that shards may use under memory pressure. Every replication
+// frame carries the sender's fraction. Only primaries evict, so each uses the lowest fraction among
+// its replicas.
 
 import type { NodeId } from "../../model/ids.js";
 import type { Member } from "../../model/shard-map.js";

@@ -1,4 +1,4 @@
-// The records that a primary must log so that its shard has the namespaces of the control state.
+// Computes the records that bring a shard's namespaces up to date with the control state.
 
 import { SortedMap } from "../../base/sorted-map.js";
 import type { ControlState, NamespaceRecord } from "../../control/state/control-state.js";

@@ -1,5 +1,5 @@
-// The copies that a shard's writes need: enough of them in sync, and with `survive=region` in two
-// regions. Both are checked before a write is applied and again before it is acknowledged.
+// The replication requirements of a write: enough in-sync replicas and, with `survive=region`, two
+// regions. Both are checked before the write is applied and again before it is acknowledged.
 
 import { CacheError } from "../../model/cache-error.js";
 import type { Settings } from "../../model/settings.js";
@@ -54,14 +54,14 @@ export class CopyDemands {
     // ⚑ two-regions-before
     if (insync && !this.survivesRegion()) {
       const message =
-        "all in-sync copies are in one region, and survive is region; " +
-        "after region_patience, writes go on without the others";
+        "survive=region needs in-sync replicas in two regions, but all are in one; writes " +
+        "resume after region_patience";
       return new CacheError("NOT_ENOUGH_REPLICAS", message);
     }
     const inSync = minInSync > 1 ? this.#options.replica.inSyncCount() : minInSync;
     // ⚑ min-in-sync-before
     if (minInSync > inSync) {
-      const message = `${inSync} copies are in sync, the write needs ${minInSync}`;
+      const message = `not enough in-sync replicas: ${inSync} available, ${minInSync} required`;
       return new CacheError("NOT_ENOUGH_REPLICAS", message);
     }
     return undefined;

@@ -1,5 +1,5 @@
-// Keeps the budgets that a node's shards have together (ADR 24): evicts a surplus in steps, lets
-// writes that wait for room try again, and ends overdrafts.
+// Enforces a node's pooled budgets (ADR 24): evicts any excess incrementally, retries writes that
+// wait for memory, and ends overdrafts.
 
 import { after, type Instant } from "../../base/time.js";
 import type { ShardId } from "../../model/ids.js";

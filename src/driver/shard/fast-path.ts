@@ -1,5 +1,5 @@
-// A shard as plain gets and sets see it: one number says whether it serves them, and at which
-// epoch. The node's lease is checked by the caller, after its batch. Hot path: bench:resp.
+// A shard's fast path for plain gets and sets. One number encodes whether the shard serves and at
+// which epoch. The caller checks the node's lease after its batch. Hot path: bench:resp.
 
 import type { Instant } from "../../base/time.js";
 import type { Listable } from "../../base/work-list.js";

@@ -1,5 +1,5 @@
-// Remembers which nodes have lately led which slots. It goes by slots, since shards are split and
-// merged, and by the map, since a node may come to lead a shard of which it never had a copy.
+// Tracks the recent primaries of each slot. It uses slots because shards split and merge, and reads
+// the shard map because a node can become primary of a shard that it never replicated.
 
 import type { Instant } from "../../base/time.js";
 import type { NodeId, Slot } from "../../model/ids.js";

@@ -1,5 +1,5 @@
-// Hands the messages of another process's frames to the copies here, and finds out what the answer
-// to each frame may say (PROTOCOL §5). Hot path: bench:sdk.
+// Dispatches the messages of a peer's replication frames to local replicas, and determines which
+// appends each frame's acknowledgement covers (PROTOCOL §5). Hot path: bench:sdk.
 
 import type { Instant } from "../../base/time.js";
 import type { Incarnation, NodeId, ShardId } from "../../model/ids.js";

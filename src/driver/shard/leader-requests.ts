@@ -1,5 +1,5 @@
-// The leader's requests to shards that this process leads: to hand one over, or to do without a
-// copy. A request may arrive before the log entry that it refers to, and then waits here for it.
+// Handles the Raft leader's requests to local primaries: hand over a shard, or remove a replica
+// from the in-sync set. A request that arrives before its log entry is queued here.
 
 import type { Instant } from "../../base/time.js";
 import type { DropRequest, ReleaseRequest } from "../../control/lease/message.js";

@@ -1,5 +1,5 @@
-// Returns the permit of a load whose shard has changed hands meanwhile (PROTOCOL §C5): the caller
-// reports the end to the new primary, but the permit is at the node that gave the lease.
+// Releases an origin permit when the primary changed during the load (PROTOCOL §C5). The caller
+// reports to the new primary, but the node that granted the load lease holds the permit.
 
 import { emptyBytes } from "../../base/bytes.js";
 import { counter, message, struct, text, type ValueOf, word } from "../../base/shape.js";

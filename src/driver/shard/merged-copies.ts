@@ -1,5 +1,5 @@
-// What becomes of a process's copies when shards were merged (PROTOCOL §7): those that stand where
-// their primaries released them become the copies of the new shards. All others are of no use.
+// Applies a shard merge to local replicas (PROTOCOL §7). Those at their primary's release sequence
+// become replicas of the new shards; the others are dropped.
 
 import { assert } from "../../base/assert.js";
 import type { Instant } from "../../base/time.js";
@@ -43,7 +43,7 @@ export function joiningsOf(
       const [copy] = copies.filter((one) => isReleased(one, part));
       assert(
         copy !== undefined || copies.length === 0 || !hasMember(shard.inSync, self),
-        () => `I10: an in-sync copy of shard ${shard.id} lacks records from before its merge`,
+        () => `I10: an in-sync replica of shard ${shard.id} lacks records from before its merge`,
       );
       return copy === undefined ? [] : [{ ...part, copy }];
     });

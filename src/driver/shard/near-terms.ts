@@ -1,5 +1,5 @@
-// A primary's duties to near caches: the terms on which they may keep a value, and how long near
-// caches of its predecessor may still use theirs.
+// Computes for how long near caches may use a primary's values, and until when they may still use
+// those of the previous primary.
 
 import { after, type Instant } from "../../base/time.js";
 import type { GetRequest, NearTerms } from "../../model/data-request.js";

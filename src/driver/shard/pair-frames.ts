@@ -1,5 +1,5 @@
-// Gathers the messages of all shards for each other process, so that a turn's records leave as one
-// frame a pair of nodes, and one answer returns for them. Hot path: bench:sdk.
+// Batches the replication messages of all shards by peer, so that each turn sends one frame per
+// peer and gets one acknowledgement. Hot path: bench:sdk.
 
 import type { ClusterVersion } from "../../model/cluster-version.js";
 import type { NodeId } from "../../model/ids.js";

@@ -1,5 +1,5 @@
-// Frees dead items in all copies of a process, in steps so short that no request waits long. Every
-// tick checks some copies. If there is much to free, steps follow each other.
+// Frees expired and invalidated items in short time slices, to keep request latency low. Each tick
+// checks a few replicas; under a backlog, slices run back to back.
 
 import { after, type Duration, type Instant } from "../../base/time.js";
 import type { ShardId } from "../../model/ids.js";

@@ -1,4 +1,4 @@
-// The errors of a shard's copy that cannot answer.
+// The errors that a replica returns when it cannot complete a request.
 
 import { CacheError } from "../../model/cache-error.js";
 
@@ -6,17 +6,17 @@ import { CacheError } from "../../model/cache-error.js";
 export type HeldFailure = "deadline" | "demoted";
 
 const reasons = {
-  deadline: "the copies did not acknowledge the write before its deadline",
-  demoted: "the shard changed hands before the write was acknowledged",
+  deadline: "timed out waiting for replicas to acknowledge the write",
+  demoted: "the primary changed before the write was acknowledged",
 } as const satisfies Record<HeldFailure, string>;
 
 export function overloaded(): CacheError {
-  return new CacheError("OVERLOADED", "too many replies of this shard wait");
+  return new CacheError("OVERLOADED", "too many pending replies on this shard; retry later");
 }
 
 /** A write that waited for room was not carried out. */
 export function movedMeanwhile(): CacheError {
-  return new CacheError("STALE_EPOCH", "the shard changed hands while the write waited for room");
+  return new CacheError("STALE_EPOCH", "the primary changed while the write awaited eviction");
 }
 
 export function indeterminate(message: string): CacheError {
@@ -29,21 +29,24 @@ export function unconfirmed(why: HeldFailure): CacheError {
 }
 
 export function lapsed(): CacheError {
-  return indeterminate("the lease ended before the write could be answered");
+  return indeterminate("the primary's lease expired before the write was acknowledged");
 }
 
 export function lapsedRead(): CacheError {
-  return new CacheError("NO_PRIMARY", "the lease ended before the read could be answered");
+  return new CacheError("NO_PRIMARY", "the primary's lease expired during the read");
 }
 
 export function staleRead(why: HeldFailure): CacheError {
   return why === "deadline"
-    ? new CacheError("DEADLINE_EXCEEDED", "the copies did not confirm the read's records in time")
+    ? new CacheError(
+        "DEADLINE_EXCEEDED",
+        "timed out waiting for replicas to acknowledge the data that was read",
+      )
     : changedHands();
 }
 
 export function changedHands(): CacheError {
-  return new CacheError("STALE_EPOCH", "the shard changed hands during the read");
+  return new CacheError("STALE_EPOCH", "the primary changed during the read");
 }
 
 export function unknownNamespace(name: string): CacheError {

@@ -1,5 +1,5 @@
-// The answers of one shard. An answer leaves when enough copies have what it reveals, and only
-// while the lease is valid.
+// Sends one shard's responses. A response is sent once the data that it reveals is sufficiently
+// replicated, and only while the lease is valid.
 
 import type { Instant } from "../../base/time.js";
 import type { DataReply } from "../../model/data-request.js";
@@ -114,12 +114,12 @@ export class ShardAnswers {
       const { need, promise, waiter, ticket } = this.#held.take();
       // ⚑ min-in-sync-at-ack
       if (promise !== undefined && promise.minInSync > replica.inSyncCount()) {
-        waiter.fail(indeterminate("too few copies are in sync"), ticket);
+        waiter.fail(indeterminate("not enough in-sync replicas"), ticket);
         continue;
       }
       // ⚑ two-regions-at-ack
       if (promise?.insync && !demands.survivesRegion()) {
-        waiter.fail(indeterminate("one region has all in-sync copies"), ticket);
+        waiter.fail(indeterminate("all in-sync replicas are in one region"), ticket);
       } else waiter.release(need, ticket);
     }
   }

@@ -1,4 +1,4 @@
-// A request on its way through a shard's copy, and its result.
+// The types of a request to a shard replica and of its result.
 
 import type { Instant } from "../../base/time.js";
 import type { CacheError } from "../../model/cache-error.js";

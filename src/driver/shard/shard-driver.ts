@@ -1,5 +1,5 @@
-// One shard's copy on this node: its store and its replication. Reads and writes run here
-// synchronously: evaluate, append, and answer when the fence allows it (shard-answers.ts).
+// Drives one shard replica: its store and its replication. Requests run synchronously: evaluate,
+// append, then respond once replication and the lease allow it (shard-answers.ts).
 
 import { assert } from "../../base/assert.js";
 import { type Instant, longAgo } from "../../base/time.js";
@@ -483,7 +483,8 @@ export class ShardDriver {
 
   #slots(): Shard["slots"] {
     const record = this.#record;
-    if (record === undefined) throw new Error("unreachable: a configured copy has a record");
+    if (record === undefined)
+      throw new Error("unreachable: a configured replica has a shard record");
     return record.slots;
   }
 
@@ -624,7 +625,7 @@ export class ShardDriver {
   #evict(evictions: readonly Eviction[], now: Instant): void {
     for (const record of evictions) {
       const holder = this.#options.copyOf(record.shard);
-      assert(holder !== undefined, "an item that is evicted has a copy");
+      assert(holder !== undefined, "an evicted item belongs to a local replica");
       holder.#append([record], now);
     }
   }

@@ -1,5 +1,5 @@
-// Logs the same event of many shards as one line. Events are collected for a moment, so that the
-// end of a node with a thousand copies does not write a thousand lines.
+// Coalesces the same event from many shards into one log line, so that the failure of a node with a
+// thousand replicas does not log a thousand lines.
 
 import { after, type Instant } from "../../base/time.js";
 import { idRanges } from "../../model/id-ranges.js";

@@ -1,5 +1,5 @@
-// Connects the dirty items of one shard to their origins: logs batches, hands over those that all
-// in-sync copies know, and logs what the origins have (PROTOCOL §14).
+// Drives write-behind for one shard: logs batches of dirty items, submits each once all in-sync
+// replicas have it, and logs which items were flushed (PROTOCOL §14).
 
 import type { Instant } from "../../base/time.js";
 import { type FlushEnd, FlushQueue } from "../../control/origin/flush-queue.js";

@@ -1,7 +1,6 @@
-// The loads of one shard at its primary (PROTOCOL §C4): which caller gets a lease, and which ones
-// wait for another's load. Waiting callers hold no state. When the key is written or its lease
-// ends, their request runs again like a new one. So a fill is visible to them exactly when it is to
-// all readers.
+// Stampede protection on a shard's primary (PROTOCOL §C4): grants one caller the load lease and
+// queues the others. When the key is written or the lease ends, queued requests run again from the
+// start, so they see the loaded value exactly when other readers do.
 
 import { bytesEqual } from "../../base/bytes.js";
 import { after, earlier, type Instant, later, longAgo } from "../../base/time.js";

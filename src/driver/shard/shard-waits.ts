@@ -1,7 +1,6 @@
-// Steps of one shard that found nothing to do, at its primary (PROTOCOL §16). Whoever waits holds
-// no state: when a key changes, the step runs again like a new one, and those who came first do so
-// first. The nodes of callers ask again when the shard changes hands, and say how long they have
-// waited, so that they keep their places.
+// Queues blocking operations, such as BLPOP, on a shard's primary (PROTOCOL §16). When a key
+// changes, they run again from the start in arrival order. After a primary change the callers'
+// nodes resend them with the time already waited, which preserves that order.
 
 import { after, type Instant, longAgo } from "../../base/time.js";
 import { type DataRecord, recordsIn } from "../../model/data-record.js";

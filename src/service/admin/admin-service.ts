@@ -1,5 +1,5 @@
-// The operators' service: cluster status, linearizable reads of the control state, and changes that
-// return once they are committed and applied here.
+// The admin service: cluster status, linearizable reads of the control state, and changes, which
+// return once committed and applied locally.
 
 import { after, type Instant } from "../../base/time.js";
 import { applyCommand } from "../../control/commands/apply.js";
@@ -382,9 +382,9 @@ export class AdminService {
     this.#waiters.wait(ended, deadline, (inTime) => {
       const last = phase();
       if (inTime && (last === "done" || last === undefined)) respond(changed);
-      else if (inTime) respond(refusedChange("CONFLICT", `the hand-over was ${last}`));
+      else if (inTime) respond(refusedChange("CONFLICT", `the handover was ${last}`));
       else {
-        const message = "the hand-over has not ended before the deadline";
+        const message = "timed out waiting for the handover; see `cachectl status`";
         respond({ ok: false, error: new CacheError("INDETERMINATE", message) });
       }
     });
@@ -435,11 +435,11 @@ function explained(
   const sizes = /(need|have) (\d+)(?: bytes)?/g;
   if (!isBudget) return message.replace(sizes, (_, verb, bytes) => `${verb} ${mibText(+bytes)}`);
   const { name, config } = command;
-  const copies = `each item has ${state.settings.copies} copies`;
+  const copies = `the replication factor is ${state.settings.copies}`;
   const room = roomFor(name, state);
-  const most = room === 0 ? "nothing is left" : `at most max_bytes=${mibText(room)} fits`;
+  const most = room === 0 ? "no memory is left" : `at most max_bytes=${mibText(room)} fits`;
   const asked = `max_bytes=${mibText(config.maxBytes)} of ${name}`;
-  const why = "does not fit into the memory of the nodes beside the other namespaces";
+  const why = "does not fit into the memory that the other namespaces leave";
   return `${asked} ${why}: ${most}, since ${copies}`;
 }
 

@@ -1,4 +1,4 @@
-// Sends one question to several nodes at once and handles each answer as it arrives.
+// Sends one request to several nodes in parallel and handles each response as it arrives.
 
 import type { Instant } from "../../base/time.js";
 import type { CallMethod, PeerCalls } from "../../driver/peer-calls.js";

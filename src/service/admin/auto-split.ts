@@ -1,5 +1,5 @@
-// Splits hot or large shards automatically, and merges them again. Every few seconds, the leading
-// node asks all primaries for their load, and does at most one thing that a policy chooses.
+// Splits hot or large shards automatically, and merges them again. Every few seconds the Raft
+// leader collects the load of all primaries and starts at most one operation.
 
 import { after, type Instant, longAgo } from "../../base/time.js";
 import type { ControlState } from "../../control/state/control-state.js";
@@ -101,7 +101,7 @@ export class AutoSplit {
     if (choice === undefined) return;
     const { node, resharding } = this.#options;
     resharding.mergeShards(choice, this.#terms(), ({ ok }) => {
-      node.options.ports.logger.info("merge shards automatically", { ...choice, begun: ok });
+      node.options.ports.logger.info("merging shards automatically", { ...choice, begun: ok });
     });
   }
 

@@ -1,5 +1,5 @@
-// Changes of users end only when every node that answers has applied them. So a revoked token is
-// refused wherever its holder tries next.
+// Makes a change to users wait until every reachable node has applied it, so that a revoked token
+// is rejected on whichever node it is tried next.
 
 import { counter, message, struct } from "../../base/shape.js";
 import { after, earlier } from "../../base/time.js";

@@ -1,4 +1,4 @@
-// The operators' service for the whole cluster: settings, version, backup.
+// Cluster-wide administration: settings, cluster version and backup.
 
 import { obstacleText, type UpgradeObstacle } from "../../control/leader/upgrade.js";
 import { nextSwap, spreadProblem } from "../../control/leader/vote-spread.js";
@@ -76,8 +76,8 @@ export class ClusterAdmin {
     const decisive = this.#decisiveRegion(change);
     if (decisive !== undefined) {
       const text =
-        `survive=region needs voters in three regions: without ${decisive} too few are left. ` +
-        "Add a voter elsewhere; it may be a witness, which holds no items";
+        `survive=region needs voters in three regions: losing ${decisive} would lose the ` +
+        "quorum. Add a voter in another region; it may be a witness, which stores no items";
       respond(refusedChange("CONFLICT", text));
       return;
     }
@@ -91,7 +91,10 @@ export class ClusterAdmin {
     }
     this.#votes.moved(home, options.deadline, (missing) => {
       if (missing === "") commit();
-      else respond(refusedChange("CONFLICT", `${home} is not home yet: ${missing}; try again`));
+      else
+        respond(
+          refusedChange("CONFLICT", `${home} is not the home region yet: ${missing}; try again`),
+        );
     });
   }
 
@@ -114,9 +117,10 @@ export class ClusterAdmin {
     const wanted = { nodes, settings: { ...settings, home } };
     if (isAutomatic && nextSwap(wanted, voters, others) !== undefined) return undefined;
     const cure = isAutomatic
-      ? "start nodes or witnesses where votes are missing, or take two away by `raft remove`"
-      : "move votes by `cachectl raft promote` and `raft remove`, or set auto_voters=on";
-    return `${problem}, so a cut link could stop ${home}: ${cure}`;
+      ? "start nodes or witnesses in regions that lack voters, or remove two voters " +
+        "with `cachectl raft remove`"
+      : "move voters with `cachectl raft promote` and `raft remove`, or set auto_voters=on";
+    return `${problem}, so one failed link could make ${home} unavailable: ${cure}`;
   }
 
   /** The region that must not be lost although the changed settings promise to survive it. */
@@ -139,14 +143,14 @@ export class ClusterAdmin {
     }
     const next = upgrade.next();
     if (next === undefined) {
-      const newest = `version ${state.clusterVersion} is the newest that ${self} speaks`;
+      const newest = `version ${state.clusterVersion} is the newest that ${self} supports`;
       respond(refusedChange("CONFLICT", newest));
       return;
     }
     const hindering = next.obstacles.filter(isHindering);
     if (hindering.length > 0) {
       const text = hindering.map(obstacleText).join(", ");
-      respond(refusedChange("CONFLICT", `version ${next.version} has to wait: ${text}`));
+      respond(refusedChange("CONFLICT", `cannot upgrade to version ${next.version} yet: ${text}`));
       return;
     }
     this.#admin.change({ kind: "raise-version", to: next.version, reason }, options, respond);

@@ -1,5 +1,4 @@
-// Follows the whole cluster for the pages of the console. While nobody watches, it asks for nothing
-// and remembers nothing.
+// Polls cluster-wide state for the web console, only while a console is open.
 
 import { after, earlier, type Instant, longAgo } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";

@@ -1,5 +1,5 @@
-// Linearizable reads of the control state. Without a leader, nodes still answer operators, and say
-// how old their state is.
+// Linearizable reads of the control state. Without a leader, a node can return its local state
+// together with its age.
 
 import { counter, message, optional } from "../../base/shape.js";
 import { after, earlier, type Instant } from "../../base/time.js";
@@ -28,7 +28,11 @@ const restsOnState: ReadonlySet<ErrorCode> = new Set([
 /** Marks a refusal as not final if no leader confirmed the state behind it. */
 export function refusalAsOf(error: CacheError, { confirmed }: StateAge): CacheError {
   if (confirmed || !restsOnState.has(error.code)) return error;
-  return new CacheError("NO_LEADER", `no leader confirms this: ${error.message}`, { cause: error });
+  return new CacheError(
+    "NO_LEADER",
+    `cannot confirm the read with a Raft leader: ${error.message}`,
+    { cause: error },
+  );
 }
 
 /** The index that the leader confirmed, or undefined if it does not lead. */

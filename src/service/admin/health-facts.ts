@@ -1,4 +1,4 @@
-// What a node knows of its cluster's health: from the log alone, which costs nothing, or also from
+// Collects the inputs of the health check, either from the local control state alone or also from
 // the reports of all nodes.
 
 import type { ControlState } from "../../control/state/control-state.js";

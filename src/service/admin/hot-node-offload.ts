@@ -1,6 +1,6 @@
-// Relieves a node whose hot key cannot be answered elsewhere, because its readers want the latest
-// value. The leader hands the node's other shards to less busy nodes that have a copy, one after
-// the other, and hands them back once the key has cooled.
+// Offloads a node whose hot key gets linearizable reads, which only the primary can serve. The
+// leader hands the node's other shards to less busy replicas, one at a time, and returns them once
+// the key is no longer hot.
 
 import { after, type Instant, longAgo } from "../../base/time.js";
 import type { ControlState } from "../../control/state/control-state.js";
@@ -161,7 +161,13 @@ export class HotNodeOffload {
     const reason = isBack ? `the hot key of ${to} has cooled` : `${from} has a hot key`;
     const options = { requestId: "", basisIndex: 0, deadline: after(now, 2 * everyMs) };
     admin.failoverShard({ shard, to, reason, relieves: true }, options, ({ ok }) => {
-      node.options.ports.logger.info("handed a shard over", { shard, from, to, reason, done: ok });
+      node.options.ports.logger.info("transferred a primary to balance hot key load", {
+        shard,
+        from,
+        to,
+        reason,
+        done: ok,
+      });
       const record = node.state.shards[shard];
       if (!ok || isBack || record?.primary?.node !== to) return;
       this.#lent.set(shard, { home: from, epoch: record.epoch });

@@ -1,5 +1,5 @@
-// Which shards to merge automatically (PROTOCOL §7): only where an automatic split has parted them,
-// and once they have stayed far below every reason for a split for a whole day. Pure.
+// Selects shards to merge automatically (PROTOCOL §7): only the halves of an automatic split, after
+// a day far below every split threshold. Pure.
 
 import type { Duration, Instant } from "../../base/time.js";
 import type { ShardId } from "../../model/ids.js";
@@ -47,7 +47,7 @@ export class MergePolicy {
     const others = pairs.filter((pair) => pair !== due);
     this.#smallSince = new Map(others.map(({ slots, since }) => [slots, since]));
     if (due === undefined) return undefined;
-    const reason = "they no longer need the split that parted them";
+    const reason = "their load and size are far below the split thresholds";
     return { shard: due.lower.shard.id, other: due.upper.shard.id, reason };
   }
 

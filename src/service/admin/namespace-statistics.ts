@@ -1,5 +1,5 @@
-// Collects the contents and counters of namespaces from all nodes. Contents and evictions come from
-// the primaries only, so that copies do not count twice. Reads count wherever they were answered.
+// Aggregates namespace statistics from all nodes. Sizes and evictions come from primaries only, to
+// avoid double counting. Reads are counted on whichever replica served them.
 
 import {
   counter,

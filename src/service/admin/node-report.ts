@@ -1,4 +1,4 @@
-// A node's report about itself, from which other nodes answer operators.
+// The status report that a node sends to the peer that handles an admin request.
 
 import { counter, list, message, struct, type ValueOf, word } from "../../base/shape.js";
 import { nodeNameOrNone, type ShardId } from "../../model/ids.js";

@@ -1,5 +1,4 @@
-// The counters of the nodes of each region: reads that a copy there answered, how old the copies
-// can be, and what was sent to other regions.
+// Aggregates per-region statistics: replica reads, replica staleness and cross-region traffic.
 
 import { counter, message, optional, struct, type ValueOf } from "../../base/shape.js";
 import { after, earlier, type Instant } from "../../base/time.js";

@@ -1,5 +1,5 @@
-// The operators' service for moving data: one shard, a whole node, or what the balance needs. Each
-// method returns an operation's id once it is in the log. The leader then carries it out.
+// Admin requests that relocate data, such as moves, drains and rebalancing. Each method returns an
+// operation id once the operation is committed; the leader then runs it.
 
 import { after, type Instant } from "../../base/time.js";
 import { type Command, firstVersionOf, type MoveItem } from "../../control/commands/command.js";
@@ -75,9 +75,9 @@ export class Resharding {
       const from =
         request.from === "" ? shard.primary : copies.find(({ node }) => node === request.from);
       if (from === undefined) {
-        const who = request.from === "" ? "no primary" : `no copy on "${request.from}"`;
+        const who = request.from === "" ? "no primary" : `no replica on "${request.from}"`;
         const have = copies.map(({ node }) => node).join(", ") || "nobody";
-        throw new CacheError("CONFLICT", `shard ${number} has ${who}; copies are on ${have}`);
+        throw new CacheError("CONFLICT", `shard ${number} has ${who}; its replicas are on ${have}`);
       }
       const items = [{ shard: shard.id, from, to: memberOf(nodeOf(state, request.to)) }];
       return { kind: "begin-moves", items, together: false, parent: 0, reason };
@@ -111,7 +111,7 @@ export class Resharding {
   ): void {
     this.#make(options, respond, (state) => {
       const [needed, present] = [firstVersionOf("begin-merge"), state.clusterVersion];
-      if (present < needed) throw needsVersion("a merge of shards", { needed, present });
+      if (present < needed) throw needsVersion("merging shards", { needed, present });
       const at = boundaryOf(shardOf(state, request.shard), shardOf(state, request.other), state);
       return { kind: "begin-merge", at, reason: request.reason };
     });
@@ -137,7 +137,8 @@ export class Resharding {
   ): void {
     this.#make(options, respond, (state) => {
       const items: readonly MoveItem[] = planOf(state, request.onto);
-      if (items.length === 0) throw new CacheError("CONFLICT", "the load is even: nothing to move");
+      if (items.length === 0)
+        throw new CacheError("CONFLICT", "the cluster is balanced: nothing to move");
       return { kind: "begin-moves", items, together: true, parent: 0, reason: request.reason };
     });
   }
@@ -258,7 +259,7 @@ function boundaryOf(shard: Shard, other: Shard, { shards }: ControlState): Slot 
     slots.lo === shard.slots.hi + 1 || slots.hi + 1 === shard.slots.lo;
   if (touches(other)) return slot(Math.max(shard.slots.lo, other.slots.lo));
   const neighbours = shards.filter(touches).map(({ id }) => id);
-  const text = `the slots of shard ${shard.id} do not border on those of shard ${other.id}`;
+  const text = `shard ${shard.id} is not adjacent to shard ${other.id}`;
   throw new CacheError(
     "INVALID_ARGUMENT",
     `${text}; its neighbours: ${neighbours.join(", ") || "none"}`,

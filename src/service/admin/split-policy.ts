@@ -1,5 +1,5 @@
-// Which shard to split automatically (PROTOCOL §7). A split lasts for a day at least, so a shard
-// must need one for a while, a split must be able to help, and their number has a bound. Pure.
+// Selects a shard to split automatically (PROTOCOL §7). A split lasts at least a day, so the load
+// must be sustained, the split must help, and the shard count is limited. Pure.
 
 import type { ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
@@ -128,7 +128,7 @@ export class SplitPolicy {
   #few({ isAutomatic, loads, memories }: Look): readonly Need[] {
     if (!isAutomatic || loads.length >= shardsPerNodeMin * memories.length) return [];
     const measure = "requestsPerSecond";
-    const reason = `its node is busy, and there are fewer than ${shardsPerNodeMin} shards a node`;
+    const reason = `its node is busy, and there are fewer than ${shardsPerNodeMin} shards per node`;
     const strained = loads.filter(({ isStrained }) => isStrained);
     return beyond(strained, { measure, limit: meanOf(loads, measure), reason });
   }

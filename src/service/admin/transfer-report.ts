@@ -1,5 +1,5 @@
-// A primary's report of its shards' sizes and running transfers. None of this is in a log, so the
-// progress of an operation must be asked from the nodes.
+// A primary's report of shard sizes and running transfers. These are not in the Raft log, so an
+// operation's progress must be collected from the nodes.
 
 import { counter, list, message, struct, text, type ValueOf } from "../../base/shape.js";
 import type { NodeDriver } from "../../driver/node.js";

@@ -1,5 +1,5 @@
-// A region becomes home once the votes of the control plane suit it: otherwise a single cut link
-// could stop everything until they do (PROTOCOL §13).
+// Delays a change of home region until the Raft voters are placed for it. Otherwise one failed link
+// could make the cluster unavailable in the meantime (PROTOCOL §13).
 
 import { after, earlier, type Instant } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
@@ -43,7 +43,7 @@ export class VotesFirst {
 
   #look(now: Instant): void {
     for (const wait of this.#waits) {
-      if (now >= wait.until) this.#end(wait, wait.missing || "the leader does not answer");
+      if (now >= wait.until) this.#end(wait, wait.missing || "the Raft leader is not responding");
       else if (!wait.isAsking && now >= wait.nextAt) this.#ask(wait, now);
     }
   }

@@ -1,6 +1,5 @@
-// Sends one invalidation to many shards. Each other node gets a single request for all its shards,
-// since one per shard would cost more than the work itself. A part that fails is repeated alone,
-// which is harmless for an invalidation.
+// Fans an invalidation out to many shards, with one request per node, since one per shard would
+// cost more than the work itself. Invalidations are idempotent, so failed parts are retried.
 
 import {
   bytes,

@@ -1,5 +1,5 @@
-// Invalidation by keys, tags or a whole namespace. It fans out to every affected shard, and its
-// receipt says for each shard what was reached (PROTOCOL §9, fan-outs).
+// Invalidates keys, tags or a whole namespace on every affected shard, and returns a receipt with
+// the result for each shard (PROTOCOL §9).
 
 import { after, type Instant } from "../../base/time.js";
 import type { Executed } from "../../driver/shard/shard-call.js";
@@ -254,7 +254,7 @@ function unlessMissing(part: ReceiptPart, missing: readonly string[] = []): Rece
 function problemOf({ keys, tags, wholeNamespace }: Invalidation): Problem | undefined {
   const kinds = Number(keys.length > 0) + Number(tags.length > 0) + Number(wholeNamespace);
   if (kinds !== 1) {
-    const message = "name exactly one of keys, tags or the whole namespace";
+    const message = "specify exactly one of keys, tags or the whole namespace";
     return { code: "INVALID_ARGUMENT", message };
   }
   const most = limits.invalidateTargetsMax;

@@ -1,5 +1,4 @@
-// The invalidations of some shards since a position, for callers that ask again and again instead
-// of holding a subscription.
+// Returns the invalidations since a position, for callers that poll instead of subscribing.
 
 import {
   bytes,

@@ -1,4 +1,4 @@
-// The messages between nodes about which copies and near caches have applied an invalidation.
+// Peer messages that report which replicas and near caches have applied an invalidation.
 
 import {
   counter,
@@ -31,7 +31,11 @@ const question = struct({
 export type ReachQuestion = ValueOf<typeof question>;
 export const reachQuestion = message(question);
 /** Earlier ones begin with the number of their positions, which is never 0. */
-const newestQuestion = message(question, { what: "a question for confirmations", format: 0 }, 3);
+const newestQuestion = message(
+  question,
+  { what: "an invalidation progress request", format: 0 },
+  3,
+);
 
 /** @param clusterVersion says what all nodes can read */
 export function encodeQuestion(asked: ReachQuestion, clusterVersion: number): Uint8Array {

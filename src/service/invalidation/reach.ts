@@ -1,5 +1,4 @@
-// Finds out which copies and near caches have applied an invalidation. The primary of each shard
-// knows that and answers for it.
+// Queries each shard's primary for the replicas and near caches that have applied an invalidation.
 
 import { after, type Instant } from "../../base/time.js";
 import { holdsItems, memberOf } from "../../control/state/registry.js";

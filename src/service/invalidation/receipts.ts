@@ -1,5 +1,5 @@
-// The recent invalidations of this node, and which copies and near caches have applied them. They
-// are followed until all have, so that operators can ask any node whether a purge is complete.
+// Tracks this node's recent invalidations until all replicas and near caches have applied them, so
+// that operators can check on any node whether a purge is complete.
 
 import { counter, list, message, optional, struct, text, type ValueOf } from "../../base/shape.js";
 import { after, earlier, type Instant, longAgo } from "../../base/time.js";

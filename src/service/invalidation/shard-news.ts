@@ -1,5 +1,5 @@
-// Reads the invalidations for near caches from the log of a shard's primary. It uses the same
-// window of records that copies catch up from, so nothing extra is kept for subscribers.
+// Derives invalidation events for near caches from the primary's replication log, so subscribers
+// need no separate buffer.
 
 import type { ShardDriver } from "../../driver/shard/shard-driver.js";
 import type { NamespaceView } from "../../model/access.js";

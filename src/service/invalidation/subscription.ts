@@ -1,5 +1,5 @@
-// One subscriber's position in the shards that it follows. Nothing is queued for it: news are read
-// from each shard's window when there is room. If they have left the window, that is a gap.
+// One subscriber's position in each shard. Events are not queued, but read from the replication log
+// when the stream is writable. Events that have left the log are reported as a gap.
 
 import { after, type Instant, longAgo, never } from "../../base/time.js";
 import { type Listable, WorkList } from "../../base/work-list.js";

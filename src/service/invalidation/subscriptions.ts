@@ -1,5 +1,5 @@
-// The near caches that follow this node's shards. Only a shard's primary reports invalidations,
-// since only it can prove that there are no others. Without subscribers, this costs nothing.
+// The near cache subscriptions of a node. Only a shard's primary sends invalidations, since only it
+// can prove that none are missing. There is no cost without subscribers.
 
 import type { Instant } from "../../base/time.js";
 import { CacheError } from "../../model/cache-error.js";
@@ -47,7 +47,7 @@ export class Subscriptions {
   /** Adds a subscriber. @throws {CacheError} OVERLOADED when there are too many */
   open(subscriber: Subscriber): Subscribed {
     if (this.#open.size >= limits.subscriptionsMax) {
-      const text = `${limits.subscriptionsMax} clients follow this node's invalidations already`;
+      const text = `too many invalidation subscriptions (limit: ${limits.subscriptionsMax})`;
       throw new CacheError("OVERLOADED", text);
     }
     const namespaces = this.#sharedFilter(subscriber.namespaces);

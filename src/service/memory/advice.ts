@@ -1,4 +1,4 @@
-// Finds the moves of memory between namespaces that would save the most loads.
+// Recommends the memory transfers between namespaces that would save the most origin loads.
 
 import type { MemoryAdvice } from "../../model/memory-report.js";
 import { type MissCurve, missesPerSecondAt } from "../../model/miss-curve.js";

@@ -1,5 +1,5 @@
-// Decides when memory moves by itself between namespaces with `balance=auto`. It takes small steps,
-// each only after the last one was measured, and turns back ever more slowly.
+// The policy for moving memory between namespaces with `balance=auto`. It moves small amounts,
+// measures each move before the next, and backs off when it reverses direction.
 
 import { after, type Instant } from "../../base/time.js";
 import type { MemoryAdvice } from "../../model/memory-report.js";

@@ -1,4 +1,4 @@
-// Turns the samples of a namespace's items into groups: by age, by pattern of key and of tag.
+// Groups a namespace's sampled items by age, key pattern and tag pattern.
 
 import { byteText, utf8 } from "../../base/bytes.js";
 import type { SampledItem, Steps } from "../../model/item-sample.js";

@@ -1,5 +1,5 @@
-// Lets the leading node move memory between the namespaces with `balance=auto`. Without two such
-// namespaces it asks nobody anything.
+// Runs the `balance=auto` policy on the Raft leader. It is idle unless at least two namespaces have
+// that setting.
 
 import { after, type Instant, longAgo } from "../../base/time.js";
 import type { ControlState } from "../../control/state/control-state.js";

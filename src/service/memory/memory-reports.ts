@@ -1,5 +1,5 @@
-// Collects the surveys of all nodes into a report on what fills the memory, and what more of it
-// would bring.
+// Combines the surveys of all nodes into a report of memory usage and of the predicted hit ratio at
+// other sizes.
 
 import { DecodeError } from "../../base/binary.js";
 import { toHex } from "../../base/bytes.js";
@@ -103,7 +103,7 @@ export class MemoryReports {
         if (recent !== undefined) end(recent);
         else if (busy === undefined) this.#work.run(name, group(surveys, measured, prefix), end);
         else {
-          const text = `${busy} was asked for samples too often; ask again in a few minutes`;
+          const text = `memory sampling on ${busy} is rate limited; retry in a few minutes`;
           end(new CacheError("OVERLOADED", text));
         }
       });

@@ -1,5 +1,5 @@
-// Finds the patterns of keys or tags, such as `user:*:cart`, without being told how they are built.
-// Names are cut into words. Frequent words stay, and all others are taken for identifiers.
+// Infers key or tag patterns such as `user:*:cart`. Names are split into tokens; frequent tokens
+// are kept, and the others are treated as identifiers.
 
 /** The characters between words. */
 const separators = /([:/|._\-#=?&@,;{} ]+)/;

@@ -1,5 +1,5 @@
-// One node's part of a report on memory: totals and curves of the shards that it leads, and on
-// request a sample of their items.
+// One node's part of the memory report: totals and miss ratio curves of its primaries, and
+// optionally a sample of their items.
 
 import {
   bytes,

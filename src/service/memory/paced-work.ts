@@ -1,5 +1,5 @@
-// Runs long work in slices between the node's requests, and keeps it to a small part of the node's
-// time, however often it is asked for: a result is reused for much longer than it took.
+// Runs long work in time slices between requests. To bound its CPU share, a result is cached for
+// much longer than it took to compute.
 
 import { after, type Duration, type Instant } from "../../base/time.js";
 import { CacheError } from "../../model/cache-error.js";
@@ -53,7 +53,7 @@ export class PacedWork<Result> {
     else if (existing !== undefined && existing.waiters.length < waitersMax)
       existing.waiters.push(respond);
     else if (existing !== undefined || this.#creditMs <= 0 || !this.#makeRoom()) {
-      const text = "the memory was looked at too often just now; ask again in a few minutes";
+      const text = "memory sampling is rate limited; retry in a few minutes";
       respond(new CacheError("OVERLOADED", text));
     } else {
       const job = { waiters: [respond] };

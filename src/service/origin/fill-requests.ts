@@ -1,5 +1,4 @@
-// The requests by which a node loads an item for its callers: it takes the load lease itself, and
-// redeems it with what a worker found in the origin.
+// Builds the requests with which a node acquires a load lease and stores a worker's result.
 
 import type { DataReply, FillRequest, LoadRequest, SetRequest } from "../../model/data-request.js";
 import { limits } from "../../model/limits.js";

@@ -1,5 +1,5 @@
-// Sends the dirty items of this node's shards to their origins (PROTOCOL §14). The batches of all
-// shards go into one transaction, so that the origin has few.
+// Flushes this node's write-behind items to their origins (PROTOCOL §14). The batches of all shards
+// share one transaction, to reduce the load on the database.
 
 import { after, type Instant, longAgo } from "../../base/time.js";
 import type { FlushEnd } from "../../control/origin/flush-queue.js";
@@ -143,9 +143,9 @@ function fitting(waiting: readonly ReadyFlush[]): readonly ReadyFlush[] {
 /** Why nothing was written; undefined = it was. */
 function troubleIn(end: TaskEnd): string | undefined {
   if (end.kind === "failed") return end.error.message;
-  if (end.kind !== "flushed") return "a worker answered something else than it was asked";
+  if (end.kind !== "flushed") return "unexpected response from the origin worker";
   if (end.outdated.length === 0) return undefined;
-  return "the origin has a newer batch for these slots: does another cluster write there?";
+  return "the origin has a newer batch for these slots; check whether another cluster writes to it";
 }
 
 /** What the end of the transaction means for one of its batches. */

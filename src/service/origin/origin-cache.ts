@@ -1,5 +1,5 @@
-// The cache as clients see it: requests of namespaces with an origin take the way through it, all
-// others go straight to the shards.
+// The cache layer for read-through, write-through and write-behind. Requests for namespaces without
+// an origin pass through.
 
 import type { Respond } from "../../driver/shard/shard-call.js";
 import { CacheError } from "../../model/cache-error.js";
@@ -59,7 +59,7 @@ export class OriginCache implements ClientCache {
     } else if (kind === "increment" || (kind === "step" && !request.isRead)) {
       const text = `namespace ${request.namespace} has write_policy ${config.writePolicy}`;
       const taken = { write_through: "sets", write_behind: "sets, increments" };
-      const rule = `which takes ${taken[config.writePolicy]} and deletes only`;
+      const rule = `which supports ${taken[config.writePolicy]} and deletes only`;
       respond({ ok: false, error: new CacheError("INVALID_ARGUMENT", `${text}, ${rule}`) });
     } else this.#cache.execute(request, options, respond);
   }

@@ -1,5 +1,5 @@
-// The workers of origins that are connected to this node, and the tasks that it gives them. A task
-// that nobody can take waits a moment, since workers may just be connecting.
+// Tracks the origin workers connected to this node and assigns tasks to them. A task without a
+// worker waits briefly, since one may be connecting.
 
 import { after, earlier, type Instant } from "../../base/time.js";
 import { CacheError } from "../../model/cache-error.js";
@@ -141,7 +141,7 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
         for (const asked of worker.tasks.values()) {
           // Another worker can repeat anything but a write.
           if (!mayHaveWritten(asked.task)) this.#assign(asked);
-          else asked.done(unknown("the worker's connection ended during the write"));
+          else asked.done(unknown("the origin worker disconnected during the write"));
         }
       },
     };
@@ -229,7 +229,7 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
       for (const [id, { task, deadline, done }] of tasks) {
         if (deadline > now) continue;
         tasks.delete(id);
-        const text = "the origin did not answer in time";
+        const text = "timed out waiting for the origin";
         if (mayHaveWritten(task)) done(unknown(text));
         else done({ kind: "failed", error: new CacheError("ORIGIN_FAILED", text) });
       }
@@ -237,7 +237,7 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
   }
 }
 
-const tooMany = "too many tasks wait for a worker";
+const tooMany = "too many tasks are waiting for an origin worker";
 
 function noWorker(kind: OriginTask["kind"], namespace: string): CacheError {
   const text = `no worker that can ${kind} items of ${namespace} is connected to this node`;

@@ -1,5 +1,5 @@
-// Reads of a namespace whose missing items are loaded by workers (PROTOCOL §14). This node takes
-// the load lease, so that each item is loaded once however many callers wait for it on any node.
+// Read-through: origin workers load missing items (PROTOCOL §14). This node takes the load lease,
+// so each item is loaded once, however many callers wait for it across the cluster.
 
 import { after } from "../../base/time.js";
 import type { Executed, Respond } from "../../driver/shard/shard-call.js";
@@ -104,12 +104,12 @@ export class ReadThrough {
 }
 
 function busy(): CacheError {
-  const text = "the budget of the namespace's origin allowed no load in time";
+  const text = "timed out waiting for a load permit; see origin_concurrency and origin_rate";
   return new CacheError("ORIGIN_BUSY", text);
 }
 
 function late(): CacheError {
-  const text = "another caller's load of the item was not done in time";
+  const text = "timed out waiting for another caller to load the item";
   return new CacheError("DEADLINE_EXCEEDED", text);
 }
 

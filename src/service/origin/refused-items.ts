@@ -1,4 +1,4 @@
-// The dirty items of a namespace that its origin has refused for good, from all shards.
+// Lists the write-behind changes of a namespace that its origin rejected permanently.
 
 import type { Instant } from "../../base/time.js";
 import { CacheError } from "../../model/cache-error.js";
@@ -33,7 +33,7 @@ export function settleRefused(
   const { namespace, action, keys, deadline } = wanted;
   const present = clusterVersion();
   if (present < versionNeeded) {
-    done(needsVersion("a list of refused changes", { needed: versionNeeded, present }));
+    done(needsVersion("listing rejected changes", { needed: versionNeeded, present }));
     return;
   }
   const items: RefusedItems[number][] = [];
@@ -47,7 +47,7 @@ export function settleRefused(
       else if (executed.reply.kind === "refused") {
         items.push(...executed.reply.items);
         next(executed.reply);
-      } else done(new CacheError("INTERNAL", "a shard answered something else than it was asked"));
+      } else done(new CacheError("INTERNAL", "unexpected response from a shard"));
     });
   };
   const askKey = (at: number): void => {

@@ -1,4 +1,4 @@
-// Picks keys of a namespace at random, from all shards alike.
+// Samples a namespace's keys at random, evenly across shards.
 
 import { emptyBytes, toHex } from "../../base/bytes.js";
 import type { Random } from "../../base/random.js";

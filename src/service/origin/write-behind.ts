@@ -1,5 +1,5 @@
-// Writes of a namespace whose origin gets them later (PROTOCOL §14). The key's primary marks the
-// item as dirty, and answers. A write that depends on the present item may have to load it first.
+// Write-behind (PROTOCOL §14): the primary marks the item dirty and responds before the origin is
+// updated. A write that depends on the current value may have to load it first.
 
 import type { Respond } from "../../driver/shard/shard-call.js";
 import { CacheError } from "../../model/cache-error.js";
@@ -97,9 +97,9 @@ function behindOf(request: WriteRequest): BehindRequest | CacheError {
     return { ...common, change: { kind: "increment", delta, initial } };
   }
   const { value, condition, tags } = request;
-  if (tags.length > 0) return refusal("an item whose origin gets it later has no tags");
+  if (tags.length > 0) return refusal("tags are not supported");
   if (condition.kind === "source-version") {
-    return refusal("the cache is ahead of the origin, which can have no newer version");
+    return refusal("source versions are not supported, because the cache is ahead of the origin");
   }
   return { ...common, change: { kind: "set", value, condition } };
 }
@@ -109,6 +109,6 @@ function refusal(why: string): CacheError {
 }
 
 function unread(namespace: string): CacheError {
-  const text = `the write needs the present item, and no worker has read it from the origin`;
+  const text = "the write needs the current value, and no worker has loaded it from the origin";
   return new CacheError("ORIGIN_BUSY", `${text} of ${namespace} yet`);
 }

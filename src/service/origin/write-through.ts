@@ -1,5 +1,5 @@
-// Writes of a namespace that go into the origin first (PROTOCOL §14): kill the item on all in-sync
-// copies, take its load lease, let a worker write the origin, and store what the origin then has.
+// Write-through (PROTOCOL §14): invalidates the item on all in-sync replicas, takes its load lease,
+// has a worker write to the origin, and caches the resulting row.
 
 import { after } from "../../base/time.js";
 import type { Executed, Respond } from "../../driver/shard/shard-call.js";
@@ -30,7 +30,9 @@ export class WriteThrough {
   /** Answers once the origin has the change, and no reader can get the item from before it. */
   write(request: WriteRequest, options: ExecuteOptions, respond: Respond): void {
     if (request.kind === "set" && request.condition.kind !== "none") {
-      const text = "write_through takes no conditions: the cache may not have the present item";
+      const text =
+        "write_through does not support conditional writes: the current value " +
+        "may not be cached";
       respond({ ok: false, error: new CacheError("INVALID_ARGUMENT", text) });
       return;
     }
@@ -128,7 +130,7 @@ export class WriteThrough {
     const { request, respond } = write;
     this.#kill(write, 0, (killed) => {
       if (killed instanceof CacheError) {
-        const text = `the origin has the change, but the cache may not: ${killed.message}`;
+        const text = `the origin was updated, but the invalidation failed: ${killed.message}`;
         respond({ ok: false, error: new CacheError("INDETERMINATE", text) });
       } else if (request.kind === "delete") respond({ ok: true, reply: killed });
       else {
@@ -149,7 +151,8 @@ export class WriteThrough {
     this.#parts.cache.execute(kill, { ...options, epoch }, (killed) => {
       if (!killed.ok) done(killed.error);
       else if (killed.reply.kind === "delete") done(killed.reply);
-      else done(new CacheError("INTERNAL", `a delete was answered with a ${killed.reply.kind}`));
+      else
+        done(new CacheError("INTERNAL", `unexpected response to a delete: ${killed.reply.kind}`));
     });
   }
 

@@ -1,4 +1,4 @@
-// Adds up the last hour of all nodes, for as long as somebody looks at it.
+// Aggregates the last hour of traffic from all nodes while a console is open.
 
 import { latencyAt, latencyBuckets } from "../../base/latencies.js";
 import type { NodeId } from "../../model/ids.js";

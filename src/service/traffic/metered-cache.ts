@@ -1,5 +1,5 @@
-// The cache as the clients of one door see it, with every request counted and timed: from when the
-// node has read the request until its answer is ready. Hot path: bench:sdk.
+// The cache layer that counts and times one listener's requests, from parsing to the completed
+// response. Hot path: bench:sdk.
 
 import type { Respond } from "../../driver/shard/shard-call.js";
 import type { DataRequest } from "../../model/data-request.js";

@@ -1,5 +1,4 @@
-// Counts the requests of clients and how long they took, by door, operation and namespace.
-// Hot path: bench:sdk.
+// Request counts and latencies by listener, operation and namespace. Hot path: bench:sdk.
 
 import { Latencies } from "../../base/latencies.js";
 import type { ErrorCode } from "../../model/cache-error.js";

@@ -1,5 +1,5 @@
-// The traffic of a node's namespaces in the last hour, in slots of twenty seconds. Each node
-// remembers its own part in bounded memory; the console adds the parts up.
+// The last hour of a node's traffic per namespace, in 20-second buckets and bounded memory. The
+// console sums the histories of all nodes.
 
 import { latencyBuckets } from "../../base/latencies.js";
 import { counter, list, message, since, struct, text, type ValueOf } from "../../base/shape.js";
