@@ -71,3 +71,12 @@ function textsIn(input: unknown, seen: Set<unknown>): string[] {
   seen.add(input);
   return Object.entries(input).flatMap(([key, value]) => [key, ...textsIn(value, seen)]);
 }
+
+/**
+ * What to call an unknown field in a message. In YAML's `{ … }`, the commas of an unquoted password
+ * turn its parts into fields without a value.
+ */
+export function unknownFieldName(given: object, name: string): string {
+  const hasValue = (given as Readonly<Record<string, unknown>>)[name] !== null;
+  return hasValue ? name : "(a field without a value; quote values that contain commas)";
+}

@@ -1,16 +1,24 @@
 // The options of a worker, checked and completed with defaults in one place. A configuration file
 // has the same fields.
 
+import * as z from "zod";
+import { unknownFieldName } from "../base/redaction.js";
 import type { TableMapping } from "../changes/table-mapping.js";
 import { Template } from "../changes/template.js";
 import type { ImportOptions } from "../importer/importer.js";
 import { oldAddressOf } from "../importer/old-address.js";
-import { CacheError } from "../model/cache-error.js";
 import { namespaceNameProblem } from "../model/namespace-schema.js";
-import { checkedOptions, endpointsOnlyOf, unknownFieldName } from "../sdk/checked-options.js";
 import { encodingHint, httpTargetOf } from "../sdk/http-target.js";
-import { type ConnectOptions, endpointsProblem } from "../sdk/options.js";
-import type { SecurityOptions } from "../sdk/security-options.js";
+import type { ConnectOptions } from "../sdk/options.js";
+import {
+  booleanField,
+  connectOptionsOf,
+  parseOptions,
+  reject,
+  unquotedBoolean,
+  type WorkerOptions,
+  workerFields,
+} from "../sdk/worker-options.js";
 import type { ServiceSettings } from "./sources/service-source.js";
 
 /** The mapping of a table's rows to items. */
@@ -36,15 +44,8 @@ export type ServiceOptions = {
   readonly headers?: Readonly<Record<string, string>> | undefined;
 };
 
-/** Options of an {@link OriginWorker}. */
-export type OriginOptions = {
-  /** Nodes of the cache, each "host:port". */
-  readonly cache: string | readonly string[];
-  /** As `endpointsOnly` of `connect`. */
-  readonly endpoints_only?: boolean | undefined;
-  /** As in `connect`: for a cache that demands credentials. The user needs the role writer. */
-  readonly tls?: SecurityOptions["tls"];
-  readonly token?: SecurityOptions["token"];
+/** Options of an {@link OriginWorker}. On a secured cluster, its user needs the writer role. */
+export type OriginOptions = WorkerOptions & {
   /** The primary database: "postgres://user:password@host/database". */
   readonly postgres?: string | undefined;
   /** The publication with the mapped tables. Default: holdfast */
@@ -105,67 +106,180 @@ export type OriginSettings = {
   readonly mapping: string;
 };
 
-const allowed = [
-  ...["cache", "postgres", "publication", "tables", "replicas", "slot", "name"],
-  ...["queries", "services", "connections", "inspect", "tls", "token", "import", "endpoints_only"],
-];
 const connectionsMax = 1000;
-const tableOptionNames = ["namespace", "key", "tags", "value", "follow"];
-/** Names in a replication command cannot be parameters, so only these are allowed. */
-const plainName = /^[a-z_][a-z0-9_]*$/;
 const slotPrefixMax = 24;
 const nameMax = 63;
 
-/** @throws {CacheError} INVALID_ARGUMENT naming the field that is wrong */
-export function originSettings(options: OriginOptions): OriginSettings {
-  return checkedOptions(options, settingsOf);
+/** Names in a replication command cannot be parameters, so only plain ones are allowed. */
+function identifier(lengthMax: number): z.ZodType<string> {
+  const rule = `must be a name of at most ${lengthMax} characters from a-z, 0-9 and _`;
+  return z
+    .string(rule)
+    .regex(/^[a-z_][a-z0-9_]*$/)
+    .max(lengthMax);
 }
 
-function settingsOf(options: OriginOptions): OriginSettings {
-  const given = objectOf("the options", options);
-  demandAllowed("", given, allowed);
-  const { publication = "holdfast", slot = "holdfast", name = "" } = options;
-  for (const [field, value, max] of [
-    ["publication", publication, nameMax],
-    ["slot", slot, slotPrefixMax],
-  ] as const) {
-    if (typeof value === "string" && plainName.test(value) && value.length <= max) continue;
-    throw invalid(`${field} is a name of at most ${max} letters a-z, digits and _`);
-  }
-  const { services = {}, tables: mapped = {}, connections = 10, inspect = true } = options;
-  const hasOthers = Object.keys(services).length > 0 || options.import !== undefined;
-  const isDatabase = options.postgres !== undefined || !hasOthers;
-  const tables = Object.entries(objectOf("tables", mapped)).map(([name, one]) =>
-    tableOf(name, one),
+const databaseUrl = z
+  .string()
+  .regex(/^postgres(?:ql)?:\/\//, "must be a URL that starts with postgres://")
+  .refine(
+    (url) => !/^[a-z]+:\/\/(?:[^/?]*@)?[^@/?]*,[^@/?]*(?:[/?]|$)/.test(url),
+    "names several servers; name only the primary, or a proxy in front of it",
+  )
+  .refine(
+    isReadable,
+    "is not a valid URL; in a password, write " +
+      "%23 for #, %2F for /, %3F for ?, %25 for % and %40 for @",
   );
-  const queries = queriesOf(options.queries);
-  const isNone = tables.length === 0 && queries === undefined;
-  if (isDatabase && isNone) throw invalid("tables names no table");
-  if (!isDatabase && !isNone) throw invalid("postgres is missing");
-  if (!Number.isInteger(connections) || connections < 1 || connections > connectionsMax) {
-    throw invalid(`connections is a whole number from 1 to ${connectionsMax}`);
+
+const template = z.string().transform((text, context) => {
+  try {
+    return new Template(text);
+  } catch (error) {
+    return reject(context, `is invalid: ${(error as Error).message}`);
   }
-  const endpointsOnly = endpointsOnlyOf(options.endpoints_only);
-  if (typeof inspect !== "boolean") throw invalid("inspect is true or false");
+});
+
+const mappingSchema = z
+  .strictObject({
+    namespace: z.string().transform(namespaceOf),
+    key: template.optional(),
+    tags: z.array(template).default([]),
+    value: z.string().optional(),
+    follow: booleanField.default(true),
+  })
+  .refine(({ key, tags }) => key !== undefined || tags.length > 0, "requires a key or tags")
+  .transform(({ namespace, key, tags, value, follow }): SourceMapping => {
+    return { namespace, key, tags, value, follows: follow };
+  });
+
+const tablesSchema = z
+  .record(
+    z.string(),
+    z.preprocess((value) => [value].flat(), z.array(mappingSchema)),
+  )
+  .transform((tables, context): MappedTable[] =>
+    Object.entries(tables).map(([name, mappings]) => ({
+      ...qualifiedTableOf(name, context),
+      mappings,
+    })),
+  );
+
+const queriesSchema = z
+  .preprocess(
+    unquotedBoolean,
+    z.union([z.boolean(), z.array(z.string())], "must be true or a list of tables"),
+  )
+  .transform((queries, context): OriginSettings["queries"] => {
+    if (typeof queries === "boolean") return queries ? "all" : undefined;
+    return queries.map((name) => qualifiedTableOf(name, context));
+  });
+
+/** The name of a header without a value may be part of a password, so it stays out of the path. */
+const headersSchema = z.looseObject({}).transform((headers, context) => {
+  const invalid = Object.keys(headers).find((name) => typeof headers[name] !== "string");
+  if (invalid === undefined) return headers as Record<string, string>;
+  return reject(context, "must be a string", unknownFieldName(headers, invalid));
+});
+
+const serviceSchema = z
+  .strictObject({ url: z.string(), headers: headersSchema.nullish() })
+  .transform((service, context): ServiceSettings => {
+    const { url = "", authorization } = httpTargetOf(service.url) ?? {};
+    // The key must not choose the host.
+    if (!/^https?:\/\/[^/?#{}]+[/?][^{}]*\{key\}[^{}]*$/.test(url)) {
+      return reject(
+        context,
+        `must be a URL with {key} in its path or query; ${encodingHint}`,
+        "url",
+      );
+    }
+    const headers = service.headers ?? {};
+    if (authorization === undefined) return { url, headers };
+    if (Object.keys(headers).some((name) => name.toLowerCase() === "authorization")) {
+      return reject(context, "has a password in its URL and an Authorization header; remove one");
+    }
+    return { url, headers: { ...headers, authorization } };
+  });
+
+const servicesSchema = z.record(z.string(), serviceSchema).transform((services, context) => {
+  return new Map(Object.entries(services).map(([name, one]) => [namespaceOf(name, context), one]));
+});
+
+const databasesRule = "must be a list of database numbers, such as [0, 2]";
+const importSchema = z
+  .preprocess(
+    (value) => (typeof value === "string" ? { url: value } : value),
+    z.strictObject({
+      url: z.string(),
+      password: z.string().optional(),
+      namespace: z.string().optional(),
+      ca: z.string().optional(),
+      cert: z.string().optional(),
+      key: z.string().optional(),
+      databases: z.array(z.int(databasesRule).min(0), databasesRule).min(1).optional(),
+    }),
+  )
+  .transform((options, context): ImportOptions => {
+    try {
+      oldAddressOf(options);
+      return options;
+    } catch (error) {
+      return reject(context, `cannot be used: ${(error as Error).message}`);
+    }
+  });
+
+const originSchema = z
+  .strictObject({
+    ...workerFields,
+    postgres: databaseUrl.optional(),
+    publication: identifier(nameMax).default("holdfast"),
+    tables: tablesSchema.prefault({}),
+    queries: queriesSchema.optional(),
+    services: servicesSchema.prefault({}),
+    import: importSchema.optional(),
+    connections: z
+      .preprocess(
+        (value) => (typeof value === "string" && /^\d+$/.test(value) ? Number(value) : value),
+        z.int(`must be an integer from 1 to ${connectionsMax}`).min(1).max(connectionsMax),
+      )
+      .default(10),
+    inspect: booleanField.default(true),
+    replicas: z.array(databaseUrl).nullish(),
+    slot: identifier(slotPrefixMax).default("holdfast"),
+    name: z.string().default(""),
+  })
+  .transform((fields, context) => {
+    const hasTables = fields.tables.length > 0 || fields.queries !== undefined;
+    const hasOtherWork = fields.services.size > 0 || fields.import !== undefined;
+    const hasDatabase = fields.postgres !== undefined;
+    if (hasTables) return hasDatabase ? fields : reject(context, "is required", "postgres");
+    if (hasOtherWork && !hasDatabase) return fields;
+    return reject(context, "must list at least one table", "tables");
+  });
+
+/** @throws {CacheError} INVALID_ARGUMENT naming the invalid field */
+export function originSettings(options: OriginOptions): OriginSettings {
+  const fields = parseOptions(originSchema, options);
+  const { postgres, publication, tables, queries, services, connections, slot, name } = fields;
   return {
-    client: {
-      endpoints: endpointsOf(options.cache),
-      endpointsOnly,
-      tls: options.tls,
-      token: options.token,
-    },
-    postgres: isDatabase ? urlOf("postgres", options.postgres) : undefined,
+    client: connectOptionsOf(fields),
+    postgres,
     publication,
     tables,
     queries,
-    services: servicesOf(services),
-    import: options.import === undefined ? undefined : importOf(options.import),
+    services,
+    import: fields.import,
     connections,
-    inspects: inspect,
-    replicas: listOf("replicas", options.replicas ?? []).map((url) => urlOf("replicas", url)),
+    inspects: fields.inspect,
+    replicas: fields.replicas ?? [],
     slot,
-    name: textOf("name", name),
-    mapping: JSON.stringify([publication, options.tables, ...(queries ? [queries] : [])]),
+    name,
+    // This text identifies the slots of existing workers, so it has the tables as they were given.
+    mapping: JSON.stringify(
+      [publication, options.tables, ...(queries ? [queries] : [])],
+      (field, value: unknown) => (field === "follow" ? unquotedBoolean(value) : value),
+    ),
   };
 }
 
@@ -187,125 +301,16 @@ export function isAt({ schema, table }: QualifiedTable): (other: QualifiedTable)
   return (other) => other.schema === schema && other.table === table;
 }
 
-function importOf(given: unknown): ImportOptions {
-  const fields = typeof given === "string" ? { url: given } : objectOf("import", given);
-  const texts = ["url", "password", "namespace", "ca", "cert", "key"];
-  demandAllowed("import.", fields, [...texts, "databases"]);
-  const { databases = [0], ...rest } = fields;
-  for (const [name, value] of Object.entries(rest)) textOf(`import.${name}`, value);
-  const numbers = listOf("import.databases", databases);
-  if (numbers.length === 0 || !numbers.every((one) => Number.isInteger(one) && Number(one) >= 0)) {
-    throw invalid("import.databases is a list of numbers, such as [0, 2]");
-  }
-  const options = fields as ImportOptions;
-  oldAddressOf(options);
-  return options;
-}
-
-function queriesOf(given: unknown): OriginSettings["queries"] {
-  if (given === undefined || given === false) return undefined;
-  if (given === true) return "all";
-  if (!Array.isArray(given)) throw invalid("queries is true or a list of tables");
-  return given.map((name) => qualifiedTableOf("queries", textOf("queries", name)));
-}
-
-function servicesOf(services: unknown): ReadonlyMap<string, ServiceSettings> {
-  const entries = Object.entries(objectOf("services", services)).map(([namespace, given]) => {
-    const path = `services.${namespace}`;
-    const problem = namespaceNameProblem(namespace);
-    if (problem !== undefined) throw invalid(`services: ${problem}`);
-    const service = objectOf(path, given);
-    demandAllowed(`${path}.`, service, ["url", "headers"]);
-    const target = httpTargetOf(textOf(`${path}.url`, service["url"]));
-    const { url = "", authorization } = target ?? {};
-    // The key must not choose the host.
-    if (!/^https?:\/\/[^/?#{}]+[/?][^{}]*\{key\}[^{}]*$/.test(url)) {
-      throw invalid(`${path}.url is no URL with {key} in its path or query; ${encodingHint}`);
-    }
-    const named = objectOf(`${path}.headers`, service["headers"] ?? {});
-    const headers = Object.entries(named);
-    const texts = headers.map(([name, text]) => [
-      name,
-      textOf(`${path}.headers.${unknownFieldName(named, name)}`, text),
-    ]);
-    if (authorization !== undefined) {
-      if (headers.some(([name]) => name.toLowerCase() === "authorization")) {
-        throw invalid(`${path} has a password in its URL and an Authorization header; remove one`);
-      }
-      texts.push(["authorization", authorization]);
-    }
-    return [namespace, { url, headers: Object.fromEntries(texts) }] as const;
-  });
-  return new Map(entries);
-}
-
-function qualifiedTableOf(field: string, name: string): QualifiedTable {
+function qualifiedTableOf(name: string, context: z.RefinementCtx): QualifiedTable {
   const parts = name.split(".");
   const [schema, table] = parts.length === 1 ? ["public", name] : parts;
   if (schema && table && parts.length <= 2) return { schema, table };
-  throw invalid(`${field}: "${name}" is not a table, as users or shop.orders`);
+  return reject(context, `has the invalid table name "${name}"; write users or shop.orders`);
 }
 
-function tableOf(name: string, mapped: unknown): MappedTable {
-  const all = Array.isArray(mapped) ? mapped : [mapped];
-  return {
-    ...qualifiedTableOf("tables", name),
-    mappings: all.map((one) => mappingOf(`tables.${name}`, one)),
-  };
-}
-
-function mappingOf(path: string, mapped: unknown): SourceMapping {
-  const { namespace, key, tags = [], ...rest } = objectOf(path, mapped);
-  demandAllowed(`${path}.`, rest, tableOptionNames);
-  const { value, follow = true } = rest;
-  if (typeof follow !== "boolean") throw invalid(`${path}.follow is true or false`);
-  const problem = namespaceNameProblem(textOf(`${path}.namespace`, namespace));
-  if (problem !== undefined) throw invalid(`${path}: ${problem}`);
-  const templates = listOf(`${path}.tags`, tags).map((tag) => templateOf(`${path}.tags`, tag));
-  if (key === undefined && templates.length === 0) {
-    throw invalid(`${path} has neither a key nor tags`);
-  }
-  return {
-    namespace: namespace as string,
-    key: key === undefined ? undefined : templateOf(`${path}.key`, key),
-    tags: templates,
-    value: value === undefined ? undefined : textOf(`${path}.value`, value),
-    follows: follow,
-  };
-}
-
-function templateOf(path: string, given: unknown): Template {
-  const text = textOf(path, given);
-  try {
-    return new Template(text);
-  } catch (error) {
-    throw invalid(`${path}: ${error instanceof Error ? error.message : String(error)}`);
-  }
-}
-
-function endpointsOf(given: unknown): readonly string[] {
-  const all = typeof given === "string" ? given.split(",").map((one) => one.trim()) : given;
-  const endpoints = listOf("cache", all).map((one) => textOf("cache", one));
-  const problem = endpointsProblem(endpoints);
-  if (problem !== undefined) throw invalid(`cache: ${problem}`);
-  if (endpoints.length === 0) throw invalid("cache names no node, as cache.internal:7401");
-  return endpoints;
-}
-
-function urlOf(path: string, given: unknown): string {
-  const text = textOf(path, given);
-  // The text may contain a password, so no error shows it.
-  if (!/^postgres(?:ql)?:\/\//.test(text)) {
-    throw invalid(`${path} is a URL that begins with postgres://`);
-  }
-  if (/^[a-z]+:\/\/(?:[^/?]*@)?[^@/?]*,[^@/?]*(?:[/?]|$)/.test(text)) {
-    throw invalid(`${path} names several servers; name the primary one, or what leads to it`);
-  }
-  if (!isReadable(text)) {
-    const codes = "%23 for #, %2F for /, %3F for ?, %25 for % and %40 for @";
-    throw invalid(`${path} is no URL that can be read; in a password, write ${codes}`);
-  }
-  return text;
+function namespaceOf(name: string, context: z.RefinementCtx): string {
+  const problem = namespaceNameProblem(name);
+  return problem === undefined ? name : reject(context, `is invalid: ${problem}`);
 }
 
 /** Whether user, password and host end where a reader of URLs thinks that they do. */
@@ -322,33 +327,4 @@ function isReadable(url: string): boolean {
   } catch {
     return false;
   }
-}
-
-function textOf(path: string, given: unknown): string {
-  if (typeof given === "string") return given;
-  throw invalid(`${path} ${given === undefined ? "is missing" : "is not text"}`);
-}
-
-function listOf(path: string, given: unknown): readonly unknown[] {
-  if (Array.isArray(given)) return given;
-  throw invalid(`${path} ${given === undefined ? "is missing" : "is not a list"}`);
-}
-
-function objectOf(path: string, given: unknown): Readonly<Record<string, unknown>> {
-  if (typeof given === "object" && given !== null && !Array.isArray(given)) {
-    return given as Readonly<Record<string, unknown>>;
-  }
-  throw invalid(`${path} ${given === undefined ? "is missing" : "has no fields"}`);
-}
-
-function demandAllowed(path: string, given: object, names: readonly string[]): void {
-  const unknown = Object.keys(given).find((name) => !names.includes(name));
-  if (unknown === undefined) return;
-  throw invalid(
-    `${path}${unknownFieldName(given, unknown)} is unknown; known are ${names.join(", ")}`,
-  );
-}
-
-function invalid(message: string): CacheError {
-  return new CacheError("INVALID_ARGUMENT", message);
 }

@@ -1,7 +1,6 @@
 // Caches in front of an application: how each one is told to forget pages by their tags.
 
 import { redacted } from "../base/redaction.js";
-import { CacheError } from "../model/cache-error.js";
 import type { HttpTarget } from "../sdk/http-target.js";
 
 /** A cache that can forget pages. */
@@ -162,8 +161,4 @@ export function cloudflare({ id, token, api }: CdnOptions, perSecond: number): F
       if (/"success"\s*:\s*false/.test(text)) throw new PurgeError(text.slice(0, 300));
     },
   };
-}
-
-export function invalid(message: string): CacheError {
-  return new CacheError("INVALID_ARGUMENT", message);
 }

@@ -1,11 +1,18 @@
-// The configuration of `holdfast purge`, checked: which cluster it follows, and which caches in
-// front it keeps right.
+// The options of `holdfast purge`: the cluster to follow, and the CDNs and proxies to purge.
 
+import * as z from "zod";
 import { parseDuration } from "../model/quantity.js";
-import { checkedOptions, endpointsOnlyOf, unknownFieldName } from "../sdk/checked-options.js";
 import { encodingHint, type HttpTarget, httpTargetOf } from "../sdk/http-target.js";
 import type { ConnectOptions } from "../sdk/options.js";
-import { cloudflare, type FrontCache, fastly, invalid, varnish } from "./front-cache.js";
+import {
+  connectOptionsOf,
+  parseOptions,
+  reject,
+  unquotedBoolean,
+  type WorkerOptions,
+  workerFields,
+} from "../sdk/worker-options.js";
+import { cloudflare, type FrontCache, fastly, varnish } from "./front-cache.js";
 import { NginxFiles } from "./nginx-files.js";
 
 /** A cache in front. Exactly one of the first four says which it is. */
@@ -28,11 +35,7 @@ export type FrontOptions = {
   readonly api?: string | undefined;
 };
 
-export type PurgeOptions = Pick<ConnectOptions, "tls" | "token"> & {
-  /** Nodes of the cluster, each "host:port". */
-  readonly cache: string | readonly string[];
-  /** As `endpointsOnly` of `connect`. */
-  readonly endpoints_only?: boolean | undefined;
+export type PurgeOptions = WorkerOptions & {
   /** The namespaces whose invalidations count. Default: all. */
   readonly namespaces?: readonly string[] | undefined;
   readonly purge: readonly FrontOptions[];
@@ -56,99 +59,78 @@ export type PurgeSettings = {
   readonly againMs: number;
 };
 
-const allowed = new Set([
-  "cache",
-  "tls",
-  "token",
-  "namespaces",
-  "purge",
-  "name",
-  "state",
-  "again",
-  "endpoints_only",
-] as const satisfies readonly (keyof PurgeOptions)[]);
-const frontNames: readonly (keyof FrontOptions)[] = [
-  ...(["varnish", "by", "nginx", "fastly", "soft"] as const),
-  ...(["cloudflare", "per_second", "token", "api"] as const),
-];
-const usualAgain = "5s";
+const text = z.string().min(1, "must not be empty");
 
-/** @throws {CacheError} INVALID_ARGUMENT naming the option that is wrong */
-export function purgeSettings(options: PurgeOptions): PurgeSettings {
-  return checkedOptions(options, settingsOf);
-}
-
-function settingsOf(options: PurgeOptions): PurgeSettings {
-  for (const name of Object.keys(options)) {
-    if (allowed.has(name as keyof PurgeOptions)) continue;
-    throw invalid(
-      `${unknownFieldName(options, name)} is no option; known are ${[...allowed].join(", ")}`,
-    );
-  }
-  const { cache, tls, token, purge, name = "purge", state, again = usualAgain } = options;
-  const endpoints = typeof cache === "string" ? [cache] : cache;
-  if (!Array.isArray(endpoints) || endpoints.length === 0) {
-    throw invalid("cache names no node, as cache.internal:7401");
-  }
-  if (!Array.isArray(purge) || purge.length === 0) {
-    throw invalid("purge lists no cache, as - varnish: http://127.0.0.1:6081");
-  }
-  const againMs = typeof again === "string" ? parseDuration(again) : again;
-  if (againMs === undefined || !(againMs >= 0)) throw invalid(`again is no duration: ${again}`);
-  const namespaces = options.namespaces ?? [];
-  if (!Array.isArray(namespaces)) throw invalid("namespaces is a list, as [pages]");
-  return {
-    client: {
-      endpoints,
-      endpointsOnly: endpointsOnlyOf(options.endpoints_only),
-      tls,
-      token,
-      shared: false,
-    },
-    namespaces,
-    fronts: purge.map(frontOf),
-    name: textOf("name", name),
-    state: state === undefined ? undefined : textOf("state", state),
-    againMs,
-  };
-}
-
-function frontOf(options: FrontOptions): FrontCache {
-  if (typeof options !== "object" || options === null) throw invalid("purge lists caches");
-  for (const name of Object.keys(options)) {
-    if (frontNames.includes(name as keyof FrontOptions)) continue;
-    const shown = unknownFieldName(options, name);
-    throw invalid(`${shown} is no option of a cache; known are ${frontNames.join(", ")}`);
-  }
-  const { varnish: url, nginx, fastly: service, cloudflare: zone, by = "bans" } = options;
-  const named = [url, nginx, service, zone].filter((one) => one !== undefined);
-  if (named.length !== 1) throw invalid("a cache is one of varnish, nginx, fastly and cloudflare");
-  if (url !== undefined) {
-    if (by !== "bans" && by !== "xkey") throw invalid(`by is bans or xkey, not ${by}`);
-    return varnish(urlOf("varnish", url), by);
-  }
-  if (nginx !== undefined) return new NginxFiles(textOf("nginx", nginx));
-  const token = textOf("token", options.token);
-  const isFastly = service !== undefined;
-  const usual = isFastly ? "https://api.fastly.com" : "https://api.cloudflare.com/client/v4";
-  const api = urlOf("api", options.api ?? usual);
-  if (isFastly) return fastly({ id: textOf("fastly", service), token, api }, options.soft === true);
-  if (api.authorization !== undefined) {
-    throw invalid("api cannot have a password: Cloudflare takes its token in the same header");
-  }
-  const perSecond = options.per_second ?? 5;
-  if (!(perSecond > 0)) throw invalid(`per_second is a number above 0, not ${perSecond}`);
-  return cloudflare({ id: textOf("cloudflare", zone), token, api }, perSecond);
-}
-
-function textOf(name: string, value: unknown): string {
-  if (typeof value === "string" && value !== "") return value;
-  throw invalid(`${name} is a text, not ${JSON.stringify(value)}`);
-}
-
-function urlOf(name: string, value: string): HttpTarget {
-  const target = httpTargetOf(textOf(name, value).replace(/\/+$/, ""));
-  if (target !== undefined) return target;
+const url = text.transform((value, context): HttpTarget => {
   const hint = value.includes("@") ? `; ${encodingHint}` : "";
-  throw invalid(`${name} is a URL, as http://127.0.0.1:6081, not ${JSON.stringify(value)}${hint}`);
+  const rule = `must be a URL such as http://127.0.0.1:6081, not ${JSON.stringify(value)}${hint}`;
+  return httpTargetOf(value.replace(/\/+$/, "")) ?? reject(context, rule);
+});
+
+/** In YAML, a field without a value is null. */
+function withDefault<T>(schema: z.ZodType<T>, fallback: unknown): z.ZodType<T> {
+  return z.preprocess((value) => value ?? fallback, schema).prefault(fallback);
+}
+
+/** By the field that selects the kind. Each kind ignores the fields of the others. */
+const frontSchemas = {
+  varnish: z
+    .object({ varnish: url, by: z.enum(["bans", "xkey"]).default("bans") })
+    .transform((fields) => varnish(fields.varnish, fields.by)),
+  nginx: z.object({ nginx: text }).transform(({ nginx }) => new NginxFiles(nginx)),
+  fastly: z
+    .object({
+      fastly: text,
+      token: text,
+      api: withDefault(url, "https://api.fastly.com"),
+      soft: z.unknown().transform(unquotedBoolean).optional(),
+    })
+    .transform(({ fastly: id, token, api, soft }) => fastly({ id, token, api }, soft === true)),
+  cloudflare: z
+    .object({
+      cloudflare: text,
+      token: text,
+      api: withDefault(url, "https://api.cloudflare.com/client/v4").refine(
+        ({ authorization }) => authorization === undefined,
+        { error: "cannot have a password: Cloudflare takes its token in the same header" },
+      ),
+      per_second: withDefault(z.coerce.number("must be a positive number").positive(), 5),
+    })
+    .transform(({ cloudflare: id, token, api, per_second }) =>
+      cloudflare({ id, token, api }, per_second),
+    ),
+};
+
+const frontFields = Object.values(frontSchemas).flatMap((schema) => Object.keys(schema.in.shape));
+
+const frontSchema = z
+  .strictObject(Object.fromEntries(frontFields.map((name) => [name, z.unknown().optional()])))
+  .transform((fields, context): FrontCache => {
+    const [kind, other] = Object.entries(frontSchemas).filter(
+      ([name]) => fields[name] !== undefined,
+    );
+    if (kind && !other) return parseOptions<FrontCache>(kind[1], fields, "purge");
+    return reject(context, `entries need exactly one of ${Object.keys(frontSchemas).join(", ")}`);
+  });
+
+const purgeSchema = z.strictObject({
+  ...workerFields,
+  namespaces: withDefault(z.array(z.coerce.string()), []),
+  purge: z.array(frontSchema, "must list caches, such as - varnish: http://127.0.0.1:6081").min(1),
+  name: text.default("purge"),
+  state: text.optional(),
+  again: z
+    .preprocess(
+      (value) => (typeof value === "string" ? parseDuration(value) : value),
+      z.coerce.number("must be a duration, such as 5s").min(0),
+    )
+    .prefault("5s"),
+});
+
+/** @throws {CacheError} INVALID_ARGUMENT naming the invalid field */
+export function purgeSettings(options: PurgeOptions): PurgeSettings {
+  const fields = parseOptions(purgeSchema, options);
+  const { namespaces, purge: fronts, name, state, again: againMs } = fields;
+  const client = { ...connectOptionsOf(fields), shared: false };
+  return { client, namespaces, fronts, name, state, againMs };
 }

@@ -1,9 +1,9 @@
 // The `tls` and `token` options, with their validation and environment variables.
 
+import { unknownFieldName } from "../base/redaction.js";
 import { CacheError } from "../model/cache-error.js";
 import { tokenIn } from "../model/user.js";
 import type { SecuritySettings, TlsOptions, TokenSource } from "./call/secure-channel.js";
-import { unknownFieldName } from "./checked-options.js";
 
 /** The encryption and authentication options of `connect`. */
 export type SecurityOptions = {

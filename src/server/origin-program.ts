@@ -4,13 +4,14 @@
 import { HttpServer } from "../api/http/server.js";
 import { databaseTrouble } from "../origin/database.js";
 import { checkOrigin } from "../origin/origin-check.js";
+import { type OriginOptions, originSettings } from "../origin/origin-options.js";
 import { type OriginStatus, OriginWorker } from "../origin/origin-worker.js";
 import { onEndSignal } from "../platform/end-signals.js";
 import { openPinoLogger } from "../platform/pino-logger.js";
 import { PrometheusMetrics } from "../platform/prometheus-metrics.js";
 import { printFailure } from "./config/failure.js";
 import { type FlagSpecs, helpText, parseFlags, UsageError } from "./config/flags.js";
-import { type OriginFile, readOriginFile } from "./origin-file.js";
+import { readWorkerFile, type WorkerFile } from "./config/worker-file.js";
 
 const flags: FlagSpecs = {
   config: { value: "FILE", help: "YAML file with cache, postgres, publication and tables" },
@@ -31,7 +32,7 @@ async function run(words: readonly string[]): Promise<void> {
   }
   const path = given.get("config");
   if (path === undefined) throw new UsageError("--config FILE is missing; see --help");
-  const file = readOriginFile(path, process.env);
+  const file = readWorkerFile(path, process.env, originSettings);
   const isReadOnly = given.has("read-only");
   if (isReadOnly && !isCheck) throw new UsageError("--read-only is for holdfast origin check");
   if (isCheck) await check(file, isReadOnly);
@@ -39,7 +40,7 @@ async function run(words: readonly string[]): Promise<void> {
 }
 
 /** Prints SQL, with the reasons as comments. Exits with 1 if a worker could not run. */
-async function check({ options }: OriginFile, isReadOnly: boolean): Promise<void> {
+async function check({ options }: WorkerFile<OriginOptions>, isReadOnly: boolean): Promise<void> {
   const onRemark = (text: string) => process.stdout.write(`-- ${text}; check again later\n\n`);
   const findings = await checkOrigin(options, { isReadOnly, onRemark });
   for (const { problem, cure, isNeeded } of findings) {
@@ -49,7 +50,7 @@ async function check({ options }: OriginFile, isReadOnly: boolean): Promise<void
   process.exitCode = findings.some(({ isNeeded }) => isNeeded) ? 1 : 0;
 }
 
-async function work({ options, http }: OriginFile): Promise<void> {
+async function work({ options, http }: WorkerFile<OriginOptions>): Promise<void> {
   const metrics = new PrometheusMetrics();
   const logger = openPinoLogger({
     onLost: (lines) => metrics.count("holdfast_log_lines_lost_total", lines),

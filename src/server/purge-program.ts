@@ -2,24 +2,20 @@
 // process.
 
 import { HttpServer } from "../api/http/server.js";
-import { CacheError } from "../model/cache-error.js";
 import { onEndSignal } from "../platform/end-signals.js";
 import { openPinoLogger } from "../platform/pino-logger.js";
 import { PrometheusMetrics } from "../platform/prometheus-metrics.js";
 import { type PurgeOptions, purgeSettings } from "../purge/purge-options.js";
 import { type PurgeStatus, PurgeWorker } from "../purge/purge-worker.js";
-import { address } from "./config/address.js";
 import { printFailure } from "./config/failure.js";
 import { type FlagSpecs, helpText, parseFlags, UsageError } from "./config/flags.js";
-import { readYaml } from "./config/yaml-file.js";
+import { readWorkerFile } from "./config/worker-file.js";
 
 const flags: FlagSpecs = {
   config: { value: "FILE", help: "YAML file with cache, purge and namespaces" },
   help: { value: undefined, help: "shows this" },
 };
 const summary = "holdfast purge: caches in front forget the pages whose tags are invalidated.";
-
-type PurgeFile = PurgeOptions & { readonly http?: string | undefined };
 
 async function run(words: readonly string[]): Promise<void> {
   const given = parseFlags(words, flags);
@@ -29,15 +25,8 @@ async function run(words: readonly string[]): Promise<void> {
   }
   const path = given.get("config");
   if (path === undefined) throw new UsageError("--config FILE is missing; see --help");
-  const { http, ...options } = readYaml(path, process.env) as PurgeFile;
-  const listen = http === undefined ? undefined : address(String(http), `http in ${path}`);
-  try {
-    purgeSettings(options);
-  } catch (error) {
-    if (error instanceof CacheError) throw new UsageError(`${path}: ${error.message}`);
-    throw error;
-  }
-  await work(options, listen);
+  const { options, http } = readWorkerFile(path, process.env, purgeSettings);
+  await work(options, http);
 }
 
 async function work(options: PurgeOptions, listen: string | undefined): Promise<void> {

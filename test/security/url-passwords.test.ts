@@ -19,8 +19,8 @@ import { connect as connectByFetch } from "../../src/sdk/fetch.js";
 import { resolveOptions } from "../../src/sdk/options.js";
 import { address } from "../../src/server/config/address.js";
 import { parseFlags } from "../../src/server/config/flags.js";
+import { readWorkerFile } from "../../src/server/config/worker-file.js";
 import { readYaml } from "../../src/server/config/yaml-file.js";
-import { readOriginFile } from "../../src/server/origin-file.js";
 import { endOf, launch, programs } from "../built-programs.js";
 import { cachectl } from "../cli/run-cachectl.js";
 
@@ -128,7 +128,7 @@ describe("a mistyped URL", () => {
   const inFile = (line: string): unknown => {
     const path = join(folder, "origin.yaml");
     writeFileSync(path, `cache: ${cache}\n${line}\n`);
-    return readOriginFile(path, {});
+    return readWorkerFile(path, {}, originSettings);
   };
   const run = async (...args: string[]): Promise<string> => {
     const { out, err } = await cachectl([...args, "--json"]);
@@ -188,7 +188,7 @@ describe("a mistyped URL", () => {
       );
       const read = line.startsWith("purge")
         ? () => purgeSettings(readYaml(path, {}) as PurgeOptions)
-        : () => readOriginFile(path, {});
+        : () => readWorkerFile(path, {}, originSettings);
       expect(await shownBy(read), password).not.toMatch(/kiwi|plum/);
     }
   });

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
 import { originSettings } from "../../src/origin/origin-options.js";
-import { readOriginFile } from "../../src/server/origin-file.js";
+import { readWorkerFile } from "../../src/server/config/worker-file.js";
 
 const folder = mkdtempSync(join(tmpdir(), "holdfast-origin-"));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -12,7 +12,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 function read(text: string, environment = {}) {
   const path = join(folder, "origin.yaml");
   writeFileSync(path, text);
-  return readOriginFile(path, environment);
+  return readWorkerFile(path, environment, originSettings);
 }
 
 const whole = `
@@ -36,16 +36,16 @@ it("needs no more than the cache, the database and the tables", () => {
 it("takes an address for probes and metrics", () => {
   const environment = { DATABASE_URL: "postgres://db/app" };
   expect(read(`${whole}http: 127.0.0.1:7601`, environment).http).toBe("127.0.0.1:7601");
-  expect(() => read(`${whole}http: local`, environment)).toThrow(/http in .* is "local"/);
+  expect(() => read(`${whole}http: local`, environment)).toThrow(/origin.yaml: http is "local"/);
 });
 
 it.each([
   [whole, "needs DATABASE_URL, which the environment does not have"],
-  [whole.replace("cache:", "cash:"), "cash is unknown; known are cache, postgres"],
+  [whole.replace("cache:", "cash:"), "cash is unknown; valid fields are cache, "],
   [whole.replace("cache.internal:7401", "cache"), '"cache" is not host:port'],
-  [whole.replace('"{id}"', '"{id"'), 'tables.users.key: "{id" has a single {'],
+  [whole.replace('"{id}"', '"{id"'), 'tables.users.key is invalid: "{id" has a single {'],
   [whole.replace("namespace: users", "namespace: a b"), 'namespace name "a b" is not'],
-  [whole.replace("publication: holdfast", "publication: a'b"), "publication is a name"],
+  [whole.replace("publication: holdfast", "publication: a'b"), "publication must be a name"],
   ["tables: [", "it is not valid YAML"],
   ["just text", "must have fields"],
 ])("says what is wrong in %j", (text, reason) => {
@@ -63,9 +63,13 @@ it.each([
     .replaceAll("\n", "\r\n")
     .replace(`\${DATABASE_URL}`, "postgres://u:Gr\u00fcn@db/app");
   writeFileSync(path, Buffer.from(`${mark}${text}`, encoding));
-  expect(readOriginFile(path, {}).options.postgres).toBe("postgres://u:Gr\u00fcn@db/app");
+  expect(readWorkerFile(path, {}, originSettings).options.postgres).toBe(
+    "postgres://u:Gr\u00fcn@db/app",
+  );
   writeFileSync(path, Buffer.from(text, "latin1"));
-  expect(() => readOriginFile(path, {})).toThrow("it is not in UTF-8; save it in that encoding");
+  expect(() => readWorkerFile(path, {}, originSettings)).toThrow(
+    "it is not in UTF-8; save it in that encoding",
+  );
 });
 
 it("takes numbers and flags from the environment, too", () => {
@@ -74,8 +78,9 @@ it("takes numbers and flags from the environment, too", () => {
   const environment = { DATABASE_URL: "postgres://db/app", MOST: "20", INSPECT: "false" };
   const { options } = read(text, { ...environment, FOLLOW: "true" });
   expect(originSettings(options)).toMatchObject({ connections: 20, inspects: false });
+  expect(originSettings(options).mapping).toContain('"follow":true');
   const wrong = { ...environment, FOLLOW: "true", MOST: "many" };
-  expect(() => read(text, wrong)).toThrow("connections is a whole number");
+  expect(() => read(text, wrong)).toThrow("connections must be an integer");
 });
 
 it.each([
@@ -90,7 +95,7 @@ it.each([
 ])("says which field has a password that no URL can have: %s", (password, isRight) => {
   const environment = { DATABASE_URL: `postgres://app:${password}@db.internal:5432/shop?x=a@b` };
   if (isRight) expect(read(whole, environment).options.postgres).toBe(environment.DATABASE_URL);
-  else expect(() => read(whole, environment)).toThrow(/postgres is no URL.*%23 for #/);
+  else expect(() => read(whole, environment)).toThrow(/postgres is not a valid URL.*%23 for #/);
 });
 
 it("may leave the host of the database to the query", () => {

@@ -1,0 +1,97 @@
+// The options that all workers share, and the conversion of schema errors to messages without
+// passwords. No entry point of the client package imports this file, because it needs zod.
+
+import * as z from "zod";
+import { redactedIn, unknownFieldName } from "../base/redaction.js";
+import { CacheError } from "../model/cache-error.js";
+import { type ConnectOptions, endpointsProblem } from "./options.js";
+
+/** How a worker connects to the cluster. */
+export type WorkerOptions = Pick<ConnectOptions, "tls" | "token"> & {
+  /** Nodes of the cluster, each "host:port": a list, or a comma-separated string. */
+  readonly cache: string | readonly string[];
+  /** The same as `endpointsOnly` of `connect`. */
+  readonly endpoints_only?: boolean | undefined;
+};
+
+/** Converts "true" and "false", because a value from an environment variable is a string. */
+export function unquotedBoolean(value: unknown): unknown {
+  return value === "true" || value === "false" ? value === "true" : value;
+}
+
+export const booleanField: z.ZodType<boolean> = z.preprocess(unquotedBoolean, z.boolean());
+
+/** Rejects the value inside a transform. The message follows the field's path. */
+export function reject(context: z.RefinementCtx, message: string, ...path: string[]): never {
+  context.addIssue({ code: "custom", message, path });
+  return z.NEVER;
+}
+
+const endpoints = z
+  .array(z.string())
+  .min(1, "must list at least one node, such as cache.internal:7401")
+  .transform((list, context) => {
+    const problem = endpointsProblem(list);
+    return problem === undefined ? list : reject(context, `is invalid: ${problem}`);
+  });
+
+/** The schemas of {@link WorkerOptions}. `connect` validates the credentials. */
+export const workerFields = {
+  cache: z.preprocess(
+    (value) => (typeof value === "string" ? value.split(",").map((one) => one.trim()) : value),
+    endpoints,
+  ),
+  endpoints_only: booleanField.optional(),
+  tls: z.custom<ConnectOptions["tls"]>().optional(),
+  token: z.custom<ConnectOptions["token"]>().optional(),
+};
+
+export function connectOptionsOf(
+  fields: z.output<z.ZodObject<typeof workerFields>>,
+): ConnectOptions {
+  const { cache, endpoints_only: endpointsOnly, tls, token } = fields;
+  return { endpoints: cache, endpointsOnly, tls, token };
+}
+
+/**
+ * Validates options. A URL with a password can end up in any field, so the message is redacted.
+ * @param prefix the path of `options`, if they are part of others
+ * @throws {CacheError} INVALID_ARGUMENT naming the first invalid field
+ */
+export function parseOptions<T>(schema: z.ZodType<T>, options: unknown, ...prefix: string[]): T {
+  try {
+    const result = schema.safeParse(options, { error: defaultMessage, reportInput: true });
+    if (result.success) return result.data;
+    // A misspelled field explains why another one is missing.
+    const { issues } = result.error;
+    const issue = issues.find(({ code }) => code === "unrecognized_keys") ?? issues[0];
+    const path = [...prefix, ...(issue ? pathOf(issue) : [])].join(".");
+    throw new CacheError("INVALID_ARGUMENT", `${path || "the configuration"} ${issue?.message}`);
+  } catch (error) {
+    if (!(error instanceof CacheError)) throw error;
+    throw new CacheError(error.code, redactedIn(error.message, options));
+  }
+}
+
+function pathOf(issue: z.core.$ZodIssue): string[] {
+  const names = issue.path.filter((part) => typeof part === "string");
+  if (issue.code !== "unrecognized_keys") return names;
+  return [...names, unknownFieldName(issue.input ?? {}, issue.keys[0] ?? "")];
+}
+
+const typeNames: Readonly<Record<string, string>> = {
+  array: "a list",
+  boolean: "true or false",
+  object: "a mapping",
+  record: "a mapping",
+};
+
+function defaultMessage(issue: z.core.$ZodRawIssue): string | undefined {
+  if (issue.code === "unrecognized_keys" && issue.inst instanceof z.ZodObject) {
+    return `is unknown; valid fields are ${Object.keys(issue.inst.shape).join(", ")}`;
+  }
+  if (issue.code === "invalid_value") return `must be ${issue.values.join(" or ")}`;
+  if (issue.code !== "invalid_type") return undefined;
+  if (issue.input === undefined) return "is required";
+  return `must be ${typeNames[issue.expected] ?? `a ${issue.expected}`}`;
+}
