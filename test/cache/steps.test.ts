@@ -61,7 +61,7 @@ describe("a step", () => {
       for (let at = 0; at < 4000; at++) items.set(utf8(`{k}${at}`), call, { ttl: "none", tags });
       return call;
     };
-    expect(shardWith({ steps }).refusal(step("v"))).toMatch(/ITEM_TOO_LARGE.*including tags/);
+    expect(shardWith({ steps }).refusal(step("v"))).toMatch(/ITEM_TOO_LARGE.*with tags/);
   });
 
   it("waits until the whole cluster knows steps", () => {
