@@ -326,7 +326,7 @@ export class Reader {
       const byte = bytes[at++]!;
       value += (byte & 0x7f) * scale;
       if (byte >= 0x80) continue;
-      if (value > Number.MAX_SAFE_INTEGER) throw new DecodeError("integer beyond 2^53");
+      if (value > Number.MAX_SAFE_INTEGER) throw new DecodeError("integer exceeds 2^53");
       this.#at = at;
       // Small numbers need no memory of their own, if the engine can tell that they are whole.
       return scale < two28 ? value | 0 : value;
@@ -343,7 +343,7 @@ export class Reader {
 
   bool(): boolean {
     const byte = this.u8();
-    if (byte > 1) throw new DecodeError(`boolean of ${byte}`);
+    if (byte > 1) throw new DecodeError(`invalid boolean ${byte}`);
     return byte === 1;
   }
 
@@ -383,12 +383,12 @@ export class Reader {
 
   /** Asserts that everything was read. */
   end(): void {
-    if (this.remaining !== 0) throw new DecodeError(`${this.remaining} bytes too many`);
+    if (this.remaining !== 0) throw new DecodeError(`${this.remaining} unexpected trailing bytes`);
   }
 
   #take(count: number): number {
     if (count > this.remaining) {
-      throw new DecodeError(`${count} bytes wanted, ${this.remaining} left`);
+      throw new DecodeError(`truncated input: ${count} bytes needed, ${this.remaining} left`);
     }
     const start = this.#at;
     this.#at += count;

@@ -1,5 +1,5 @@
-// Compares and copies ranges of bytes where they lie, four at a time. Creating an array for a short
-// range takes longer than copying it. Hot path: bench:resp.
+// Compares and copies byte ranges in place, four bytes at a time. For a short range, creating a
+// subarray costs more than the copy. Hot path: bench:resp.
 
 /** Up to this many bytes, a loop copies faster than the platform. */
 const shortMax = 320;

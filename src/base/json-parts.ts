@@ -1,4 +1,4 @@
-// Takes JSON apart without reading its numbers: JavaScript's own would lose digits.
+// Splits JSON text into its parts without parsing numbers, which would lose precision.
 
 /**
  * The members of an object, or the elements of an array by their places, each as it is written.

@@ -1,5 +1,5 @@
-// Latencies as counts in buckets that are a half or a third wider than the one before. Counts of
-// several nodes can be added, unlike percentiles.
+// A latency histogram with exponentially growing buckets. Unlike percentiles, the histograms of
+// several nodes can be summed.
 
 /** From 1 µs to about 33 s; what is beyond counts in the first or last. */
 export const latencyBuckets = 50;

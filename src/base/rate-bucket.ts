@@ -1,4 +1,4 @@
-// A token bucket: how often something may happen, with a little in advance.
+// A token bucket rate limiter with a small burst allowance.
 
 import { type Instant, longAgo } from "./time.js";
 

@@ -1,5 +1,5 @@
-// Text files as people and programs save them. Editors, Windows and PowerShell write UTF-8 or
-// UTF-16, with or without a byte-order mark. Every file of users is decoded here.
+// Decodes all user-supplied text files: UTF-8 or UTF-16, with or without a byte-order mark, as
+// editors and PowerShell save them.
 
 /** The bytes are in no encoding that is read here. The message says so without their content. */
 class EncodingError extends Error {

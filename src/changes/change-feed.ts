@@ -1,6 +1,6 @@
-// Follows the log of one database: decides when a committed change may be invalidated in the cache,
-// and which position of the log is done with (PROTOCOL §14). It gives out batches of targets, and
-// hears of their receipts.
+// The change data capture state machine for one database (PROTOCOL §14). It emits batches of
+// invalidations once their commits are visible, and advances the confirmed WAL position as their
+// receipts arrive.
 
 import { isShown, type LogPosition, type Snapshot } from "./log-position.js";
 import { ReplicaWait } from "./replica-wait.js";

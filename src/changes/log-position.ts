@@ -1,5 +1,4 @@
-// Positions in a PostgreSQL log, and which transactions a snapshot shows. Both have 64 bits, so
-// they are bigints.
+// PostgreSQL WAL positions (LSNs) and snapshot visibility of transaction ids, as 64-bit bigints.
 
 /** A byte position in the database's log (LSN). */
 export type LogPosition = bigint;

@@ -1,5 +1,5 @@
-// Which cached results of queries a change of a row makes outdated. They have tags: for any change
-// of a table, for a change of one row, and for what concerns all rows.
+// Maps a row change to the tags of the cached query results that it invalidates. There are tags for
+// any change to a table, for a change to one row, and for changes that affect all rows.
 
 import { utf8Length } from "../base/bytes.js";
 import { limits } from "../model/limits.js";

@@ -1,5 +1,5 @@
-// Changes that have been invalidated once and wait for a replica of the database. Until it has
-// them, a loader that reads there puts the old row back into the cache.
+// Holds changes for a second invalidation after each database replica has replayed them. Until
+// then, a loader that reads from the replica can cache the old row again.
 
 import type { LogPosition } from "./log-position.js";
 import { Targets } from "./targets.js";

@@ -1,5 +1,5 @@
-// What a database's catalogue says about the mapped tables: where their rows are, and what the log
-// tells of them. With another picture, the same log means something else (PROTOCOL §14).
+// A snapshot of the mapped tables' schema: which relations hold their rows and which columns are
+// replicated. A schema change alters how the WAL must be interpreted (PROTOCOL §14).
 
 /** A table that stores rows of a mapped one: the same, a partition, or one that inherits. */
 export type StoredPart = {
@@ -56,7 +56,8 @@ export function gapOf(picture: SchemaSnapshot): string | undefined {
   if (oid === null) return `there is no table ${name}`;
   for (const part of parts) {
     const of = part.oid === oid ? part.name : `${part.name}, which has rows of ${name},`;
-    if (part.kind === "v" || part.kind === "m") return `${of} is a view, and no log tells of it`;
+    if (part.kind === "v" || part.kind === "m")
+      return `${of} is a view, which logical replication does not support`;
     if (part.kind !== "r" || !part.isLogged) return `${of} is not logged`;
     if (part.loggedAs === null) return `${of} is not in the publication`;
     if (part.isFiltered) return `${of} is in the publication with some of its rows only`;

@@ -1,5 +1,5 @@
-// How a worker finds its place in a database's log (PROTOCOL §14). The name of its replication slot
-// says what the log was last read for, so workers need no memory of their own.
+// Decides where a worker starts reading the WAL (PROTOCOL §14). The replication slot's name
+// identifies the configuration that it was used with, so workers are stateless.
 
 import { utf8 } from "../base/bytes.js";
 import { hash32 } from "../base/hash.js";

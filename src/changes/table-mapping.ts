@@ -1,4 +1,4 @@
-// Which keys and tags a change of a row makes outdated.
+// Maps a row change to the keys and tags that it invalidates.
 
 import { utf8Length } from "../base/bytes.js";
 import { limits } from "../model/limits.js";

@@ -1,5 +1,5 @@
-// What a worker does beside the stream of a log (PROTOCOL §14): it keeps an eye on the tables,
-// invalidates what the log does not tell of, and gives the slot a name that says so.
+// Watches the mapped tables for schema changes, which logical replication does not report (PROTOCOL
+// §14). It invalidates the affected namespaces and records that in the slot's name.
 
 /** By whom something is seen: not by all readers, by those of the primary, or also of replicas. */
 export const reaches = { hidden: 0, visible: 1, everywhere: 2 } as const;

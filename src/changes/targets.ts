@@ -1,4 +1,4 @@
-// The keys and tags that changes in a database make outdated, by namespace and without repetitions.
+// A deduplicated set of keys and tags to invalidate, grouped by namespace.
 
 type NamespaceTargets = {
   isWhole: boolean;

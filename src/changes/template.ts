@@ -66,12 +66,12 @@ function partsOf(template: string): readonly Part[] {
   const pieces = /\{([^{}]+)\}|([^{}]+)|[{}]/gu;
   for (const [piece, column, text] of template.matchAll(pieces)) {
     if (text !== undefined) parts.push({ text });
-    else if (column === undefined) throw new RangeError(`"${template}" has a single ${piece}`);
+    else if (column === undefined) throw new RangeError(`"${template}" has an unmatched ${piece}`);
     else {
       const before = parts.at(-1);
       if (before !== undefined && "column" in before) {
         const both = `{${before.column}} and {${column}}`;
-        throw new RangeError(`"${template}" needs a text between ${both}`);
+        throw new RangeError(`"${template}" needs a separator between ${both}`);
       }
       parts.push({ column });
     }

@@ -1,4 +1,4 @@
-// The first release supports only cluster version 1, and tells its peers no versions. Delete this
+// The first release supports only cluster version 1 and does not advertise it to peers. Delete this
 // file when version 1 is no longer supported.
 
 import type { SpokenVersions } from "../model/cluster-version.js";

@@ -1,6 +1,6 @@
-// Only for cluster version 1. Its copies keep every tag's stamp until a record removes it, and then
-// treat all older tagged items as dead. While such copies may be present, a primary must log these
-// records, or their memory would grow without limit.
+// Tag floor records, for cluster version 1 only. Its replicas retain every tag's stamp until such a
+// record removes it and invalidates all older tagged items. While those replicas may exist, a
+// primary must log the records to bound their memory.
 
 import { fromUtf8 } from "../base/bytes.js";
 import type { ClusterVersion } from "../model/cluster-version.js";

@@ -1,6 +1,6 @@
-// Exchanges proofs of age with the other nodes (PROTOCOL §13): one question to each node that leads
-// shards with a copy here, and one answer for all of them. Five times a second while anybody reads
-// with a bound on age or the cluster has a home region, else once a second.
+// Exchanges staleness proofs (PROTOCOL §9), with one request per node that is primary of a local
+// replica's shard. It runs five times a second while there are bounded reads or a home region, and
+// otherwise once a second.
 
 import { after, type Instant, isSameBeat, longAgo } from "../base/time.js";
 import type { ControlState } from "../control/state/control-state.js";

@@ -1,6 +1,5 @@
-// A node's planned end. It waits until the leader has handed over the node's shards, and until
-// other primaries do without its copies. Then it transfers the control plane's leadership, if it
-// has that.
+// Graceful shutdown. The node waits until its primaries are handed over and its replicas have left
+// the in-sync sets, then transfers Raft leadership if it is the leader.
 
 import type { Instant } from "../base/time.js";
 import type { ControlState } from "../control/state/control-state.js";

@@ -1,6 +1,5 @@
-// Two processes may call themselves by one name: somebody copied a file or a machine, or forgot an
-// old process. Only one of them is the node. Here a node receives the processes that connect to it,
-// and the leader decides who may register in the place of another.
+// Detects two processes with the same node id, as after cloning a machine or its configuration.
+// Each node decides which one to accept as a peer, and the leader decides which may register.
 
 import { flag, message, struct, text } from "../base/shape.js";
 import { after, type Duration, type Instant } from "../base/time.js";
@@ -112,7 +111,7 @@ export class DuplicateNodeIds {
       (command.storeId === record.storeId && this.#isInPlaceOf(record, process));
     // ⚑ living-process-stays
     if (isOver || !this.#options.mayLive({ node, incarnation })) return undefined;
-    const reason = `another process is ${node}, at ${record.address}, and may live`;
+    const reason = `duplicate node id: ${node} may still be running at ${record.address}`;
     return { ok: false, index: 0, code: "CONFLICT", message: reason };
   }
 
@@ -193,7 +192,8 @@ export class DuplicateNodeIds {
       // Only the registered process has a lease. Another that lives may still have to give way.
       // ⚑ refused-by-a-lease
       if (!outcome.answer.holdsLease) return;
-      rivalry.refusal = `another process is ${node} already, at ${outcome.answer.address}`;
+      rivalry.refusal =
+        `duplicate node id: ${node} is already running at ` + `${outcome.answer.address}`;
     });
   }
 
@@ -220,7 +220,7 @@ export class DuplicateNodeIds {
     if (holdsLease()) return;
     const { listen = node.address, address } = node;
     const here = listen === address ? address : `${address}, listening on ${listen}`;
-    onFatal(`${refusal}; this one, at ${here}, ends: give it another --id, or end the other one`);
+    onFatal(`${refusal}; exiting at ${here}: use another --id, or stop the other process`);
   }
 
   #now(): Instant {

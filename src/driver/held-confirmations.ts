@@ -1,5 +1,6 @@
-// At rest a confirmation leaves with the leader's next heartbeat, so that its receiver wakes once
-// instead of twice (ADR 39). It is granted and counted before: this is like a slow network.
+// Piggybacks lease confirmations on an idle leader's next Raft heartbeat, so that the receiver
+// wakes once instead of twice (ADR 39). The lease is accounted for first, so this is as safe as
+// network delay.
 
 import type { Duration, Instant } from "../base/time.js";
 import type { Confirmation, Heartbeat } from "../control/lease/message.js";

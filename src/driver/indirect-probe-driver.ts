@@ -1,5 +1,5 @@
-// Answers the leader that asks whom this node hears (PROTOCOL §13). It calls them all: a message
-// that came by itself would not show that the way there is open, too.
+// Handles the leader's indirect probe requests (PROTOCOL §13). It pings each peer, because an
+// unsolicited message would prove only one direction of the link.
 
 import { counter, message, struct } from "../base/shape.js";
 import { after, type Instant } from "../base/time.js";

@@ -173,7 +173,7 @@ export class LeaderDriver {
   #yieldTo(successor: NodeId, now: Instant): void {
     const { raft, logger } = this.#options;
     const hasBegun = raft.transferLeadership(successor, now);
-    if (hasBegun) logger.info("hands the lead to a voter in a better place", { successor });
+    if (hasBegun) logger.info("transferring Raft leadership to a preferred voter", { successor });
   }
 
   #bootstrapOnce(now: Instant): void {
@@ -209,7 +209,7 @@ export class LeaderDriver {
     const command = this.#options.upgrade.due(now);
     if (command === undefined) return;
     this.#raising = true;
-    this.#options.logger.info("the cluster version is raised", { to: command.to });
+    this.#options.logger.info("cluster version raised", { to: command.to });
     this.#propose(command, now, () => {
       this.#raising = false;
     });

@@ -194,7 +194,9 @@ export class LeaseDriver {
       },
     });
     if (heartbeat.gaveUpThrough > gaveUpBefore) {
-      this.#options.logger.warn("gave the lease up: the event loop lags", { lagMs: this.#lagMs });
+      this.#options.logger.warn("lease relinquished because of event loop lag", {
+        lagMs: this.#lagMs,
+      });
     }
     this.#lagMs = 0;
     this.#options.send(leader, heartbeat);
@@ -208,7 +210,7 @@ export class LeaseDriver {
     const held = this.#held;
     this.#held = this.#holdsAt(now);
     if (this.#held && this.#silentSince !== undefined) {
-      logger.info("serves its shards again", { afterMs: now - this.#silentSince });
+      logger.info("lease regained; serving shards again", { afterMs: now - this.#silentSince });
       this.#silentSince = undefined;
     }
     if (this.#held || !held || this.#leaving) return;
@@ -216,9 +218,9 @@ export class LeaseDriver {
     if (led.length === 0) return;
     this.#silentSince = now;
     const shards = idRanges(led.map(({ id }) => id));
-    const reason = "no leader confirms its lease";
+    const reason = "no Raft leader renewed the lease";
     const fields = { leader: leader() ?? "none", shards, shardCount: led.length, reason };
-    logger.warn("its shards do not serve", fields);
+    logger.warn("lease lost; not serving shards", fields);
   }
 
   #holdsAt(now: Instant): boolean {

@@ -1,5 +1,5 @@
-// One node. It connects the Raft core, the control state, leases, the leader's duties and the shard
-// copies to the ports. It runs unchanged in the simulator.
+// One node: connects the Raft core, control state, leases, coordinator and shard replicas to the
+// ports. It runs unchanged in the simulator.
 
 import { DecodeError } from "../base/binary.js";
 import { Random } from "../base/random.js";
@@ -674,11 +674,11 @@ export class NodeDriver {
   }
 
   #cannotApply(index: number, reason: string): void {
-    this.#fail(`entry ${index} of the control log cannot be applied: ${reason}`);
+    this.#fail(`entry ${index} of the Raft log cannot be applied: ${reason}`);
   }
 
   #fail(reason: string): void {
-    this.options.ports.logger.error("the node must stop", { reason });
+    this.options.ports.logger.error("fatal error; stopping the node", { reason });
     this.stop();
     this.options.onFatal(reason);
   }

@@ -1,5 +1,5 @@
-// Decides how fast a node has to tick, from what its parts and its listeners wait for, and keeps
-// Raft's timing in step with the leases (ADR 39). The ticker beside it keeps the time.
+// Chooses the node's tick rate from its pending work, and derives Raft's timing from the lease
+// duration (ADR 39). ticker.ts schedules the ticks.
 
 import { after, type Duration, earlier, type Instant, longAgo } from "../base/time.js";
 import type { ControlState } from "../control/state/control-state.js";

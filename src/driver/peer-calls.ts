@@ -1,5 +1,5 @@
-// Calls to one peer with a deadline, over the unreliable transport. At most one answer reaches the
-// caller. A lost question or answer becomes a time-out.
+// Request and response calls to a peer over the unreliable transport. The caller gets at most one
+// response; a lost message causes a timeout.
 
 import { Reader, Writer } from "../base/binary.js";
 import { after, type Duration, type Instant } from "../base/time.js";

@@ -1,6 +1,6 @@
-// Notices within a moment that this node's region is cut off: none of the nodes elsewhere that it
-// asks five times a second lets itself be heard. The end of the lease proves that, too, but only
-// seconds later, and until then every write would wait for a primary out of reach (PROTOCOL §13).
+// Detects quickly that this node's region is partitioned, when no polled node in another region
+// responds (PROTOCOL §13). Lease expiry would show it only seconds later, while writes wait for an
+// unreachable primary.
 
 import { after, type Duration, type Instant } from "../base/time.js";
 import type { ControlState } from "../control/state/control-state.js";
@@ -77,8 +77,8 @@ export class RegionWatch {
     this.#isCutOff = this.#isSilentElsewhere(now) && !this.#isMajorityHere();
     if (this.#isCutOff === before) return;
     const { logger } = this.#options;
-    if (before) logger.info("another region answers again");
-    else logger.warn("no other region answers, so writes are refused here");
+    if (before) logger.info("region partition healed");
+    else logger.warn("region is partitioned from all others; rejecting writes");
   }
 
   #isSilentElsewhere(now: Instant): boolean {

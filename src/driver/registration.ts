@@ -119,7 +119,7 @@ export class Registration {
     // A known leader of its own cluster proves that the cluster is not lost, so wait for one.
     const isAlone = this.#aloneSince !== undefined && now >= after(this.#aloneSince, silenceMs);
     if (isAlone && successor !== undefined) {
-      const reason = `it was removed: cluster ${successor} took the place of its own`;
+      const reason = `it was removed: its cluster was replaced by cluster ${successor}`;
       onFatal(`${reason}; it may come back with an empty data directory`);
       return;
     }

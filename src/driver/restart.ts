@@ -1,5 +1,5 @@
-// Copies outlive the process that holds them (PROTOCOL §12): when a node ends it seals and writes
-// them down, and its next process registers with them and then reads them.
+// Warm restarts (PROTOCOL §12). At shutdown a node seals its replicas and writes a checkpoint; the
+// next process registers with the checkpoint's summary and then loads it.
 
 import { counter, double, message, struct, text } from "../base/shape.js";
 import { after, type Duration, type Instant } from "../base/time.js";
@@ -26,7 +26,7 @@ const summary = message(
 
 /** How long the disk may take for the next part of the copies. */
 const silenceMs: Duration = 30_000;
-const unusable = "the copies that were kept cannot be used: the node begins empty";
+const unusable = "cannot read the shutdown checkpoint; starting empty";
 
 type RestartPorts = Pick<NodePorts, "checkpoints" | "clock" | "logger">;
 
@@ -67,15 +67,13 @@ export class Restart {
     if (awaited.length === 0) {
       this.#left = undefined;
       const isForeign = left.clusterId !== state.clusterId;
-      const reason = isForeign ? "another cluster's" : "older than what the shards have by now";
-      logger.info("the copies that were kept are not used", { reason });
+      const reason = isForeign ? "it belongs to another cluster" : "it is outdated";
+      logger.info("shutdown checkpoint ignored", { reason });
       return;
     }
     const awayMs = Math.floor(clock.wall() - left.wall);
     if (awayMs < 0) {
-      logger.warn(
-        "the clock went back while the node was down: items with a time to live are over",
-      );
+      logger.warn("the clock moved backwards during the downtime; expiring all items with a TTL");
     }
     shards.awaitCopies(awaited);
     const began = clock.now();
@@ -107,7 +105,7 @@ export class Restart {
       }
       this.#reading = undefined;
       const tookMs = Math.round(clock.now() - began);
-      logger.info("copies restored", { shards: awaited.length, awayMs, tookMs });
+      logger.info("shutdown checkpoint restored", { shards: awaited.length, awayMs, tookMs });
     });
   }
 
@@ -115,7 +113,7 @@ export class Restart {
   tick(now: Instant): void {
     const heardAt = this.#reading?.heardAt;
     if (heardAt === undefined || now < after(heardAt, silenceMs)) return;
-    this.#giveUp(`the disk has not answered for ${silenceMs / 1000} s`);
+    this.#giveUp(`the disk has not responded for ${silenceMs / 1000} s`);
   }
 
   /** The process that its copies were for has been replaced: what is still read is for nobody. */
@@ -171,8 +169,8 @@ export class Restart {
     checkpoints.write(parts(), (error) => {
       const lost = error === undefined ? sealed.length - copies.length : sealed.length;
       if (lost > 0) {
-        const reason = error?.message ?? "there was no time to write them";
-        logger.warn("copies are not kept", { shards: lost, reason });
+        const reason = error?.message ?? "the shutdown deadline passed";
+        logger.warn("shutdown checkpoint failed", { shards: lost, reason });
       }
       done(error === undefined ? copies.length : 0);
     });
@@ -184,7 +182,7 @@ export class Restart {
     try {
       const left = checkpoints?.summary && summary.decode(checkpoints.summary);
       if (left?.format === format) return left;
-      if (left !== undefined) reason = "another release wrote them";
+      if (left !== undefined) reason = "it was written by an incompatible release";
     } catch (error) {
       reason = String(error);
     }

@@ -1,5 +1,5 @@
-// Decides when a node ticks, and how much a tick does: everything while something is under way, and
-// at rest only the heartbeats, as seldom as they allow, in turns that happen anyway (PROTOCOL §5).
+// Schedules a node's ticks (PROTOCOL §5). A busy node runs full ticks. An idle one only sends
+// heartbeats, as rarely as possible and preferably when it is awake anyway.
 
 import {
   after,

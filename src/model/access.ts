@@ -1,5 +1,4 @@
-// Who may do what. One pure function decides for every door of a node: gRPC, HTTP, the Redis
-// protocol and the links between nodes.
+// Role-based access control. One pure function authorizes gRPC, HTTP, Redis and peer requests.
 
 import { unreachable } from "../base/assert.js";
 import type { NodeId } from "./ids.js";
@@ -50,7 +49,7 @@ export function denial(who: Principal, action: Action, namespace?: string): stri
     case "node":
       // A node that joins asks for the voters. Everything else goes over the links between nodes.
       if (action === "peer" || (action === "see" && namespace === undefined)) return undefined;
-      return `the certificate of node ${who.name} opens only the links between nodes`;
+      return `the certificate of node ${who.name} is valid only for peer connections`;
     case "user":
       return denialOfUser(who, action, namespace);
     default:
@@ -63,7 +62,7 @@ function denialOfUser(
   action: Action,
   namespace: string | undefined,
 ): string | undefined {
-  if (action === "peer") return `user ${name} is no node: this needs a node's certificate`;
+  if (action === "peer") return `user ${name} is not a node: this requires a node certificate`;
   // Clients need the topology, which names no namespace that its reader may not see.
   if (action === "see" && namespace === undefined) return undefined;
   const sufficient = allowing[action];

@@ -1,5 +1,5 @@
-// Checks of request arguments: keys, values, tags, numbers, identities. The client, the gRPC API,
-// the engine and the fake client all use them, so each refuses the same with the same words.
+// Validates request arguments: keys, values, tags, numbers and identities. The SDK, gRPC API,
+// engine and fake client share these checks, so they reject the same input with the same message.
 
 import { utf8Length } from "../base/bytes.js";
 import { CacheError, type ErrorCode } from "./cache-error.js";
@@ -22,7 +22,8 @@ export function namespaceProblem(name: string): Problem | undefined {
 /** KEY_TOO_LARGE when a key is empty or too long, INVALID_ARGUMENT when it is a page's. */
 export function keyProblem(key: Uint8Array): Problem | undefined {
   const { length } = key;
-  if (isPageKey(key)) return invalid("keys of this form are those of pages of large collections");
+  if (isPageKey(key))
+    return invalid("keys of this form are reserved for the pages of large collections");
   if (length >= 1 && length <= limits.keyBytesMax) return undefined;
   const message = `key has ${length} bytes; allowed are 1 to ${limits.keyBytesMax}`;
   return { code: "KEY_TOO_LARGE", message };

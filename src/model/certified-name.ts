@@ -1,10 +1,10 @@
-// Whom a certificate stands for. The names are URIs among its alternative names, so that no
-// certificate of a client can be mistaken for one of a node:
+// The identity in a certificate. It is a URI among the subject alternative names, so that a client
+// certificate cannot be mistaken for a node's:
 //
 //   holdfast://node/n1      holdfast://user/ana
 //
-// Certificates are valid from an hour before they were made, so that machines whose clocks are
-// behind accept them, too. A third name, `holdfast://issued/SECONDS`, says when that really was.
+// Certificates are backdated by an hour to tolerate clock skew. Another URI,
+// `holdfast://issued/SECONDS`, records the actual time of issue.
 
 import { isNodeId, type NodeId } from "./ids.js";
 import { userNameProblem } from "./user.js";

@@ -1,5 +1,5 @@
-// Whether a cluster is well, and what an operator should look at. `health`, `status`, the console,
-// `/readyz/copies` and the alerts all ask this one function.
+// Evaluates cluster health and lists its problems. `health`, `status`, the console,
+// `/readyz/copies` and the alerts all use this function.
 
 import { rangesText } from "./id-ranges.js";
 
@@ -56,7 +56,7 @@ export function healthOf(facts: HealthFacts): ClusterHealth {
     ...(total === 0 ? [grave("the cluster is not set up yet")] : []),
     ...copyProblems(facts),
     ...regionProblems(facts),
-    ...(facts.hasLeader ? [] : [grave("no node leads, so nothing can be changed or failed over")]),
+    ...(facts.hasLeader ? [] : [grave("no Raft leader, so changes and failovers are blocked")]),
     ...silence(facts),
     ...voteProblems(facts),
   ];
@@ -77,7 +77,7 @@ function regionProblems({ shards, leftOut = [] }: HealthFacts): Problem[] {
   }
   const { refusing = 0, total } = shards;
   if (refusing === 0) return [];
-  const why = "one region alone has their copies";
+  const why = "their in-sync replicas are all in one region";
   return [grave(`${refusing} of ${total} refuse deletes and in-sync writes: ${why}`)];
 }
 
@@ -85,7 +85,7 @@ function copyProblems({ shards, members, copies }: HealthFacts): Problem[] {
   const { total, underReplicated: lacking, shortOfCopies } = shards;
   // One node can hold no second copy. More is no fault of the cluster.
   if (members.length === 1) {
-    return lacking === 0 ? [] : [remark("one node alone has the only copy of each")];
+    return lacking === 0 ? [] : [remark("single node, so shards are not replicated")];
   }
   const problems: Problem[] = [];
   if (lacking > 0) {
@@ -95,7 +95,7 @@ function copyProblems({ shards, members, copies }: HealthFacts): Problem[] {
   }
   if (copies !== undefined && copies > members.length && members.length > 0) {
     const wish = `copies=${copies} needs as many nodes`;
-    problems.push(remark(`${wish}; there are ${members.length}, which have a copy each`));
+    problems.push(remark(`${wish}; there are ${members.length}, with one replica each`));
   }
   return problems;
 }
@@ -116,19 +116,19 @@ function voteProblems(facts: HealthFacts): Problem[] {
   const missing = new Set([...silentVoters, ...lostVotes]);
   const left = voters.length - missing.size;
   if (missing.size > 0 && voters.length > 0 && left <= majority) {
-    const state = `${left} of ${voters.length} votes are left, and a majority takes ${majority}`;
-    const next = left < majority ? "nothing can be decided" : "the next loss of a voter stops all";
+    const state = `${left} of ${voters.length} voters are available, and the quorum is ${majority}`;
+    const next = left < majority ? "the quorum is lost" : "one more failure loses it";
     problems.push(grave(`${state}: ${next} (\`cachectl raft status\`)`));
   } else if (voters.length > 0 && voters.length < 3 && members.length >= 3) {
-    const cure = "`cachectl raft promote` gives others a vote";
-    const who = voters.length === 1 ? "votes, and its loss" : "vote, and the loss of either";
-    problems.push(grave(`${voters.join(" and ")} alone ${who} stops all: ${cure}`));
+    const cure = "add voters with `cachectl raft promote`";
+    const who = voters.length === 1 ? "is a voter, and losing it" : "are voters, and losing either";
+    problems.push(grave(`only ${voters.join(" and ")} ${who} stops the cluster: ${cure}`));
   } else if (voters.length === 2) {
-    problems.push(remark("the loss of either of two voters stops all: a third node ends that"));
+    problems.push(remark("losing either of the two voters stops the cluster: add a third node"));
   }
   for (const id of lostVotes) {
     const cure = `\`cachectl raft remove ${id}\`, then \`raft promote ${id}\``;
-    const why = "since it has another data directory than the voter";
+    const why = "since its data directory was replaced";
     problems.push(remark(`${id} has no vote, ${why}: ${cure}`));
   }
   return problems;

@@ -1,5 +1,5 @@
-// The records of a shard's stream. They are physical and idempotent: they say what a copy must do,
-// not what a client requested (PROTOCOL §5). Only records change or remove items, on every copy.
+// The records of a shard's replication log (PROTOCOL §5). They are physical and idempotent: they
+// carry results, not requests. Only records change or remove items, on every replica.
 
 import { InternedTexts } from "../base/bytes.js";
 import {

@@ -1,5 +1,5 @@
-// The requests and replies of the data plane, independent of any protocol. gRPC and later the Redis
-// protocol translate to them. Between nodes, they travel in the encoding described here.
+// The protocol-independent requests and replies of the data plane, and their encoding between
+// nodes. The gRPC and Redis listeners translate to them.
 
 import {
   bits16,

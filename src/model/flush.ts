@@ -1,5 +1,4 @@
-// What the primaries of shards and the workers of origins tell each other about dirty items
-// (PROTOCOL §14).
+// The write-behind messages between shard primaries and origin workers (PROTOCOL §14).
 
 import type { SlotRange } from "./shard-map.js";
 

@@ -1,5 +1,5 @@
-// Patterns for keys: `*` any bytes, `?` one byte, `[a-c]` and `[^a-c]` one of a set, `\` before a
-// byte that means itself.
+// Glob patterns for keys: `*` matches any bytes, `?` one byte, `[a-c]` and `[^a-c]` one of a set,
+// and `\` escapes the next byte.
 
 const star = 0x2a;
 const question = 0x3f;

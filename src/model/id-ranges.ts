@@ -1,4 +1,4 @@
-// Short texts for many ids.
+// Formats lists of ids compactly, as ranges.
 
 /** All of them, for programs: `0-3,7,9-12`. */
 export function idRanges(ids: readonly number[]): string {

@@ -1,6 +1,6 @@
-// Items on their way to another copy or into a file. They stay bytes from one store to the other,
-// since an object for each would cost more than copying it. The bytes are those of a list of
-// `itemCopy`; a test compares them. Hot path: bench:reshard.
+// A batch of encoded items for a replica or a checkpoint. They stay encoded between stores, since
+// an object per item would cost more than the copy. The encoding equals a list of `itemCopy`; a
+// test compares them. Hot path: bench:reshard.
 
 import { DecodeError, Reader, Writer } from "../base/binary.js";
 import { viewOf } from "../base/byte-ranges.js";

@@ -1,4 +1,4 @@
-// A sample of the items in a node's memory, from which operators learn what fills it.
+// The types of the item samples behind `cachectl memory`.
 
 import { bytes, counter, double, list, struct, text, type ValueOf, word } from "../base/shape.js";
 

@@ -1,5 +1,5 @@
-// Every maximum in the system, with its unit and reason. A queue or wait without an entry here is a
-// defect.
+// The limits that several components share, with units and reasons. A limit that only one component
+// uses is defined there.
 
 const kib = 1024;
 const mib = 1024 * kib;

@@ -1,4 +1,4 @@
-// What fills the memory, and what more of it would bring, as nodes report it and clients show it.
+// The types of the memory report: current usage, and predicted hit ratios at other sizes.
 
 /** Some of a namespace's items. The figures are estimates, unless the sample had all items. */
 export type ItemGroup = {

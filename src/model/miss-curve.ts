@@ -1,5 +1,4 @@
-// The reads that a namespace would miss with less or more memory: what nodes count, and the
-// estimate that follows from it.
+// Miss ratio curves: the counts that nodes collect, and the misses estimated for other sizes.
 
 import { counter, double, list, struct, type ValueOf } from "../base/shape.js";
 

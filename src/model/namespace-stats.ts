@@ -1,4 +1,4 @@
-// The counters that a shard's copy keeps for each namespace, and how they are summed.
+// The per-namespace counters of a shard replica, and their aggregation.
 
 import { counter, sentAs, struct, type ValueOf } from "../base/shape.js";
 import type { NamespaceId } from "./ids.js";

@@ -1,6 +1,6 @@
-// Namespaces with `one_slot` keep all their items in one slot, so that scripts, transactions and
-// commands may use any of their keys. The items are stored behind a hash tag that callers never
-// see. So shards, their copies, splits and moves treat them like all others.
+// Namespaces with `one_slot` keep all items in one slot, so that scripts, transactions and commands
+// can combine any keys. Stored keys have a hidden hash tag prefix, so replication and resharding
+// need no special case.
 
 import { utf8 } from "../base/bytes.js";
 import type { NamespaceId, Slot } from "./ids.js";

@@ -1,6 +1,6 @@
-// The most frequent requests and records: a get, or a set without condition, tags and other rare
-// fields. Key and value stay where they lie in a frame. One object is first the request, then the
-// record, so that nothing is created on the way. Hot path: bench:resp.
+// The fast path's representation of a get, or of a set without conditions, tags or other rare
+// fields. Key and value stay in the frame's buffer, and one reused object serves as request and
+// record, so nothing is allocated. Hot path: bench:resp.
 
 import { bytesIn, emptyView } from "../base/byte-ranges.js";
 import type { Dedupe, MutationOutcome, SetRecord } from "./data-record.js";

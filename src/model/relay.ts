@@ -1,5 +1,5 @@
-// What a node asks of the importer while an old Redis still decides about a namespace, and what it
-// is answered (PROTOCOL §19). Used since cluster version 3.
+// The messages with which a node relays requests to the importer while the source Redis is
+// authoritative (PROTOCOL §19). Requires cluster version 3.
 
 import {
   bytes,

@@ -1,5 +1,5 @@
-// What a session has seen, as bytes that can travel with a user: for ranges of slots, the last
-// sequence of their shard. The concatenation of two tokens is the token of both.
+// Session tokens: the last sequence that a session has seen in each slot range, as bytes that can
+// be passed between processes. Concatenating two tokens merges them.
 
 import { DecodeError, Reader, Writer } from "../base/binary.js";
 import { type Sequence, type Slot, sequence, slot } from "./ids.js";

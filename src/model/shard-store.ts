@@ -1,6 +1,5 @@
-// The interface of the cache engine to replication and service: one store for each shard,
-// synchronous and pure. Only `apply` changes replicated state, and it does so equally on every
-// copy.
+// The cache engine's interface to replication and the services: one synchronous, pure store per
+// shard. Only `apply` changes replicated state, identically on every replica.
 
 import { emptyView } from "../base/byte-ranges.js";
 import { emptyBytes } from "../base/bytes.js";

@@ -1,5 +1,5 @@
-// The interface of a program that runs as a step: it may read and change the items of one slot, in
-// one turn of the shard's primary (PROTOCOL §16). The node's composition root supplies the program.
+// The interface of a program that runs as an atomic operation (a step): it reads and writes the
+// items of one slot on the shard's primary (PROTOCOL §16). The node's composition root supplies it.
 
 import type { TtlChoice } from "./data-request.js";
 import type { Sequence, ShardTime } from "./ids.js";

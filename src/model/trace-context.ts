@@ -1,5 +1,5 @@
-// Which trace of an application a request belongs to, so that nodes can name it in their logs. Only
-// sampled traces are sent, since nobody would find the others.
+// The trace context that a request carries for the node's log. Only sampled traces are propagated,
+// since the others are not recorded anywhere.
 
 import { toHex } from "../base/bytes.js";
 

@@ -1,5 +1,5 @@
-// The first byte of everything that nodes store or send. It tells which cluster version the rest
-// was written for, so that a reader knows its fields, or that it is too old to read it.
+// The format byte that starts everything nodes store or send. It gives the cluster version of the
+// rest, so that a reader knows which fields to expect, or that it cannot read them.
 
 import { DecodeError, Reader, Writer } from "../base/binary.js";
 import type { Shape } from "../base/shape.js";
@@ -12,9 +12,7 @@ export class NewerFormatError extends DecodeError {
 
   constructor(what: string, needed: ClusterVersion) {
     const { newest } = spokenVersions;
-    super(
-      `${what} needs a release that speaks cluster version ${needed}; this one ends at ${newest}`,
-    );
+    super(`${what} needs cluster version ${needed}; this release supports up to ${newest}`);
     this.needed = needed;
   }
 }
@@ -47,7 +45,7 @@ export class VersionedFormat<T> {
     const reader = new Reader(bytes);
     const actual = reader.u8();
     const version = actual - this.#first + 1;
-    if (version < 1) throw new DecodeError(`${this.#what} of format ${actual}`);
+    if (version < 1) throw new DecodeError(`${this.#what} has unknown format ${actual}`);
     if (version > spokenVersions.newest) throw new NewerFormatError(this.#what, version);
     const value = this.#shape.read(reader.at(version));
     reader.end();

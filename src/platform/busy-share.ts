@@ -1,4 +1,4 @@
-// How busy this process is: the part of the time in which its event loop was working.
+// Measures this process's event loop utilization.
 
 import { performance } from "node:perf_hooks";
 

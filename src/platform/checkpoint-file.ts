@@ -1,6 +1,5 @@
-// The copies that a node keeps between two processes, as one file in its data directory. It is
-// written aside, synced and renamed, so that it is there whole or not at all; every part has a
-// checksum. Its last part, the summary, is read when it is opened, the others when they are wanted.
+// The shutdown checkpoint file. It is written atomically (temporary file, sync, rename), and every
+// part has a checksum. The summary at its end is read on opening, the other parts on demand.
 
 import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -56,7 +55,7 @@ async function summaryIn(
     file = await open(path, "r");
     const { size } = await file.stat();
     const end = await bytesAt(file, Math.max(0, size - endBytes), endBytes);
-    if (end.readUInt32LE(4) !== endWord) return { damage: "the file has no end" };
+    if (end.readUInt32LE(4) !== endWord) return { damage: "the file is truncated" };
     const at = size - endBytes - headBytes - end.readUInt32LE(0);
     return { summary: await partAt(file, at), at };
   } catch (error) {
@@ -92,7 +91,7 @@ async function readParts(
       const block: Buffer = await coming;
       const { parts, bytes, nextBytes } = partsIn(block, at);
       if (at + bytes < end && at + bytes + nextBytes > end) {
-        throw new Error("the last part is not whole");
+        throw new Error("the last part is incomplete");
       }
       coming = blockAt(at + bytes, nextBytes);
       let pauseAt = performance.now() + takeMs;
@@ -150,7 +149,7 @@ async function fill(file: FileHandle, at: number, bytes: Buffer): Promise<Buffer
   const { length } = bytes;
   for (let filled = 0; filled < length; ) {
     const { bytesRead } = await file.read(bytes, filled, length - filled, at + filled);
-    if (bytesRead === 0) throw new Error(`ends at byte ${at + filled}`);
+    if (bytesRead === 0) throw new Error(`unexpected end of file at byte ${at + filled}`);
     filled += bytesRead;
   }
   return bytes;
@@ -166,7 +165,7 @@ async function writeParts(path: string, parts: Iterator<Uint8Array>): Promise<vo
     let unsynced = 0;
     const put = async (some: readonly Uint8Array[], length: number): Promise<void> => {
       if ((await file.writev(some)).bytesWritten < length) {
-        throw new Error("the disk took only a part");
+        throw new Error("short write; the disk may be full");
       }
       // So that little is left for the end, when time is short.
       unsynced += length;

@@ -17,9 +17,9 @@ export function watchDescriptors(logger: Logger): () => void {
     areOut = !canOpen();
     if (areOut && !wereOut) {
       const hint = "raise the limit of open files (ulimit -n, LimitNOFILE)";
-      logger.error("no file descriptor is left: new connections fail", { hint });
+      logger.error("out of file descriptors; new connections fail", { hint });
     }
-    if (wereOut && !areOut) logger.info("file descriptors are free again");
+    if (wereOut && !areOut) logger.info("file descriptors are available again");
   }, everyMs);
   timer.unref();
   return () => clearInterval(timer);

@@ -1,5 +1,5 @@
-// Handles the signals that ask a program to end, from its first line on. The first process in a
-// container ignores these signals unless it has a handler.
+// Handles termination signals from the start of the program. As PID 1 in a container, a process
+// ignores them unless it has a handler.
 
 const signals = ["SIGTERM", "SIGINT", "SIGHUP"] as const;
 

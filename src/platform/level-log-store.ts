@@ -164,7 +164,9 @@ class LevelLogStore implements LogStore {
 
   write(batch: StoreBatch, done: (error: StoreError | undefined) => void): void {
     if (this.#closed || this.#waiting.length >= waitingBatchesMax) {
-      const message = this.#closed ? "the store is closed" : "too many batches wait for the disk";
+      const message = this.#closed
+        ? "the store is closed"
+        : "too many batches are waiting for the disk";
       queueMicrotask(() => done({ message }));
       return;
     }
@@ -263,7 +265,7 @@ function makeStoreDirectory(directory: string): void {
   } catch (error) {
     throw new DataDirectoryError(
       "unusable",
-      `cannot make ${directory}: ${messageOf(error)}`,
+      `cannot create ${directory}: ${messageOf(error)}`,
       error,
     );
   }

@@ -1,4 +1,4 @@
-// How much a node writes to its log.
+// The log levels of a node.
 
 /** Each includes those after it. */
 export const logLevels = ["debug", "info", "warn", "error"] as const;

@@ -58,7 +58,7 @@ export class LogSink {
   /** Queues a line, which must end with a line feed. */
   write(line: string): void {
     if (this.#queued + line.length > (this.#options.queueMax ?? 4 * 1024 * 1024)) {
-      this.#lose(1, "it is written too slowly");
+      this.#lose(1, "the log destination is too slow");
       return;
     }
     this.#lines.push(line);

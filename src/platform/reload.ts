@@ -1,4 +1,4 @@
-// Lets a running node read its configuration again. SIGHUP cannot ask for it, since it ends a node.
+// Reloads a running node's configuration. SIGHUP is not used for this, since it stops the node.
 
 import { CacheError } from "../model/cache-error.js";
 import { logLevels } from "./log-level.js";
@@ -43,7 +43,7 @@ export class Reload {
     // Whoever rotates logs asks for this. The next line goes to the new file.
     this.#logger.reopen();
     const lists = { inEffect: inEffect.join(), needRestart: needRestart.join() };
-    this.#logger.info("configuration read again", lists);
+    this.#logger.info("configuration reloaded", lists);
     return { inEffect, needRestart };
   }
 

@@ -1,4 +1,4 @@
-// Lets requests through in the middle of work that takes long, such as writing all metrics.
+// Yields to the event loop during long work, such as rendering metrics, so that requests can run.
 
 /** Milliseconds of work at a time. */
 const sliceMs = 4;

@@ -1,5 +1,5 @@
-// The processor time of the thread that runs JavaScript. That of the process also counts V8's
-// compilers and collectors, which are busiest when code runs for the first time.
+// Measures the CPU time of the JavaScript thread. Process CPU time also includes V8's compiler and
+// GC threads, which are busiest during warm-up.
 
 import { readFileSync } from "node:fs";
 

@@ -1,4 +1,4 @@
-// Measures how long the disk takes: every change of the control plane waits for it.
+// Wraps the Raft log store to measure its write latency.
 
 import type { Latencies } from "../base/latencies.js";
 import type { Clock } from "../ports/clock.js";

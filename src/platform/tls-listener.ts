@@ -1,6 +1,5 @@
-// TLS for every server of a node. A server gives its listener for connections to `secured`, and
-// gets one that hands over only connections which are ready to be read. Servers know nothing else
-// of TLS.
+// TLS termination for all listeners of a node. `secured` wraps a connection handler and calls it
+// after the handshake, so that servers need no TLS code.
 
 import { constants } from "node:crypto";
 import type { Socket } from "node:net";
@@ -75,7 +74,7 @@ export class TlsListener {
       onSocket(socket);
     });
     server.on("tlsClientError", (error, socket) => {
-      logger?.debug("a connection was not made secure", { why: error.message });
+      logger?.debug("TLS handshake failed", { why: error.message });
       socket.destroy();
     });
     return server;

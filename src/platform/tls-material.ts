@@ -1,5 +1,5 @@
-// A node's certificate, its key and the cluster's authority, from files. They are read anew when
-// they change. Open connections keep what they began with.
+// Loads a node's certificate, key and CA certificate, and reloads them when the files change. Open
+// connections are not affected.
 
 import { readFile } from "node:fs/promises";
 import { createSecureContext, type SecureContext, type SecureContextOptions } from "node:tls";
@@ -92,7 +92,7 @@ export class TlsMaterial implements Disposable {
       if (now >= beginsAt && days >= soonDays) this.#daysAtWarning = undefined;
       else if (days !== this.#daysAtWarning) {
         this.#daysAtWarning = days;
-        const whose = isAuthorityFirst ? "the authority of the node's" : "the node's";
+        const whose = isAuthorityFirst ? "the CA" : "the node's";
         const state =
           now < beginsAt ? "is not valid yet" : days < 0 ? "has expired" : "expires soon";
         const times = { from: isoOf(beginsAt), until: isoOf(expiresAt) };
@@ -102,14 +102,14 @@ export class TlsMaterial implements Disposable {
     const look = async (): Promise<void> => {
       try {
         if (await this.#renew()) {
-          logger.info("new certificates are in use");
+          logger.info("certificates reloaded");
           this.#daysAtWarning = undefined;
         }
         this.#trouble = "";
       } catch (error) {
         // The files may have been replaced only in part so far.
         const why = String(error);
-        if (why !== this.#trouble) logger.warn("changed certificates are not used", { why });
+        if (why !== this.#trouble) logger.warn("certificate reload failed", { why });
         this.#trouble = why;
       }
       report();
@@ -141,7 +141,7 @@ export class TlsMaterial implements Disposable {
     if (!isUsable(loaded) && isUsable(this.#loaded)) {
       const { beginsAt, expiresAt } = loaded;
       const times = `valid from ${isoOf(beginsAt)} until ${isoOf(expiresAt)}`;
-      throw new TlsFileError(`${this.#paths.cert} is ${times}; the one before stays in use`);
+      throw new TlsFileError(`${this.#paths.cert} is ${times}; keeping the previous certificate`);
     }
     this.#loaded = loaded;
     for (const listener of this.#listeners) listener(loaded.options);
@@ -183,7 +183,7 @@ function materialIn(
   // Others accept the certificate only with all that stand between it and an authority of theirs.
   const path = chainFrom(leaf, [...chain, ...authorities]);
   if (!authorities.some((one) => one.fingerprint256 === path.at(-1)?.fingerprint256)) {
-    throw new TlsFileError(`${paths.cert} is not signed by an authority in ${paths.ca}`);
+    throw new TlsFileError(`${paths.cert} is not signed by a CA in ${paths.ca}`);
   }
   const options = {
     ca: authorities.map(String),
@@ -211,12 +211,12 @@ function flawOf(path: Chain, { cert, ca }: TlsPaths): string | undefined {
   const [leaf] = path;
   const last = path.at(-1) ?? leaf;
   if (last.issuer !== last.subject) {
-    return `${ca} has only an intermediate authority: add those above it, up to the root`;
+    return `${ca} has only an intermediate CA: add the chain up to the root`;
   }
   // Node.js has this list only if the certificate limits its usages.
   const allowed: readonly string[] | undefined = leaf.keyUsage;
   const missing = Object.entries(usages).find(([, id]) => allowed?.includes(id) === false)?.[0];
-  const why = "a node both accepts connections and makes them";
+  const why = "a node is both a TLS server and a TLS client";
   return missing && `${cert} lacks the extended key usage ${missing}: ${why}`;
 }
 

@@ -1,4 +1,4 @@
-// The memory for items of a node that was not told how much to use.
+// Computes the default of `--memory`.
 
 import { totalmem } from "node:os";
 

@@ -1,5 +1,5 @@
-// The port to what a node keeps of its copies from one process to the next. One instance a process;
-// completion is by callback, so that the simulated world stays free of promises.
+// The port for shutdown checkpoints, with one instance per process. It uses callbacks, so that the
+// simulator needs no promises.
 
 import type { StoreError } from "./log-store.js";
 

@@ -1,6 +1,6 @@
-// Founds a group whose first voters know each other only by name (R10). They exchange the
-// identities of their stores, agree on one list of members, and begin once all have agreed. Pure:
-// it gets the others' answers, and says what to do next.
+// Bootstraps a Raft group whose initial voters know each other only by name (R10). They exchange
+// store ids, and start once all have agreed on one membership. Pure: it takes the peers' responses
+// and returns the next action.
 
 import { list, struct, text, union, type ValueOf } from "../base/shape.js";
 import { type NodeId, nodeName } from "../model/ids.js";
@@ -262,9 +262,8 @@ export class ClusterBootstrap {
     const voters = this.#agreed ?? (this.#gone.length > 0 ? present : undefined);
     // ⚑ forgotten-agreement
     if (voters !== undefined) return { kind: "begin", voters };
-    const reason =
-      "the cluster counts on more than its data directory holds, an older copy perhaps";
-    return { kind: "refuse", reason: `${reason}; begin with an empty one` };
+    const reason = "its data directory lacks acknowledged entries and may be an older copy";
+    return { kind: "refuse", reason: `${reason}; start with an empty one` };
   }
 
   /**
@@ -315,19 +314,19 @@ export class ClusterBootstrap {
     }
     const fresh = freshOf(word);
     if (fresh !== undefined && !this.#isConfiguredWith(fresh.names)) {
-      return `${name}, which was told other voters (${fresh.names.join(", ")})`;
+      return `${name}, which is configured with other voters (${fresh.names.join(", ")})`;
     }
     if (fresh !== undefined && has(fresh.gone, this.#self)) {
-      return `${name}, which took this data directory for lost: begin with an empty one`;
+      return `${name}, which considers this data directory lost: start with an empty one`;
     }
     if (word.kind === "begun" && !has(word.voters, this.#self)) {
-      return `${name}, which has begun without this data directory: empty its own, too`;
+      return `${name}, which bootstrapped without this data directory: empty its own, too`;
     }
     const freshMembers = this.others.flatMap(
       (other) => freshOf(this.#words.get(other))?.self ?? [],
     );
     const isAlone = fresh !== undefined && !this.#hasMet(name, freshMembers);
-    return isAlone ? `${name}, which has not reached all others itself` : undefined;
+    return isAlone ? `${name}, which cannot reach all other voters yet` : undefined;
   }
 }
 

@@ -1,5 +1,5 @@
-// The work of a leader: its first entry, the followers' answers, commits, check-quorum, reads and
-// leadership transfers.
+// The leader role: the initial no-op entry, follower responses, commits, check-quorum, reads and
+// leadership transfer.
 
 import { assert } from "../base/assert.js";
 import { emptyBytes } from "../base/bytes.js";

@@ -1,4 +1,4 @@
-// A leader's view of one follower: how far the logs agree, and which messages are on their way.
+// A leader's view of one follower: its match index and the messages in flight.
 
 import { RingBuffer } from "../base/ring-buffer.js";
 import { type Instant, longAgo } from "../base/time.js";

@@ -1,5 +1,5 @@
-// The encoding of the records on disk: entries, hard state and snapshots. Some of them also travel.
-// All begin with a format version. Malformed bytes end in a DecodeError.
+// The on-disk encoding of entries, hard state and snapshots, partly reused on the wire. Each starts
+// with a format version. Malformed input throws a DecodeError.
 
 import { DecodeError } from "../base/binary.js";
 import { message } from "../base/shape.js";

@@ -109,7 +109,11 @@ function readLog(records: StoredRecords, covered: number, lastDurable: number): 
   const end = Math.max(entries[entries.length - 1]?.index ?? 0, covered);
   if (end < lastDurable) {
     if (broken !== undefined) return refused("ENTRY_CORRUPT", broken.index, broken.detail);
-    return refused("LOG_TOO_SHORT", end + 1, `it ends at ${end}, recorded was ${lastDurable}`);
+    return refused(
+      "LOG_TOO_SHORT",
+      end + 1,
+      `it ends at ${end}, but was synced up to ` + `${lastDurable}`,
+    );
   }
   if (broken !== undefined && broken.index !== end + 1) return gap(end + 1, broken.index);
   // A log that ends below its snapshot is not needed.
@@ -147,11 +151,11 @@ function inconsistency(
   const term = Math.max(lastTerm, meta?.lastTerm ?? 0);
   const end = Math.max(entries[entries.length - 1]?.index ?? 0, meta?.lastIndex ?? 0);
   if (term > hardState.term) {
-    const detail = `term ${term} is in the log, recorded is only ${hardState.term}`;
+    const detail = `the log has term ${term}, above the stored term ${hardState.term}`;
     return refused("LOG_INCONSISTENT", end, detail);
   }
   if (hardState.commitIndex > end) {
-    const detail = `recorded as committed is ${hardState.commitIndex}, the log ends at ${end}`;
+    const detail = `the commit index is ${hardState.commitIndex}, but the log ends at ${end}`;
     return refused("LOG_TOO_SHORT", end + 1, detail);
   }
   return undefined;

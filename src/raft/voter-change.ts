@@ -1,5 +1,5 @@
-// Checks a requested change of voters against what the leader knows of its followers. A change that
-// no quorum could carry is refused before it begins (PROTOCOL §3).
+// Validates a voter change against the followers' progress, and rejects one that would leave the
+// group without a quorum (PROTOCOL §3).
 
 import { flag, list, struct, type ValueOf } from "../base/shape.js";
 import type { Instant } from "../base/time.js";
@@ -38,22 +38,21 @@ export function planVoters(
   const present = membership.voters.map(({ id }) => id);
   const stranger = wish.remove.find((id) => !present.includes(id));
   if (stranger !== undefined)
-    return no(`${stranger} is no voter; voters are ${present.join(", ")}`);
+    return no(`${stranger} is not a voter; voters are ${present.join(", ")}`);
   const answers = (id: NodeId): boolean => {
     const peer = peers.find((one) => one.id === id);
     return id === self || (peer?.storeMatches === true && peer.heardAt >= heardSince);
   };
   for (const id of wish.add) {
-    if (present.includes(id)) return no(`${id} votes already`);
+    if (present.includes(id)) return no(`${id} is already a voter`);
     const peer = peers.find((one) => one.id === id);
-    if (peer === undefined)
-      return no(`${id} does not follow the log; start it and let it register`);
+    if (peer === undefined) return no(`${id} is not a learner; start it and let it register`);
     if (!answers(id)) return no(`${id} does not answer`);
     const lag = lastIndex - peer.matchIndex;
-    if (lag > lagMax) return no(`${id} lacks ${lag} entries of the log; wait until it caught up`);
+    if (lag > lagMax) return no(`${id} is ${lag} entries behind; wait until it catches up`);
   }
   const voters = [...present.filter((id) => !wish.remove.includes(id)), ...wish.add];
-  if (voters.length === 0) return no("a group needs a voter");
+  if (voters.length === 0) return no("cannot remove the last voter");
   const alive = voters.filter(answers);
   if (alive.length < majority(voters.length) && !wish.force) {
     const who = alive.join(", ") || "nobody";

@@ -1,4 +1,5 @@
-// `holdfast cert`: prints what it has made, or one line and exits with 2 for a bad word or flag.
+// The entry point of `holdfast cert`. It prints the files created, or exits with 2 on a usage
+// error.
 
 import { runCertificates } from "./certificates/program.js";
 import { printFailure } from "./config/failure.js";

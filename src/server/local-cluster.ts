@@ -1,6 +1,6 @@
-// `npm start` and `holdfast dev`: a whole cluster on this machine, with one process for each node.
-// It reports when all shards serve and when a node ends, and stops the nodes when it stops. It
-// restarts none.
+// `npm start` and `holdfast dev`: runs a local cluster with one process per node. It reports when
+// the cluster is ready and when a node exits, and stops all nodes on exit. It does not restart
+// them.
 
 import { resolve } from "node:path";
 import type { ChannelCredentials } from "@grpc/grpc-js";
@@ -94,7 +94,7 @@ async function run(words: readonly string[]): Promise<void> {
   const planned = withoutDoors(plan, taken);
   if (taken.length > 0) {
     const what = `${taken.join(", ")} ${taken.length === 1 ? "is" : "are"} in use`;
-    process.stderr.write(`holdfast: ${what}, so clients of Redis find nobody there\n`);
+    process.stderr.write(`holdfast: ${what}, so Redis clients cannot connect there\n`);
   }
   const ignored = await prepareCluster(wish, planned);
   if (wish.secure) await prepareCredentials(wish.data, planned);
@@ -227,7 +227,7 @@ class LocalCluster {
     this.#waiting.abort();
     for (const one of this.#processes) one.stop();
     const force = setTimeout(kill, stopMsMax);
-    const word = "Writing what the cache holds to disk; press Ctrl-C again to lose it instead.\n";
+    const word = "Writing the cache to disk; press Ctrl-C again to discard it.\n";
     setTimeout(() => process.stdout.write(word), quietStopMs).unref();
     Promise.all(this.#processes.map((one) => one.ended)).then(
       () => {

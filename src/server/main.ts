@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// The program `holdfast`: tunes the engine, then loads the rest. Without a word it runs one node.
+// The `holdfast` executable: sets V8 flags, then loads the subcommand. By default it runs one node.
 
 import "./engine-flags.js";
 

@@ -99,8 +99,8 @@ async function run(words: readonly string[]): Promise<void> {
   const running = await startNode(config, ended, () => readNodeFields(flags, process.cwd()));
   greet(config);
   if (running.node.lostVotes.includes(config.id)) {
-    const why = "--voters names another data directory, or the one that voted is lost";
-    say(`${config.id} has no vote: ${why}; \`cachectl status\` tells the cure`);
+    const why = "--voters has another store id, or the data directory was replaced";
+    say(`${config.id} has no vote: ${why}; see \`cachectl status\` for the fix`);
   }
   endOnSignals(running, config.stopMsMax);
   sayWhatIsAwaited(running, say);
@@ -112,7 +112,7 @@ function sayWhatIsAwaited({ node }: RunningNode, say: (line: string) => void): v
   const timer = setInterval(() => {
     const { self, waitsFor } = node;
     if (waitsFor === undefined) clearInterval(timer);
-    else if (waitsFor !== said) say(`${self} waits to found a cluster with ${waitsFor}`);
+    else if (waitsFor !== said) say(`${self} is waiting to bootstrap a cluster with ${waitsFor}`);
     said = waitsFor ?? "";
   }, awaitedMs);
 }

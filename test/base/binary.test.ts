@@ -148,6 +148,6 @@ describe("binary", () => {
     expect(() => new Reader(new Uint8Array(9).fill(0x80)).varint()).toThrow(DecodeError);
     expect(() => new Reader(Uint8Array.of(2)).bool()).toThrow(DecodeError);
     expect(() => new Reader(Uint8Array.of(5, 1)).list((from) => from.u8())).toThrow("list of 5");
-    expect(() => new Reader(Uint8Array.of(1)).end()).toThrow("1 bytes too many");
+    expect(() => new Reader(Uint8Array.of(1)).end()).toThrow("1 unexpected trailing bytes");
   });
 });

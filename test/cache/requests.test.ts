@@ -54,7 +54,7 @@ describe("a refusal", () => {
     expect(small.refusal(setRequest("k", "v".repeat(500)))).toContain("share of max_bytes, 500");
     const itemless = shard({ maxItems: 3 }, { shareItems: 0 });
     expect(itemless.refusal(setRequest("k", "v"))).toMatch(
-      /^ITEM_TOO_LARGE: max_items of 3 leaves/,
+      /^ITEM_TOO_LARGE: max_items=3 allows no items/,
     );
   });
 

@@ -59,9 +59,9 @@ it("finds the columns' values in a key", () => {
 });
 
 it.each([
-  ["{id", "has a single {"],
+  ["{id", "has an unmatched {"],
   ["users", "names no column"],
-  ["{org}{id}", "needs a text between {org} and {id}"],
+  ["{org}{id}", "needs a separator between {org} and {id}"],
 ])("refuses the template %s", (text, reason) => {
   expect(() => new Template(text)).toThrow(reason);
 });

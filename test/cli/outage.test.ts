@@ -31,8 +31,8 @@ describe("without a majority", () => {
     expect(code).toBe(0);
     const [first] = out.split("\n");
     expect(first).toBe(
-      "0 of 6 shards serve; 6 of 6 lack a copy; no node leads, so nothing can be changed or " +
-        "failed over; n2, n3 do not answer.",
+      "0 of 6 shards serve; 6 of 6 lack a copy; no Raft leader, so changes and failovers are " +
+        "blocked; n2, n3 do not answer.",
     );
     expect(out).toContain("showing the state of n1 from 3m ago");
     expect(out).toMatch(/\nn1 +ACTIVE .* 0 of 2 /);
@@ -148,7 +148,7 @@ describe("health", () => {
   it("is good for a node alone, which can hold no second copy, and bad before it is set up", () => {
     expect(status({ underReplicated: 8 }, [node("n1")])).toMatchObject({
       isHealthy: true,
-      summary: "8 of 8 shards serve; one node alone has the only copy of each",
+      summary: "8 of 8 shards serve; single node, so shards are not replicated",
     });
     expect(status({ total: 0, serving: 0 }, [])).toMatchObject({ isHealthy: false });
   });

@@ -55,7 +55,7 @@ it("is named by the refusal of what a later release wrote", () => {
   bytes[0] = spokenVersions.newest + 1;
   expect(() => decodeLoggedCommand(bytes)).toThrow(NewerFormatError);
   expect(() => decodeLoggedCommand(bytes)).toThrow(
-    `speaks cluster version ${spokenVersions.newest + 1}`,
+    `needs cluster version ${spokenVersions.newest + 1}`,
   );
 });
 

@@ -291,7 +291,7 @@ describe("garbage", () => {
   it("is a format of another number", () => {
     const bytes = encodeControlState(initialControlState).slice();
     bytes[0] = 9;
-    expect(() => decodeControlState(bytes)).toThrow("speaks cluster version 9");
+    expect(() => decodeControlState(bytes)).toThrow("needs cluster version 9");
   });
 
   it("is a snapshot whose shards are not in their places", () => {

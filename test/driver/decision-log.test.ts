@@ -95,11 +95,11 @@ describe("an outage", () => {
     expect(log.lines).toEqual([]);
     run(5000, false);
     expect(log.lines).toMatchObject([
-      { level: "warn", message: "its shards do not serve", fields: { shards: "0,2" } },
+      { level: "warn", message: "lease lost; not serving shards", fields: { shards: "0,2" } },
     ]);
     run(7000, true);
     expect(log.lines.slice(1)).toMatchObject([
-      { level: "info", message: "serves its shards again" },
+      { level: "info", message: "lease regained; serving shards again" },
     ]);
   });
 });

@@ -114,7 +114,7 @@ it("refuses a second process once the first has answered that it has a lease", (
   const node = nodeOne();
   expect(node.receives(second, first)).toBe("later");
   node.answers({ process: "first", address: "n2:7401", holdsLease: true });
-  const refusal = "another process is n2 already, at n2:7401";
+  const refusal = "duplicate node id: n2 is already running at n2:7401";
   expect(node.receives(second, first)).toEqual({ refusal });
   expect(node.arrivals).toEqual([]);
 });
@@ -168,13 +168,13 @@ it("receives the registered process at once, whoever came before it", () => {
 
 it("ends with both addresses when another process is the node, but not while it has a lease", () => {
   const node = nodeOne();
-  node.isReceived(n2, { refusal: "another process is n1 already, at tn2:7401" });
+  node.isReceived(n2, { refusal: "duplicate node id: n1 is already running at tn2:7401" });
   expect(node.reasons).toEqual([
-    "another process is n1 already, at tn2:7401; this one, at one:1, listening on 0.0.0.0:1, " +
-      "ends: give it another --id, or end the other one",
+    "duplicate node id: n1 is already running at tn2:7401; exiting at one:1, " +
+      "listening on 0.0.0.0:1: use another --id, or stop the other process",
   ]);
   node.hasLease();
-  node.isReceived(n2, { refusal: "another process is n1 already, at tn2:7401" });
+  node.isReceived(n2, { refusal: "duplicate node id: n1 is already running at tn2:7401" });
   expect(node.reasons).toHaveLength(1);
 });
 

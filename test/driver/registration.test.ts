@@ -153,5 +153,5 @@ it("ends when a new cluster took the place of its own, unless that has a leader"
   for (const at of [11_000, 15_999]) registration.tick(instant(at));
   expect(reasons).toEqual([]);
   registration.tick(instant(16_000));
-  expect(reasons).toEqual([expect.stringMatching(/was removed: cluster lost\.next .*empty data/)]);
+  expect(reasons).toEqual([expect.stringMatching(/was removed: .* lost\.next; .*empty data/)]);
 });

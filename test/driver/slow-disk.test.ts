@@ -9,9 +9,9 @@ it("names the disk while a sync still hangs, once, and says when it is well agai
   disk.wrote(20);
   expect(lines).toEqual([]);
   disk.waits(600);
-  expect(lines).toEqual([expect.stringContaining("the disk is slow")]);
+  expect(lines).toEqual([expect.stringContaining("slow disk")]);
   for (const milliseconds of [2000, 5, 2000, ...Array(9).fill(5)]) disk.wrote(milliseconds);
   expect(lines).toHaveLength(1);
   disk.wrote(5);
-  expect(lines[1]).toContain("quickly again");
+  expect(lines[1]).toContain("back to normal");
 });

@@ -33,7 +33,7 @@ it("stops the machine, which says what it needs and applies nothing behind it", 
   stopped.apply([entry(1, bootstrap), entry(2, flush, 7), entry(3, flush)]);
   stopped.apply([entry(4, flush)]);
   expect(reasons).toHaveLength(1);
-  expect(reasons[0]).toContain("2: a command needs a release that speaks cluster version 7");
+  expect(reasons[0]).toContain("2: a command needs cluster version 7");
   expect(stopped.state.appliedIndex).toBe(1);
   expect(stopped.state.namespaces.get("default" as never)?.generation).toBe(1);
 });
@@ -44,6 +44,6 @@ it("is told of a snapshot as well, and the state stays as it was", () => {
   const state = encodeControlState(stopped.state).slice();
   state[0] = 7;
   stopped.restore(state, logIndex(9));
-  expect(reasons[0]).toContain("9: a control state needs a release that speaks cluster version 7");
+  expect(reasons[0]).toContain("9: a control state needs cluster version 7");
   expect(stopped.state.appliedIndex).toBe(1);
 });

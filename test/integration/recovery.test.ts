@@ -51,7 +51,7 @@ describe("raft recover", () => {
     expect(after.nodes.find(({ id }) => id === "n2")?.state).toBe("GONE");
 
     expect(await endOf(stranger)).toBe(1);
-    expect(stranger.errors()).toContain(`was removed: cluster ${after.clusterId} took the place`);
+    expect(stranger.errors()).toContain(`was replaced by cluster ${after.clusterId}`);
     const again = cluster.join("n2", "n1");
     await eventually(async () => {
       const { nodes } = await admin.status();

@@ -34,7 +34,7 @@ describe("counts votes", () => {
   it("is unhealthy when the next loss of a voter leaves no majority", () => {
     expect(health({ voters: five, silentVoters: ["n4", "n5"] })).toMatchObject({
       isHealthy: false,
-      problems: [expect.stringMatching(/^3 of 5 votes are left, and a majority takes 3: the next/)],
+      problems: [expect.stringMatching(/^3 of 5 voters are available, and the quorum is 3: one/)],
     });
     expect(health({ voters: five, silentVoters: ["n3"], lostVotes: ["n4"] }).isHealthy).toBe(false);
   });
@@ -46,8 +46,8 @@ describe("counts votes", () => {
   it("is unhealthy when one of several nodes votes alone, but not in a small cluster", () => {
     const alone = health({ voters: ["n2"] });
     expect(alone.isHealthy).toBe(false);
-    expect(alone.summary).toContain("n2 alone votes, and its loss stops all");
-    expect(health({ voters: ["n1", "n2"] }).problems[0]).toContain("the loss of either stops all");
+    expect(alone.summary).toContain("only n2 is a voter, and losing it stops the cluster");
+    expect(health({ voters: ["n1", "n2"] }).problems[0]).toContain("losing either stops");
     expect(health({ voters: ["n1"], members: ["n1", "n2"] }).isHealthy).toBe(true);
     const two = health({ voters: ["n1", "n2"], members: ["n1", "n2"] });
     expect(two).toMatchObject({ isHealthy: true, isFlawless: false });
@@ -58,7 +58,7 @@ it("is healthy with fewer nodes than copies are wanted, and says so", () => {
   expect(health({ copies: 5 })).toMatchObject({
     isHealthy: true,
     isFlawless: false,
-    problems: ["copies=5 needs as many nodes; there are 3, which have a copy each"],
+    problems: ["copies=5 needs as many nodes; there are 3, with one replica each"],
   });
 });
 

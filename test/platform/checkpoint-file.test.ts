@@ -68,7 +68,7 @@ it("takes a file that was cut for none", async () => {
   truncateSync(path(), readFileSync(path()).length - 1);
   const store = await openCheckpoints(folder);
   expect(summaryOf(store)).toBeUndefined();
-  expect(store.damage).toBe("the file has no end");
+  expect(store.damage).toBe("the file is truncated");
 });
 
 it("keeps the old file when a new one cannot be finished", async () => {

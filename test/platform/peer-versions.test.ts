@@ -35,7 +35,7 @@ describe("a node of the first release", () => {
     own.version = 2;
     expect(own.to(n2).protocol).toBe(2);
     expect(own.obstacle(n2, factsOf(firstHello))).toBe(
-      "the cluster has version 2, but the release on n2 speaks only 1: start another release on it",
+      "the cluster has version 2, but the release on n2 supports only 1: install a compatible release",
     );
   });
 });
@@ -51,7 +51,7 @@ describe("releases that share a version", () => {
   it("part when the cluster has a version that one of them does not speak", () => {
     const raised = greeter(n1, 2, 3, 3);
     const older = greeter(n2, 1, 2, 2);
-    expect(raised.obstacle(n2, heard(older, n1))).toContain("on n2 speaks 1 to 2");
-    expect(older.obstacle(n1, heard(raised, n2))).toContain("on n2 speaks 1 to 2");
+    expect(raised.obstacle(n2, heard(older, n1))).toContain("on n2 supports 1 to 2");
+    expect(older.obstacle(n1, heard(raised, n2))).toContain("on n2 supports 1 to 2");
   });
 });

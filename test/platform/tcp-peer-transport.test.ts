@@ -523,7 +523,7 @@ it("warns when a peer reaches it and the way back is closed", async () => {
   const b = await startNode(n2);
   b.transport.setAddress(n1, `127.0.0.1:${a.port}`);
   a.transport.setAddress(n2, "127.0.0.1:1");
-  const text = "a peer reaches this node, which cannot reach it";
+  const text = "one-way connectivity: cannot reach a peer that reaches this node";
   await eventually(() => {
     expect(warnings).toEqual([
       expect.objectContaining({ text, peer: "n2", address: "127.0.0.1:1" }),

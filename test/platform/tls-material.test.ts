@@ -75,9 +75,9 @@ it("keeps its certificate until the clocks of all have reached a new one", async
   vi.setSystemTime(now + 2 * 3_600_000);
   await issue(90);
   vi.setSystemTime(now);
-  await eventually(() => expect(said("changed certificates are not used")).toHaveLength(1));
+  await eventually(() => expect(said("certificate reload failed")).toHaveLength(1));
   expect(String(lines.at(-1)?.fields["why"])).toMatch(
-    /is valid from .* the one before stays in use/,
+    /is valid from .* keeping the previous certificate/,
   );
   expect(material.options.cert).toBe(cert);
   vi.setSystemTime(now + 3_600_000 + 11_000);
@@ -91,13 +91,11 @@ it("warns each day before the authority ends, however late after the start", asy
   const now = Date.now();
   expect(gauge * 1000).toBeLessThan(now + 20 * dayMs + 1000);
   expect(lines).toEqual([]);
-  const warning = "the authority of the node's certificate expires soon";
+  const warning = "the CA certificate expires soon";
   vi.setSystemTime(now + 10.5 * dayMs);
   await eventually(() => expect(said(warning)).toMatchObject([{ fields: { days: 9 } }]));
   vi.setSystemTime(now + 11.5 * dayMs);
   await eventually(() => expect(said(warning)).toHaveLength(2));
   vi.setSystemTime(now + 21 * dayMs);
-  await eventually(() =>
-    expect(said("the authority of the node's certificate has expired")).toHaveLength(1),
-  );
+  await eventually(() => expect(said("the CA certificate has expired")).toHaveLength(1));
 });

@@ -200,7 +200,7 @@ describe("R10", () => {
     expect(founding.waitsFor()).toBe("n2");
     founding.hear(n2.id, { kind: "new", self: n2, names });
     expect(founding.next()).toBeUndefined();
-    expect(founding.waitsFor()).toBe("n2, which was told other voters (n1, n2, n3)");
+    expect(founding.waitsFor()).toBe("n2, which is configured with other voters (n1, n2, n3)");
     founding.hear(n2.id, { kind: "new", self: n2, names: pair });
     founding.asked(n2.id, undefined);
     expect(founding.next()).toEqual({ kind: "agree", voters: [n1, n2] });
@@ -214,7 +214,7 @@ describe("R10", () => {
     expect(founding.next()).toBeUndefined();
     founding.asked(n2.id, { self: n2, met: [n1, other] });
     expect(founding.next()).toBeUndefined();
-    expect(founding.waitsFor()).toBe("n2, which has not reached all others itself");
+    expect(founding.waitsFor()).toBe("n2, which cannot reach all other voters yet");
     founding.asked(n2.id, { self: n2, met: [n1, n3] });
     expect(founding.next()).toEqual({ kind: "agree", voters: [n1, n2, n3] });
   });
@@ -304,6 +304,6 @@ describe("R10", () => {
     const lost = new ClusterBootstrap(member("n1", "empty"), names);
     lost.hear(n3.id, { kind: "begun", self: n3, voters });
     expect(lost.next()).toBeUndefined();
-    expect(lost.waitsFor()).toContain("n3, which has begun without this data directory");
+    expect(lost.waitsFor()).toContain("n3, which bootstrapped without this data directory");
   });
 });

@@ -48,7 +48,7 @@ describe("holdfast cert", () => {
 
   it("keeps the old authority until it is retired", async () => {
     const count = () => readFileSync(join(folder, "ca.pem"), "utf8").match(/BEGIN/g)?.length;
-    await expect(cert("init")).rejects.toThrow("has an authority already");
+    await expect(cert("init")).rejects.toThrow("already has a CA");
     await cert("init", "--renew");
     expect(count()).toBe(2);
     await cert("init", "--retire");

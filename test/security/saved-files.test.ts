@@ -107,7 +107,7 @@ describe("a node refuses", () => {
 
   it("a certificate of another authority", async () => {
     using other = await Authority.make();
-    const text = `${pair.cert} is not signed by an authority in ${other.ca}`;
+    const text = `${pair.cert} is not signed by a CA in ${other.ca}`;
     expect(await refusal({ ca: other.ca })).toBe(text);
   });
 });
@@ -124,7 +124,7 @@ describe("a node knows that no other could connect", () => {
   it("with an authority's file that does not reach up to the root", async () => {
     // A certificate that is its own last authority, but was signed by another.
     using material = await TlsMaterial.open({ ...pair, ca: pair.cert });
-    expect(material.flaw).toContain(`${pair.cert} has only an intermediate authority`);
+    expect(material.flaw).toContain(`${pair.cert} has only an intermediate CA`);
   });
 });
 

@@ -59,9 +59,9 @@ describe("--join", () => {
     const config = await configOf("n3", `127.0.0.1:${await freePort()}`);
     const said: string[] = [];
     await expect(joined(config, (line) => said.push(line))).rejects.toThrow(
-      /^no node of a cluster answers at --join 127.0.0.1:\d+: .*ECONNREFUSED/,
+      /^cannot join a cluster at --join 127.0.0.1:\d+: .*ECONNREFUSED/,
     );
-    expect(said).toEqual([expect.stringMatching(/^n3 waits to join: 127.0.0.1:\d+: /)]);
+    expect(said).toEqual([expect.stringMatching(/^n3 is waiting to join: 127.0.0.1:\d+: /)]);
     const running = await openLogStore(config.data);
     const there = { ...config, join: first.address };
     await expect(joined(there)).rejects.toThrow(/is in use by another process/);

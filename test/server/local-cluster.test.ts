@@ -193,8 +193,8 @@ describe("one node", () => {
     };
     run(programs.node, [...words("n1", port), "--voters", voters.join(",")]);
     const joining = run(programs.node, [...words("j1", other), "--join", `127.0.0.1:${port}`]);
-    const lacks = "nobody leads its cluster; it needs a majority of its voters n1, n2, n3";
-    const said = `holdfast: j1 waits to join: n1 at 127.0.0.1:${port} answers, but ${lacks}\n`;
+    const lacks = "its cluster has no Raft leader; it needs a majority of its voters n1, n2, n3";
+    const said = `j1 is waiting to join: n1 at 127.0.0.1:${port} answers, but ${lacks}\n`;
     await eventually(() => expect(joining.errors()).toContain(said));
     joining.child.kill("SIGTERM");
     // As the first process of a container it would go on if it did not take the signal itself.
@@ -238,13 +238,13 @@ describe("one node", () => {
     const words = ["--id", "n1", "--http", "none", "--listen", `127.0.0.1:${port}`, "--data"];
     const first = run(programs.node, [...words, data]);
     expect(await endOf(first)).toBe(1);
-    const said = `cannot listen on 127.0.0.1:${port}: in use, or no address of this machine`;
+    const said = `cannot listen on 127.0.0.1:${port}: in use, or not a local address`;
     expect(first.errors()).toBe(`holdfast: ${said}\n`);
     other.close();
     writeFileSync(join(data, "file"), "");
     const second = run(programs.node, [...words, join(data, "file", "below")]);
     expect(await endOf(second)).toBe(2);
-    expect(second.errors()).toMatch(/^holdfast: cannot make .*below: .*\n$/);
+    expect(second.errors()).toMatch(/^holdfast: cannot create .*below: .*\n$/);
   });
 
   it("prints its store id with --format, the same each time", async () => {

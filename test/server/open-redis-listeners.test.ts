@@ -16,9 +16,9 @@ it("is opened once it is free, and named in the log every hour until then", asyn
     logger,
   );
   await vi.advanceTimersByTimeAsync(3_601_000);
-  expect(lines).toEqual(["no Redis door there", "no Redis door there"]);
+  expect(lines).toEqual(Array(2).fill("cannot bind Redis listener; retrying"));
   listen.mockResolvedValue(undefined);
   await vi.advanceTimersByTimeAsync(60_000);
-  expect(lines.slice(2)).toEqual(["the Redis door is open now"]);
+  expect(lines.slice(2)).toEqual(["Redis listener bound"]);
   end();
 });

@@ -75,7 +75,7 @@ it("runs two nodes of one cluster, starts one that dies again, and ends both on 
     const second = await eventually(() => whole());
     process.kill(second ?? 0, "SIGKILL");
     await eventually(() => whole(second));
-    expect(group.errors()).toContain("holdfast: a-2 ended (SIGKILL) and starts again\n");
+    expect(group.errors()).toContain("holdfast: a-2 ended (SIGKILL); restarting it\n");
     await client.close();
     group.child.kill("SIGTERM");
     expect(await endOf(group)).toBe(0);

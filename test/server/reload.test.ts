@@ -28,7 +28,7 @@ it("takes a new log level at once, names what needs a restart, and keeps all on 
     const asked = launch(programs.cachectl, words);
     expect([await endOf(asked), asked.errors()]).toEqual([0, ""]);
     expect(asked.output()).toBe("a: applied logLevel; restart required for memory\n");
-    await eventually(() => expect(node.output()).toContain('"msg":"configuration read again"'));
+    await eventually(() => expect(node.output()).toContain('"msg":"configuration reloaded"'));
 
     configure({ logLevel: "loud" });
     await expect(client.admin.reloadNode(address)).rejects.toMatchObject({

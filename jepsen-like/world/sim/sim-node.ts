@@ -477,7 +477,7 @@ export class SimNode {
   /** The process reports that it cannot continue. */
   #failed(process: SimProcess, reason: string): void {
     const wasRemoved = this.#options.isRemoved();
-    if (reason.startsWith("another process is")) {
+    if (reason.startsWith("duplicate node id")) {
       this.#wasSecond(process);
       return;
     }

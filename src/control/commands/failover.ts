@@ -1,5 +1,5 @@
-// Failover (PROTOCOL §6): one entry fences a node and gives its shards to others. It makes a new
-// epoch without the old primary's release, so every condition here guards I7 or I10.
+// Applies a failover (PROTOCOL §6): one entry fences a node and reassigns its shards. The new epoch
+// starts without the old primary's release, so every condition here protects I7 or I10.
 
 import type { Epoch } from "../../model/ids.js";
 import {

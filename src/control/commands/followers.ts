@@ -1,5 +1,5 @@
-// Members that only follow a shard (PROTOCOL §13): they serve reads in regions without a copy, are
-// in no in-sync set, and no acknowledgement waits for them.
+// Adds and removes read replicas (PROTOCOL §13). They serve reads in remote regions, are never in
+// the in-sync set, and do not delay writes.
 
 import {
   copiesOf,

@@ -1,5 +1,5 @@
-// Planned hand-overs (PROTOCOL §7): begun, then completed by a transfer after the primary's
-// release, or given up. Only a committed entry ends the pause that a release begins.
+// The commands that begin, complete and abort a planned handover (PROTOCOL §7). Once the primary
+// has released the shard, only a committed entry can make it serve again.
 
 import type { NodeId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";

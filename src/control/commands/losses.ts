@@ -1,4 +1,4 @@
-// A deposed primary returned and reports how many records only it had (PROTOCOL §6.6).
+// Records how many unreplicated records a returning former primary had (PROTOCOL §6.6).
 
 import { memberText, sameMember } from "../../model/shard-map.js";
 import type { Draft } from "../state/draft.js";

@@ -1,5 +1,5 @@
-// Merges (PROTOCOL §7, ADR 35): requested, then made by one entry once the shards stand on the same
-// nodes and are released. Ids have no gaps, so the same entry gives the freed id to the last shard.
+// The commands that request and commit a shard merge (PROTOCOL §7, ADR 35). Both shards must be on
+// the same nodes and released. Shard ids are contiguous, so the last shard takes the freed id.
 
 import type { Epoch, Sequence, ShardId, ShardTime } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";

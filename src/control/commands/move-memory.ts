@@ -1,5 +1,5 @@
-// Moves a part of one namespace's budget to another in one step, so that the sum never changes and
-// no third namespace can take it in between.
+// Transfers part of one namespace's memory budget to another atomically, so that the total is
+// constant and no third namespace can claim it in between.
 
 import type { NamespaceConfig } from "../../model/namespace-config.js";
 import type { NamespaceRecord } from "../state/control-state.js";

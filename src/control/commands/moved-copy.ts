@@ -1,5 +1,5 @@
-// Drops the old copy of a move (PROTOCOL §7) in the entry that makes it superfluous. Otherwise it
-// would take two more entries, and the primary would wait for the copy meanwhile.
+// Drops a move's source replica in the entry that makes it redundant (PROTOCOL §7). This saves two
+// entries, during which the primary would still wait for that replica.
 
 import {
   hasMember,

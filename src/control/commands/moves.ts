@@ -1,5 +1,5 @@
-// Moves of copies, drains of nodes, and their cancellation (PROTOCOL §7). These commands only
-// record the goal; the leader works towards it, and `settleOperations` notices when it is reached.
+// The commands that start and cancel replica moves and node drains (PROTOCOL §7). They only record
+// the desired state; the leader works towards it, and `settleOperations` detects completion.
 
 import type { NodeId } from "../../model/ids.js";
 import {

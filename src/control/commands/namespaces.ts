@@ -1,5 +1,5 @@
-// Namespaces are created, changed, flushed and deleted (PROTOCOL §8). Each change takes the index
-// of its entry as version, and `Effective` says when every primary runs it.
+// The commands that create, update, flush and delete namespaces (PROTOCOL §8). A change's version
+// is its log index, and `Effective` records that every primary has applied it.
 
 import type { NamespaceId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";

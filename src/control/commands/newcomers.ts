@@ -1,6 +1,6 @@
-// Newcomers (PROTOCOL §7): nodes that joined after the first placement and are owed their share of
-// the shards. The mark is in the log, so any leader goes on; and it is taken off once, so that the
-// leader never undoes what operators arrange later.
+// Tracks nodes that joined after the initial placement and await their share of shards (PROTOCOL
+// §7). The flag is replicated, so any leader can continue, and is cleared only once, so that
+// automatic rebalancing never undoes later manual placement.
 
 import type { NodeRecord } from "../state/control-state.js";
 import type { Draft } from "../state/draft.js";

@@ -1,5 +1,5 @@
-// Nodes register, are unfenced, drain and leave (PROTOCOL §2). A registration is the point from
-// which an older incarnation no longer counts.
+// The commands that register, unfence, drain and remove nodes (PROTOCOL §2). A registration
+// supersedes the node's previous incarnation.
 
 import { type Incarnation, isNodeId, type NodeId, type ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";

@@ -1,5 +1,4 @@
-// Raft chooses leader and voters without a command. The leader adds rows about them, so that the
-// history is complete.
+// Adds history rows for leader elections and voter changes, which Raft makes without a command.
 
 import type { NodeId, Term } from "../../model/ids.js";
 import type { ControlState } from "../state/control-state.js";

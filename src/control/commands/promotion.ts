@@ -1,5 +1,5 @@
-// Followers take over shards whose in-sync copies are all lost (PROTOCOL §13): the home region is
-// gone for good. The lineage goes on, and every item is stale at first.
+// Promotes read replicas after the home region and all in-sync replicas are lost (PROTOCOL §13).
+// The shard keeps its lineage, and all its items start out stale.
 
 import type { Epoch } from "../../model/ids.js";
 import {

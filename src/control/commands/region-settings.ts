@@ -1,4 +1,4 @@
-// Changes of the settings that say in which regions the shards stand (PROTOCOL §13).
+// Validates and applies changes to the multi-region settings (PROTOCOL §13).
 
 import type { Duration } from "../../base/time.js";
 import { defaultSettings, type Settings } from "../../model/settings.js";

@@ -1,5 +1,5 @@
 // Ends operations that are complete or can no longer succeed. It runs after every command, since
-// any command may end one; so no operation stays half open, whichever node leads or dies.
+// any command may end one, so a leader change cannot leave an operation dangling.
 
 import { copiesOf, hasMember, type Member, type Shard, sameMember } from "../../model/shard-map.js";
 import type { ControlState } from "../state/control-state.js";

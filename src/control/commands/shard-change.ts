@@ -1,5 +1,5 @@
-// Steps that change a shard's record: a new epoch, a removed process, a copy that changes lists.
-// They keep I6 and in-sync ⊆ copies; the other rules are in the commands.
+// Primitive updates of a shard's record: start an epoch, remove a process, change a replica's role.
+// They preserve I6 and in-sync ⊆ replicas; the commands check the other rules.
 
 import type { Epoch } from "../../model/ids.js";
 import { ordinalLimit } from "../../model/sequence.js";

@@ -1,5 +1,4 @@
-// Changes of a shard within its epoch: copies join and leave, and the in-sync set changes (PROTOCOL
-// §5).
+// The commands that change a shard's replicas and in-sync set within an epoch (PROTOCOL §5).
 
 import {
   copiesOf,

@@ -1,5 +1,5 @@
-// Splits (PROTOCOL §7, ADR 15): requested, then made by one entry once the primary has released the
-// shard to itself, or given up. Nothing else adds shards to a cluster.
+// The commands that request, commit and abort a shard split (PROTOCOL §7, ADR 15). The primary must
+// release the shard first. Only splits add shards to a cluster.
 
 import type { ShardId, Slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";

@@ -1,5 +1,5 @@
-// Users are created, deleted, and given roles and tokens. What is revoked here is refused by every
-// node as soon as it has applied the entry.
+// The commands that manage users, roles and tokens. A revocation takes effect on each node as soon
+// as it applies the entry.
 
 import { changedGrants } from "../../model/access.js";
 import { limits } from "../../model/limits.js";

@@ -1,5 +1,5 @@
-// Which nodes are not there, and what becomes of their copies (PROTOCOL §6.8, §12): those of a node
-// that said that it comes back keep their places for a while, all others are made elsewhere soon.
+// Decides when an absent node's replicas are rebuilt elsewhere (PROTOCOL §6.8, §12): after
+// `return_wait` if it shut down gracefully, and otherwise after a short delay.
 
 import { after, type Instant } from "../../base/time.js";
 import type { NodeId } from "../../model/ids.js";

@@ -1,5 +1,5 @@
-// Whether a shard can do without the copy of a node that will be back soon (PROTOCOL §12). If not,
-// it gets another one at once.
+// Decides whether a shard can safely wait for a restarting node's replica (PROTOCOL §12), or needs
+// a replacement immediately.
 
 import type { Member, Shard } from "../../model/shard-map.js";
 import type { ControlState } from "../state/control-state.js";

@@ -1,5 +1,5 @@
-// Chooses the successor of a failed primary from the answers of the in-sync copies (PROTOCOL §6.2).
-// Applying the entry checks again whether it may follow.
+// Chooses a failed primary's successor from the positions of the in-sync replicas (PROTOCOL §6.2).
+// Eligibility is checked again when the entry is applied.
 
 import type { NodeId, Sequence } from "../../model/ids.js";
 import { hasMember, type Member, type Shard } from "../../model/shard-map.js";

@@ -1,5 +1,5 @@
-// Shards that start empty (PROTOCOL §6.7): at the first placement, after all processes restarted,
-// and where no in-sync copy can come back in time.
+// Starts shards empty (PROTOCOL §6.7): at the initial placement, after all processes lost their
+// data, or when no in-sync replica returns in time.
 
 import { after, type Duration, type Instant } from "../../base/time.js";
 import type { NodeId, ShardId } from "../../model/ids.js";
@@ -84,7 +84,9 @@ export class ColdStarts {
     }
     if (items.length === 0) return;
     const first = due.every((shard) => shard.epoch === 0);
-    const reason = first ? "first placement" : "no copy is left, or none came back in time";
+    const reason = first
+      ? "first placement"
+      : "no in-sync replica is left, or none returned in time";
     const shards = items.map(({ expect }) => expect.shard);
     book.propose({ kind: "failover", fence: undefined, items, reason }, { shards, nodes: [] });
   }

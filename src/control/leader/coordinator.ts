@@ -1,5 +1,5 @@
-// The leader's work on nodes and shards (PROTOCOL §4, §6, §7, §8) as one pure, level-triggered
-// machine: it grants leases, finds dead nodes, fails shards over, restores copies and hands over.
+// The leader's control loop (PROTOCOL §4, §6, §7, §8), a pure, level-triggered state machine. It
+// grants leases, detects failed nodes, and runs failovers, replica repair and handovers.
 
 import { type Duration, type Instant, longAgo, never } from "../../base/time.js";
 import type { LogIndex, NodeId, Term } from "../../model/ids.js";

@@ -1,5 +1,5 @@
-// Finds missing nodes. Only time in which the leader itself ran well counts: a slow leader must not
-// fence healthy nodes (PROTOCOL §4).
+// The failure detector. It counts only time in which the leader itself was responsive, so that a
+// slow leader does not fence healthy nodes (PROTOCOL §4).
 
 import type { Duration, Instant } from "../../base/time.js";
 import type { Member } from "../../model/shard-map.js";

@@ -1,5 +1,5 @@
-// Failovers (PROTOCOL §6): looks for shards whose primary cannot serve. It freezes the suspects,
-// asks the candidates for their positions, and proposes one entry for each fenced node.
+// Plans failovers (PROTOCOL §6). It stops renewing the leases of suspected nodes, queries the
+// candidates' positions, and proposes one entry per fenced node.
 
 import type { NodeId, Term } from "../../model/ids.js";
 import {
@@ -185,7 +185,7 @@ function suspicion(view: RosterEntry, cluster: LeaderView): string | undefined {
   const { id } = view.record;
   if (view.missing) {
     return view.heartbeat?.leaving
-      ? `${id} stopped as it was asked to`
+      ? `${id} shut down gracefully`
       : `no heartbeat from ${id} for a lease`;
   }
   const inService = view.record.state === "ACTIVE" || view.record.state === "DRAINING";
@@ -193,7 +193,7 @@ function suspicion(view: RosterEntry, cluster: LeaderView): string | undefined {
   const replaceable = cluster.state.shards.some(
     (shard) => sameMember(shard.primary, view.member) && candidatesOf(shard, cluster).length > 0,
   );
-  return replaceable ? `${id} gave its lease up` : undefined;
+  return replaceable ? `${id} relinquished its lease` : undefined;
 }
 
 /** Whether the shard's primary cannot serve and will not recover by itself. */

@@ -1,6 +1,5 @@
-// What becomes of votes that nobody casts any more (PROTOCOL R11): they pass to other nodes, or the
-// group gets smaller. Otherwise it would stop at the next loss, though enough nodes are there.
-// Pure.
+// Replaces voters that are permanently gone, or shrinks the voter set (PROTOCOL R11), so that the
+// next failure does not cost the quorum while enough nodes are alive. Pure.
 
 import type { NodeId } from "../../model/ids.js";
 import type { ControlState } from "../state/control-state.js";

@@ -1,6 +1,5 @@
-// What other nodes hear (PROTOCOL §13). If only the leader's own link to a node is cut, the node
-// lives, and so does what it holds. So before the leader gives anything up, it asks the nodes that
-// it reaches whom they reach.
+// Indirect probes (PROTOCOL §13). A node that the leader cannot reach may still be alive, so before
+// discarding its data the leader asks the other nodes whether they can reach it.
 
 import { after, type Duration, type Instant, longAgo } from "../../base/time.js";
 import type { NodeId, Term } from "../../model/ids.js";

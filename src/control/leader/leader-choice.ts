@@ -1,6 +1,5 @@
-// Which voter should lead the control plane (PROTOCOL §13). Leases come from the leader, so a node
-// that it does not reach serves nothing, however many others reach that node. The leader belongs
-// into the home region, and where it reaches what the shards need.
+// Chooses the preferred Raft leader (PROTOCOL §13). A node that cannot reach the leader gets no
+// lease, so the leader should be in the home region and connected to as many shards as possible.
 
 import { after, type Duration, type Instant, longAgo } from "../../base/time.js";
 import type { NodeId } from "../../model/ids.js";

@@ -1,5 +1,5 @@
-// Everything the coordinator knows and does during one leadership. Nothing here outlives the term:
-// only the log is valid across leaders.
+// The coordinator's state for one term as leader. It is discarded when the term ends; only the log
+// carries over to the next leader.
 
 import { after, type Duration, type Instant, later } from "../../base/time.js";
 import type { NodeId, Term } from "../../model/ids.js";

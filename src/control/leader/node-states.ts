@@ -83,19 +83,19 @@ export class NodeStates {
     const isAnnounced = record.leftAt !== undefined || record.drained || !returns;
     if (heartbeat?.leaving && (record.state === "ACTIVE" || !isAnnounced)) {
       this.#resting.delete(memberText(member));
-      propose({ state: "DRAINING", resting: false, reason: "it is shutting down", returns });
+      propose({ state: "DRAINING", resting: false, reason: "the node is shutting down", returns });
       return;
     }
     const flapping = this.#gaveUpTwice(member, cluster.time);
     if (record.state === "DRAINING") {
       const isOver = record.resting && this.#hasRested(member, cluster.time);
       if (!isOver || flapping || heartbeat?.leaving !== false) return;
-      propose({ state: "ACTIVE", resting: false, reason: "it kept its lease for a minute" });
+      propose({ state: "ACTIVE", resting: false, reason: "the node held its lease for a minute" });
       return;
     }
     this.#resting.delete(memberText(member));
     if (flapping && this.#canRest(view, cluster, book)) {
-      const reason = "it gave its lease up twice within a minute";
+      const reason = "the node relinquished its lease twice within a minute";
       propose({ state: "DRAINING", resting: true, reason });
     }
   }

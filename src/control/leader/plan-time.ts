@@ -1,4 +1,4 @@
-// Time as a plan of the leader sees it: whatever the plan waits for wakes the next one.
+// The planners' clock. Testing a future deadline also schedules the next planning pass for it.
 
 import { earlier, type Instant, never } from "../../base/time.js";
 

@@ -1,6 +1,5 @@
-// Asks the candidates for the positions of their copies before one is chosen (PROTOCOL §6.2). One
-// round at a time; answers of older rounds are dropped. A candidate that does not answer may still
-// be alive.
+// Queries failover candidates for their replication positions (PROTOCOL §6.2), one round at a time.
+// Responses to older rounds are dropped. An unresponsive candidate may still be alive.
 
 import { after, type Duration, type Instant } from "../../base/time.js";
 import type { NodeId, ShardId, Term } from "../../model/ids.js";

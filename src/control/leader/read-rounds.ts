@@ -1,5 +1,5 @@
-// The leader's ReadIndex rounds: when one must begin and how long each takes. Only a few run at
-// once, and they begin often enough to prove that the leader is well.
+// Schedules and times the leader's ReadIndex rounds. A few may be in flight, and they run often
+// enough to show that the leader still has a quorum.
 
 import { after, type Duration, type Instant, longAgo, never } from "../../base/time.js";
 

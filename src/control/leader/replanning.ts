@@ -1,6 +1,5 @@
-// Decides when a leader plans anew. A plan looks at every shard, and most of the time nothing has
-// changed that it reads. So the leader plans only after such a change, or when a moment has come
-// that the last plan waited for.
+// Decides when the leader runs its planners. A pass visits every shard, so it runs only when an
+// input has changed or a deadline from the previous pass is due.
 
 import { after, type Duration, earlier, type Instant, longAgo } from "../../base/time.js";
 import type { Heartbeat } from "../lease/message.js";

@@ -1,5 +1,4 @@
-// The nodes as the leader sees them at one moment: each with its last heartbeat, whether it can be
-// relied on, and whether it needs attention.
+// The leader's snapshot of all nodes: last heartbeat, health, and whether any action is needed.
 
 import type { NodeId, ShardId } from "../../model/ids.js";
 import { type Member, type Shard, sameMember } from "../../model/shard-map.js";

@@ -1,5 +1,5 @@
-// When a new primary may answer for its shard: after the latest lease end of every primary since
-// the last clean takeover (PROTOCOL §6.4). The leader tells the new primary how long to wait.
+// Computes how long a new primary must wait before serving: until the leases of all primaries since
+// the last clean takeover have expired (PROTOCOL §6.4).
 
 import { after, type Duration, type Instant, later, longAgo } from "../../base/time.js";
 import type { NodeId, ShardId } from "../../model/ids.js";

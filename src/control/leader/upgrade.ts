@@ -1,5 +1,5 @@
-// Decides when the cluster version may be raised: once every node has spoken the next one for a
-// while, so that a node that just went back to an older release is not left behind.
+// Decides when to raise the cluster version. Every node must have supported the next one for a
+// while, so that a node that was just rolled back is not locked out.
 
 import { after, type Duration, type Instant } from "../../base/time.js";
 import type { ClusterVersion, SpokenVersions } from "../../model/cluster-version.js";
@@ -95,6 +95,6 @@ export class Upgrades {
     // A new cluster has no older release to return to.
     const isNew = this.#awaited > 0 && state.nodes.size >= this.#awaited;
     if (!isNew && now < after(this.#clearSince, upgradePauseMs)) return undefined;
-    return { kind: "raise-version", to: next.version, reason: "every node speaks it" };
+    return { kind: "raise-version", to: next.version, reason: "every node supports it" };
   }
 }

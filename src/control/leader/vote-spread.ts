@@ -1,6 +1,5 @@
-// Where votes belong when a cluster has a home region (PROTOCOL §13): home and any one other region
-// must be a majority, or a single cut link stops home, and no region may be one alone, or its loss
-// stops everything. Pure; the leader asks repeatedly.
+// Voter placement with a home region (PROTOCOL §13). Home plus any other region must form a quorum,
+// to survive a failed link, and no region may form one alone, to survive its loss. Pure.
 
 import type { NodeId } from "../../model/ids.js";
 import type { ControlState } from "../state/control-state.js";
@@ -21,7 +20,7 @@ export function spreadProblem(
   const counts = countsOf(nodes, voters);
   const majority = Math.floor(voters.length / 2) + 1;
   const atHome = counts.get(home) ?? 0;
-  if (atHome === 0) return `no node in ${home} votes in the control plane`;
+  if (atHome === 0) return `${home} has no Raft voter`;
   for (const [region, count] of counts) {
     if (region !== home && atHome + count < majority) {
       return `${home} and ${region} have ${atHome + count} of ${voters.length} votes, no majority`;

@@ -1,5 +1,5 @@
-// Chooses the voters of the control plane (PROTOCOL R11), so that a cluster that grew is as safe as
-// one that began with as many nodes. Pure; the leader asks repeatedly.
+// Chooses the Raft voters (PROTOCOL R11), so that a cluster that has grown tolerates as many
+// failures as one created at that size. Pure.
 
 import type { NodeId } from "../../model/ids.js";
 import type { ControlState, NodeRecord } from "../state/control-state.js";

@@ -1,5 +1,5 @@
-// The leader's side of leases (PROTOCOL §4): which heartbeats it may confirm when, and when every
-// process's lease has surely ended. The caller runs the ReadIndex rounds.
+// The leader's side of leases (PROTOCOL §4): when a heartbeat may be confirmed, and when each lease
+// is certain to have expired. The caller runs the ReadIndex rounds.
 
 import { after, type Duration, type Instant, later, longAgo } from "../../base/time.js";
 import type { NodeId, Term } from "../../model/ids.js";

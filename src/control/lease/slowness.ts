@@ -1,5 +1,5 @@
-// How long leases must be on a slow machine. Where a process waits for the processor, heartbeats
-// are late although nobody has died, and each needless failover costs such a machine even more.
+// Computes the lease duration for an overloaded machine. CPU starvation delays heartbeats, and each
+// spurious failover would add more load.
 
 import { after, type Duration, type Instant, longAgo } from "../../base/time.js";
 import type { Settings } from "../../model/settings.js";

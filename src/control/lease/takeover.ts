@@ -1,5 +1,5 @@
-// How long a new primary must wait before it answers (PROTOCOL §6.4): the deposed one's lease may
-// still run. The node's side; the leader's side is leader/serve-times.ts.
+// Delays a new primary until its predecessor's lease has expired (PROTOCOL §6.4). This is the
+// node's side; the leader's is leader/serve-times.ts.
 
 import { after, earlier, type Instant, longAgo } from "../../base/time.js";
 import type { Epoch, ShardId } from "../../model/ids.js";

@@ -1,5 +1,5 @@
-// How many loads an origin can take at once, by how long they last: if they last longer than usual,
-// they queue there, and fewer should run. After the gradient of Netflix's concurrency-limits.
+// An adaptive concurrency limit for origin loads: rising latency indicates queueing and lowers the
+// limit. Based on the gradient algorithm of Netflix's concurrency-limits.
 
 import type { Duration } from "../../base/time.js";
 

@@ -1,4 +1,4 @@
-// Stops the loads from an origin when many of them fail. After a rest, a few loads try it again.
+// An origin's circuit breaker. It opens when many loads fail, and later admits a few trial loads.
 
 import type { Random } from "../../base/random.js";
 import { after, type Duration, type Instant, longAgo } from "../../base/time.js";

@@ -1,5 +1,5 @@
-// Keys whose last loads have failed. Each rests for a while, so that its callers do not all ask an
-// origin that cannot answer. After the first failure, which may be an accident, the rest is short.
+// Per-key backoff after failed loads, so that callers do not overwhelm a failing origin. The first
+// delay is short, since the failure may be transient.
 
 import type { Random } from "../../base/random.js";
 import { after, type Duration, type Instant, longAgo } from "../../base/time.js";

@@ -1,6 +1,5 @@
-// The dirty items of one namespace and shard on their way to the origin (PROTOCOL §14): which are
-// sent together, when, and what becomes of them. Only the shard's primary has such a queue. A new
-// one begins without it, and sends again whatever is dirty.
+// Batches and retries the write-behind flushes of one namespace and shard (PROTOCOL §14). The queue
+// exists only on the primary; a new primary resends all dirty items.
 
 import { byteText } from "../../base/bytes.js";
 import { after, type Instant, longAgo } from "../../base/time.js";

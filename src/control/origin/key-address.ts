@@ -1,4 +1,4 @@
-// Names a key of this node's shards, wherever its callers wait.
+// Identifies a key across this node's shards, for the queues of pending loads.
 
 import type { Brand } from "../../base/brand.js";
 import type { ShardId } from "../../model/ids.js";

@@ -1,5 +1,4 @@
-// The leader's side of origin budgets (PROTOCOL §C5): with each confirmation of a lease it lends
-// permits to load from the origins of namespaces.
+// The leader's side of origin load limits (PROTOCOL §C5): grants permits with each lease renewal.
 
 import { after, type Duration, type Instant, later, longAgo } from "../../base/time.js";
 import type { NamespaceId } from "../../model/ids.js";

@@ -1,6 +1,6 @@
-// The permits for one namespace's origin that the leader has lent (PROTOCOL §C5). It never lends
-// more than the budget to living processes. Loads of a process that ended may still run: they count
-// beside that, up to the budget once more, until the longest time that a load may take is over.
+// Accounts for the load permits granted for one origin (PROTOCOL §C5). Live processes never hold
+// more than the limit. A dead process's loads may still be running, so they are counted separately,
+// up to the limit again, until the load timeout.
 
 import { type Duration, type Instant, later, longAgo } from "../../base/time.js";
 import type { OriginReport } from "../lease/message.js";

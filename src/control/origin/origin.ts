@@ -1,5 +1,5 @@
-// The origin of one namespace, as a node's shards use it (PROTOCOL §C5): which loads may begin now,
-// and which keys wait. A load holds its permit until its caller reports the end, or its time is up.
+// A node's admission control for one origin (PROTOCOL §C5): which loads may start and which keys
+// wait. A load holds its permit until the caller reports completion or it times out.
 
 import type { Random } from "../../base/random.js";
 import { RateBucket } from "../../base/rate-bucket.js";

@@ -1,5 +1,5 @@
-// The origins with a budget, as one process uses them: its reports to the leader, the permits that
-// it gets, and the keys whose turn to be loaded has come.
+// All load-limited origins of one process: reports demand to the leader, receives permits, and
+// wakes the keys that may now be loaded.
 
 import type { Random } from "../../base/random.js";
 import { after, type Instant, longAgo } from "../../base/time.js";

@@ -1,4 +1,4 @@
-// The history for operators: one row per event, not per shard. Nothing depends on its rows.
+// The cluster's event history, with one row per event rather than per shard. It is informational.
 
 import type { ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";

@@ -1,5 +1,5 @@
-// The first state of a new cluster after the voters of the old one are lost for good (PROTOCOL
-// §11): the old policies, shards without copies, and indexes above all old ones.
+// Builds a new cluster's initial state after a permanent loss of quorum (PROTOCOL §11): the old
+// settings, shards without replicas, and indexes above all earlier ones.
 
 import type { ClusterId, ConfigVersion, MapVersion } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";

@@ -1,5 +1,5 @@
-// Which process of a node counts, and what it may do. Only this file decides whether an incarnation
-// is stale (I15).
+// Looks up a node's current incarnation and what it may do. Only this file decides whether an
+// incarnation is stale (I15).
 
 import type { Incarnation, NodeId } from "../../model/ids.js";
 import type { Member, NodeState } from "../../model/shard-map.js";

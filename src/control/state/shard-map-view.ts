@@ -1,5 +1,4 @@
-// Makes the shard map for clients and peers from the control state, and sums up each shard's state
-// in a word.
+// Derives the shard map for clients and peers, and each shard's status, from the control state.
 
 import type { NodeId, Slot } from "../../model/ids.js";
 import type { NodeAddress, Shard, ShardMap, SlotRange } from "../../model/shard-map.js";

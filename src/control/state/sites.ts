@@ -1,5 +1,5 @@
-// Where the copies of shards belong when a cluster spans regions (PROTOCOL §13): at home, or partly
-// in the next region. Without a home region they belong anywhere, as spread out as possible.
+// Determines the regions in which replicas belong (PROTOCOL §13): the home region, and optionally
+// the next one. Without a home region they are spread as widely as possible.
 
 import type { NodeId } from "../../model/ids.js";
 import type { ControlState, NodeRecord } from "./control-state.js";

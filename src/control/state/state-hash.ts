@@ -1,5 +1,5 @@
-// One number for the whole control state: equal on all nodes at the same index (I4). Records and
-// collections are immutable, so each is hashed once and the hash is kept.
+// Hashes the control state, to check that all nodes agree at the same index (I4). Records and
+// collections are immutable, so their hashes are memoized.
 
 import { Writer } from "../../base/binary.js";
 import { hash32, mix32 } from "../../base/hash.js";

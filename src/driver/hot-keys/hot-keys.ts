@@ -1,6 +1,5 @@
-// Decides which keys are hot at this node, and what clients are told to do about them. Hot means a
-// share of what the node can do, which is measured: its work in a second, divided by the part of
-// the second that the work took.
+// Detects this node's hot keys and chooses the hints for clients. A key is hot above a fraction of
+// the node's capacity, estimated as throughput divided by utilization.
 
 import { bytesEqual } from "../../base/bytes.js";
 import { after, type Instant } from "../../base/time.js";

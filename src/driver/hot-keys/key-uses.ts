@@ -1,4 +1,4 @@
-// Counts how often the keys of one shard's copy are read and written.
+// Counts the reads and writes of keys in one shard replica.
 
 import type { HotHint } from "../../model/data-request.js";
 import type { PlainItem } from "../../model/plain-item.js";

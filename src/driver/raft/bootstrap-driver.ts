@@ -1,5 +1,5 @@
-// Lets a node found a group with others, or join it if it exists (R10). It asks them repeatedly,
-// stores its agreement, and starts its Raft core. It also answers the others' questions.
+// Drives cluster bootstrap (R10): polls the other initial voters, persists the agreed membership,
+// and starts Raft, or joins the cluster if it exists. It also responds to their polls.
 
 import { message } from "../../base/shape.js";
 import { after, type Duration, type Instant, longAgo } from "../../base/time.js";
@@ -159,7 +159,7 @@ export class BootstrapDriver {
   #tellOfLoss({ gone }: GivenUp): void {
     const nodes = [...new Set(gone.map(({ id }) => id))].join(",");
     const { logger } = this.#options.node.ports;
-    logger.warn("a data directory was lost before the cluster began: founds it anew", { nodes });
+    logger.warn("a data directory was lost during bootstrap; restarting bootstrap", { nodes });
   }
 
   #store(batch: StoreBatch, done: () => void): void {
@@ -167,7 +167,7 @@ export class BootstrapDriver {
     this.#storing = true;
     node.ports.logStore.write(batch, (error) => {
       this.#storing = false;
-      if (error !== undefined) onFatal(`the log cannot be written: ${error.message}`);
+      if (error !== undefined) onFatal(`cannot write the Raft log: ${error.message}`);
       else if (this.#isOpen) done();
     });
   }
@@ -182,7 +182,9 @@ export class BootstrapDriver {
     const { node, raft } = this.#options;
     const { clock, logger } = node.ports;
     this.#isOpen = false;
-    logger.info("the control plane begins", { voters: voters.map(({ id }) => id).join(",") });
+    logger.info("bootstrap complete; starting Raft", {
+      voters: voters.map(({ id }) => id).join(","),
+    });
     raft.begin({ voters, learners: [] }, clock.now());
   }
 }

@@ -1,5 +1,5 @@
-// The control state as a file: policies, epochs and everything else that a new cluster needs after
-// the old one has lost its voters. It is a snapshot of the log with its own header.
+// The format of `cachectl cluster backup`: a header and a snapshot of the control state, from which
+// a cluster can be recreated after losing its quorum.
 
 import { DecodeError } from "../../base/binary.js";
 import { concatBytes, fromUtf8, utf8 } from "../../base/bytes.js";

@@ -66,7 +66,7 @@ export class ClusterUpgrade {
     if (command.kind !== "raise-version" || this.#upgrades === undefined) return undefined;
     const obstacle = this.#obstacle(command.to);
     if (obstacle === undefined) return undefined;
-    const message = `version ${command.to} has to wait: ${obstacleText(obstacle)}`;
+    const message = `cannot upgrade to version ${command.to} yet: ${obstacleText(obstacle)}`;
     return { ok: false, index: 0, code: "CONFLICT", message };
   }
 

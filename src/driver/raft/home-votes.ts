@@ -1,6 +1,6 @@
-// Votes move to where a new home region needs them before it becomes home (PROTOCOL §13). The
-// leader keeps the wish for a moment only: if nobody repeats it, votes return to what the present
-// home needs. So whatever ends in between, the votes suit home in the end.
+// Moves voters to suit a new home region before the change takes effect (PROTOCOL §13). The
+// placement request expires unless renewed, so after an interrupted change the voters return to
+// suit the current home region.
 
 import { message, struct, text } from "../../base/shape.js";
 import { after, type Duration, type Instant, longAgo } from "../../base/time.js";
@@ -55,20 +55,24 @@ export class HomeVotes {
   ask(home: string, deadline: Instant, done: (missing: string) => void): void {
     const { self, calls, leader } = this.#options;
     const to = leader();
-    if (to === undefined) done("no node is known to lead");
+    if (to === undefined) done("there is no Raft leader");
     else if (to === self) done(this.#missingFor(home));
     else {
       const payload = question.encode({ home });
       const call = { to, method: "home-votes", payload, deadline, decode: answer.decode } as const;
       calls.call(call, (outcome) => {
-        done(outcome.kind === "answered" ? outcome.answer.missing : `${to} leads, but is silent`);
+        done(
+          outcome.kind === "answered"
+            ? outcome.answer.missing
+            : `the Raft leader ${to} is not responding`,
+        );
       });
     }
   }
 
   #missingFor(home: string): string {
     const { self, raft, clock, state, wake } = this.#options;
-    if (raft.status().role !== "leader") return `${self} does not lead`;
+    if (raft.status().role !== "leader") return `${self} is not the Raft leader`;
     this.#wished = { home, until: after(clock.now(), wishMs) };
     wake();
     // A change that is not committed may still be undone.
@@ -76,7 +80,7 @@ export class HomeVotes {
     const ids = voters.map(({ id }) => id);
     const present = raft.membership().voters;
     const isSettled = votersOutgoing === undefined && present.every(({ id }) => ids.includes(id));
-    if (!isSettled) return "votes are on their way";
+    if (!isSettled) return "a voter change is in progress";
     return spreadProblem(state().nodes, home, ids) ?? "";
   }
 }

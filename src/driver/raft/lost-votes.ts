@@ -1,6 +1,6 @@
-// Detects voters whose vote nobody can cast (R9): the node is there, but with another data
-// directory than the voter's. Its disk was lost, or a first voter's store id was mistyped. The
-// group then has one voter fewer, which nobody would notice before the next one fails.
+// Warns about voters that cannot vote because their store id differs from the Raft membership (R9),
+// after a lost disk or a mistyped id. The reduced fault tolerance would otherwise go unnoticed
+// until the next failure.
 
 import type { ControlState } from "../../control/state/control-state.js";
 import type { NodeId } from "../../model/ids.js";
@@ -43,7 +43,7 @@ export class LostVotes {
       const voter = voters.find(({ id }) => id === node);
       const hint = `run cachectl raft remove ${node}, then cachectl raft promote ${node}`;
       const fields = { voter: node, votingStore: voter?.storeId ?? "", hint };
-      this.#options.logger.warn("a voter has no vote: its data directory is another one", fields);
+      this.#options.logger.warn("a voter cannot vote: its data directory was replaced", fields);
     }
     this.#reported = lost;
   }

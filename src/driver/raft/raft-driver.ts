@@ -212,9 +212,12 @@ export class RaftDriver {
     if (raft.hasLostEntries === this.#hasLost) return;
     this.#hasLost = raft.hasLostEntries;
     if (this.#hasLost) {
-      const text = "the data directory is an older copy of itself: no vote until the log is whole";
+      const text = "the data directory is outdated; not voting until the Raft log catches up";
       logger.warn(text, { lastIndex: raft.status().lastIndex });
-    } else logger.info("the log is whole again", { lastIndex: raft.status().lastIndex });
+    } else
+      logger.info("the Raft log has caught up; voting again", {
+        lastIndex: raft.status().lastIndex,
+      });
   }
 
   #persist(ready: Ready): void {
@@ -232,7 +235,7 @@ export class RaftDriver {
       if (this.#stopped) return;
       if (error !== undefined) {
         this.#stopped = true;
-        this.#options.onFatal(`the log cannot be written: ${error.message}`);
+        this.#options.onFatal(`cannot write the Raft log: ${error.message}`);
         return;
       }
       this.#writing = false;
@@ -355,7 +358,7 @@ export class RaftDriver {
       this.#snapshotting = false;
       if (error !== undefined) {
         this.#stopped = true;
-        this.#options.onFatal(`the snapshot cannot be written: ${error.message}`);
+        this.#options.onFatal(`cannot write the Raft snapshot: ${error.message}`);
         return;
       }
       raft.compact(purgeTo, snapshot);

@@ -1,5 +1,5 @@
-// The state that a node starts from: its stored log, as far as it can be trusted (raft/recovery.ts
-// decides), and the first members of its group, which the store keeps as a snapshot at index 0.
+// Loads a node's initial Raft state: its stored log, validated by raft/recovery.ts, and the initial
+// membership, which is stored as a snapshot at index 0.
 
 import { encodeControlState } from "../../control/codec.js";
 import { initialControlState } from "../../control/state/control-state.js";

@@ -1,5 +1,4 @@
-// Notices when the disk is too slow for the control log, and names it: whatever waits for a
-// decision then waits for this disk.
+// Warns when Raft log syncs are slow, since every control plane change waits for them.
 
 import type { Duration } from "../../base/time.js";
 import type { Logger } from "../../ports/logger.js";
@@ -29,7 +28,7 @@ export class SlowDisk {
       this.#noteSlow(milliseconds);
     } else if (this.#lastMs !== undefined && ++this.#quickSyncs >= quickSyncsMin) {
       this.#lastMs = undefined;
-      this.#logger.info("the disk syncs the control log quickly again");
+      this.#logger.info("Raft log sync latency is back to normal");
     }
   }
 
@@ -38,8 +37,8 @@ export class SlowDisk {
     this.#lastMs = Math.round(milliseconds);
     this.#quickSyncs = 0;
     if (!isNew) return;
-    const hint = "decisions of the cluster wait for it: see what else uses this disk";
-    this.#logger.warn("the disk is slow: a sync of the control log takes too long", {
+    const hint = "failovers and admin changes wait for this disk; check its I/O load";
+    this.#logger.warn("slow disk: Raft log sync is taking too long", {
       tookMs: this.#lastMs,
       hint,
     });

@@ -217,11 +217,11 @@ export class Submitter {
 
   #tooLate(maybeDone: boolean): CacheError {
     return maybeDone
-      ? new CacheError("INDETERMINATE", "no leader confirmed the request before its deadline")
-      : new CacheError(
-          "NO_LEADER",
-          "no node is known to lead: changes need a majority of the voters",
-        );
+      ? new CacheError(
+          "INDETERMINATE",
+          "timed out waiting for a Raft leader to confirm the request",
+        )
+      : new CacheError("NO_LEADER", "no Raft leader: changes need a majority of the voters");
   }
 
   #proposeHere(logged: LoggedCommand, settle: Settle): void {

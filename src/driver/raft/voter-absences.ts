@@ -1,4 +1,4 @@
-// Which voters the leader misses, and for how long: a short absence takes no vote away.
+// Tracks how long each voter has been unreachable, so that a short absence does not replace it.
 
 import { after, type Duration, type Instant } from "../../base/time.js";
 import type { VoterQuestion } from "../../control/leader/gone-voters.js";

@@ -98,14 +98,14 @@ export class VoterChanges {
   ): void {
     const { self, calls, leader } = this.#options;
     const to = leader();
-    if (to === undefined) done(new CacheError("NO_LEADER", "no node is known to lead"));
+    if (to === undefined) done(new CacheError("NO_LEADER", "there is no Raft leader"));
     else if (to === self) done(this.#make(wish));
     else {
       const payload = controlPlaneWish.encode(wish);
       const question = { to, method: "voters", payload, deadline } as const;
       calls.call({ ...question, decode: voterAnswer.decode }, (outcome) => {
         if (outcome.kind === "answered") done(outcome.answer);
-        else done(new CacheError("INDETERMINATE", `${to} leads and did not answer`));
+        else done(new CacheError("INDETERMINATE", `the Raft leader ${to} did not respond`));
       });
     }
   }
@@ -256,11 +256,12 @@ export class VoterChanges {
     const { raft, self, clock, wake } = this.#options;
     const now = clock.now();
     const status = raft.status();
-    if (status.role !== "leader") return new CacheError("NO_LEADER", `${self} does not lead`);
+    if (status.role !== "leader")
+      return new CacheError("NO_LEADER", `${self} is not the Raft leader`);
     wake();
     if (lead !== undefined) {
       if (lead === self || raft.transferLeadership(lead, now)) return undefined;
-      return new CacheError("CONFLICT", `${lead} is no voter that could lead now`);
+      return new CacheError("CONFLICT", `${lead} is not a voter that can become leader now`);
     }
     // The removed node's process is ending or has ended, so it could never vote.
     const removed = wish.add.find((id) => this.#options.state().nodes.get(id)?.state === "GONE");
@@ -273,17 +274,17 @@ export class VoterChanges {
     const begun = raft.proposeMembership({ kind: "changeVoters", voters: plan.voters }, now);
     if (begun.ok) return undefined;
     if (begun.reason !== "LEADER_LEAVES") {
-      return new CacheError("NO_LEADER", `another change is under way (${begun.reason})`);
+      return new CacheError("NO_LEADER", `another voter change is in progress (${begun.reason})`);
     }
     if (!status.membership.voters.some(({ id }) => plan.voters.includes(id))) {
-      const text = `${self} leads, and none of those who vote now would stay`;
+      const text = `${self} is the Raft leader, and no current voter would remain`;
       return new CacheError(
         "CONFLICT",
         `${text}; add ${wish.add.join(", ")} first, then remove it`,
       );
     }
     this.#handOver(now, plan.voters);
-    return new CacheError("NO_LEADER", `${self} leads and hands that over first`);
+    return new CacheError("NO_LEADER", `${self} must transfer Raft leadership first`);
   }
 
   /** Records that an operator controls the voters from now on, before the change itself. */

@@ -1,6 +1,6 @@
-// Bounds the bytes that are on their way to a peer. Whatever a connection has been given stands
-// before the next heartbeat, and the system's buffers would take megabytes. So the window is only
-// as wide as the line needs: it grows while receipts come quickly, and shrinks when they lag.
+// Flow control for bulk data to a peer. Heartbeats queue behind whatever is in the socket buffers,
+// which can hold megabytes, so the window is kept as small as the link allows: it grows while
+// acknowledgements are prompt and shrinks when they lag.
 
 import type { Duration } from "../../base/time.js";
 

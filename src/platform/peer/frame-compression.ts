@@ -1,5 +1,4 @@
-// Compresses frames for peers in other regions, where it pays: off the main thread, and with a rest
-// after frames that hardly shrank.
+// Compresses cross-region frames off the main thread, and backs off after incompressible ones.
 
 import { deflateRaw, inflateRawSync } from "node:zlib";
 import { cache } from "../../gen/messages.js";

@@ -1,5 +1,4 @@
-// The messages of one lane that wait for a peer, in frames. The queue is bounded. Hot path:
-// bench:sdk.
+// A bounded queue of the outgoing frames of one lane to a peer. Hot path: bench:sdk.
 
 import { RingBuffer } from "../../base/ring-buffer.js";
 import type { PeerLane, PeerMessage } from "../../ports/peer-transport.js";

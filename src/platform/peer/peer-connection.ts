@@ -1,5 +1,5 @@
-// One connection to a peer's process, from the hellos on, whichever side opened it. It hands on the
-// frames with messages, and deals with all others itself: receipts, parts, and who listens here.
+// One established peer connection, inbound or outbound. It delivers message frames, and handles
+// acknowledgements, fragments and address announcements itself.
 
 import { status } from "@grpc/grpc-js";
 import type { cache } from "../../gen/messages.js";
@@ -155,7 +155,7 @@ export class PeerConnection implements FrameListener {
 
   #decode(bytes: Buffer): cache.v1.PeerFrame | undefined {
     const frame = decodePeerFrame(bytes);
-    if (frame === undefined) this.#refuse("a frame does not decode");
+    if (frame === undefined) this.#refuse("malformed frame");
     return frame;
   }
 
@@ -187,7 +187,7 @@ export class PeerConnection implements FrameListener {
     const filled = this.#wholeBytes + part.length;
     const isSound = wholeBytes === (this.#whole?.length ?? wholeBytes) && filled <= wholeBytes;
     if (!isSound || wholeBytes > peerFrameBytesMax) {
-      this.#refuse("the parts of a frame do not fit together");
+      this.#refuse("inconsistent frame fragments");
       return;
     }
     const whole = this.#whole ?? Buffer.allocUnsafeSlow(wholeBytes);

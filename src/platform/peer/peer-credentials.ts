@@ -1,5 +1,5 @@
-// How a node connects to others with TLS. It shows its own certificate, and accepts only the
-// certificate of the very node that it wants.
+// Mutual TLS for outgoing peer connections: presents this node's certificate and accepts only that
+// of the expected peer.
 
 import type { ChannelCredentials } from "@grpc/grpc-js";
 import { certifiedNameOf } from "../../model/certified-name.js";

@@ -1,5 +1,5 @@
-// Reaches one peer at the addresses that this node knows, for ever, with jittered backoff. Every
-// node dials every other: only so does it learn who stands at an address (PROTOCOL R10).
+// Connects to one peer, retrying indefinitely with jittered backoff. Every node dials every other,
+// since only that verifies which node is at an address (PROTOCOL R10).
 
 import { status } from "@grpc/grpc-js";
 import type { cache } from "../../gen/messages.js";
@@ -110,7 +110,8 @@ export class PeerDialer {
   retire(): void {
     clearTimeout(this.#timer);
     this.#connection?.retire();
-    const giveUp = (): void => this.#reconnectLater("the peer does not end a connection");
+    const giveUp = (): void =>
+      this.#reconnectLater("timed out waiting for the peer to close a connection");
     this.#timer = setTimeout(giveUp, retireMsMax);
   }
 
@@ -166,7 +167,7 @@ export class PeerDialer {
     const obstacle =
       answer?.from === peer
         ? hello.obstacle(peer, factsOf(answer))
-        : `the answer is no hello of ${peer}`;
+        : `the response is not a handshake from ${peer}`;
     if (obstacle !== undefined) this.#refuse(obstacle);
     return obstacle === undefined;
   }
@@ -207,7 +208,7 @@ export class PeerDialer {
   #refuse(obstacle: string): void {
     const { logger, peer } = this.#options;
     const isNews = obstacle !== this.#obstacle;
-    if (isNews) logger.warn("cannot work with a peer", { peer, why: obstacle });
+    if (isNews) logger.warn("peer handshake failed", { peer, why: obstacle });
     this.#obstacle = obstacle;
     this.#reconnectLater(obstacle);
   }
@@ -236,6 +237,6 @@ export class PeerDialer {
     this.#isOneWayReported = true;
     const hint = "a firewall may be open in one direction only, or the peer's address is wrong";
     const fields = { peer, address: this.address, why, hint };
-    logger.warn("a peer reaches this node, which cannot reach it", fields);
+    logger.warn("one-way connectivity: cannot reach a peer that reaches this node", fields);
   }
 }

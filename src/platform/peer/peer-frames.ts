@@ -1,4 +1,4 @@
-// The bytes of PeerService's frames, and their kinds in the words of the port.
+// Encodes PeerService frames, and maps their kinds to those of the `PeerTransport` port.
 
 import { cache } from "../../gen/messages.js";
 import type { PeerMessage, PeerMessageKind } from "../../ports/peer-transport.js";

@@ -1,5 +1,5 @@
-// The start of a connection between two nodes. Each tells which cluster versions it supports and
-// which one its cluster has. Neither talks to a node that would misread it.
+// The peer handshake. Each node sends its supported and current cluster versions, and rejects an
+// incompatible peer.
 
 import { firstReleaseVersions } from "../../compat/first-release.js";
 import { cache } from "../../gen/messages.js";
@@ -74,8 +74,8 @@ export class Greeter {
     if (tooOld === undefined) return undefined;
     const { node, versions } = tooOld;
     return (
-      `the cluster has version ${version}, but the release on ${node} ` +
-      `speaks ${rangeText(versions)}: start another release on it`
+      `the cluster has version ${version}, but the release on ${node} supports ` +
+      `${rangeText(versions)}: install a compatible release`
     );
   }
 }

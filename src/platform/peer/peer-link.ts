@@ -219,7 +219,7 @@ export class PeerLink {
     const bulk = this.#bulk;
     if (carrier === undefined || carrier.isRetiring || (control.isEmpty && bulk.isEmpty)) return;
     if (this.#isPeerSilent(performance.now())) {
-      carrier.end({ code: status.UNAVAILABLE, details: "the peer is silent" });
+      carrier.end({ code: status.UNAVAILABLE, details: "the peer stopped responding" });
       return;
     }
     control.join(bulk);

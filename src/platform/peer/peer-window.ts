@@ -1,6 +1,5 @@
-// How much a peer may send before this node has confirmed any of it. The default of HTTP/2, 64 KiB,
-// is right for neighbours. Across an ocean it would limit a link to 64 KiB a round trip: half a
-// megabyte a second, whatever the line could carry.
+// Sizes the HTTP/2 flow control window of peer connections. The default of 64 KiB per round trip
+// suits a local network, but would limit an intercontinental link to about 0.5 MB/s.
 
 import type { Http2Session } from "node:http2";
 import type { ServerDuplexStream } from "@grpc/grpc-js";

@@ -1,5 +1,5 @@
-// Implements the port `PeerTransport` with streams of PeerFrames: one connection for each pair of
-// nodes, used in both directions (ADR 39). Here processes are received; a link sends to each peer.
+// Implements the port `PeerTransport` with one bidirectional frame stream per pair of nodes (ADR
+// 39). This file accepts connections; peer-link.ts sends.
 
 import { status } from "@grpc/grpc-js";
 import type { cache } from "../../gen/messages.js";
@@ -285,7 +285,7 @@ export class TcpPeerTransport implements PeerTransport {
     if (hello.to !== self) return `this is ${self}, not ${hello.to}`;
     if (!isNodeId(hello.from)) return "the sender has no valid node id";
     if (proven !== undefined && hello.from !== proven) {
-      return `the sender calls itself ${hello.from}, but its certificate names ${proven}`;
+      return `the sender claims to be ${hello.from}, but its certificate names ${proven}`;
     }
     return this.#hello.obstacle(hello.from, factsOf(hello));
   }

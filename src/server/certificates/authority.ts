@@ -1,4 +1,4 @@
-// A small private authority: it signs the certificates of one cluster's nodes and users.
+// A minimal private CA that signs the node and client certificates of one cluster.
 
 import "reflect-metadata";
 import { webcrypto as crypto, X509Certificate as Parsed, type webcrypto } from "node:crypto";
@@ -58,8 +58,8 @@ export async function issue(authority: KeyPair, subject: Subject, days: number):
   const issuer = new X509Certificate(authority.cert);
   const { notBefore, notAfter } = validFor(days);
   if (issuer.notAfter.getTime() <= Date.now()) {
-    const cure = "`holdfast cert init --renew` makes another";
-    throw new Error(`the authority has expired at ${issuer.notAfter.toISOString()}; ${cure}`);
+    const cure = "renew it with `holdfast cert init --renew`";
+    throw new Error(`the CA expired at ${issuer.notAfter.toISOString()}; ${cure}`);
   }
   const signingKey = await crypto.subtle.importKey(
     "pkcs8",
@@ -88,7 +88,7 @@ export async function issue(authority: KeyPair, subject: Subject, days: number):
   });
   const cert = pemOf(certificate);
   if (!new Parsed(cert).verify(new Parsed(authority.cert).publicKey)) {
-    throw new Error("the authority's certificate and key do not belong together");
+    throw new Error("the CA's certificate and key do not match");
   }
   return { cert, key: await keyText(keys.privateKey) };
 }

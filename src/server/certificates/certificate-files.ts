@@ -1,5 +1,5 @@
-// The folder of a private authority: `ca.pem` and `ca.key`, and a pair of files for each
-// certificate. Keys are readable by their owner only.
+// The directory of a private CA: `ca.pem`, `ca.key`, and two files per certificate. Keys are
+// readable only by their owner.
 
 import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -22,7 +22,7 @@ const everybody = 0o644;
 export async function initAuthority(folder: string, days: number): Promise<string> {
   const [certPath, keyPath] = authorityPaths(folder);
   if (existsSync(keyPath) || existsSync(certPath)) {
-    throw new UsageError(`${folder} has an authority already; --renew adds a new one beside it`);
+    throw new UsageError(`${folder} already has a CA; use --renew to add a new one`);
   }
   const { cert, key } = await makeAuthority(days);
   makeDirectory(folder);
@@ -77,8 +77,8 @@ function authorityIn(certPath: string, keyPath: string): KeyPair {
   try {
     const { chain, key } = keyPairIn(textOf(certPath), textOf(keyPath));
     if (key.asymmetricKeyDetails?.namedCurve !== "prime256v1") {
-      const cure = "let that authority's own tools make the certificates";
-      throw new UsageError(`${keyPath} is no key of the curve P-256; ${cure}`);
+      const cure = "issue certificates with that CA's own tools";
+      throw new UsageError(`${keyPath} is not a P-256 key; ${cure}`);
     }
     return { cert: `${chain[0]}`, key: `${key.export({ type: "pkcs8", format: "pem" })}` };
   } catch (error) {
@@ -104,7 +104,7 @@ function readPart(path: string): string {
     return savedText(readFileSync(path));
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
-    const hint = code === "ENOENT" ? "; `holdfast cert init` makes an authority" : "";
+    const hint = code === "ENOENT" ? "; create a CA with `holdfast cert init`" : "";
     throw new UsageError(`${path} cannot be read: ${code}${hint}`);
   }
 }

@@ -1,4 +1,4 @@
-// `holdfast cert …`: makes a private authority and its certificates. It needs no running node.
+// `holdfast cert …`: creates a private CA and issues certificates. It needs no running node.
 
 import { resolve } from "node:path";
 import { isNodeId } from "../../model/ids.js";

@@ -1,4 +1,4 @@
-// The messages that the starter prints to the terminal.
+// The terminal output of `holdfast dev`.
 
 import { join, relative } from "node:path";
 import pc from "picocolors";
@@ -61,11 +61,11 @@ function environment(data: string): string[] {
     return quoted(join(credentialsFolder(data), file));
   });
   return [
-    "It demands TLS and credentials. In every shell that uses it, say",
+    "TLS and authentication are required. In each shell, run",
     `  export HOLDFAST_CA=${ca}`,
     `  export HOLDFAST_TOKEN="$(cat ${token})"`,
-    `A browser asks for the same token. It warns of the private authority until ${ca} is among`,
-    "the authorities that it trusts (settings, certificates, import).",
+    `The web console asks for the same token. Browsers show a warning until you import ${ca}`,
+    "as a trusted CA.",
     "",
   ];
 }

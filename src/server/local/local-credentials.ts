@@ -1,5 +1,5 @@
-// The credentials of a secure local cluster, in DATA/credentials: its authority, the
-// administrator's certificate and token, and a certificate in the directory of each node.
+// The credentials of a secure local cluster: the CA and the administrator's certificate and token
+// in DATA/credentials, and a certificate in each node's directory.
 
 import { createHash, randomBytes, X509Certificate } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
@@ -71,7 +71,7 @@ export async function ensureToken(data: string, addresses: readonly string[]): P
   const secured = await administrator(data);
   const clients = addresses.map((address) => clientOf(address, secured));
   const endsAt = Date.now() + tokenMsMax;
-  let why = "nobody answers";
+  let why = "no node responded";
   try {
     for (let turn = 0; Date.now() < endsAt; turn++) {
       const client = clients[turn % clients.length];
@@ -99,5 +99,5 @@ export async function ensureToken(data: string, addresses: readonly string[]): P
   } finally {
     for (const client of clients) client.close();
   }
-  throw new Error(`the cluster accepts no token for its administrator: ${why}`);
+  throw new Error(`cannot set up the administrator's token: ${why}`);
 }

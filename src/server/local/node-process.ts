@@ -1,4 +1,4 @@
-// One node as a child process of the starter, with its output in a file.
+// Runs one node of `holdfast dev` as a child process, with its output in a file.
 
 import { type ChildProcess, fork } from "node:child_process";
 import { closeSync, openSync } from "node:fs";

@@ -1,4 +1,4 @@
-// The messages between the starter and its nodes, over the channel of their processes.
+// The IPC messages between `holdfast dev` and its nodes.
 
 export type NodeNotice =
   | { readonly kind: "started" }

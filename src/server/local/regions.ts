@@ -1,4 +1,4 @@
-// The regions of a local cluster: which nodes stand where, and where home is.
+// Assigns the nodes of a local cluster to regions, and sets the home region.
 
 import type { ChannelCredentials } from "@grpc/grpc-js";
 import { adminServiceDefinition } from "../../gen/services.js";
@@ -11,7 +11,7 @@ export function regionsOf(text: string): readonly string[] {
   return text.split(",").flatMap((part) => {
     const [, name = "", count = ""] = /^([a-z0-9-]{1,32}):([1-9]\d?)$/.exec(part.trim()) ?? [];
     if (name === "" || seen.has(name)) {
-      throw new UsageError(`--regions is "${text}"; it must be as eu:2,us:2,ap:1`);
+      throw new UsageError(`--regions is "${text}"; expected a list such as eu:2,us:2,ap:1`);
     }
     seen.add(name);
     return Array.from({ length: Number(count) }, () => name);

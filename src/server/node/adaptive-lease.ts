@@ -1,5 +1,5 @@
-// Lengthens the cluster's leases while the leader's machine is slow. Only a real process can tell,
-// so this is no part of the simulated node.
+// Lengthens the cluster's leases while the leader is starved of CPU. This needs real process
+// measurements, so it is not part of the simulated node.
 
 import { after, type Duration, type Instant, longAgo } from "../../base/time.js";
 import { Slowness } from "../../control/lease/slowness.js";

@@ -1,5 +1,4 @@
-// Sends one question to another node over its public API. For the programs in this folder, which
-// start before they have a node of their own.
+// Sends one request to another node's public API, for startup code that has no local node yet.
 
 import { type ChannelCredentials, Client, credentials } from "@grpc/grpc-js";
 import { tlsChannelOptions } from "../../platform/peer/peer-credentials.js";

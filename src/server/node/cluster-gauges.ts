@@ -1,4 +1,4 @@
-// The metrics of the cluster as a whole, as this node knows it, and of its copies elsewhere.
+// Gauges for cluster-wide state as this node sees it, and for the remote replicas of its shards.
 
 import type { NodeDriver } from "../../driver/node.js";
 import { healthOf } from "../../model/cluster-health.js";

@@ -86,7 +86,7 @@ export async function joined(
     if (config.join !== undefined && waitedMs >= patienceMs[kind]) {
       throw givenUp(kind, config.join, what);
     }
-    room.reason = `waits to join: ${what}`;
+    room.reason = `is waiting to join: ${what}`;
     if (waitedMs >= quietMs && what !== said) {
       said = what;
       say(`${id} ${room.reason}`);
@@ -97,7 +97,7 @@ export async function joined(
 
 function givenUp(kind: "silent" | "leaderless", addresses: string, what: string): Error {
   if (kind === "leaderless") return new CacheError("NO_LEADER", what);
-  return new UsageError(`no node of a cluster answers at --join ${addresses}: ${what}`);
+  return new UsageError(`cannot join a cluster at --join ${addresses}: ${what}`);
 }
 
 function readVoters(file: string): readonly ConfiguredVoter[] {
@@ -120,7 +120,7 @@ async function clusterAmong(
   }
   const isOnlyOne = nearest?.kind === "leaderless" || addresses.length === 1;
   if (nearest !== undefined && isOnlyOne) return nearest;
-  return { kind: "silent", what: `nobody answers at ${addresses.join(", ")}` };
+  return { kind: "silent", what: `no response from ${addresses.join(", ")}` };
 }
 
 /**
@@ -147,8 +147,8 @@ async function clusterAt(
     const names = voters.map(({ id }) => id).join(", ");
     const isFounded = voters.length > 0;
     const lacks = isFounded
-      ? `nobody leads its cluster; it needs a majority of its voters ${names}`
-      : "its cluster is not founded yet";
+      ? `its cluster has no Raft leader; it needs a majority of its voters ${names}`
+      : "its cluster is not bootstrapped yet";
     const what = `${status.answeredBy} at ${address} answers, but ${lacks}`;
     return { kind: "leaderless", what };
   }

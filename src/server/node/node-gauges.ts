@@ -162,7 +162,7 @@ function showTotals(counted: readonly Counted[], metrics: PrometheusMetrics): vo
 }
 
 function showFormerNames(counted: readonly Counted[], metrics: PrometheusMetrics): void {
-  const help = "Of the first release; see the metrics with a role, a result or _total.";
+  const help = "Deprecated; use the metrics with a role, a result or _total.";
   for (const [count, name] of entriesOf(formerNames)) {
     const rows = counted.map(([namespace, counts]) => {
       return { labels: { namespace }, value: bothRoles(counts)[count] };

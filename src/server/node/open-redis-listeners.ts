@@ -1,5 +1,5 @@
-// Opens the ports for Redis clients. A taken port costs only that door, and only while it is taken:
-// often the Redis that the node replaces still runs.
+// Opens the Redis listeners. If a port is in use, often by the Redis server being replaced, the
+// node starts without that listener and keeps retrying.
 
 import type { RedisListener } from "../../api/resp/listener.js";
 import type { Logger } from "../../ports/logger.js";
@@ -20,11 +20,11 @@ export async function openRedisListeners(
   const open = async (kind: "cluster" | "proxy", address: string, tries = 0): Promise<void> => {
     try {
       await doors.listen(kind, address);
-      if (tries > 0) logger.info("the Redis door is open now", { kind, address });
+      if (tries > 0) logger.info("Redis listener bound", { kind, address });
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
       const isDue = tries % triesPerWarning === 0;
-      if (isDue) logger.warn("no Redis door there", { kind, address, reason });
+      if (isDue) logger.warn("cannot bind Redis listener; retrying", { kind, address, reason });
       const again = (): void => void open(kind, address, tries + 1);
       if (!isEnded) timers.set(kind, setTimeout(again, retryMs).unref());
     }

@@ -1,6 +1,5 @@
-// Notices that this node runs while its cluster does without it: behind a wrong firewall, or with
-// another process under its name. Then Prometheus reads no metrics here, so that also those who
-// watch nothing but `up` hear of it.
+// Detects that this node is running but excluded from its cluster, by a firewall or a duplicate
+// node id. Scrapes then fail, so that an alert on Prometheus's `up` catches it.
 
 import { after, type Duration, type Instant, longAgo } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";

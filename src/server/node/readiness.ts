@@ -1,4 +1,4 @@
-// Whether a node can serve, in the words of its HTTP pages.
+// Determines whether a node is ready, and the reason that its HTTP endpoints give if not.
 
 import type { NodeDriver } from "../../driver/node.js";
 import { type HealthFacts, healthOf } from "../../model/cluster-health.js";
@@ -7,9 +7,9 @@ import { healthFacts } from "../../service/admin/health-facts.js";
 /** Why clients should not use this node now; undefined = they may. */
 export function notReady(node: NodeDriver): string | undefined {
   if (node.leaving) return "leaving";
-  if (node.waitsFor !== undefined) return `no cluster yet: waits for ${node.waitsFor}`;
+  if (node.waitsFor !== undefined) return `no cluster yet: waiting for ${node.waitsFor}`;
   if (node.member === undefined) return "not registered yet";
-  if (node.leader === undefined) return "no leader of the control plane known";
+  if (node.leader === undefined) return "no Raft leader";
   return node.holdsLease() ? undefined : "no lease";
 }
 

@@ -1,5 +1,5 @@
-// `holdfast --rejoin`: a node that was removed starts again as a new one. Its store must go for
-// that, and where an orchestrator keeps volumes, nobody else would empty it.
+// `holdfast --rejoin`: lets a removed node join again as a new one by discarding its store, which
+// an orchestrator with persistent volumes would otherwise retain.
 
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

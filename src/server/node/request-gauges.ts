@@ -1,5 +1,4 @@
-// The metrics of clients' requests: by door and operation, and by namespace unless that is turned
-// off.
+// Request metrics by listener and operation, and optionally by namespace.
 
 import { Latencies } from "../../base/latencies.js";
 import type { DurationRow } from "../../platform/exposition.js";

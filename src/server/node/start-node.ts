@@ -106,7 +106,7 @@ export async function startNode(
 async function demandFree(addresses: readonly string[]): Promise<void> {
   const busy = await busyAddresses(addresses);
   if (busy.length === 0) return;
-  const text = `cannot listen on ${busy.join(", ")}: in use, or no address of this machine`;
+  const text = `cannot listen on ${busy.join(", ")}: in use, or not a local address`;
   throw new AddressInUseError(text);
 }
 
@@ -327,8 +327,8 @@ function endings(node: NodeDriver, stop: () => Promise<void>): Pick<RunningNode,
       sealed ??= new Promise((done) => {
         // A disk may hang, but whoever stops the node does not wait longer.
         const late = setTimeout(() => {
-          const reason = "the disk takes too long";
-          node.options.ports.logger.warn("copies are not kept", { reason });
+          const reason = "timed out waiting for the disk";
+          node.options.ports.logger.warn("shutdown checkpoint failed", { reason });
           done();
         }, budgetMs);
         node.seal(deadline, () => {

@@ -1,5 +1,5 @@
-// The nodes of `holdfast --processes N` as child processes: a node that ends starts again, and all
-// end together.
+// Supervises the child processes of `holdfast --processes N`: restarts a node that exits, and stops
+// all of them together.
 
 import { type ChildProcess, fork } from "node:child_process";
 import { dirname, extname, join } from "node:path";
@@ -68,13 +68,13 @@ export class ProcessGroup {
     const now = performance.now();
     child.ends = [...child.ends.filter((at) => now - at < endsMs), now];
     if (!child.hasStarted || child.ends.length >= endsMax) {
-      this.#say(`${what}, so all nodes of this machine end`);
+      this.#say(`${what}; stopping all nodes on this machine`);
       this.#stop(code === 0 ? 1 : code);
     } else if (child.storeIsLost) {
-      this.#say(`${what} and does not start again with this data directory`);
+      this.#say(`${what} and cannot restart with this data directory`);
       if (this.#children.every((one) => one.process === undefined)) this.#stop(1);
     } else {
-      this.#say(`${what} and starts again`);
+      this.#say(`${what}; restarting it`);
       setTimeout(() => {
         if (!this.#isStopping) this.#start(child);
       }, restartMs);

@@ -1,7 +1,6 @@
-// Shares the flags of `holdfast --processes N` out to N nodes. The first is the node that the flags
-// describe, so a machine can change the number. The others have its name with a number, the ports
-// after its own, and folders in its data directory. The machine is the zone of all: copies of a
-// shard share it only where there is no other.
+// Derives each node's flags for `holdfast --processes N`. The first node uses the given flags, so N
+// can change later. The others get numbered ids, the following ports, and subdirectories of its
+// data directory. All share one zone, so a shard's replicas go to different machines if possible.
 
 import { availableParallelism } from "node:os";
 import { basename, dirname, join } from "node:path";
@@ -27,7 +26,7 @@ export function processesOf(text: string): number {
 export function planProcesses(given: Flags, config: NodeConfig, processes: number): Flags[] {
   const { id, memoryBytes, zone, voters, founders, join: joined } = config;
   if (zone !== id) {
-    const why = "so that copies of a shard never share it";
+    const why = "so that replicas of a shard never share it";
     throw new UsageError(`--processes makes this machine a zone, ${why}; leave out the zone`);
   }
   const memory = Math.floor(memoryBytes / processes);

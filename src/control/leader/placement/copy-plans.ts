@@ -1,5 +1,5 @@
-// Proposes owners of shards from the control state; Raft then decides. Each site of the copies (see
-// state/sites.ts) is planned for itself.
+// Plans replica placement from the control state, separately for each site (state/sites.ts). Plans
+// take effect through Raft.
 
 import type { NodeId, ShardId } from "../../../model/ids.js";
 import { copiesOf, followersOf, type Member, type Shard } from "../../../model/shard-map.js";

@@ -1,6 +1,6 @@
-// Keeps every shard at its number of copies (PROTOCOL §6.8). It joins new copies when some are lost
-// for long enough, and drops superfluous ones after asking the primary to go on without them. It
-// also asks primaries to drop copies whose process is about to end.
+// Keeps every shard at its replication factor (PROTOCOL §6.8). It replaces lost replicas after a
+// delay, and drops surplus ones once the primary has removed them from the in-sync set. It also
+// asks primaries to remove the replicas of nodes that are shutting down.
 
 import { after, type Instant } from "../../../base/time.js";
 import type { NodeId, ShardId } from "../../../model/ids.js";

@@ -1,4 +1,4 @@
-// How fast a leaving node's shards and copies follow one another.
+// Paces the handovers and replica removals of a departing node.
 
 import { limits } from "../../../model/limits.js";
 

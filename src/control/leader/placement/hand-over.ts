@@ -1,5 +1,5 @@
-// Planned hand-overs (PROTOCOL §7) for moves and for nodes that are being emptied. The leader
-// repeats its request until the primary's Release arrives, then proposes a Transfer, or gives up.
+// Drives planned handovers for moves and drains (PROTOCOL §7). The leader repeats its request until
+// the primary's Release arrives, then proposes a Transfer; on a timeout it aborts.
 
 import { after, type Duration, type Instant, longAgo } from "../../../base/time.js";
 import type { NodeId, ShardId } from "../../../model/ids.js";
@@ -192,8 +192,8 @@ export class HandOvers {
         successor !== undefined
           ? `operation ${move?.id} moves it`
           : goesHome !== undefined
-            ? "its home region is whole"
-            : "its node is being emptied";
+            ? "failback to the home region"
+            : "its node is draining";
       this.#add(shard, target, reason, findings);
     } else if (!isEmptied && mayBeSplit(shard, split, move)) {
       releasing.set(from, underWay + 1);
@@ -240,7 +240,7 @@ function propose({ begin, transfer, split, abort }: Findings, book: ProposalBook
     book.propose({ kind: "begin-hand-over", items, reason }, scope(items));
   }
   if (abort.length > 0) {
-    const reason = "the target is not in sync and alive, or the release took too long";
+    const reason = "the target is down or out of sync, or the release timed out";
     book.propose({ kind: "abort-hand-over", items: abort, reason }, scope(abort));
   }
 }

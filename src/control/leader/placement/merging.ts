@@ -1,5 +1,5 @@
-// The leader's steps towards a merge (PROTOCOL §7): it moves one shard to the nodes of the other,
-// lets them pause, and proposes the merge once they are released.
+// Drives a shard merge (PROTOCOL §7): moves one shard to the other's nodes, pauses both, and
+// proposes the merge once they are released.
 
 import { after, type Duration, type Instant } from "../../../base/time.js";
 import {

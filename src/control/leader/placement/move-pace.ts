@@ -1,5 +1,4 @@
-// Limits how fast the moves of a rebalance or a drain follow each other: nobody waits for them, but
-// clients would notice if the whole cluster was busy with them.
+// Throttles the moves of a rebalance or drain, so that background work does not slow clients down.
 
 import { after, type Duration, type Instant } from "../../../base/time.js";
 import { hasMember, type Member, type Shard, sameMember } from "../../../model/shard-map.js";

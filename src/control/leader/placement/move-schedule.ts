@@ -1,6 +1,6 @@
-// The leader's part in moves of copies (PROTOCOL §7): it lets a few targets join at a time, gives
-// up moves whose target is away, and requests the moves that empty a draining node. Catching up,
-// the hand-over and the end of the old copy happen as for any other copy.
+// Schedules replica moves (PROTOCOL §7): starts a few at a time, cancels those whose target is
+// unreachable, and creates the moves of a drain. Catch-up, handover and removal of the source use
+// the usual mechanisms.
 
 import { after, type Instant } from "../../../base/time.js";
 import type { NodeId, ShardId } from "../../../model/ids.js";
@@ -60,7 +60,7 @@ export class MoveSchedule {
       const patience = state.settings.leaseMs + state.settings.restoreAfterMs;
       // ⚑ dead-target-given-up
       if (!time.hasCome(after(since, patience)) || book.isShardBusy(shard)) continue;
-      const reason = `${to.node} is away`;
+      const reason = `${to.node} is unreachable`;
       book.propose({ kind: "cancel-operation", id, reason }, { shards: [shard], nodes: [] });
     }
   }
@@ -200,7 +200,7 @@ function empty(
   }
   if (items.length === 0) return;
   const shards = items.map(({ shard }) => shard);
-  const reason = `${node} is being emptied`;
+  const reason = `${node} is draining`;
   book.propose(
     { kind: "begin-moves", items, together: false, parent, reason },
     { shards, nodes: [] },

@@ -1,6 +1,6 @@
-// Gives nodes that joined their share of the copies while `auto_balance` is on (PROTOCOL §7). The
-// moves form a rebalance, so they keep its pace and can be watched and cancelled. Too few shards
-// are split before, and leveling evens out the primaries afterwards.
+// Rebalances onto new nodes while `auto_balance` is on (PROTOCOL §7), as an ordinary operation that
+// can be monitored and cancelled. If there are too few shards they are split first;
+// primary-balance.ts evens out the primaries afterwards.
 
 import { after, type Duration, type Instant } from "../../../base/time.js";
 import { firstShardsFor } from "../../../model/first-shards.js";

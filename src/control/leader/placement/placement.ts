@@ -1,5 +1,5 @@
-// Places shards on nodes. The ring orders the nodes, bounds on their loads even it out, and copies
-// spread over regions and zones.
+// Places shards on nodes by consistent hashing with bounded loads, spreading replicas across
+// regions and zones.
 
 import type { NodeId } from "../../../model/ids.js";
 import { type Ring, ringOf } from "./ring.js";

@@ -1,5 +1,5 @@
-// Primaries return by themselves (PROTOCOL §7): a node that was away for a moment keeps its copies,
-// but others lead its shards. Hand-overs even that out, unless somebody wanted it so.
+// Rebalances primaries by handover after a node returns from a short absence (PROTOCOL §7).
+// Primaries that were placed explicitly are not moved.
 
 import { after, type Duration, type Instant, later } from "../../../base/time.js";
 import type { NodeId } from "../../../model/ids.js";
@@ -74,7 +74,7 @@ export class PrimaryBalance {
     if (items.length === 0) return;
     const begun = items.slice(0, room);
     const shards = begun.map(({ expect }) => expect.shard);
-    const reason = "leadership is evened out";
+    const reason = "balancing primaries";
     book.propose({ kind: "begin-hand-over", items: begun, reason }, { shards, nodes: [], topic });
   }
 

@@ -1,5 +1,4 @@
-// Plans the moves that give every node its share: as few as possible, from the present places of
-// the copies. Pure; the same state gives the same plan.
+// Plans the fewest moves that give every node its share of replicas. Pure and deterministic.
 
 import type { NodeId, ShardId } from "../../../model/ids.js";
 import { limits } from "../../../model/limits.js";

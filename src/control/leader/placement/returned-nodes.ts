@@ -1,6 +1,5 @@
-// Gives shards to nodes that come back empty. A node that was away for long finds its shards
-// restored elsewhere, and would stay idle until somebody asks for a rebalance. The same goes for a
-// late node of a new cluster; any other new node is a newcomer (newcomers.ts).
+// Rebalances onto nodes that return empty after their replicas were rebuilt elsewhere, and onto
+// late starters of a new cluster. They would otherwise stay idle. newcomers.ts handles new nodes.
 
 import { isNodeId, type NodeId } from "../../../model/ids.js";
 import type { Shard } from "../../../model/shard-map.js";

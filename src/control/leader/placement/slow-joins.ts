@@ -1,5 +1,5 @@
-// Copies that have been joining for long: their node may have no room. Other moves no longer wait
-// for them.
+// Detects replicas that are slow to join, perhaps for lack of memory, so that they do not block
+// other moves.
 
 import { after, type Duration, type Instant } from "../../../base/time.js";
 import type { ShardId } from "../../../model/ids.js";

@@ -1,5 +1,5 @@
-// When primaries return to their home region (PROTOCOL §13): once its nodes have been there for a
-// while, so that a region that comes and goes does not move them each time.
+// Decides when primaries fail back to the home region (PROTOCOL §13). Its nodes must be stable for
+// a while, so that a flapping region does not move them repeatedly.
 
 import { after, type Duration, type Instant } from "../../../base/time.js";
 import type { LeaderView } from "../roster.js";

@@ -1,5 +1,5 @@
-// Asks followers whether they have all items of a shard yet. Until the new ones do, the old ones
-// stay, since reads of their region would go home otherwise.
+// Polls new read replicas until they have caught up. The old ones stay until then, so that reads
+// remain local to the region.
 
 import { after, type Duration, type Instant, longAgo } from "../../../base/time.js";
 import type { NodeId, ShardId, Term } from "../../../model/ids.js";

@@ -1,6 +1,5 @@
-// Gives every region without a copy of a shard its followers (PROTOCOL §13), spreads them over its
-// nodes, and takes away those that are no longer needed. Only clusters with a home region have
-// followers.
+// Places read replicas in every region that has no primary or backup of a shard, and removes
+// surplus ones (PROTOCOL §13). Only clusters with a home region have read replicas.
 
 import { after, type Duration, type Instant } from "../../../base/time.js";
 import type { NodeId, ShardId, Term } from "../../../model/ids.js";

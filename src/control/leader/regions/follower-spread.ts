@@ -1,5 +1,4 @@
-// Spreads the followers of a region anew when one of its nodes has far more of them than another:
-// mostly because that one has just joined the region. Pure.
+// Rebalances the read replicas among a region's nodes, typically after a node joins. Pure.
 
 import type { NodeId } from "../../../model/ids.js";
 import { holdersOf, type Member, type Shard } from "../../../model/shard-map.js";

@@ -1,5 +1,4 @@
-// The followers of one region without copies (PROTOCOL §13): which ones a shard lacks there, and
-// which it can do without.
+// Computes a shard's missing and surplus read replicas in one region (PROTOCOL §13).
 
 import type { NodeId } from "../../../model/ids.js";
 import {

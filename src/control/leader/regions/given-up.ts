@@ -1,5 +1,5 @@
-// An operator may give a region up, so that nobody waits for its copies (PROTOCOL §13). That is
-// meant for one loss: when the region is back and is lost again, it is awaited like any other.
+// Clears `lost_region` once that region is back (PROTOCOL §13). The operator's declaration covers
+// one outage; in the next one the cluster waits for the region again.
 
 import type { ProposalBook } from "../proposals.js";
 import type { LeaderView } from "../roster.js";

@@ -1,6 +1,6 @@
-// With `survive=region`, in-sync writes need copies in two regions (PROTOCOL §13). When the second
-// one is lost for long, nobody could even delete or invalidate. So after the patience the cluster
-// goes on in one region, says so, and takes the others up again once they have caught up.
+// Suspends the two-region requirement of `survive=region` after `region_patience` (PROTOCOL §13),
+// since it would otherwise block even deletes and invalidations. The requirement is restored once
+// the other region has caught up.
 
 import { after, type Instant } from "../../../base/time.js";
 import type { ShardId } from "../../../model/ids.js";
@@ -33,7 +33,7 @@ export class LeftOutRegions {
       );
     if (leftOut !== "") {
       // ⚑ caught-up-before-it-counts
-      if (alone.length === 0) propose("", "every shard has copies in two regions again");
+      if (alone.length === 0) propose("", "every shard has replicas in two regions again");
       return;
     }
     const overdue = alone.filter(({ id }) => {
@@ -50,7 +50,7 @@ export class LeftOutRegions {
     const names = [...missing].sort().join(",") || "all others";
     propose(
       names,
-      "no copy was in sync there for region_patience: writes survive a node, no region",
+      "no in-sync replica there for region_patience; writes now survive a node failure only",
     );
   }
 }

@@ -1,5 +1,5 @@
-// Followers take over when the region with all in-sync copies is given up (PROTOCOL §13). As in a
-// failover, they are asked for their positions first: one that is not complete cannot lead.
+// Plans the promotion of read replicas when the region with all in-sync replicas is declared lost
+// (PROTOCOL §13). Their positions are queried first, since an incomplete one cannot be promoted.
 
 import type { NodeId, ShardId, Term } from "../../../model/ids.js";
 import { expectationOf, followersOf, type Shard } from "../../../model/shard-map.js";
@@ -66,7 +66,7 @@ export class Promotions {
       items.push({ expect: expectationOf(shard), to, keptThrough });
     }
     if (items.length === 0) return;
-    const reason = "the region with its copies is lost";
+    const reason = "the region with its replicas is lost";
     const ids = items.map(({ expect }) => expect.shard);
     book.propose({ kind: "promote-followers", items, reason }, { shards: ids, nodes: [] });
   }

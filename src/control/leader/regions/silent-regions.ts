@@ -1,5 +1,5 @@
-// Regions of which the leader hears nothing at all (PROTOCOL §13). A cut link to another continent
-// looks like the death of everything there, so nobody discards what that region has in a hurry.
+// Tracks regions that are entirely unreachable from the leader (PROTOCOL §13). A partition looks
+// the same as a region failure, so their data is given up only after a long timeout.
 
 import type { Shard } from "../../../model/shard-map.js";
 import type { ControlState } from "../../state/control-state.js";
