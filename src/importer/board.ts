@@ -3,6 +3,7 @@
 
 import { CacheError } from "../model/cache-error.js";
 import type { ImportPhase } from "../model/namespace-config.js";
+import { importsNamespace } from "../model/relay.js";
 import type { CacheClient } from "../sdk/cache-client.js";
 import { json } from "../sdk/codec.js";
 
@@ -56,7 +57,6 @@ export type Wish = {
 /** What outlasts an importer. */
 export type ImportRecord = { readonly source: string; readonly switchedAt: string | null };
 
-const boardName = "imports";
 const boardConfig = {
   max_bytes: "4mb",
   write_concern: "insync",
@@ -78,8 +78,8 @@ export class Board {
 
   async create(): Promise<void> {
     const { admin } = this.#cache;
-    if ((await admin.namespaces()).some(({ name }) => name === boardName)) return;
-    await admin.createNamespace(boardName, boardConfig).catch((error: unknown) => {
+    if ((await admin.namespaces()).some(({ name }) => name === importsNamespace)) return;
+    await admin.createNamespace(importsNamespace, boardConfig).catch((error: unknown) => {
       if (!(error instanceof CacheError) || error.code !== "NAMESPACE_EXISTS") throw error;
     });
   }
@@ -135,7 +135,7 @@ export class Board {
   }
 
   #items<Value>() {
-    return this.#cache.namespace(boardName, { codec: json<Value>() });
+    return this.#cache.namespace(importsNamespace, { codec: json<Value>() });
   }
 
   async #get<Value>(key: string): Promise<Value | undefined> {

@@ -59,3 +59,17 @@ export type RelayAnswer = ValueOf<typeof answer>;
 
 export const relayQuestion = message(question, { what: "a question to an importer", format: 1 }, 3);
 export const relayAnswer = message(answer, { what: "an answer of an importer", format: 1 }, 3);
+
+/** The namespace through which importers, operators and nodes coordinate. */
+export const importsNamespace = "imports";
+
+/**
+ * An event that a node records for importers, so that it survives their restarts. `flush`: clients
+ * flushed the namespace after the cutover. `script`: a relayed script would fail after the cutover.
+ */
+export type ImportNote = "flush" | "script";
+
+/** The key in {@link importsNamespace} of the latest note of a kind. Its value is a JSON string. */
+export function noteKey(note: ImportNote, namespace: string): string {
+  return `${note}:${namespace}`;
+}

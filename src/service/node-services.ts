@@ -70,7 +70,13 @@ export function createNodeServices<Worker extends WorkerView>(
   node.onTick(() => withOrigins.tick());
   const backend = createAdminServices(node, admin, splitAbove);
   const keys: KeyScan = new KeyScan({ cache: shards, slots, clock, map, clusterVersion });
-  const gate = new ImportGate({ workers: origins.workers, clock, timers, namespaces });
+  const gate = new ImportGate({
+    cache: shards,
+    workers: origins.workers,
+    clock,
+    timers,
+    namespaces,
+  });
   const imported = { gate, clock, timers, map };
   const cache = new ImportedCache(withOrigins, imported);
   const meter = new RequestMeter((namespace) => namespaces().has(namespace));

@@ -159,6 +159,40 @@ describe.skipIf(!hasRedis7())("an import that follows (needs redis-server 7 or n
     expect(await items.get("warm")).toBe("changed");
   });
 
+  it.each([2, 3] as const)(
+    "relays the replies and messages of scripts in RESP%i",
+    async (protocol) => {
+      await using old = await RedisProcess.start();
+      await using _importer = await follow(old.url);
+      await untilCopied();
+      const [moved, direct] = [door.client({ protocol }), old.client({ protocol })];
+      for (const script of [
+        "-- nothing",
+        "return false",
+        "return 1.5, 2",
+        "return {1, {KEYS[1], ARGV[1]}, nil, 3}",
+        "return redis.status_reply('FINE')",
+        "return redis.error_reply('MINE no')",
+        "return redis.pcall('INCRBY', KEYS[1], 'x')",
+        "return redis.call('INCRBY', KEYS[1], 'x')",
+        "\nerror('second line')",
+        "redis.setresp(3) return redis.call('HGETALL', KEYS[1])",
+        "#!lua flags=no-writes\nreturn redis.pcall('SET', KEYS[1], 1)",
+      ]) {
+        const reply = (client: Redis) => client.eval(script, 1, "k", "a").catch(String);
+        expect(await reply(moved), script).toEqual(await reply(direct));
+      }
+      const messages: string[] = [];
+      const subscriber = door.client().on("message", (_channel, one) => messages.push(one));
+      await subscriber.subscribe("released");
+      const publish = "redis.call('publish', 'released', tonumber(ARGV[1]) or ARGV[1])";
+      const expected = ["1700000000000001", "long".repeat(1000)] as const;
+      await moved.eval(publish, 0, expected[0]);
+      await moved.multi().set("k", 1).eval(publish, 1, "k", expected[1]).exec();
+      await eventually(() => expect(messages).toEqual(expected));
+    },
+  );
+
   it("aborts a transaction whose watched key was changed on the old server", async () => {
     await using old = await RedisProcess.start();
     await using _importer = await follow(old.url);

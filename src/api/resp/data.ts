@@ -25,6 +25,7 @@ import { slotOf } from "../../model/slot.js";
 import type { Clock } from "../../ports/clock.js";
 import { type Described, demand, type ItemCommand, keysOf } from "../../redis/commands/command.js";
 import { itemCommand } from "../../redis/commands/item-commands.js";
+import type { ScriptMessage } from "../../redis/step-scripts.js";
 import { decodeResult, encodeCall, type StepCall, type Watched } from "../../redis/steps.js";
 import { type Args, crossSlot, integerOf, textOf, withPrefix } from "../../redis/types/args.js";
 import { type ErrorReply, errorReply, type Reply } from "../../resp/reply.js";
@@ -220,7 +221,8 @@ export class Data {
     const written = writtenBy(work);
     const deadline = after(clock.now(), limits.defaultDeadlineMs);
     const step = { version, namespace, key, work, watched, written, isRead, deadline };
-    const answer = await relayStep(imports, { ...step, waitMs: turn?.waitMs });
+    const isOneSlot = this.options.slots.homeOf(namespace) !== undefined;
+    const answer = await relayStep(imports, { ...step, isOneSlot, waitMs: turn?.waitMs });
     if (answer === undefined || answer instanceof CacheError) {
       answered?.();
       return answer === undefined ? this.#stepHere(client, key, how) : errorOf(answer);
@@ -236,7 +238,8 @@ export class Data {
     answered?.({ record: { shard: 0 as ShardId, sequence: noSequence }, isChanged: false, seen });
     if (tracker && !tracker.isNoLoop && !isRead) tracker.changed.push({ namespace, keys: written });
     const replies = answer.replies.map((bytes): Reply => ({ kind: "encoded", bytes }));
-    return { isAborted: answer.isAborted, replies };
+    const denied = this.#publish(client, answer.messages, isRead, how.defer);
+    return denied ?? { isAborted: answer.isAborted, replies };
   }
 
   async #stepHere(
@@ -267,7 +270,7 @@ export class Data {
     const rest = { isRead, writeConcern, identity: own, readMode, waitMs, waitedMs };
     const tooLong = tooLongForStep(call.length);
     if (tooLong !== undefined) return tooLong;
-    const { tracking, publish } = this.options;
+    const { tracking } = this.options;
     const answered =
       tracker && isKept ? tracking.sends(tracker, namespace, keeps ? readBy(work) : []) : undefined;
     const request = { kind: "step", namespace, key, call, ...rest } as const;
@@ -299,6 +302,19 @@ export class Data {
     }
     if (isChanged) client.written?.noteFence(namespace, answer.fence);
     for (const event of events) this.options.notifications.announce(namespace, event);
+    const denied = this.#publish(client, messages, isRead, defer);
+    return denied ?? { isAborted, replies: replies.map((bytes) => ({ kind: "encoded", bytes })) };
+  }
+
+  /** Sends the messages of scripts, or returns why the client may not. */
+  #publish(
+    client: DataClient,
+    messages: readonly ScriptMessage[],
+    isRead: boolean,
+    defer: StepHow["defer"],
+  ): ErrorReply | undefined {
+    const { namespace } = client;
+    const { publish } = this.options;
     // Readers may run read-only scripts, but publishing is a write.
     const denied = isRead && messages.length > 0 ? client.denial?.("write", namespace) : undefined;
     if (denied !== undefined) return denied;
@@ -307,7 +323,7 @@ export class Data {
       if (defer === undefined) send();
       else defer(at, send);
     }
-    return { isAborted, replies: replies.map((bytes) => ({ kind: "encoded", bytes })) };
+    return undefined;
   }
 
   /** What the settings of a namespace mean for its steps. */

@@ -1,13 +1,15 @@
 // Relays Redis commands to the source server while it is still authoritative during an import.
-// Commands and replies pass through unchanged.
+// Commands and replies pass through unchanged, except that scripts are instrumented.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { utf8 } from "../../base/bytes.js";
 import type { Instant } from "../../base/time.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { RelayQuestion } from "../../model/relay.js";
+import type { ScriptMessage } from "../../redis/step-scripts.js";
 import type { StepCall } from "../../redis/steps.js";
 import type { ImportGate, Relayed } from "../../service/import/import-gate.js";
+import { incompatibilityOf, instrumented, traceOf } from "./relayed-script.js";
 
 export type RelayedStep = Pick<StepCall, "version" | "watched" | "work"> & {
   readonly namespace: string;
@@ -15,12 +17,18 @@ export type RelayedStep = Pick<StepCall, "version" | "watched" | "work"> & {
   /** The keys that it may change. */
   readonly written: readonly Uint8Array[];
   readonly isRead: boolean;
+  readonly isOneSlot: boolean;
   /** Milliseconds that its client waits for something to do; undefined = it does not. */
   readonly waitMs: number | undefined;
   readonly deadline: Instant;
 };
 
-type Replies = { readonly isAborted: boolean; readonly replies: readonly Uint8Array[] };
+type Replies = {
+  readonly isAborted: boolean;
+  readonly replies: readonly Uint8Array[];
+  /** Published by a script. */
+  readonly messages: readonly ScriptMessage[];
+};
 
 /** Milliseconds between two questions of a client that waits: no command blocks the importer. */
 const pollMs = 50;
@@ -39,7 +47,14 @@ export async function relayStep(
   const [reply] = answer.replies;
   const isNull = reply?.[0] === 0x5f || reply?.[1] === 0x2d;
   if (step.waitMs !== undefined && isNull) await delay(Math.min(pollMs, step.waitMs));
-  return answer;
+  const { work, version, isOneSlot } = step;
+  if (work.kind !== "script" || reply === undefined) return { messages: [], ...answer };
+  const trace = traceOf(work, reply, version);
+  // Rejecting the script halfway would leave its earlier writes, so the cutover is refused instead.
+  const problem = incompatibilityOf(work, trace.calls, isOneSlot);
+  if (problem !== undefined)
+    await new Promise<void>((done) => gate.note("script", problem, step, done));
+  return { isAborted: false, replies: [trace.reply], messages: trace.messages };
 }
 
 function questionOf(step: RelayedStep): RelayQuestion {
@@ -52,6 +67,6 @@ function questionOf(step: RelayedStep): RelayQuestion {
   if (work.kind === "part") return { ...rest, commands: [work.command] };
   if (work.kind === "copies") return { ...rest, commands: [] };
   const { source, keys, args, isRead } = work;
-  const head = [utf8(isRead ? "EVAL_RO" : "EVAL"), source, utf8(String(keys.length))];
+  const head = [utf8(isRead ? "EVAL_RO" : "EVAL"), instrumented(source), utf8(String(keys.length))];
   return { ...rest, commands: [[...head, ...keys, ...args]] };
 }

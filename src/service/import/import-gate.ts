@@ -2,10 +2,14 @@
 // answers (PROTOCOL §19). It also tells an importer when this node has no write left that began
 // under an earlier decision.
 
+import { utf8 } from "../../base/bytes.js";
 import type { Instant } from "../../base/time.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { ImportPhase, NamespaceConfig } from "../../model/namespace-config.js";
 import {
+  type ImportNote,
+  importsNamespace,
+  noteKey,
   type RelayAnswer,
   type RelayQuestion,
   relayAnswer,
@@ -13,6 +17,7 @@ import {
 } from "../../model/relay.js";
 import type { Clock } from "../../ports/clock.js";
 import type { Timers } from "../../ports/timers.js";
+import type { ClientCache } from "../client-cache.js";
 import type { OriginWorkers, TaskEnd } from "../origin/origin-workers.js";
 
 type Namespaces = ReadonlyMap<
@@ -23,7 +28,8 @@ type Namespaces = ReadonlyMap<
 export type ImportGateParts = {
   /** The same object as long as nothing changes. */
   readonly namespaces: () => Namespaces;
-  readonly workers: Pick<OriginWorkers, "ask">;
+  readonly workers: Pick<OriginWorkers, "ask" | "views">;
+  readonly cache: Pick<ClientCache, "execute">;
   readonly clock: Clock;
   readonly timers: Timers;
 };
@@ -61,7 +67,43 @@ export class ImportGate {
       const phases = [...namespaces].map(([name, { config }]) => [name, config.import] as const);
       this.#phases = new Map(phases.filter(([, one]) => one !== "none" && one !== "finished"));
     }
-    return this.#phases.size === 0 ? undefined : this.#phases.get(namespace);
+    if (this.#phases.size === 0) return undefined;
+    if (namespaces.has(namespace)) return this.#phases.get(namespace);
+    return this.#isReserved(namespace) ? "following" : undefined;
+  }
+
+  /**
+   * Whether an importer has offered to create this namespace on its first request. Otherwise a
+   * database that is still empty on the source would have two authoritative sides.
+   */
+  #isReserved(namespace: string): boolean {
+    if (![...this.#phases.values()].includes("following")) return false;
+    const views = this.#parts.workers.views();
+    return views.some(({ relaysFor = {} }) => Object.hasOwn(relaysFor, namespace));
+  }
+
+  /** Records a note. A failure is ignored, because the client's request has already succeeded. */
+  note(
+    note: ImportNote,
+    text: string,
+    { namespace, deadline }: Omit<RelayTerms, "isRead">,
+    done: () => void,
+  ): void {
+    const request = {
+      kind: "set",
+      namespace: importsNamespace,
+      key: utf8(noteKey(note, namespace)),
+      value: utf8(JSON.stringify(text)),
+      ttl: "none",
+      ttlJitterPct: 0,
+      tags: [],
+      graceMs: undefined,
+      condition: { kind: "none" },
+      writeConcern: undefined,
+      loadStamp: undefined,
+      identity: undefined,
+    } as const;
+    this.#parts.cache.execute(request, { deadline, mayForward: true, epoch: 0 }, () => done());
   }
 
   /** Whether requests go to the importer. */

@@ -109,6 +109,10 @@ export function importedInvalidations(service: Invalidations, gate: ImportGate):
     const ended = gate.beginWrite(namespace);
     service.invalidate(invalidation, (result) => {
       ended();
+      // Change tracking reports a flush like a loss of data, which must not reach the source.
+      if (!isRelayed && result.ok && invalidation.wholeNamespace) {
+        return gate.note("flush", "", invalidation, () => respond(result));
+      }
       // No item of the old server has tags.
       if (!isRelayed || !result.ok || tags.length > 0) return respond(result);
       const terms = { namespace, deadline, isRead: false };

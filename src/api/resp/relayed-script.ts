@@ -1,0 +1,111 @@
+// Instruments Lua scripts that an import relays to the source server. The source does not report
+// what a script did, but the cluster must deliver its messages, and must know before the cutover
+// whether it could run the script itself.
+
+import { createHash } from "node:crypto";
+import { concatBytes, emptyBytes, utf8 } from "../../base/bytes.js";
+import { slotOf } from "../../model/slot.js";
+import { keysOf, malformed } from "../../redis/commands/command.js";
+import { itemCommand } from "../../redis/commands/item-commands.js";
+import type { ScriptMessage } from "../../redis/step-scripts.js";
+import type { StepCall } from "../../redis/steps.js";
+import { type Args, bytesOf, textOf } from "../../redis/types/args.js";
+import { parseReply, repliesIn } from "../../resp/reply-parser.js";
+import type { RespVersion } from "../../resp/reply-writer.js";
+
+type Script = Extract<StepCall["work"], { kind: "script" }>;
+
+export type ScriptTrace = {
+  /** The reply of the original script. */
+  readonly reply: Uint8Array;
+  readonly messages: readonly ScriptMessage[];
+  /** Its successful calls. An argument that was too long to record is empty. */
+  readonly calls: readonly Args[];
+};
+
+/** These bound the cost of the trace. Messages are always recorded in full. */
+const argumentsMax = 4096;
+const argumentBytesMax = 1024;
+
+/** One line, so that the script keeps its line numbers. */
+const prologue = utf8(
+  `local __calls = {}
+  local redis = (function(real)
+    local left = ${argumentsMax}
+    local function traced(call)
+      return function(...)
+        local reply = call(...)
+        if type(reply) == 'table' and reply.err then return reply end
+        local args = {...}
+        local isMessage = string.lower(args[1]) == 'publish'
+        if left <= 0 and not isMessage then return reply end
+        left = left - #args
+        for i, one in ipairs(args) do
+          if type(one) == 'number' then args[i] = string.format('%.17g', one)
+          elseif #one > ${argumentBytesMax} and not isMessage then args[i] = '' end
+        end
+        __calls[#__calls + 1] = args
+        return reply
+      end
+    end
+    return setmetatable({call = traced(real.call), pcall = traced(real.pcall)}, {__index = real})
+  end)(redis)
+  local server = redis
+  local function __script(...) `.replace(/\s+/g, " "),
+);
+const epilogue = utf8("\nend return {__calls, (__script())}");
+const keylessCommands = new Set(["time", "ping", "echo", "publish"]);
+
+/** Returns a script with the same effects, whose reply {@link traceOf} reads. */
+export function instrumented(source: Uint8Array): Uint8Array {
+  const hasShebang = source[0] === 0x23 && source[1] === 0x21;
+  const start = hasShebang ? source.indexOf(0x0a) + 1 : 0;
+  return concatBytes([source.subarray(0, start), prologue, source.subarray(start), epilogue]);
+}
+
+/** Splits the source server's reply to an instrumented script. */
+export function traceOf(script: Script, response: Uint8Array, version: RespVersion): ScriptTrace {
+  const [trace, reply = utf8(version === 3 ? "_\r\n" : "$-1\r\n")] = repliesIn(response) ?? [];
+  if (trace === undefined) {
+    const sha = createHash("sha1").update(instrumented(script.source)).digest("hex");
+    const error = bytesOf(textOf(response).replaceAll(sha, script.sha));
+    return { reply: error, messages: [], calls: [] };
+  }
+  // The script can reach the trace, so its shape is checked.
+  const calls = (repliesIn(trace) ?? []).map((call) =>
+    (repliesIn(call) ?? []).map(parseReply).filter((one) => one instanceof Uint8Array),
+  );
+  const messages = calls
+    .filter((call) => nameOf(call) === "publish")
+    .map(([, channel = emptyBytes, message = emptyBytes]) => ({ channel, message, at: 0 }));
+  return { reply, messages, calls };
+}
+
+/** Explains why the cluster would reject these calls of a script, if it would. */
+export function incompatibilityOf(
+  { sha, home, borrowed = [] }: Script,
+  calls: readonly Args[],
+  isOneSlot: boolean,
+): string | undefined {
+  const readable = new Set(borrowed.map(({ key }) => textOf(key)));
+  let slot = home.length > 0 ? slotOf(home) : undefined;
+  for (const call of calls) {
+    const name = nameOf(call);
+    if (keylessCommands.has(name)) continue;
+    const command = itemCommand(name);
+    const prefix = `script ${sha} calls ${name.replace(/[^\w.]/g, "?").toUpperCase()}`;
+    if (command === undefined) return `${prefix}, which Holdfast does not support in scripts`;
+    if (isOneSlot || malformed(command, call) !== undefined) continue;
+    for (const key of keysOf(command, call)) {
+      if (key.length === 0 || (name === "get" && readable.has(textOf(key)))) continue;
+      slot ??= slotOf(key);
+      if (slotOf(key) === slot) continue;
+      return `${prefix} on a key in another slot, which needs a common {tag} or one_slot=true`;
+    }
+  }
+  return undefined;
+}
+
+function nameOf([name = emptyBytes]: Args): string {
+  return textOf(name).toLowerCase();
+}
