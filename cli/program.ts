@@ -20,6 +20,7 @@ import { addNamespace } from "./commands/namespace.js";
 import { addNode } from "./commands/node.js";
 import { addOperation } from "./commands/operation.js";
 import { addOrigin } from "./commands/origin.js";
+import { addPolicyVerbs } from "./commands/policy.js";
 import { addProfile } from "./commands/profile.js";
 import { addRaft } from "./commands/raft.js";
 import { addRebalance } from "./commands/rebalance.js";
@@ -53,10 +54,12 @@ type ParsedGlobals = {
  */
 export async function runCachectl(args: readonly string[], terminal: Terminal): Promise<ExitCode> {
   let code: ExitCode = exitCodes.ok;
-  const register: RegisterVerb = (command, verb, uses = { namespace: false }) => {
+  let failureCode: ExitCode = exitCodes.failed;
+  const register: RegisterVerb = (command, verb, traits = {}) => {
     command.action(async () => {
+      failureCode = traits.failureCode ?? failureCode;
       const globals = globalsOf(command.optsWithGlobals<ParsedGlobals>());
-      if (globals.namespace !== undefined && !uses.namespace) {
+      if (globals.namespace !== undefined && !traits.namespace) {
         throw new UsageError(`--namespace has no effect on \`${pathOf(command)}\``);
       }
       await using context = new Context(terminal, globals);
@@ -71,7 +74,8 @@ export async function runCachectl(args: readonly string[], terminal: Terminal): 
     return code;
   } catch (error) {
     const verbNames = program.commands.map((command) => command.name());
-    return report(hintFor(error, args, verbNames), args, terminal);
+    const reported = report(hintFor(error, args, verbNames), args, terminal);
+    return reported === exitCodes.failed ? failureCode : reported;
   }
 }
 
@@ -115,6 +119,7 @@ export function makeProgram(terminal: Terminal, register: RegisterVerb): Command
   addRebalance(program, register);
   addOperation(program, register);
   addNamespace(program, register);
+  addPolicyVerbs(program, register);
   addItemVerbs(program, register);
   addKeys(program, register);
   addInvalidate(program, register);

@@ -17,7 +17,12 @@ export type Verb<Options> = (context: Context, call: Call<Options>) => Promise<E
 export type RegisterVerb = <Options>(
   command: Command,
   verb: Verb<Options>,
-  uses?: { readonly namespace: boolean },
+  traits?: {
+    /** Whether it accepts `--namespace`. */
+    readonly namespace?: boolean;
+    /** Replaces exit code 1 for errors, if the verb uses that code for a result. */
+    readonly failureCode?: ExitCode;
+  },
 ) => void;
 
 /** A duration such as 10m, above 0. {@link Context.milliseconds} converts it. */

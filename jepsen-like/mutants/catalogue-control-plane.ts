@@ -30,6 +30,20 @@ export const controlPlaneMutants: readonly Mutant[] = [
     seedsMax: 5,
   },
   {
+    name: "policy-discards-unchecked",
+    rule: "§8 a policy discards unevictable items only in namespaces that its sender checked",
+    at: "policy-discards-only-checked",
+    change: alwaysFalse,
+    test: "test/control/apply-policy.test.ts",
+  },
+  {
+    name: "namespace-id-repeats",
+    rule: "§8 a namespace id is never reused, also after one entry has created several",
+    at: "namespace-ids-never-repeat",
+    change: replaced("this.#state.namespaceIdFloor", "0"),
+    test: "test/control/apply-policy.test.ts",
+  },
+  {
     name: "request-floor-falls",
     rule: "§2 what may have been forgotten is refused, also once rows from before a recovery go",
     at: "request-floor-stays",

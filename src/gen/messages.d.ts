@@ -7759,6 +7759,610 @@ export namespace cache {
         }
 
         /**
+         * Properties of a Policy.
+         * @deprecated Use cache.v1.Policy.$Properties instead.
+         */
+        interface IPolicy extends cache.v1.Policy.$Properties {
+        }
+
+        /** The declarative configuration of a cluster; see docs/operations/policies.md. */
+        class Policy {
+
+            /**
+             * Constructs a new Policy.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.Policy.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** As in SetClusterRequest. Omitted settings are unchanged. */
+            cluster: { [k: string]: string };
+
+            /** Policy namespaces. */
+            namespaces: cache.v1.PolicyNamespace[];
+
+            /** Requires the admin role on `*`. */
+            users: cache.v1.PolicyUser[];
+
+            /**
+             * Creates a new Policy instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns Policy instance
+             */
+            static create(properties: cache.v1.Policy.$Shape): cache.v1.Policy & cache.v1.Policy.$Shape;
+            static create(properties?: cache.v1.Policy.$Properties): cache.v1.Policy;
+
+            /**
+             * Encodes the specified Policy message. Does not implicitly {@link cache.v1.Policy.verify|verify} messages.
+             * @param message Policy message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.Policy.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a Policy message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.Policy & cache.v1.Policy.$Shape} Policy
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.Policy & cache.v1.Policy.$Shape;
+        }
+
+        namespace Policy {
+
+            /** Properties of a Policy. */
+            interface $Properties {
+
+                /** As in SetClusterRequest. Omitted settings are unchanged. */
+                cluster?: ({ [k: string]: string }|null)|undefined;
+
+                /** Policy namespaces */
+                namespaces?: (cache.v1.PolicyNamespace.$Properties[]|null)|undefined;
+
+                /** Requires the admin role on `*`. */
+                users?: (cache.v1.PolicyUser.$Properties[]|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a Policy. */
+            type $Shape = cache.v1.Policy.$Properties;
+        }
+
+        /**
+         * Properties of a PolicyNamespace.
+         * @deprecated Use cache.v1.PolicyNamespace.$Properties instead.
+         */
+        interface IPolicyNamespace extends cache.v1.PolicyNamespace.$Properties {
+        }
+
+        /** Represents a PolicyNamespace. */
+        class PolicyNamespace {
+
+            /**
+             * Constructs a new PolicyNamespace.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.PolicyNamespace.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** PolicyNamespace name. */
+            name: string;
+
+            /** As in CreateNamespaceRequest. Omitted settings get their defaults. */
+            settings: { [k: string]: string };
+
+            /**
+             * Creates a new PolicyNamespace instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns PolicyNamespace instance
+             */
+            static create(properties: cache.v1.PolicyNamespace.$Shape): cache.v1.PolicyNamespace & cache.v1.PolicyNamespace.$Shape;
+            static create(properties?: cache.v1.PolicyNamespace.$Properties): cache.v1.PolicyNamespace;
+
+            /**
+             * Encodes the specified PolicyNamespace message. Does not implicitly {@link cache.v1.PolicyNamespace.verify|verify} messages.
+             * @param message PolicyNamespace message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.PolicyNamespace.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a PolicyNamespace message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.PolicyNamespace & cache.v1.PolicyNamespace.$Shape} PolicyNamespace
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.PolicyNamespace & cache.v1.PolicyNamespace.$Shape;
+        }
+
+        namespace PolicyNamespace {
+
+            /** Properties of a PolicyNamespace. */
+            interface $Properties {
+
+                /** PolicyNamespace name */
+                name?: (string|null)|undefined;
+
+                /** As in CreateNamespaceRequest. Omitted settings get their defaults. */
+                settings?: ({ [k: string]: string }|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a PolicyNamespace. */
+            type $Shape = cache.v1.PolicyNamespace.$Properties;
+        }
+
+        /**
+         * Properties of a PolicyUser.
+         * @deprecated Use cache.v1.PolicyUser.$Properties instead.
+         */
+        interface IPolicyUser extends cache.v1.PolicyUser.$Properties {
+        }
+
+        /** Represents a PolicyUser. */
+        class PolicyUser {
+
+            /**
+             * Constructs a new PolicyUser.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.PolicyUser.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** PolicyUser name. */
+            name: string;
+
+            /** All roles of the user; others are revoked. */
+            grants: cache.v1.Grant[];
+
+            /**
+             * Creates a new PolicyUser instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns PolicyUser instance
+             */
+            static create(properties: cache.v1.PolicyUser.$Shape): cache.v1.PolicyUser & cache.v1.PolicyUser.$Shape;
+            static create(properties?: cache.v1.PolicyUser.$Properties): cache.v1.PolicyUser;
+
+            /**
+             * Encodes the specified PolicyUser message. Does not implicitly {@link cache.v1.PolicyUser.verify|verify} messages.
+             * @param message PolicyUser message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.PolicyUser.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a PolicyUser message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.PolicyUser & cache.v1.PolicyUser.$Shape} PolicyUser
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.PolicyUser & cache.v1.PolicyUser.$Shape;
+        }
+
+        namespace PolicyUser {
+
+            /** Properties of a PolicyUser. */
+            interface $Properties {
+
+                /** PolicyUser name */
+                name?: (string|null)|undefined;
+
+                /** All roles of the user; others are revoked. */
+                grants?: (cache.v1.Grant.$Properties[]|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a PolicyUser. */
+            type $Shape = cache.v1.PolicyUser.$Properties;
+        }
+
+        /**
+         * Properties of an ExportPolicyRequest.
+         * @deprecated Use cache.v1.ExportPolicyRequest.$Properties instead.
+         */
+        interface IExportPolicyRequest extends cache.v1.ExportPolicyRequest.$Properties {
+        }
+
+        /** Represents an ExportPolicyRequest. */
+        class ExportPolicyRequest {
+
+            /**
+             * Constructs a new ExportPolicyRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.ExportPolicyRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ExportPolicyRequest includeUsers. */
+            includeUsers: boolean;
+
+            /**
+             * Creates a new ExportPolicyRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ExportPolicyRequest instance
+             */
+            static create(properties: cache.v1.ExportPolicyRequest.$Shape): cache.v1.ExportPolicyRequest & cache.v1.ExportPolicyRequest.$Shape;
+            static create(properties?: cache.v1.ExportPolicyRequest.$Properties): cache.v1.ExportPolicyRequest;
+
+            /**
+             * Encodes the specified ExportPolicyRequest message. Does not implicitly {@link cache.v1.ExportPolicyRequest.verify|verify} messages.
+             * @param message ExportPolicyRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.ExportPolicyRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an ExportPolicyRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.ExportPolicyRequest & cache.v1.ExportPolicyRequest.$Shape} ExportPolicyRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.ExportPolicyRequest & cache.v1.ExportPolicyRequest.$Shape;
+        }
+
+        namespace ExportPolicyRequest {
+
+            /** Properties of an ExportPolicyRequest. */
+            interface $Properties {
+
+                /** ExportPolicyRequest includeUsers */
+                includeUsers?: (boolean|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an ExportPolicyRequest. */
+            type $Shape = cache.v1.ExportPolicyRequest.$Properties;
+        }
+
+        /**
+         * Properties of an ApplyPolicyRequest.
+         * @deprecated Use cache.v1.ApplyPolicyRequest.$Properties instead.
+         */
+        interface IApplyPolicyRequest extends cache.v1.ApplyPolicyRequest.$Properties {
+        }
+
+        /** Represents an ApplyPolicyRequest. */
+        class ApplyPolicyRequest {
+
+            /**
+             * Constructs a new ApplyPolicyRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.ApplyPolicyRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ApplyPolicyRequest policy. */
+            policy?: (cache.v1.Policy|null)|undefined;
+
+            /** Deletes unlisted namespaces, except `default` and automatically created ones. */
+            pruneNamespaces: boolean;
+
+            /** Deletes unlisted users, except `admin`. */
+            pruneUsers: boolean;
+
+            /** Prunes unevictable namespaces even if they hold items. */
+            force: boolean;
+
+            /** ApplyPolicyRequest requestId. */
+            requestId: string;
+
+            /** ApplyPolicyRequest basisIndex. */
+            basisIndex: number;
+
+            /**
+             * Creates a new ApplyPolicyRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ApplyPolicyRequest instance
+             */
+            static create(properties: cache.v1.ApplyPolicyRequest.$Shape): cache.v1.ApplyPolicyRequest & cache.v1.ApplyPolicyRequest.$Shape;
+            static create(properties?: cache.v1.ApplyPolicyRequest.$Properties): cache.v1.ApplyPolicyRequest;
+
+            /**
+             * Encodes the specified ApplyPolicyRequest message. Does not implicitly {@link cache.v1.ApplyPolicyRequest.verify|verify} messages.
+             * @param message ApplyPolicyRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.ApplyPolicyRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an ApplyPolicyRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.ApplyPolicyRequest & cache.v1.ApplyPolicyRequest.$Shape} ApplyPolicyRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.ApplyPolicyRequest & cache.v1.ApplyPolicyRequest.$Shape;
+        }
+
+        namespace ApplyPolicyRequest {
+
+            /** Properties of an ApplyPolicyRequest. */
+            interface $Properties {
+
+                /** ApplyPolicyRequest policy */
+                policy?: (cache.v1.Policy.$Properties|null)|undefined;
+
+                /** Deletes unlisted namespaces, except `default` and automatically created ones. */
+                pruneNamespaces?: (boolean|null)|undefined;
+
+                /** Deletes unlisted users, except `admin`. */
+                pruneUsers?: (boolean|null)|undefined;
+
+                /** Prunes unevictable namespaces even if they hold items. */
+                force?: (boolean|null)|undefined;
+
+                /** ApplyPolicyRequest requestId */
+                requestId?: (string|null)|undefined;
+
+                /** ApplyPolicyRequest basisIndex */
+                basisIndex?: (number|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an ApplyPolicyRequest. */
+            type $Shape = cache.v1.ApplyPolicyRequest.$Properties;
+        }
+
+        /**
+         * Properties of a PolicyChange.
+         * @deprecated Use cache.v1.PolicyChange.$Properties instead.
+         */
+        interface IPolicyChange extends cache.v1.PolicyChange.$Properties {
+        }
+
+        /** Represents a PolicyChange. */
+        class PolicyChange {
+
+            /**
+             * Constructs a new PolicyChange.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.PolicyChange.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** cluster, namespace or user. */
+            kind: string;
+
+            /** PolicyChange name. */
+            name: string;
+
+            /** create, update or delete. */
+            action: string;
+
+            /** PolicyChange fields. */
+            fields: cache.v1.FieldChange[];
+
+            /**
+             * Creates a new PolicyChange instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns PolicyChange instance
+             */
+            static create(properties: cache.v1.PolicyChange.$Shape): cache.v1.PolicyChange & cache.v1.PolicyChange.$Shape;
+            static create(properties?: cache.v1.PolicyChange.$Properties): cache.v1.PolicyChange;
+
+            /**
+             * Encodes the specified PolicyChange message. Does not implicitly {@link cache.v1.PolicyChange.verify|verify} messages.
+             * @param message PolicyChange message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.PolicyChange.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a PolicyChange message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.PolicyChange & cache.v1.PolicyChange.$Shape} PolicyChange
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.PolicyChange & cache.v1.PolicyChange.$Shape;
+        }
+
+        namespace PolicyChange {
+
+            /** Properties of a PolicyChange. */
+            interface $Properties {
+
+                /** cluster, namespace or user. */
+                kind?: (string|null)|undefined;
+
+                /** PolicyChange name */
+                name?: (string|null)|undefined;
+
+                /** create, update or delete. */
+                action?: (string|null)|undefined;
+
+                /** PolicyChange fields */
+                fields?: (cache.v1.FieldChange.$Properties[]|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a PolicyChange. */
+            type $Shape = cache.v1.PolicyChange.$Properties;
+        }
+
+        /**
+         * Properties of a FieldChange.
+         * @deprecated Use cache.v1.FieldChange.$Properties instead.
+         */
+        interface IFieldChange extends cache.v1.FieldChange.$Properties {
+        }
+
+        /** One setting or role. The value is empty on a side that does not have it. */
+        class FieldChange {
+
+            /**
+             * Constructs a new FieldChange.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.FieldChange.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** FieldChange name. */
+            name: string;
+
+            /** FieldChange from. */
+            from: string;
+
+            /** FieldChange to. */
+            to: string;
+
+            /**
+             * Creates a new FieldChange instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns FieldChange instance
+             */
+            static create(properties: cache.v1.FieldChange.$Shape): cache.v1.FieldChange & cache.v1.FieldChange.$Shape;
+            static create(properties?: cache.v1.FieldChange.$Properties): cache.v1.FieldChange;
+
+            /**
+             * Encodes the specified FieldChange message. Does not implicitly {@link cache.v1.FieldChange.verify|verify} messages.
+             * @param message FieldChange message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.FieldChange.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a FieldChange message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.FieldChange & cache.v1.FieldChange.$Shape} FieldChange
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.FieldChange & cache.v1.FieldChange.$Shape;
+        }
+
+        namespace FieldChange {
+
+            /** Properties of a FieldChange. */
+            interface $Properties {
+
+                /** FieldChange name */
+                name?: (string|null)|undefined;
+
+                /** FieldChange from */
+                from?: (string|null)|undefined;
+
+                /** FieldChange to */
+                to?: (string|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a FieldChange. */
+            type $Shape = cache.v1.FieldChange.$Properties;
+        }
+
+        /**
+         * Properties of a DiffPolicyResponse.
+         * @deprecated Use cache.v1.DiffPolicyResponse.$Properties instead.
+         */
+        interface IDiffPolicyResponse extends cache.v1.DiffPolicyResponse.$Properties {
+        }
+
+        /** Represents a DiffPolicyResponse. */
+        class DiffPolicyResponse {
+
+            /**
+             * Constructs a new DiffPolicyResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.DiffPolicyResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** DiffPolicyResponse changes. */
+            changes: cache.v1.PolicyChange[];
+
+            /**
+             * Creates a new DiffPolicyResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns DiffPolicyResponse instance
+             */
+            static create(properties: cache.v1.DiffPolicyResponse.$Shape): cache.v1.DiffPolicyResponse & cache.v1.DiffPolicyResponse.$Shape;
+            static create(properties?: cache.v1.DiffPolicyResponse.$Properties): cache.v1.DiffPolicyResponse;
+
+            /**
+             * Encodes the specified DiffPolicyResponse message. Does not implicitly {@link cache.v1.DiffPolicyResponse.verify|verify} messages.
+             * @param message DiffPolicyResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.DiffPolicyResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a DiffPolicyResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.DiffPolicyResponse & cache.v1.DiffPolicyResponse.$Shape} DiffPolicyResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.DiffPolicyResponse & cache.v1.DiffPolicyResponse.$Shape;
+        }
+
+        namespace DiffPolicyResponse {
+
+            /** Properties of a DiffPolicyResponse. */
+            interface $Properties {
+
+                /** DiffPolicyResponse changes */
+                changes?: (cache.v1.PolicyChange.$Properties[]|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a DiffPolicyResponse. */
+            type $Shape = cache.v1.DiffPolicyResponse.$Properties;
+        }
+
+        /**
          * The consistency of a read. Unset: the namespace's `read_mode`, except on a Session stream or with
          * a lease mode, where it is LINEARIZABLE.
          */

@@ -37,6 +37,7 @@ export declare const adminServiceDefinition: {
   readonly listShards: MethodDefinition<typeof cache.v1.ListShardsRequest, typeof cache.v1.ListShardsResponse, false, false>;
   readonly failoverShard: MethodDefinition<typeof cache.v1.FailoverShardRequest, typeof cache.v1.AdminChange, false, false>;
   readonly moveShard: MethodDefinition<typeof cache.v1.MoveShardRequest, typeof cache.v1.AdminChange, false, false>;
+  readonly planMove: MethodDefinition<typeof cache.v1.MoveShardRequest, typeof cache.v1.PlanRebalanceResponse, false, false>;
   readonly splitShard: MethodDefinition<typeof cache.v1.SplitShardRequest, typeof cache.v1.AdminChange, false, false>;
   readonly mergeShards: MethodDefinition<typeof cache.v1.MergeShardsRequest, typeof cache.v1.AdminChange, false, false>;
   readonly planRebalance: MethodDefinition<typeof cache.v1.PlanRebalanceRequest, typeof cache.v1.PlanRebalanceResponse, false, false>;
@@ -70,6 +71,9 @@ export declare const adminServiceDefinition: {
   readonly changeGrants: MethodDefinition<typeof cache.v1.ChangeGrantsRequest, typeof cache.v1.AdminChange, false, false>;
   readonly addToken: MethodDefinition<typeof cache.v1.AddTokenRequest, typeof cache.v1.AdminChange, false, false>;
   readonly revokeAccess: MethodDefinition<typeof cache.v1.RevokeAccessRequest, typeof cache.v1.AdminChange, false, false>;
+  readonly exportPolicy: MethodDefinition<typeof cache.v1.ExportPolicyRequest, typeof cache.v1.Policy, false, false>;
+  readonly diffPolicy: MethodDefinition<typeof cache.v1.ApplyPolicyRequest, typeof cache.v1.DiffPolicyResponse, false, false>;
+  readonly applyPolicy: MethodDefinition<typeof cache.v1.ApplyPolicyRequest, typeof cache.v1.AdminChange, false, false>;
 };
 
 /** cache.v1.CacheService */

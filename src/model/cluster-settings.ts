@@ -3,7 +3,7 @@
 
 import type { Duration } from "../base/time.js";
 import { limits } from "./limits.js";
-import { parseDuration } from "./quantity.js";
+import { parseDuration, parseSwitch } from "./quantity.js";
 
 /** Changes of settings; undefined = unchanged. */
 export type SettingsChange = {
@@ -84,10 +84,10 @@ const parsers: Readonly<Record<SettingName, Parse>> = {
     const copies = wholeNumber(text);
     return isCopies(copies) ? { copies } : `a whole number from 1 to ${limits.nodesMax}`;
   },
-  auto_upgrade: (text) => (isSwitch(text) ? { autoUpgrade: text === "on" } : "on or off"),
-  auto_voters: (text) => (isSwitch(text) ? { autoVoters: text === "on" } : "on or off"),
-  auto_balance: (text) => (isSwitch(text) ? { autoBalance: text === "on" } : "on or off"),
-  auto_split: (text) => (isSwitch(text) ? { autoSplit: text === "on" } : "on or off"),
+  auto_upgrade: switchParser("autoUpgrade"),
+  auto_voters: switchParser("autoVoters"),
+  auto_balance: switchParser("autoBalance"),
+  auto_split: switchParser("autoSplit"),
   return_wait: (text) => {
     const returnWaitMs = parseDuration(text) ?? -1;
     const isAllowed = returnWaitMs >= 0 && returnWaitMs <= patienceMsMax;
@@ -146,8 +146,11 @@ function wholeNumber(text: string): number {
   return /^\d{1,4}$/.test(text) ? Number(text) : -1;
 }
 
-function isSwitch(text: string): boolean {
-  return text === "on" || text === "off";
+function switchParser(key: keyof SettingsChange & `auto${string}`): Parse {
+  return (text) => {
+    const isOn = parseSwitch(text);
+    return isOn === undefined ? "on or off" : { [key]: isOn };
+  };
 }
 
 /** Whether a lease may have this length. */

@@ -29,7 +29,7 @@ export type MapVersion = Brand<number, "MapVersion">;
 export type Sequence = Brand<number, "Sequence">;
 /** A slot, 0 to 16,383. */
 export type Slot = Brand<number, "Slot">;
-/** A namespace's identity: the log index that created it. Names may be reused, ids never. */
+/** A namespace's identity: at least the log index that created it. Ids are never reused. */
 export type NamespaceId = Brand<number, "NamespaceId">;
 /** A client's random identity: 1–64 characters. */
 export type ClientId = Brand<string, "ClientId">;

@@ -10,7 +10,7 @@ import {
   type Quantity,
   settingRows,
 } from "./namespace-config.js";
-import { parseDuration, parseSize } from "./quantity.js";
+import { formatDuration, formatSize, parseDuration, parseSize, parseSwitch } from "./quantity.js";
 import type { SlotRange } from "./shard-map.js";
 import { slotCount } from "./slot.js";
 
@@ -71,6 +71,20 @@ export function configFromApi(
 /** The config with API names: every field, enums as text, sizes in bytes, durations in ms. */
 export function configToApi(config: NamespaceConfig): Record<string, string | number | boolean> {
   return Object.fromEntries(settingRows.map(([key, { name }]) => [name, config[key]]));
+}
+
+/** The config as on the command line. Parsing the result gives exactly the same values. */
+export function configTexts(config: NamespaceConfig): Record<string, string> {
+  return Object.fromEntries(
+    settingRows.map(([key, row]) => [row.name, valueText(row, config[key])]),
+  );
+}
+
+function valueText(setting: NamespaceSetting, value: string | number | boolean): string {
+  if (typeof value !== "number") return String(value);
+  if (value === 0 && "noneAllowed" in setting && setting.noneAllowed) return "none";
+  if (setting.kind === "ms") return formatDuration(value);
+  return setting.kind === "bytes" ? formatSize(value) : String(value);
 }
 
 /** The config as in the API's message, with names in camel case. */
@@ -201,10 +215,8 @@ function readValue(setting: NamespaceSetting, value: unknown): unknown {
       return text ?? value;
     case "letters":
       return text === "" || text === "none" ? "none" : value;
-    case "toggle": {
-      const word = text ?? String(value);
-      return word === "true" ? true : word === "false" ? false : undefined;
-    }
+    case "toggle":
+      return parseSwitch(text ?? String(value));
     default:
       if (typeof value === "number") return value;
       return text === undefined ? undefined : readQuantity(setting, text);
@@ -287,6 +299,7 @@ export function namesField(field: string, names: readonly string[]): boolean {
   return names.some((name) => canonicalName(name) === field);
 }
 
-function canonicalName(name: string): string {
+/** The API name of a setting that may be spelled as on the command line. */
+export function canonicalName(name: string): string {
   return name.trim().toLowerCase().replaceAll(".", "_");
 }

@@ -1,4 +1,4 @@
-// Parses sizes and durations such as "64mb" and "10m", for configs, flags and commands.
+// Parses and formats sizes and durations such as "64mb" and "10m", for configs, flags and commands.
 
 /** Powers of 1024 by all their names: "64mb", "64MiB", "64Mi" (Kubernetes), "64m" (Docker). */
 const sizeUnits: ReadonlyMap<string, number> = new Map([
@@ -29,11 +29,40 @@ export function parseSize(text: string): number | undefined {
 }
 
 /**
- * A duration in milliseconds: a plain integer, or a number with ms, s, m, h or d. undefined when it
- * is malformed, or not a whole number of milliseconds.
+ * A duration in milliseconds: a plain integer, or numbers with ms, s, m, h or d, as in "1h30m".
+ * undefined when it is malformed, or not a whole number of milliseconds.
  */
 export function parseDuration(text: string): number | undefined {
-  return parseQuantity(text, durationUnits);
+  const terms = text.trim().split(/(?<=[a-z])\s*(?=\d)/i);
+  // "1h30" could mean minutes or milliseconds.
+  if (terms.length > 1 && /\d$/.test(text.trim())) return undefined;
+  const ms = terms.reduce(
+    (sum, term) => sum + (parseQuantity(term, durationUnits) ?? Number.NaN),
+    0,
+  );
+  return Number.isSafeInteger(ms) ? ms : undefined;
+}
+
+/** A size in the largest unit that needs no rounding. */
+export function formatSize(bytes: number): string {
+  return formatQuantity(bytes, ["tb", "gb", "mb", "kb"], sizeUnits);
+}
+
+/** A duration in the largest unit that needs no rounding. */
+export function formatDuration(ms: number): string {
+  return formatQuantity(ms, ["d", "h", "m", "s", "ms"], durationUnits);
+}
+
+function formatQuantity(
+  amount: number,
+  names: readonly string[],
+  units: ReadonlyMap<string, number>,
+): string {
+  for (const name of names) {
+    const count = amount / (units.get(name) ?? 1);
+    if (count > 0 && Number.isInteger(count)) return `${count}${name}`;
+  }
+  return String(amount);
 }
 
 function parseQuantity(text: string, units: ReadonlyMap<string, number>): number | undefined {
@@ -42,4 +71,10 @@ function parseQuantity(text: string, units: ReadonlyMap<string, number>): number
   if (parts === null || unit === undefined) return undefined;
   const amount = Number(parts[1]) * unit;
   return Number.isSafeInteger(amount) ? amount : undefined;
+}
+
+/** true for "on" and "true", false for "off" and "false"; otherwise undefined. */
+export function parseSwitch(text: string): boolean | undefined {
+  if (text === "on" || text === "true") return true;
+  return text === "off" || text === "false" ? false : undefined;
 }

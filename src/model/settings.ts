@@ -88,6 +88,11 @@ export function leftOutOf({ leftOut }: Pick<Settings, "leftOut">): string[] {
   return leftOut.split(",").filter(Boolean);
 }
 
+/** The lease that the operator chose, regardless of a transition or a temporary extension. */
+export function configuredLease({ leaseUsualMs, leaseGoalMs, leaseMs }: Settings): Duration {
+  return leaseUsualMs ?? leaseGoalMs ?? leaseMs;
+}
+
 export const defaultSettings: Settings = settingsForLease(1000);
 
 /** The default settings with another lease length, in milliseconds. */

@@ -84,6 +84,14 @@ export function grantProblem({ namespaces }: Grant): string | undefined {
   return `${shown} names no namespaces: give a name, a beginning as team-*, or * for all`;
 }
 
+/** The roles that occur in the grants, each with its sorted namespaces. */
+export function namespacesByRole(grants: readonly Grant[]): [Role, string[]][] {
+  return roles.flatMap((role): [Role, string[]][] => {
+    const names = grants.filter((one) => one.role === role).map((one) => one.namespaces);
+    return names.length === 0 ? [] : [[role, names.sort()]];
+  });
+}
+
 export function sameGrant(a: Grant, b: Grant): boolean {
   return a.role === b.role && a.namespaces === b.namespaces;
 }

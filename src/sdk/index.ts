@@ -14,6 +14,7 @@ export type {
   PatternGroup,
 } from "../model/memory-report.js";
 export type { ReadMode, WriteConcern } from "../model/namespace-config.js";
+export type { Policy, PolicyChange } from "../model/policy.js";
 export type { AdminClient, ChangeOptions } from "./admin/admin-client.js";
 export type { AdminOptions } from "./admin/admin-options.js";
 export type {
@@ -43,7 +44,9 @@ export type {
   RebalanceView,
 } from "./admin/operation-view.js";
 export type { FailedItemView, InspectionView, OriginWorkerView } from "./admin/origin-view.js";
+export type { PolicyAdmin, PolicyOptions } from "./admin/policy-admin.js";
 export type { RegionsView, RegionView } from "./admin/region-view.js";
+export type { SettingValues } from "./admin/setting-values.js";
 export type {
   GrantView,
   NewToken,

@@ -10,6 +10,7 @@ import { ClusterAdmin } from "./admin/cluster-admin.js";
 import { HotKeyReports } from "./admin/hot-key-reports.js";
 import { HotNodeOffload } from "./admin/hot-node-offload.js";
 import { NamespaceStatistics } from "./admin/namespace-statistics.js";
+import { Policies } from "./admin/policies.js";
 import { RegionStatistics } from "./admin/region-statistics.js";
 import { Resharding } from "./admin/resharding.js";
 import { CacheService } from "./cache-service.js";
@@ -77,6 +78,7 @@ export function createNodeServices<Worker extends WorkerView>(
     timers,
     namespaces,
   });
+  const policies = new Policies({ ...backend, hasKeys: (...query) => hasKeys(keys, ...query) });
   const imported = { gate, clock, timers, map };
   const cache = new ImportedCache(withOrigins, imported);
   const meter = new RequestMeter((namespace) => namespaces().has(namespace));
@@ -84,7 +86,7 @@ export function createNodeServices<Worker extends WorkerView>(
     slots,
     shards,
     origins,
-    backend,
+    backend: { ...backend, policies },
     meter,
     data: {
       cache,

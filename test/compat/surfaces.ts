@@ -24,7 +24,7 @@ export function broken(old: readonly string[], now: readonly string[]): string[]
     const flag = /^(?:holdfast|npm start) --\S+ /.exec(line)?.[0];
     // A line without a kind or value may have one now.
     const hasKind = now.some((one) => one.startsWith(flag ?? `${line} `));
-    return after.has(line) || hasKind || takesAllOf(line, old, now);
+    return after.has(line) || after.has(widened(line)) || hasKind || takesAllOf(line, old, now);
   };
   const gone = old.filter((line) => !isThere(line)).map((line) => `gone: ${line}`);
   const asked = now
@@ -32,6 +32,12 @@ export function broken(old: readonly string[], now: readonly string[]): string[]
     .filter((line) => isDemand(line, old))
     .map((line) => `now demanded: ${line}`);
   return [...gone, ...asked];
+}
+
+/** A parameter that took a record of strings may also accept numbers and booleans. */
+function widened(line: string): string {
+  const others = "number | boolean | undefined";
+  return line.replace(/(?<=\(\d\): )Readonly<Record<string, string(?=>>$)/, `$& | ${others}`);
 }
 
 /**

@@ -21,7 +21,8 @@ import { registerOf } from "./machine.js";
 
 /** One step of a sequence, before it is resolved. */
 export type Step = {
-  readonly kind: Command["kind"];
+  /** Policies have their own generator, in apply-policy.test.ts. */
+  readonly kind: Exclude<Command["kind"], "apply-policy">;
   /** Free choices, each taken modulo what there is to choose from. */
   readonly choices: readonly number[];
   /** Makes the expectation of every item stale. */
@@ -29,7 +30,7 @@ export type Step = {
   readonly requestId: string | undefined;
 };
 
-const weights: Readonly<Record<Exclude<Command["kind"], "bootstrap">, number>> = {
+const weights: Readonly<Record<Exclude<Step["kind"], "bootstrap">, number>> = {
   register: 3,
   failover: 8,
   unfence: 3,
@@ -73,7 +74,7 @@ export const stepArbitrary: fc.Arbitrary<Step> = fc.record({
   kind: fc.oneof(
     ...Object.entries(weights).map(([kind, weight]) => ({
       weight,
-      arbitrary: fc.constant(kind as Command["kind"]),
+      arbitrary: fc.constant(kind as Step["kind"]),
     })),
   ),
   choices: fc.array(fc.nat(1000), { minLength: 12, maxLength: 12 }),

@@ -2,9 +2,8 @@
 // every turn: the same messages and proposals, at the same moments, whatever happens.
 import { expect, it } from "vitest";
 import { Random } from "../../src/base/random.js";
-import type { Command } from "../../src/control/commands/command.js";
 import { World } from "./coordinator-world.js";
-import { resolve } from "./random-commands.js";
+import { resolve, type Step } from "./random-commands.js";
 
 const seeds = Array.from({ length: 40 }, (_, seed) => seed + 1);
 const historyMs = 30_000;
@@ -12,7 +11,7 @@ const names = ["n1", "n2", "n3", "n4", "n5"];
 const regions = ["eu", "eu", "us", "us", "ap"];
 
 /** What operators and primaries ask for while a leader is at work. */
-const requests: readonly Command["kind"][] = [
+const requests: readonly Step["kind"][] = [
   "begin-drain",
   "set-node-state",
   "begin-moves",

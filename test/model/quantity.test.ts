@@ -39,8 +39,12 @@ describe("durations", () => {
     expect(parseDuration("0.5s")).toBe(500);
   });
 
+  it("can combine units", () => {
+    expect(["1h30m", "1M 30S", "1s5ms"].map(parseDuration)).toEqual([5_400_000, 90_000, 1005]);
+  });
+
   it("are refused with other units, signs or words", () => {
-    for (const bad of ["", "none", "1w", "-5s", "5 minutes", "1h30m", "0.5ms"]) {
+    for (const bad of ["", "none", "1w", "-5s", "5 minutes", "1h30", "1h-5m", "1h30x", "0.5ms"]) {
       expect(parseDuration(bad), bad).toBeUndefined();
     }
   });

@@ -51,6 +51,7 @@ const doors: Readonly<Record<string, readonly string[]>> = {
       "TopologyService/WatchTopology",
       "InvalidationService/Trace",
     ],
+    "PlanMove",
     ...["GetStatus", "ListNodes", "ListShards", "PlanRebalance", "ListOperations", "ListLosses"],
     ...["RaftStatus", "GetCluster", "ListNamespaces", "ListHotKeys", "ListRegions"],
     "OriginService/ListWorkers",
@@ -88,6 +89,7 @@ const doors: Readonly<Record<string, readonly string[]>> = {
     ...["CancelOperation", "SetCluster", "UpgradeCluster", "ListHistory", "BackUpCluster"],
     "ReloadNode",
     "MoveMemory",
+    ...["ExportPolicy", "DiffPolicy", "ApplyPolicy"],
   ],
   "users, roles and tokens": [
     ...["ListUsers", "CreateUser", "DeleteUser", "ChangeGrants", "AddToken", "RevokeAccess"],

@@ -98,11 +98,26 @@ const invalidations: Readonly<Record<string, AccessRule>> = {
   },
 };
 
+type PolicyFields = {
+  readonly policy?: { readonly users: readonly unknown[] } | null;
+  readonly includeUsers?: boolean;
+  readonly pruneUsers?: boolean;
+};
+
+const policy: AccessRule = {
+  ...cluster("operate"),
+  needs: ({ policy, includeUsers, pruneUsers }: PolicyFields) => {
+    const coversUsers = includeUsers || pruneUsers || (policy?.users.length ?? 0) > 0;
+    return { action: coversUsers ? "administer" : "operate" };
+  },
+};
+
 const admin: Readonly<Record<string, AccessRule>> = {
   GetStatus: cluster("see"),
   ListNodes: cluster("see"),
   ListShards: cluster("see"),
   ListRegions: cluster("see"),
+  PlanMove: cluster("see"),
   PlanRebalance: cluster("see"),
   ListOperations: cluster("see"),
   ListLosses: cluster("see"),
@@ -145,6 +160,9 @@ const admin: Readonly<Record<string, AccessRule>> = {
   ListHistory: cluster("operate"),
   BackUpCluster: cluster("operate"),
   MoveMemory: cluster("operate"),
+  ExportPolicy: policy,
+  DiffPolicy: policy,
+  ApplyPolicy: policy,
   ReloadNode: { scope: "node", action: "operate" },
   ListUsers: cluster("administer"),
   CreateUser: cluster("administer"),

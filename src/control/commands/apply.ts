@@ -32,6 +32,7 @@ import { applySettleNewcomers } from "./newcomers.js";
 import { applyRegister, applySetNodeState, applyUnfence } from "./nodes.js";
 import { applyNoteChange } from "./note-change.js";
 import { refused } from "./outcome.js";
+import { applyPolicy } from "./policy.js";
 import { applyPromoteFollowers } from "./promotion.js";
 import { applyLeaveRegionsOut } from "./region-settings.js";
 import { answerWithoutApplying, remembered } from "./requests.js";
@@ -158,6 +159,8 @@ function applyKind(draft: Draft, command: Command): CommandResult {
       return applyChangeFollowers(draft, command);
     case "promote-followers":
       return applyPromoteFollowers(draft, command);
+    case "apply-policy":
+      return applyPolicy(draft, command);
     default:
       return unreachable(command);
   }

@@ -127,6 +127,16 @@ export function roomFor(namespace: string, basis: BudgetBasis): number {
   return Math.max(0, Math.floor((Math.min(...rooms) - others) / mib)) * mib;
 }
 
+/** Like {@link budgetRefusal}, after any number of namespaces have changed. */
+export function growthRefusal(
+  basis: BudgetBasis,
+  before: BudgetBasis["namespaces"],
+): Refusal | undefined {
+  if (totalBytes(basis.namespaces) <= totalBytes(before)) return undefined;
+  const short = shortOf(budgetBalances(basis));
+  return short && tooLittle("with this policy", short);
+}
+
 function tooLittle(what: string, { site, needed, available }: BudgetBalance): Refusal {
   const message =
     `${what} the namespaces' budgets need ${needed} bytes ` +

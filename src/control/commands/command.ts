@@ -80,6 +80,25 @@ export const sealedCopies = struct({
   ),
 });
 
+const settingsChange = struct({
+  leaseMs: optional(counter()),
+  copies: optional(counter()),
+  autoUpgrade: optional(flag),
+  autoVoters: lackable(optional(flag), undefined),
+  /** Empty = none. */
+  home: lackable(optional(text()), undefined),
+  survive: lackable(optional(word(["zone", "region"])), undefined),
+  followers: lackable(optional(counter()), undefined),
+  regionPatienceMs: lackable(optional(counter()), undefined),
+  onHomeLost: lackable(optional(word(["cold", "stale"])), undefined),
+  nextRegion: lackable(optional(text()), undefined),
+  givenUp: lackable(optional(text()), undefined),
+  returnWaitMs: lackable(since(3, optional(counter()), undefined), undefined),
+  leaseUsualMs: lackable(since(3, optional(counter()), undefined), undefined),
+  autoBalance: lackable(since(3, optional(flag), undefined), undefined),
+  autoSplit: lackable(since(3, optional(flag), undefined), undefined),
+});
+
 /** One change of the control state. Add new kinds at the end, with their version. */
 const command = union({
   /** The first command of a cluster: settings, empty shards, namespace `default`. */
@@ -206,29 +225,7 @@ const command = union({
     }),
   ),
   /** An operator changes settings of the whole cluster; undefined = unchanged. */
-  "change-settings": kindSince(
-    2,
-    struct({
-      change: struct({
-        leaseMs: optional(counter()),
-        copies: optional(counter()),
-        autoUpgrade: optional(flag),
-        autoVoters: lackable(optional(flag), undefined),
-        /** Empty = none. */
-        home: lackable(optional(text()), undefined),
-        survive: lackable(optional(word(["zone", "region"])), undefined),
-        followers: lackable(optional(counter()), undefined),
-        regionPatienceMs: lackable(optional(counter()), undefined),
-        onHomeLost: lackable(optional(word(["cold", "stale"])), undefined),
-        nextRegion: lackable(optional(text()), undefined),
-        givenUp: lackable(optional(text()), undefined),
-        returnWaitMs: lackable(since(3, optional(counter()), undefined), undefined),
-        leaseUsualMs: lackable(since(3, optional(counter()), undefined), undefined),
-        autoBalance: lackable(since(3, optional(flag), undefined), undefined),
-        autoSplit: lackable(since(3, optional(flag), undefined), undefined),
-      }),
-    }),
-  ),
+  "change-settings": kindSince(2, struct({ change: settingsChange })),
   /** The leader takes the next step of a change of the lease (see lease/length.ts). */
   "step-lease": kindSince(
     2,
@@ -307,6 +304,19 @@ const command = union({
       ),
     }),
   ),
+  /** Makes settings, namespaces and users match a policy, atomically. */
+  "apply-policy": kindSince(
+    4,
+    struct({
+      settings: settingsChange,
+      namespaces: list(struct({ name: text(), config })),
+      users: list(struct({ name: text(), grants: list(grant) })),
+      prunesNamespaces: flag,
+      prunesUsers: flag,
+      /** Namespaces that may lose their items: the sender found them empty, or was forced. */
+      discards: list(counter<NamespaceId>()),
+    }),
+  ),
 });
 
 export type Command = ValueOf<typeof command>;
@@ -347,6 +357,7 @@ export type StepLease = Of<"step-lease">;
 export type LeaveRegionsOut = Of<"leave-regions-out">;
 export type SettleNewcomers = Of<"settle-newcomers">;
 export type NoteChange = Of<"note-change">;
+export type ApplyPolicy = Of<"apply-policy">;
 export type CreateUser = Of<"create-user">;
 export type DeleteUser = Of<"delete-user">;
 export type ChangeGrants = Of<"change-grants">;

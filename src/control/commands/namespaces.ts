@@ -41,10 +41,16 @@ export function applyCreateNamespace(draft: Draft, command: CreateNamespace): Co
   }
   const tooLarge = budgetRefusal(draft, { namespace: name, config });
   if (tooLarge !== undefined) return refused(draft, tooLarge.code, tooLarge.message);
+  return done(draft, addNamespace(draft, name, config));
+}
+
+/** Adds a namespace without validating it. */
+export function addNamespace(draft: Draft, name: string, config: NamespaceConfig): NamespaceId {
+  const id = draft.nextNamespaceId();
   const isObeyed = draft.clusterVersion >= 2 ? { hasReadMode: true } : {};
-  draft.putNamespace({ ...newNamespace(draft.index, name, config), ...isObeyed });
+  draft.putNamespace({ ...newNamespace(draft.index, name, config), id, ...isObeyed });
   draft.note({ kind: "namespace-create", to: name });
-  return done(draft, draft.index);
+  return id;
 }
 
 export function applySetNamespace(draft: Draft, command: SetNamespace): CommandResult {
@@ -62,12 +68,21 @@ export function applySetNamespace(draft: Draft, command: SetNamespace): CommandR
     budgetRefusal(draft, { namespace: name, config });
   if (refusal !== undefined) return refused(draft, refusal.code, refusal.message);
   const isObeyed = command.setsReadMode && draft.clusterVersion >= 2 ? { hasReadMode: true } : {};
-  // All keys are elsewhere then, and what was there would never be found again.
+  replaceConfig(draft, { ...namespace, ...isObeyed }, config);
+  return done(draft, namespace.id);
+}
+
+/** Replaces a namespace's config without validating it. */
+export function replaceConfig(
+  draft: Draft,
+  namespace: NamespaceRecord,
+  config: NamespaceConfig,
+): void {
+  // Changing one_slot maps keys to other slots, where existing items would never be found.
   const hasMoved = config.oneSlot !== namespace.config.oneSlot;
   const generation = namespace.generation + (hasMoved ? 1 : 0);
-  draft.putNamespace({ ...namespace, version: draft.index, generation, config, ...isObeyed });
-  draft.note({ kind: "namespace-set", to: name });
-  return done(draft, namespace.id);
+  draft.putNamespace({ ...namespace, version: draft.index, generation, config });
+  draft.note({ kind: "namespace-set", to: namespace.name });
 }
 
 export function applyFlushNamespace(draft: Draft, command: FlushNamespace): CommandResult {
@@ -114,21 +129,22 @@ function nameRefusal(name: string): Refusal | undefined {
 }
 
 /** Two namespaces cannot be the same database. */
-function databaseRefusal(
+export function databaseRefusal(
   draft: Draft,
   name: string,
   { redisDb }: NamespaceConfig,
 ): Refusal | undefined {
+  if (redisDb === 0) return undefined;
   const other = [...draft.namespaces.values()].find(
     (one) => one.name !== name && one.config.redisDb === redisDb,
   );
-  if (redisDb === 0 || other === undefined) return undefined;
+  if (other === undefined) return undefined;
   const message = `redis_db ${redisDb} is namespace ${other.name} already`;
   return { code: "INVALID_ARGUMENT", message };
 }
 
 /** Checks only what applying depends on; namespace-schema does the full check with clear errors. */
-function configRefusal(draft: Draft, config: NamespaceConfig): Refusal | undefined {
+export function configRefusal(draft: Draft, config: NamespaceConfig): Refusal | undefined {
   const { copies } = draft.settings;
   if (!Number.isSafeInteger(config.maxBytes) || config.maxBytes <= 0) {
     return { code: "INVALID_ARGUMENT", message: "max_bytes must be a whole number above 0" };

@@ -168,6 +168,8 @@ export const storedState = struct({
     by(user, ({ name }) => name, SortedMap.of),
     noUsers,
   ),
+  /** The greatest namespace id that was ahead of the index of its entry; 0 = none. */
+  namespaceIdFloor: since(4, counter(), 0),
 });
 
 export type ControlState = ValueOf<typeof storedState> & {
@@ -198,4 +200,5 @@ export const initialControlState: ControlState = {
   requests: RequestTable.of(new Map()),
   requestFloor: 0,
   users: noUsers,
+  namespaceIdFloor: 0,
 };

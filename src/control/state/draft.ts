@@ -3,7 +3,7 @@
 
 import { SortedMap } from "../../base/sorted-map.js";
 import type { ClusterVersion } from "../../model/cluster-version.js";
-import type { ConfigVersion, MapVersion, NodeId, ShardId } from "../../model/ids.js";
+import type { ConfigVersion, MapVersion, NamespaceId, NodeId, ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { Settings } from "../../model/settings.js";
 import type { Shard } from "../../model/shard-map.js";
@@ -41,6 +41,7 @@ export class Draft {
   #state: ControlState;
   #ownShards: Shard[] | undefined;
   #mapChanged = false;
+  #lastNamespaceId = 0;
   readonly #losses: LossRecord[] = [];
   readonly #notes = new HistoryNotes();
 
@@ -125,6 +126,16 @@ export class Draft {
   dropLastShard(): void {
     this.#ownShards = this.shards.slice(0, -1);
     this.#mapChanged = true;
+  }
+
+  /** An id above all earlier ones: the log index, unless a policy has already used that number. */
+  nextNamespaceId(): NamespaceId {
+    // ⚑ namespace-ids-never-repeat
+    const used = Math.max(this.#lastNamespaceId, this.#state.namespaceIdFloor);
+    const id = Math.max(this.index, used + 1);
+    this.#lastNamespaceId = id;
+    if (id > this.index) this.#change({ namespaceIdFloor: id });
+    return id as NamespaceId;
   }
 
   putNamespace(namespace: NamespaceRecord): void {

@@ -211,12 +211,19 @@ function brokenPending(state: ControlState): Broken {
 
 function brokenNamespaces(before: ControlState, after: ControlState): Broken {
   if (after.namespaces === before.namespaces) return undefined;
+  const usedIds = Math.max(before.appliedIndex, before.namespaceIdFloor);
+  const newIds = new Set<number>();
   for (const [name, namespace] of after.namespaces) {
     if (namespace.name !== name) return `namespace ${name} is called ${namespace.name}`;
     if (namespace.effectiveVersion > namespace.version) {
       return `namespace ${name} is effective before it is committed`;
     }
     const earlier = before.namespaces.get(name);
+    if (earlier === undefined) {
+      const isReused = namespace.id <= usedIds || newIds.has(namespace.id);
+      if (isReused) return `namespace ${name} reuses an id`;
+      newIds.add(namespace.id);
+    }
     if (earlier === undefined || earlier === namespace) continue;
     if (namespace.id < earlier.id) return `namespace ${name} has an older id`;
     if (namespace.id > earlier.id) continue;

@@ -20,6 +20,7 @@ const single = struct({
   settings,
   operationsBegun,
   requestFloor,
+  namespaceIdFloor: storedState.fields.namespaceIdFloor,
 });
 
 type HashOfMap<K, T> = (map: ReadonlyMap<K, T>) => number;

@@ -1,7 +1,5 @@
-// The client of the admin API. Any node serves queries. Changes carry a request id, so they are
-// applied exactly once even when retried or sent to several nodes.
+// The client of the admin API: one method for each request.
 
-import { randomBytes } from "node:crypto";
 import { utf8 } from "../../base/bytes.js";
 import type { cache } from "../../gen/messages.js";
 import {
@@ -10,21 +8,15 @@ import {
   originServiceDefinition as origins,
 } from "../../gen/services.js";
 import { CacheError } from "../../model/cache-error.js";
-import { failureOf } from "../call/call-failure.js";
-import { askAround } from "../call/hedged.js";
-import { type BackoffOptions, nextDelay } from "../call/retry-policy.js";
-import { type CallPool, callUnary, checkArrival, type UnaryMethod } from "../call/unary-call.js";
-import { timeoutOf } from "../call-options.js";
+import { callUnary, checkArrival } from "../call/unary-call.js";
 import { type ClusterSettingsView, clusterSettingsOf } from "../map/cluster-view.js";
-import type { Router } from "../map/router.js";
 import { nodeStateNumber } from "../map/wire-records.js";
 import { type InvalidationTrace, invalidationTraceOf } from "../receipt.js";
+import { AdminCalls, type AdminParts, waitOf } from "./admin-calls.js";
 import type { AdminOptions } from "./admin-options.js";
 import {
-  asOfOf,
   type ChangeView,
   type ClusterStatus,
-  changeViewOf,
   clusterStatusOf,
   type HistoryView,
   historyViewOf,
@@ -60,19 +52,10 @@ import {
   type OriginWorkerView,
   originWorkerViewOf,
 } from "./origin-view.js";
+import { PolicyAdmin } from "./policy-admin.js";
 import { type RegionsView, regionsOf } from "./region-view.js";
-import { type AdminCalls, UserAdmin } from "./user-admin.js";
-
-/** A responding node, the Raft leader that it knows, and its last applied log index. */
-type Basis = {
-  readonly address: string;
-  readonly node: string;
-  /** Empty if the node knows no leader. */
-  readonly leader: string;
-  readonly basisIndex: number;
-};
-
-type Dated = { readonly asOf?: cache.v1.AsOf.$Properties | null | undefined };
+import { type SettingValues, settingTexts } from "./setting-values.js";
+import { UserAdmin } from "./user-admin.js";
 
 /** Options of changes that support a dry run. */
 export type ChangeOptions = AdminOptions & {
@@ -80,23 +63,6 @@ export type ChangeOptions = AdminOptions & {
   readonly dryRun?: boolean | undefined;
 };
 
-export type AdminParts = {
-  readonly pool: CallPool;
-  readonly router: Router;
-  readonly backoff: BackoffOptions;
-  readonly settings: { readonly timeoutMs: number; readonly attemptsMax: number };
-  readonly now: () => number;
-  readonly sleep: (ms: number, signal?: AbortSignal) => Promise<void>;
-};
-
-/** The longest delay that a Node.js timer supports. */
-const timeoutMsMax = 2 ** 31 - 1;
-/** Milliseconds without a response after which a query is also sent to another node. */
-const hedgeMs = 300;
-/** Milliseconds that one node gets to make a change. */
-const changeTryMs = 2000;
-/** Milliseconds that an attempt needs. A shorter one could leave the outcome unknown. */
-const tryMsMin = 250;
 /** Milliseconds for an inspection of an origin. */
 const inspectionMs = 60_000;
 /** Milliseconds that one node may hold a wait request before the client repeats it. */
@@ -105,29 +71,32 @@ const waitTryMs = 2000;
 /** The admin API, available as `client.admin`. Methods reject only with {@link CacheError}. */
 export class AdminClient {
   readonly #parts: AdminParts;
-  /** The address of the last known leader of the control plane. */
-  #leader: string | undefined;
+  readonly #calls: AdminCalls;
   /** Manages users, roles (RBAC) and tokens. */
   readonly users: UserAdmin;
   /** Reports memory usage and moves memory between namespaces. */
   readonly memory: MemoryAdmin;
+  /** Exports, compares and applies the whole configuration. */
+  readonly policy: PolicyAdmin;
 
   /** @internal */
   constructor(parts: AdminParts) {
     this.#parts = parts;
-    const calls: AdminCalls = { ask: this.#ask.bind(this), change: this.#change.bind(this) };
+    const calls = new AdminCalls(parts);
+    this.#calls = calls;
+    this.policy = new PolicyAdmin(calls);
     this.users = new UserAdmin(calls);
     this.memory = new MemoryAdmin(calls);
   }
 
   /** Returns an overview of the cluster's health. Works even without a Raft leader. */
   async status(options: AdminOptions = {}): Promise<ClusterStatus> {
-    return clusterStatusOf(await this.#ask(admin.getStatus, {}, options));
+    return clusterStatusOf(await this.#calls.ask(admin.getStatus, {}, options));
   }
 
   /** Lists all nodes, sorted by id. */
   async nodes(options: AdminOptions = {}): Promise<readonly NodeView[]> {
-    const reply = await this.#ask(admin.listNodes, {}, options);
+    const reply = await this.#calls.ask(admin.listNodes, {}, options);
     return nodeViewsOf(reply.nodes as cache.v1.NodeStatus[]);
   }
 
@@ -136,7 +105,7 @@ export class AdminClient {
     ids: readonly number[] = [],
     options: AdminOptions = {},
   ): Promise<readonly ShardStatus[]> {
-    const reply = await this.#ask(admin.listShards, { ids: [...ids] }, options);
+    const reply = await this.#calls.ask(admin.listShards, { ids: [...ids] }, options);
     return reply.shards.map(shardStatusOf).sort((a, b) => a.record.id - b.record.id);
   }
 
@@ -152,7 +121,7 @@ export class AdminClient {
     options: AdminOptions = {},
   ): Promise<ChangeView> {
     const { shard, to = "", force = false, reason = "asked by an operator" } = change;
-    return this.#change(admin.failoverShard, { shard, to, force, reason }, options);
+    return this.#calls.change(admin.failoverShard, { shard, to, force, reason }, options);
   }
 
   /** Starts moving one replica of a shard (default: the primary) to node `to`. */
@@ -166,7 +135,16 @@ export class AdminClient {
     options: AdminOptions = {},
   ): Promise<ChangeView> {
     const { shard, from = "", to, reason = "" } = move;
-    return this.#change(admin.moveShard, { shard, from, to, reason }, options);
+    return this.#calls.change(admin.moveShard, { shard, from, to, reason }, options);
+  }
+
+  /** Previews {@link moveShard}, or rejects as it would. */
+  async planMove(
+    move: { readonly shard: number; readonly from?: string | undefined; readonly to: string },
+    options: AdminOptions = {},
+  ): Promise<RebalanceView> {
+    const { shard, from = "", to } = move;
+    return rebalanceViewOf(await this.#calls.ask(admin.planMove, { shard, from, to }, options));
   }
 
   /** Starts splitting a shard before slot `at` (default: the middle). `id` is the operation. */
@@ -180,7 +158,7 @@ export class AdminClient {
   ): Promise<ChangeView> {
     const { shard, at, reason = "" } = split;
     const where = at === undefined ? {} : { at };
-    return this.#change(admin.splitShard, { shard, ...where, reason }, options);
+    return this.#calls.change(admin.splitShard, { shard, ...where, reason }, options);
   }
 
   /**
@@ -192,7 +170,7 @@ export class AdminClient {
     options: AdminOptions = {},
   ): Promise<ChangeView> {
     const { shard, other, reason = "" } = merge;
-    return this.#change(admin.mergeShards, { shard, other, reason }, options);
+    return this.#calls.change(admin.mergeShards, { shard, other, reason }, options);
   }
 
   /** Drains a node (the result's `id` is the operation), reactivates it, or removes it for ever. */
@@ -206,7 +184,7 @@ export class AdminClient {
   ): Promise<ChangeView> {
     const { node, reason = "" } = change;
     const state = nodeStateNumber(change.state);
-    return this.#change(admin.setNodeState, { node, state, reason }, options);
+    return this.#calls.change(admin.setNodeState, { node, state, reason }, options);
   }
 
   /** Previews the moves of {@link rebalance}. With `onto`, only that node receives shards. */
@@ -215,7 +193,7 @@ export class AdminClient {
     options: AdminOptions = {},
   ): Promise<RebalanceView> {
     return rebalanceViewOf(
-      await this.#ask(admin.planRebalance, { onto: plan.onto ?? "" }, options),
+      await this.#calls.ask(admin.planRebalance, { onto: plan.onto ?? "" }, options),
     );
   }
 
@@ -225,7 +203,7 @@ export class AdminClient {
     options: AdminOptions = {},
   ): Promise<ChangeView> {
     const { onto = "", reason = "" } = change;
-    return this.#change(admin.rebalance, { onto, reason }, options);
+    return this.#calls.change(admin.rebalance, { onto, reason }, options);
   }
 
   /** Lists running operations by id. `ended` includes finished ones; `ids` selects some. */
@@ -237,7 +215,7 @@ export class AdminClient {
     options: AdminOptions = {},
   ): Promise<readonly OperationView[]> {
     const request = { ended: wanted.ended ?? false, ids: [...(wanted.ids ?? [])] };
-    const reply = await this.#ask(admin.listOperations, request, options);
+    const reply = await this.#calls.ask(admin.listOperations, request, options);
     return reply.operations.map(operationViewOf);
   }
 
@@ -246,7 +224,7 @@ export class AdminClient {
     change: { readonly id: number; readonly reason?: string | undefined },
     options: AdminOptions = {},
   ): Promise<ChangeView> {
-    return this.#change(
+    return this.#calls.change(
       admin.cancelOperation,
       { id: change.id, reason: change.reason ?? "" },
       options,
@@ -255,7 +233,7 @@ export class AdminClient {
 
   /** Lists all namespaces, sorted by name. */
   async namespaces(options: AdminOptions = {}): Promise<readonly NamespaceView[]> {
-    const reply = await this.#ask(admin.listNamespaces, {}, options);
+    const reply = await this.#calls.ask(admin.listNamespaces, {}, options);
     return reply.namespaces.map(namespaceViewOf).sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
@@ -264,7 +242,7 @@ export class AdminClient {
    * @throws {CacheError} UNKNOWN_NAMESPACE if it does not exist
    */
   async namespace(name: string, options: AdminOptions = {}): Promise<NamespaceView> {
-    return namespaceViewOf(await this.#ask(admin.getNamespace, { name }, options));
+    return namespaceViewOf(await this.#calls.ask(admin.getNamespace, { name }, options));
   }
 
   /**
@@ -276,7 +254,7 @@ export class AdminClient {
     options: AdminOptions = {},
   ): Promise<NamespaceStatsReport> {
     const { name = "", byShard = false } = question;
-    const reply = await this.#ask(admin.getNamespaceStats, { name, byShard }, options);
+    const reply = await this.#calls.ask(admin.getNamespaceStats, { name, byShard }, options);
     const stats = reply.stats.map(namespaceStatsViewOf);
     const regions = reply.regions.map(regionStatsViewOf);
     return { stats, silentNodes: reply.silentNodes, regions };
@@ -284,29 +262,29 @@ export class AdminClient {
 
   /** Lists hot keys, which take a large share of their node's capacity, heaviest first. */
   async hotKeys(options: AdminOptions = {}): Promise<HotKeysReport> {
-    const { keys, silentNodes } = await this.#ask(admin.listHotKeys, {}, options);
+    const { keys, silentNodes } = await this.#calls.ask(admin.listHotKeys, {}, options);
     return { keys: keys.map(hotKeyViewOf), silentNodes };
   }
 
-  /** Creates a namespace. `config` maps setting names to strings, such as `max_bytes: "64mb"`. */
+  /** Creates a namespace. `config` has the settings that differ from the defaults. */
   async createNamespace(
     name: string,
-    config: Readonly<Record<string, string>>,
+    config: SettingValues,
     options: ChangeOptions = {},
   ): Promise<ChangeView> {
-    const request = { name, config: { ...config }, dryRun: options.dryRun ?? false };
-    return this.#change(admin.createNamespace, request, options);
+    const request = { name, config: settingTexts(config), dryRun: options.dryRun ?? false };
+    return this.#calls.change(admin.createNamespace, request, options);
   }
 
   /** Updates the named settings of a namespace; `expectVersion` makes it a compare-and-set. */
   async setNamespace(
     name: string,
-    config: Readonly<Record<string, string>>,
+    config: SettingValues,
     options: ChangeOptions & { readonly expectVersion?: number | undefined } = {},
   ): Promise<ChangeView> {
     const { dryRun = false, expectVersion = 0 } = options;
-    const request = { name, config: { ...config }, dryRun, expectVersion };
-    return this.#change(admin.setNamespace, request, options);
+    const request = { name, config: settingTexts(config), dryRun, expectVersion };
+    return this.#calls.change(admin.setNamespace, request, options);
   }
 
   /**
@@ -327,7 +305,7 @@ export class AdminClient {
   ): Promise<ChangeView> {
     const { now, settings } = this.#parts;
     const deadline = now() + waitOf(options, settings);
-    const change = await this.#change(admin.flushNamespace, { name }, options);
+    const change = await this.#calls.change(admin.flushNamespace, { name }, options);
     if (options.wait === false) return change;
     try {
       const timeoutMs = Math.max(1, deadline - now());
@@ -342,7 +320,7 @@ export class AdminClient {
 
   /** Deletes a namespace and its items. */
   async deleteNamespace(name: string, options: AdminOptions = {}): Promise<ChangeView> {
-    return this.#change(admin.deleteNamespace, { name }, options);
+    return this.#calls.change(admin.deleteNamespace, { name }, options);
   }
 
   /**
@@ -353,7 +331,7 @@ export class AdminClient {
     checkArrival(admin.waitEffective, { name, version });
     const late = `timed out waiting for all shards to apply version ${version} of ${name}`;
     try {
-      await this.#repeat({ options, tryMs: waitTryMs }, async (address, timeoutMs) => {
+      await this.#calls.repeat({ options, tryMs: waitTryMs }, async (address, timeoutMs) => {
         const target = { pool: this.#parts.pool, address, timeoutMs, signal: options.signal };
         const reply = await callUnary(admin.waitEffective, { name, version }, target);
         if (reply.effectiveVersion < version) throw new CacheError("CONFLICT", late);
@@ -366,7 +344,7 @@ export class AdminClient {
 
   /** Lists the newest `limit` entries of the cluster history, oldest first. 0 returns all. */
   async history(limit = 0, options: AdminOptions = {}): Promise<readonly HistoryView[]> {
-    const reply = await this.#ask(admin.listHistory, { limit }, options);
+    const reply = await this.#calls.ask(admin.listHistory, { limit }, options);
     return reply.rows.map(historyViewOf);
   }
 
@@ -377,13 +355,13 @@ export class AdminClient {
    */
   async traceInvalidation(id: string, options: AdminOptions = {}): Promise<InvalidationTrace> {
     return invalidationTraceOf(
-      await this.#ask(invalidationServiceDefinition.trace, { id }, options),
+      await this.#calls.ask(invalidationServiceDefinition.trace, { id }, options),
     );
   }
 
   /** Lists the connected origin workers, sorted by name. */
   async originWorkers(options: AdminOptions = {}): Promise<readonly OriginWorkerView[]> {
-    const { workers } = await this.#ask(origins.listWorkers, {}, options);
+    const { workers } = await this.#calls.ask(origins.listWorkers, {}, options);
     return workers.map(originWorkerViewOf).sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
@@ -400,10 +378,13 @@ export class AdminClient {
     checkArrival(origins.inspect, request);
     const { pool, settings } = this.#parts;
     const timeoutMs = waitOf({ timeoutMs: inspectionMs, ...options }, settings);
-    return this.#repeat({ options: { ...options, timeoutMs }, tryMs: timeoutMs }, (address, ms) => {
-      const target = { pool, address, timeoutMs: ms, signal: options.signal };
-      return callUnary(origins.inspect, request, target).then(inspectionViewOf);
-    });
+    return this.#calls.repeat(
+      { options: { ...options, timeoutMs }, tryMs: timeoutMs },
+      (address, ms) => {
+        const target = { pool, address, timeoutMs: ms, signal: options.signal };
+        return callUnary(origins.inspect, request, target).then(inspectionViewOf);
+      },
+    );
   }
 
   /**
@@ -414,7 +395,7 @@ export class AdminClient {
     namespace: string,
     options: AdminOptions = {},
   ): Promise<readonly FailedItemView[]> {
-    return failedItemViewsOf(await this.#ask(origins.listFailed, { namespace }, options));
+    return failedItemViewsOf(await this.#calls.ask(origins.listFailed, { namespace }, options));
   }
 
   /**
@@ -430,12 +411,8 @@ export class AdminClient {
     const { action, keys = [] } = settled;
     const request = { namespace, keys: keys.map(utf8), drop: action === "drop" };
     checkArrival(origins.settleFailed, { namespace, drop: request.drop });
-    const { pool } = this.#parts;
     // Not hedged: a second node would find nothing left to settle.
-    return this.#repeat({ options, tryMs: changeTryMs }, (address, timeoutMs) => {
-      const target = { pool, address, timeoutMs, signal: options.signal };
-      return callUnary(origins.settleFailed, request, target).then(failedItemViewsOf);
-    });
+    return failedItemViewsOf(await this.#calls.retried(origins.settleFailed, request, options));
   }
 
   /** Returns up to `count` keys of live items, sampled at random from all shards. */
@@ -444,12 +421,12 @@ export class AdminClient {
     count: number,
     options: AdminOptions = {},
   ): Promise<readonly Uint8Array[]> {
-    return (await this.#ask(origins.sampleKeys, { namespace, count }, options)).keys;
+    return (await this.#calls.ask(origins.sampleKeys, { namespace, count }, options)).keys;
   }
 
   /** Lists the failovers that may have lost writes. */
   async losses(options: AdminOptions = {}): Promise<readonly LossView[]> {
-    const reply = await this.#ask(admin.listLosses, {}, options);
+    const reply = await this.#calls.ask(admin.listLosses, {}, options);
     return reply.losses.map(lossViewOf);
   }
 
@@ -471,32 +448,26 @@ export class AdminClient {
     const { add = [], remove = [], force = false, lead = "" } = change;
     const request = { add: [...add], remove: [...remove], force, lead };
     checkArrival(admin.changeVoters, request);
-    await this.#repeat({ options, tryMs: changeTryMs }, async (address, timeoutMs) => {
-      const target = { pool: this.#parts.pool, address, timeoutMs, signal: options.signal };
-      await callUnary(admin.changeVoters, request, target);
-    });
+    await this.#calls.retried(admin.changeVoters, request, options);
   }
 
   /** Returns the cluster-wide settings and the cluster version. */
   async cluster(options: AdminOptions = {}): Promise<ClusterSettingsView> {
-    return clusterSettingsOf(await this.#ask(admin.getCluster, {}, options));
+    return clusterSettingsOf(await this.#calls.ask(admin.getCluster, {}, options));
   }
 
   /** Lists the regions and the settings for region failover. */
   async regions(options: AdminOptions = {}): Promise<RegionsView> {
-    return regionsOf(await this.#ask(admin.listRegions, {}, options));
+    return regionsOf(await this.#calls.ask(admin.listRegions, {}, options));
   }
 
   /**
    * Updates cluster settings, such as `lease: "2s"`, `copies: "3"` (the replication factor) or
    * `auto_upgrade: "off"`; in a multi-region cluster also `home: "eu"` or `survive: "region"`.
    */
-  async setCluster(
-    settings: Readonly<Record<string, string>>,
-    options: ChangeOptions = {},
-  ): Promise<ChangeView> {
-    const request = { settings: { ...settings }, dryRun: options.dryRun ?? false };
-    return this.#change(admin.setCluster, request, options);
+  async setCluster(settings: SettingValues, options: ChangeOptions = {}): Promise<ChangeView> {
+    const request = { settings: settingTexts(settings), dryRun: options.dryRun ?? false };
+    return this.#calls.change(admin.setCluster, request, options);
   }
 
   /**
@@ -507,12 +478,12 @@ export class AdminClient {
     change: { readonly reason?: string | undefined } = {},
     options: AdminOptions = {},
   ): Promise<ChangeView> {
-    return this.#change(admin.upgradeCluster, { reason: change.reason ?? "" }, options);
+    return this.#calls.change(admin.upgradeCluster, { reason: change.reason ?? "" }, options);
   }
 
   /** Returns a backup of the control state for `cachectl raft recover`. It contains no items. */
   async backUpCluster(options: AdminOptions = {}): Promise<Uint8Array> {
-    return (await this.#ask(admin.backUpCluster, {}, options)).content;
+    return (await this.#calls.ask(admin.backUpCluster, {}, options)).content;
   }
 
   /** Returns the Raft status of the node at this address. */
@@ -537,159 +508,4 @@ export class AdminClient {
     const { inEffect, needRestart } = await callUnary(admin.reloadNode, {}, target);
     return { inEffect, needRestart };
   }
-
-  /** Queries the nodes in turn and returns the first successful response. */
-  async #ask<Request extends object, Reply extends object>(
-    method: UnaryMethod<Request, Reply>,
-    request: Request,
-    options: AdminOptions,
-    askOthersMs = hedgeMs,
-  ): Promise<Reply> {
-    checkArrival(method, request);
-    const { pool, router, now, settings } = this.#parts;
-    const reply = await askAround(
-      (address, timeoutMs, signal) =>
-        callUnary(method, request, { pool, address, timeoutMs, signal }),
-      {
-        addresses: router.addresses,
-        hedgeMs: askOthersMs,
-        timeoutMs: waitOf(options, settings),
-        now,
-        signal: options.signal,
-      },
-    );
-    const asOf = asOfOf((reply as Dated).asOf);
-    if (asOf !== undefined) options.onAnswer?.(asOf);
-    return reply;
-  }
-
-  /** Repeats a change with the same request id until its outcome is known. */
-  async #change<Request extends object>(
-    method: UnaryMethod<Request & { requestId: string; basisIndex: number }, cache.v1.AdminChange>,
-    request: Request,
-    options: AdminOptions,
-  ): Promise<ChangeView> {
-    const { pool } = this.#parts;
-    const requestId = options.requestId ?? randomBytes(16).toString("hex");
-    checkArrival(method, { ...request, requestId, basisIndex: 0 });
-    const { address: first, basisIndex } = await this.#basis(options);
-    const identified = { ...request, requestId, basisIndex };
-    const silent = () => this.#silent(options);
-    const how = { options, tryMs: changeTryMs, first, silent };
-    return this.#repeat(how, async (address, timeoutMs) => {
-      const target = { pool, address, timeoutMs, signal: options.signal };
-      return changeViewOf(await callUnary(method, identified, target));
-    });
-  }
-
-  /**
-   * Finds the current log index and the node to send a change to first, preferably the leader. The
-   * node must have just responded: one that hangs would leave the outcome unknown, even if all
-   * others reject the change.
-   */
-  async #basis(options: AdminOptions): Promise<Basis> {
-    const { router, settings } = this.#parts;
-    const { addresses } = router;
-    const lastLeader = this.#leader;
-    const order = lastLeader === undefined ? addresses : [...new Set([lastLeader, ...addresses])];
-    const any = await this.#basisAt(order, waitOf(options, settings), options);
-    this.#leader = any.leader === "" ? undefined : router.addressOf(any.leader);
-    if (this.#leader === undefined || any.node === any.leader) return any;
-    try {
-      return await this.#basisAt([this.#leader], hedgeMs, options);
-    } catch (error) {
-      if (options.signal?.aborted) throw error;
-      this.#leader = undefined;
-      return any;
-    }
-  }
-
-  /** The addresses of unresponsive nodes; empty if the status is unavailable. */
-  async #silent(options: AdminOptions): Promise<readonly string[]> {
-    try {
-      const { nodes } = await this.status(options);
-      return nodes.filter(({ pid }) => pid === null).map(({ address }) => address);
-    } catch {
-      return [];
-    }
-  }
-
-  #basisAt(
-    addresses: readonly string[],
-    timeoutMs: number,
-    { signal }: AdminOptions,
-  ): Promise<Basis> {
-    const { pool, now } = this.#parts;
-    return askAround(
-      async (address, timeoutMs, signal) => {
-        const target = { pool, address, timeoutMs, signal };
-        const { node, leader, appliedIndex } = await callUnary(admin.raftStatus, {}, target);
-        return { address, node, leader: leader ?? "", basisIndex: appliedIndex };
-      },
-      { addresses, hedgeMs, timeoutMs, now, signal },
-    );
-  }
-
-  /** Tries the nodes in turn until success, a permanent error, or the deadline. */
-  async #repeat<Result>(
-    how: {
-      readonly options: AdminOptions;
-      readonly tryMs: number;
-      /** The node to begin with. Default: any. */
-      readonly first?: string;
-      /** Finds unresponsive nodes once a retry is needed. They are tried last. */
-      readonly silent?: () => Promise<readonly string[]>;
-    },
-    attemptAt: (address: string, timeoutMs: number) => Promise<Result>,
-  ): Promise<Result> {
-    const { router, now, sleep, settings, backoff } = this.#parts;
-    const { options, tryMs } = how;
-    const deadline = now() + waitOf(options, settings);
-    let silent = new Set<string>();
-    const tried = new Set<string>();
-    let uncertain = false;
-    let refusal: CacheError | undefined;
-    for (let attempt = 1; ; attempt++) {
-      const isFirst = attempt === 1 && how.first !== undefined;
-      const address = isFirst ? how.first : router.any(new Set([...silent, ...tried]), now());
-      try {
-        return await attemptAt(address, Math.min(tryMs, deadline - now()));
-      } catch (error) {
-        if (!(error instanceof CacheError)) throw error;
-        if (error.outcome === "indeterminate") uncertain = true;
-        const answered = failureOf(error)?.kind === "answered";
-        if (answered && error.outcome === "refused") refusal = error;
-        if (!answered) silent.clear();
-        const lastStart = deadline - tryMsMin;
-        const { attemptsMax } = settings;
-        const question = { attempt, attemptsMax, now: now(), deadline: lastStart };
-        const again = repeatable(error) && !options.signal?.aborted;
-        const delay = again ? nextDelay(question, backoff) : undefined;
-        if (delay === undefined) throw final(again ? (refusal ?? error) : error, uncertain);
-        if (attempt === 1 && answered && how.silent) silent = new Set(await how.silent());
-        const others = router.addresses.filter((one) => !silent.has(one));
-        if (tried.size >= others.length - 1) tried.clear();
-        if (failureOf(error) !== undefined && others.length > 1) tried.add(address);
-        await sleep(delay, options.signal);
-      }
-    }
-  }
-}
-
-/** @throws {CacheError} INVALID_ARGUMENT if the caller's timeout is not above 0 */
-function waitOf(options: AdminOptions, settings: AdminParts["settings"]): number {
-  return Math.min(timeoutOf(options) ?? settings.timeoutMs, timeoutMsMax);
-}
-
-/** Whether to retry. A CONFLICT returned by a node is for an operator to resolve. */
-function repeatable(error: CacheError): boolean {
-  if (!error.retryable) return false;
-  return error.code !== "CONFLICT" || failureOf(error) === undefined;
-}
-
-/** INDETERMINATE once any attempt may have taken effect; otherwise the last error. */
-function final(error: CacheError, uncertain: boolean): CacheError {
-  if (!uncertain || error.outcome === "indeterminate") return error;
-  const text = `the change may or may not have been applied: ${error.message}`;
-  return new CacheError("INDETERMINATE", text, { cause: error, details: error.details });
 }

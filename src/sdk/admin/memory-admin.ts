@@ -9,9 +9,9 @@ import type {
   MemoryReport,
   NamespaceMemory,
 } from "../../model/memory-report.js";
+import type { AdminCalls } from "./admin-calls.js";
 import type { AdminOptions } from "./admin-options.js";
 import type { ChangeView } from "./admin-view.js";
-import type { AdminCalls } from "./user-admin.js";
 
 /** Options of `admin.memory.report`. */
 export type MemoryOptions = AdminOptions & {

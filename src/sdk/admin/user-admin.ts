@@ -4,7 +4,7 @@ import { createHash, randomBytes } from "node:crypto";
 import type { cache } from "../../gen/messages.js";
 import { adminServiceDefinition as admin } from "../../gen/services.js";
 import { type Role, tokenText } from "../../model/user.js";
-import type { UnaryMethod } from "../call/unary-call.js";
+import type { AdminCalls } from "./admin-calls.js";
 import type { AdminOptions } from "./admin-options.js";
 import type { ChangeView } from "./admin-view.js";
 
@@ -35,21 +35,6 @@ export type UserView = {
 
 /** A newly created token. Its secret cannot be retrieved later. */
 export type NewToken = { readonly id: string; readonly token: string };
-
-/** The admin client's functions for sending queries and changes. */
-export type AdminCalls = {
-  readonly ask: <Request extends object, Reply extends object>(
-    method: UnaryMethod<Request, Reply>,
-    request: Request,
-    options: AdminOptions,
-    hedgeMs?: number,
-  ) => Promise<Reply>;
-  readonly change: <Request extends object>(
-    method: UnaryMethod<Request, cache.v1.AdminChange>,
-    request: Request,
-    options: AdminOptions,
-  ) => Promise<ChangeView>;
-};
 
 /** Manages users, available as `client.admin.users`. Requires the `admin` role on `*`. */
 export class UserAdmin {

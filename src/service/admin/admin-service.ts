@@ -358,14 +358,9 @@ export class AdminService {
   /** Applies the command to a copy of the state, to see its result. */
   #rehearse(command: Command, deadline: Instant, respond: (changed: Changed) => void): void {
     this.read(deadline, (state, asOf) => {
-      const basisIndex = state.appliedIndex;
-      const logged = { requestId: undefined, basisIndex, at: 0, command };
-      const { result } = applyCommand(state, basisIndex + 1, logged);
-      if (result.ok) respond({ ok: true, result: { ...result, index: 0, value: 0 } });
-      else {
-        const error = new CacheError(result.code, explained(result, command, state));
-        respond({ ok: false, error: refusalAsOf(error, asOf) });
-      }
+      const after = rehearsed(state, command);
+      if (after instanceof CacheError) respond({ ok: false, error: refusalAsOf(after, asOf) });
+      else respond({ ok: true, result: { ...after.result, index: 0, value: 0 } });
     });
   }
 
@@ -441,6 +436,18 @@ function explained(
   const asked = `max_bytes=${mibText(config.maxBytes)} of ${name}`;
   const why = "does not fit into the memory that the other namespaces leave";
   return `${asked} ${why}: ${most}, since ${copies}`;
+}
+
+/** The state and result that a command would produce as the next entry, or its refusal. */
+export function rehearsed(
+  before: ControlState,
+  command: Command,
+): { state: ControlState; result: Extract<CommandResult, { ok: true }> } | CacheError {
+  const basisIndex = before.appliedIndex;
+  const logged = { requestId: undefined, basisIndex, at: 0, command };
+  const { state, result } = applyCommand(before, basisIndex + 1, logged);
+  if (result.ok) return { state, result };
+  return new CacheError(result.code, explained(result, command, before));
 }
 
 function mibText(bytes: number): string {

@@ -6,6 +6,7 @@ import { decisiveRegion } from "../../control/leader/voters.js";
 import type { ControlState } from "../../control/state/control-state.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { encodeBackup } from "../../driver/raft/cluster-backup.js";
+import { CacheError } from "../../model/cache-error.js";
 import { parseClusterSettings, type SettingsChange } from "../../model/cluster-settings.js";
 import { type ClusterVersion, needsVersion } from "../../model/cluster-version.js";
 import {
@@ -68,9 +69,21 @@ export class ClusterAdmin {
 
   /** The same, with settings that are known to be valid by themselves. */
   change(change: SettingsChange, options: ChangeTerms, respond: (changed: Changed) => void): void {
+    this.prepare(change, options, (error) => {
+      if (error !== undefined) respond({ ok: false, error });
+      else this.#admin.change({ kind: "change-settings", change }, options, respond);
+    });
+  }
+
+  /** Checks that the Raft voters suit the new settings, and moves them to a new home region. */
+  prepare(
+    change: SettingsChange,
+    options: Pick<ChangeTerms, "deadline" | "dryRun">,
+    done: (error: CacheError | undefined) => void,
+  ): void {
     const misplaced = this.#misplacedVotes(change);
     if (misplaced !== undefined) {
-      respond(refusedChange("CONFLICT", misplaced));
+      done(new CacheError("CONFLICT", misplaced));
       return;
     }
     const decisive = this.#decisiveRegion(change);
@@ -78,22 +91,21 @@ export class ClusterAdmin {
       const text =
         `survive=region needs voters in three regions: losing ${decisive} would lose the ` +
         "quorum. Add a voter in another region; it may be a witness, which stores no items";
-      respond(refusedChange("CONFLICT", text));
+      done(new CacheError("CONFLICT", text));
       return;
     }
-    const commit = () => this.#admin.change({ kind: "change-settings", change }, options, respond);
     const { home = "" } = change;
     // ⚑ votes-before-home
     const isAtOnce = options.dryRun === true || !this.#movesHome(change);
     if (isAtOnce) {
-      commit();
+      done(undefined);
       return;
     }
     this.#votes.moved(home, options.deadline, (missing) => {
-      if (missing === "") commit();
+      if (missing === "") done(undefined);
       else
-        respond(
-          refusedChange("CONFLICT", `${home} is not the home region yet: ${missing}; try again`),
+        done(
+          new CacheError("CONFLICT", `${home} is not the home region yet: ${missing}; try again`),
         );
     });
   }

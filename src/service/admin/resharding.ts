@@ -18,6 +18,7 @@ import {
   type AdminService,
   type Changed,
   type ChangeTerms,
+  rehearsed,
   rememberedOf,
 } from "./admin-service.js";
 import { askNodes } from "./ask-nodes.js";
@@ -36,6 +37,13 @@ export type RebalancePlan = {
   /** The primaries' reports of their shards. Those of silent nodes are missing. */
   readonly reports: ReadonlyMap<ShardId, ShardReport>;
   readonly asOf: StateAge;
+};
+
+type MoveRequest = {
+  readonly shard: number;
+  readonly from: string;
+  readonly to: string;
+  readonly reason: string;
 };
 
 type Respond = (changed: Changed) => void;
@@ -58,29 +66,21 @@ export class Resharding {
   }
 
   /** Moves a copy to another node; `from` empty = the primary's. */
-  moveShard(
-    request: {
-      readonly shard: number;
-      readonly from: string;
-      readonly to: string;
-      readonly reason: string;
-    },
-    options: ChangeTerms,
-    respond: Respond,
+  moveShard(request: MoveRequest, options: ChangeTerms, respond: Respond): void {
+    this.#make(options, respond, (state) => moveCommand(state, request));
+  }
+
+  /** The move that {@link moveShard} would start now, or its refusal. */
+  planMove(
+    request: MoveRequest,
+    deadline: Instant,
+    respond: (plan: RebalancePlan | CacheError) => void,
   ): void {
-    this.#make(options, respond, (state) => {
-      const { shard: number, reason } = request;
-      const shard = shardOf(state, number);
-      const copies = copiesOf(shard);
-      const from =
-        request.from === "" ? shard.primary : copies.find(({ node }) => node === request.from);
-      if (from === undefined) {
-        const who = request.from === "" ? "no primary" : `no replica on "${request.from}"`;
-        const have = copies.map(({ node }) => node).join(", ") || "nobody";
-        throw new CacheError("CONFLICT", `shard ${number} has ${who}; its replicas are on ${have}`);
-      }
-      const items = [{ shard: shard.id, from, to: memberOf(nodeOf(state, request.to)) }];
-      return { kind: "begin-moves", items, together: false, parent: 0, reason };
+    this.#plan(deadline, respond, (state) => {
+      const after = rehearsed(state, moveCommand(state, request));
+      if (after instanceof CacheError) throw after;
+      const move = after.state.operations.get(after.result.value);
+      return move?.kind === "move" ? [move] : [];
     });
   }
 
@@ -160,9 +160,17 @@ export class Resharding {
     deadline: Instant,
     respond: (plan: RebalancePlan | CacheError) => void,
   ): void {
+    this.#plan(deadline, respond, (state) => planOf(state, request.onto));
+  }
+
+  #plan(
+    deadline: Instant,
+    respond: (plan: RebalancePlan | CacheError) => void,
+    movesIn: (state: ControlState) => readonly PlannedMove[],
+  ): void {
     this.reports(deadline, (state, reports, asOf) => {
       try {
-        respond({ state, moves: planOf(state, request.onto), reports, asOf });
+        respond({ state, moves: movesIn(state), reports, asOf });
       } catch (error) {
         if (!(error instanceof CacheError)) throw error;
         respond(refusalAsOf(error, asOf));
@@ -244,6 +252,21 @@ export function stepOf(operation: OperationRecord, state: ControlState): string 
   if (shard.joining.some(({ node }) => node === operation.to.node)) return "copying";
   if (shard.pendingOp !== undefined) return "handing over";
   return shard.primary?.node === operation.from.node ? "copied" : "dropping the old copy";
+}
+
+function moveCommand(state: ControlState, request: MoveRequest): Command {
+  const { shard: number, reason } = request;
+  const shard = shardOf(state, number);
+  const copies = copiesOf(shard);
+  const from =
+    request.from === "" ? shard.primary : copies.find(({ node }) => node === request.from);
+  if (from === undefined) {
+    const who = request.from === "" ? "no primary" : `no replica on "${request.from}"`;
+    const have = copies.map(({ node }) => node).join(", ") || "nobody";
+    throw new CacheError("CONFLICT", `shard ${number} has ${who}; its replicas are on ${have}`);
+  }
+  const items = [{ shard: shard.id, from, to: memberOf(nodeOf(state, request.to)) }];
+  return { kind: "begin-moves", items, together: false, parent: 0, reason };
 }
 
 function shardOf(state: ControlState, number: number): Shard {

@@ -15,6 +15,7 @@ import type { ClusterAdmin } from "../../../service/admin/cluster-admin.js";
 import { refusalAsOf } from "../../../service/admin/control-reader.js";
 import type { HotKeyReports } from "../../../service/admin/hot-key-reports.js";
 import type { NamespaceStatistics } from "../../../service/admin/namespace-statistics.js";
+import type { Policies } from "../../../service/admin/policies.js";
 import type { RegionStatistics } from "../../../service/admin/region-statistics.js";
 import type { Resharding } from "../../../service/admin/resharding.js";
 import type { MemoryReports } from "../../../service/memory/memory-reports.js";
@@ -36,6 +37,7 @@ import { clusterHandlers } from "./cluster-handlers.js";
 import { hotKeysHandlers } from "./hot-keys-handlers.js";
 import { memoryHandlers } from "./memory-handlers.js";
 import { namespaceStatsHandlers } from "./namespace-stats-handlers.js";
+import { policyHandlers } from "./policy-handlers.js";
 import { regionHandlers } from "./region-handlers.js";
 import { reshardingHandlers } from "./resharding-handlers.js";
 import { userHandlers } from "./user-handlers.js";
@@ -58,6 +60,7 @@ export type AdminBackend = {
   readonly hotKeys: HotKeyReports;
   readonly memory: MemoryReports;
   readonly cluster: ClusterAdmin;
+  readonly policies: Policies;
   readonly users: ChangesEverywhere;
   readonly self: string;
   readonly raftStatus: () => RaftStatus;
@@ -81,6 +84,7 @@ export function adminHandlers(
     ...memoryHandlers(context, backend),
     ...clusterHandlers(context, backend),
     ...regionHandlers(context, backend),
+    ...policyHandlers(context, backend),
     ...userHandlers(context, backend),
     reloadNode: unary<unknown, cache.v1.ReloadNodeResponse.$Properties>(context, (_1, _2, reply) =>
       answerWith(reply, () => {

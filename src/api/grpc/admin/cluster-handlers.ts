@@ -3,6 +3,7 @@
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
 import type { ControlState } from "../../../control/state/control-state.js";
 import type { cache } from "../../../gen/messages.js";
+import { configuredLease } from "../../../model/settings.js";
 import type { AdminService } from "../../../service/admin/admin-service.js";
 import type { ClusterAdmin, VersionStatus } from "../../../service/admin/cluster-admin.js";
 import { type CallContext, unary } from "../unary.js";
@@ -49,7 +50,7 @@ function settingsMessage(
     version,
     nextVersion: next ?? null,
     nextVersionWaitsFor: [...waitsFor],
-    lease: settings.leaseUsualMs ?? settings.leaseGoalMs ?? settings.leaseMs,
+    lease: configuredLease(settings),
     copies: settings.copies,
     autoUpgrade: settings.autoUpgrade,
     autoVoters: settings.autoVoters !== false,

@@ -4,11 +4,13 @@
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
 import type { cache } from "../../../gen/messages.js";
 import { CacheError } from "../../../model/cache-error.js";
-import type { Resharding } from "../../../service/admin/resharding.js";
-import { type CallContext, unary } from "../unary.js";
+import type { RebalancePlan, Resharding } from "../../../service/admin/resharding.js";
+import { type CallContext, type Reply, unary } from "../unary.js";
 import { answerWith, changeHandler } from "./admin-change.js";
 import { asOfMessage } from "./admin-messages.js";
 import { operationMessages, planMessage, shardsReadFor } from "./operation-messages.js";
+
+type Plan = cache.v1.PlanRebalanceResponse.$Properties;
 
 export function reshardingHandlers(
   context: CallContext,
@@ -41,18 +43,15 @@ export function reshardingHandlers(
         resharding.cancel({ id: request.id, reason: reasonOf(request) }, options, respond);
       },
     ),
-    planRebalance: unary<cache.v1.PlanRebalanceRequest, cache.v1.PlanRebalanceResponse.$Properties>(
+    planRebalance: unary<cache.v1.PlanRebalanceRequest, Plan>(
       context,
-      ({ onto }, deadline, reply) => {
-        resharding.plan({ onto }, deadline, (plan) => {
-          if (plan instanceof CacheError) reply.fail(plan);
-          else {
-            const asOf = asOfMessage(plan.asOf, self);
-            answerWith(reply, () => ({ ...planMessage(plan), asOf }));
-          }
-        });
+      (request, deadline, reply) => {
+        resharding.plan(request, deadline, (plan) => respondPlan(reply, plan, self));
       },
     ),
+    planMove: unary<cache.v1.MoveShardRequest, Plan>(context, (request, deadline, reply) => {
+      resharding.planMove(request, deadline, (plan) => respondPlan(reply, plan, self));
+    }),
     listOperations: unary<
       cache.v1.ListOperationsRequest,
       cache.v1.ListOperationsResponse.$Properties
@@ -69,6 +68,11 @@ export function reshardingHandlers(
       );
     }),
   };
+}
+
+function respondPlan(reply: Reply<Plan>, plan: RebalancePlan | CacheError, self: string): void {
+  if (plan instanceof CacheError) reply.fail(plan);
+  else answerWith(reply, () => ({ ...planMessage(plan), asOf: asOfMessage(plan.asOf, self) }));
 }
 
 function reasonOf({ reason }: { readonly reason: string }): string {

@@ -63,7 +63,7 @@ export function userHandlers(
 }
 
 /** @throws {CacheError} INVALID_ARGUMENT on an unknown role */
-function grantOf({ role, namespaces }: cache.v1.Grant.$Properties): Grant {
+export function grantOf({ role, namespaces }: cache.v1.Grant.$Properties): Grant {
   const given = role ?? "";
   if (isRole(given)) return { role: given, namespaces: namespaces ?? "" };
   throw refusal(`unknown role ${JSON.stringify(given.slice(0, 64))}; use ${roles.join(", ")}`);

@@ -1,0 +1,109 @@
+// `cachectl export|diff|apply`: keeps cluster settings, namespaces and roles in a YAML file.
+
+import { type Command, InvalidArgumentError } from "commander";
+import { CacheError } from "../../src/model/cache-error.js";
+import type { Policy, PolicyChange } from "../../src/model/policy.js";
+import type { Context } from "../context.js";
+import { type ExitCode, exitCodes, UsageError } from "../exit-code.js";
+import { changesText, dryRunText } from "../output/changes.js";
+import { fileText } from "../saved-file.js";
+import type { Call, RegisterVerb } from "../verb.js";
+
+type FileFlags = { readonly file: string; readonly prune?: boolean; readonly force?: boolean };
+type ApplyFlags = FileFlags & { readonly dryRun?: boolean; readonly wait?: boolean };
+
+export function addPolicyVerbs(program: Command, register: RegisterVerb): void {
+  const exporting = program
+    .command("export")
+    .description("print cluster settings, namespaces and roles as a YAML policy");
+  register(exporting, exportPolicy);
+  const diff = withFileFlags(program.command("diff")).description(
+    "show what `apply` would change; exit code 1 if anything, 2 or more on errors",
+  );
+  register(diff, diffPolicy, { failureCode: exitCodes.usage });
+  const apply = withFileFlags(program.command("apply"))
+    .description("apply a YAML policy atomically")
+    .option("--dry-run", "show the changes without applying them")
+    .option("--wait", "wait until every shard has applied the change");
+  register(apply, applyPolicy);
+}
+
+function withFileFlags(command: Command): Command {
+  return command
+    .requiredOption("-f, --file <path>", "policy file; `-` reads stdin", onlyFile)
+    .option("--prune", "delete namespaces and users that the file does not list")
+    .option("--force", "with --prune: also delete unevictable namespaces that hold items");
+}
+
+/** If the last file silently won, --prune would delete what the others list. */
+function onlyFile(path: string, previous: string | undefined): string {
+  if (previous === undefined) return path;
+  throw new InvalidArgumentError("Specify only one file.");
+}
+
+async function exportPolicy(context: Context): Promise<ExitCode> {
+  const { policyRecord, policyYaml } = await import("../policy-file.js");
+  const policy = await context.ask("the policy", (admin) =>
+    admin.policy.export().catch(async (error: unknown) => {
+      if (!(error instanceof CacheError) || error.code !== "PERMISSION_DENIED") throw error;
+      const partial = await admin.policy.export({ users: false });
+      context.note("cachectl: users are omitted; exporting them requires the admin role on *");
+      return partial;
+    }),
+  );
+  if (context.options.output === "json") return context.emit(policyRecord(policy), () => "");
+  context.terminal.out(policyYaml(policy));
+  return exitCodes.ok;
+}
+
+async function diffPolicy(context: Context, { options }: Call<FileFlags>): Promise<ExitCode> {
+  const { changes } = await preview(context, options);
+  const isSame = changes.length === 0;
+  context.emit({ changes }, () => (isSame ? "" : changesText(context.colours, changes)));
+  return isSame ? exitCodes.ok : exitCodes.failed;
+}
+
+async function applyPolicy(context: Context, { options }: Call<ApplyFlags>): Promise<ExitCode> {
+  const { policy, changes } = await preview(context, options);
+  const { colours, client } = context;
+  if (options.dryRun) {
+    return context.emit({ dryRun: true, changes }, () => dryRunText(colours, changes));
+  }
+  const applied =
+    changes.length === 0
+      ? undefined
+      : await context.change("applying the policy", client.admin.policy.apply(policy, options));
+  if (options.wait) {
+    const goesOn = "the policy is committed; the remaining shards will apply it shortly";
+    await context.during("waiting for every shard", untilEffective(context), goesOn);
+  }
+  const summary = applied === undefined ? "" : `\napplied at index ${applied.index}`;
+  const index = applied?.index ?? null;
+  return context.emit({ changes, index }, () => changesText(colours, changes) + summary);
+}
+
+async function untilEffective({ client: { admin }, waitMs }: Context): Promise<void> {
+  for (const { name, configVersion, effectiveVersion } of await admin.namespaces()) {
+    if (effectiveVersion >= configVersion) continue;
+    await admin.waitEffective(name, configVersion, { timeoutMs: waitMs });
+  }
+}
+
+async function preview(
+  context: Context,
+  { file: path, prune, force }: FileFlags,
+): Promise<{ policy: Policy; changes: readonly PolicyChange[] }> {
+  if (force && !prune) throw new UsageError("--force requires --prune");
+  const { PolicyFile } = await import("../policy-file.js");
+  const text = await fileText(context.terminal, path);
+  const file = new PolicyFile({ name: path === "-" ? "stdin" : path, text });
+  const { policy } = file;
+  try {
+    const diff = context.client.admin.policy.diff(policy, { prune, force });
+    return { policy, changes: await context.during("comparing the policy", diff) };
+  } catch (error) {
+    if (!(error instanceof CacheError)) throw error;
+    // A preview changes nothing, even if it times out.
+    throw new CacheError(error.code, file.locate(error.message), { outcome: "refused" });
+  }
+}

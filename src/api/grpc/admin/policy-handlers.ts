@@ -1,0 +1,51 @@
+// AdminService handlers that export, preview and apply policies.
+
+import type { UntypedServiceImplementation } from "@grpc/grpc-js";
+import type { cache } from "../../../gen/messages.js";
+import { CacheError } from "../../../model/cache-error.js";
+import type { Policies, PolicyRequest } from "../../../service/admin/policies.js";
+import { refusal } from "../request-fields.js";
+import { type CallContext, unary } from "../unary.js";
+import { changeHandler } from "./admin-change.js";
+import { grantOf } from "./user-handlers.js";
+
+export function policyHandlers(
+  context: CallContext,
+  { policies }: { readonly policies: Policies },
+): UntypedServiceImplementation {
+  return {
+    exportPolicy: unary<cache.v1.ExportPolicyRequest, object>(
+      context,
+      ({ includeUsers }, deadline, reply) => {
+        policies.export(deadline, (policy) => {
+          if (policy instanceof CacheError) reply.fail(policy);
+          else reply.ok(includeUsers ? policy : { ...policy, users: [] });
+        });
+      },
+    ),
+    diffPolicy: unary<cache.v1.ApplyPolicyRequest, object>(context, (request, deadline, reply) => {
+      policies.diff(requestOf(request), deadline, (changes) => {
+        if (changes instanceof CacheError) reply.fail(changes);
+        else reply.ok({ changes });
+      });
+    }),
+    applyPolicy: changeHandler<cache.v1.ApplyPolicyRequest>(context, (request, terms, respond) => {
+      policies.apply(requestOf(request), terms, respond);
+    }),
+  };
+}
+
+function requestOf(request: cache.v1.ApplyPolicyRequest): PolicyRequest {
+  const { policy, pruneNamespaces, pruneUsers, force } = request;
+  if (!policy) throw refusal("policy is required");
+  const namespaces = policy.namespaces as cache.v1.PolicyNamespace[];
+  const users = (policy.users as cache.v1.PolicyUser[]).map(({ name, grants }) => {
+    return { name, grants: grants.map(grantOf) };
+  });
+  return {
+    policy: { cluster: policy.cluster ?? {}, namespaces, users },
+    prunesNamespaces: pruneNamespaces,
+    prunesUsers: pruneUsers,
+    force,
+  };
+}

@@ -1,0 +1,178 @@
+// Applies a policy in one log entry (PROTOCOL §8). The command carries the desired state, not a
+// list of edits, so it needs no expected version and a repetition changes nothing. Only the final
+// state is validated: two namespaces can swap their memory or their Redis databases.
+
+import { changedGrants } from "../../model/access.js";
+import type { SettingsChange } from "../../model/cluster-settings.js";
+import { limits } from "../../model/limits.js";
+import {
+  defaultNamespaceName,
+  type NamespaceConfig,
+  settingRows,
+} from "../../model/namespace-config.js";
+import { configuredLease, type Settings } from "../../model/settings.js";
+import { adminName } from "../../model/user.js";
+import { type ControlState, type NamespaceRecord, readModeOf } from "../state/control-state.js";
+import type { Draft } from "../state/draft.js";
+import { growthRefusal } from "./budget.js";
+import type { ApplyPolicy, CommandResult } from "./command.js";
+import { addNamespace, configRefusal, databaseRefusal, replaceConfig } from "./namespaces.js";
+import { conflict, done, type Refusal, refused } from "./outcome.js";
+import { applyChangeSettings } from "./settings.js";
+import { applyChangeGrants, applyCreateUser, applyDeleteUser } from "./users.js";
+
+type Namespaces = ControlState["namespaces"];
+type Declared = ApplyPolicy["namespaces"];
+
+/** Created by bootstrap, the query cache and the importer. */
+const builtInNames: readonly string[] = [defaultNamespaceName, "queries", "imports"];
+
+const noChange: SettingsChange = { leaseMs: undefined, copies: undefined, autoUpgrade: undefined };
+
+/** A refusal discards the draft, and with it every part that was already applied. */
+export function applyPolicy(draft: Draft, command: ApplyPolicy): CommandResult {
+  const refusal = applyNamespacesAndSettings(draft, command) ?? applyUsers(draft, command);
+  return refusal === undefined ? done(draft) : refused(draft, refusal.code, refusal.message);
+}
+
+/** The namespaces whose items the policy would discard although they may be irreplaceable. */
+export function endangeredBy(command: ApplyPolicy, namespaces: Namespaces): NamespaceRecord[] {
+  const unevictable = prunedBy(command, namespaces).filter(
+    ({ config }) => config.eviction === "none" || config.writePolicy === "write_behind",
+  );
+  const remapped = command.namespaces.flatMap(({ name, config }) => {
+    const present = namespaces.get(name);
+    return present !== undefined && present.config.oneSlot !== config.oneSlot ? [present] : [];
+  });
+  return [...unevictable, ...remapped];
+}
+
+/** Drops the settings that already have their value: naming `home` again has side effects. */
+export function differingSettings(change: SettingsChange, settings: Settings): SettingsChange {
+  const autoVoters = settings.autoVoters !== false;
+  const present = { ...settings, autoVoters, leaseMs: configuredLease(settings) };
+  const differing = Object.entries(change).filter(
+    ([key, value]) => value !== present[key as keyof SettingsChange],
+  );
+  return { ...noChange, ...Object.fromEntries(differing) };
+}
+
+function prunedBy(command: ApplyPolicy, namespaces: Namespaces): NamespaceRecord[] {
+  if (!command.prunesNamespaces) return [];
+  const spared = new Set([...builtInNames, ...command.namespaces.map(({ name }) => name)]);
+  return [...namespaces.values()].filter(
+    ({ name, config: { redisDb } }) =>
+      !spared.has(name) && !(redisDb > 0 && name === `db${redisDb}`),
+  );
+}
+
+function applyNamespacesAndSettings(draft: Draft, command: ApplyPolicy): Refusal | undefined {
+  const before = draft.namespaces;
+  const unchecked = endangeredBy(command, before).find(({ id }) => !command.discards.includes(id));
+  // ⚑ policy-discards-only-checked
+  if (unchecked !== undefined) {
+    return conflict(`namespace ${unchecked.name} changed concurrently; apply the policy again`);
+  }
+  for (const { name } of prunedBy(command, before)) {
+    draft.dropNamespace(name);
+    draft.note({ kind: "namespace-delete", from: name });
+  }
+  const declared = withComputedValues(command.namespaces, before);
+  putNamespaces(draft, declared);
+  // A new home region adjusts the lease and the size of `default`. Declared values override both.
+  const { leaseMs } = command.settings;
+  const refusal =
+    changeSettings(draft, { ...command.settings, leaseMs: undefined }) ??
+    changeSettings(draft, { ...noChange, leaseMs });
+  if (refusal !== undefined) return at("cluster", refusal);
+  putNamespaces(draft, declared);
+  return namespacesRefusal(draft, before);
+}
+
+function changeSettings(draft: Draft, declared: SettingsChange): Refusal | undefined {
+  const change = differingSettings(declared, draft.settings);
+  if (Object.values(change).every((value) => value === undefined)) return undefined;
+  const result = applyChangeSettings(draft, { kind: "change-settings", change });
+  return result.ok ? undefined : result;
+}
+
+/** Keeps what the cluster manages: automatic sizes and the phase of an import. */
+function withComputedValues(declared: Declared, namespaces: Namespaces): Declared {
+  const balanced = balancedNames(declared, namespaces);
+  return declared.map(({ name, config }) => {
+    const present = namespaces.get(name)?.config;
+    if (present === undefined) return { name, config };
+    const { maxBytes } = config.maxBytesPct > 0 || balanced.has(name) ? present : config;
+    return { name, config: { ...config, maxBytes, import: present.import } };
+  });
+}
+
+/** The namespaces that keep the balancer's sizes, because their declared total has not changed. */
+function balancedNames(declared: Declared, namespaces: Namespaces): ReadonlySet<string> {
+  const names = new Set<string>();
+  let growth = 0;
+  let hasFixedTotal = true;
+  for (const { name, config } of declared) {
+    const present = namespaces.get(name)?.config;
+    if (config.balance !== "auto" || present?.balance !== "auto") continue;
+    if (config.maxBytesPct !== present.maxBytesPct) continue;
+    names.add(name);
+    growth += config.maxBytes - present.maxBytes;
+    hasFixedTotal &&= config.maxBytesPct === 0;
+  }
+  return hasFixedTotal && growth !== 0 ? new Set() : names;
+}
+
+function putNamespaces(draft: Draft, declared: Declared): void {
+  for (const { name, config } of declared) {
+    const present = draft.namespaces.get(name);
+    if (present === undefined) addNamespace(draft, name, config);
+    else if (!hasConfig(present, config)) {
+      replaceConfig(draft, { ...present, hasReadMode: true }, config);
+    }
+  }
+}
+
+function hasConfig(namespace: NamespaceRecord, config: NamespaceConfig): boolean {
+  const present = { ...namespace.config, readMode: readModeOf(namespace) };
+  return settingRows.every(([key]) => present[key] === config[key]);
+}
+
+function namespacesRefusal(draft: Draft, before: Namespaces): Refusal | undefined {
+  if (draft.namespaces.size > limits.namespacesMax) {
+    const message = `namespaces: a cluster can have at most ${limits.namespacesMax}`;
+    return { code: "INVALID_ARGUMENT", message };
+  }
+  for (const { name, config, version } of draft.namespaces.values()) {
+    if (version !== draft.index) continue;
+    const refusal =
+      at(`namespaces.${name}.min_in_sync`, configRefusal(draft, config)) ??
+      at(`namespaces.${name}.redis_db`, databaseRefusal(draft, name, config));
+    if (refusal !== undefined) return refusal;
+  }
+  return at("namespaces", growthRefusal(draft, before));
+}
+
+function applyUsers(draft: Draft, { users, prunesUsers }: ApplyPolicy): Refusal | undefined {
+  const spared = new Set([adminName, ...users.map(({ name }) => name)]);
+  for (const name of prunesUsers ? draft.users.keys() : []) {
+    if (!spared.has(name)) applyDeleteUser(draft, { kind: "delete-user", name });
+  }
+  for (const { name, grants } of users) {
+    const present = draft.users.get(name)?.grants;
+    const add = changedGrants(grants, { add: [], remove: present ?? [] });
+    const remove = changedGrants(present ?? [], { add: [], remove: grants });
+    if (present !== undefined && add.length + remove.length === 0) continue;
+    const result =
+      present === undefined
+        ? applyCreateUser(draft, { kind: "create-user", name, grants })
+        : applyChangeGrants(draft, { kind: "change-grants", name, add, remove });
+    if (!result.ok) return at(`users.${name}`, result);
+  }
+  return undefined;
+}
+
+/** Prefixes a refusal with its path in the policy. */
+function at(path: string, refusal: Refusal | undefined): Refusal | undefined {
+  return refusal && { code: refusal.code, message: `${path}: ${refusal.message}` };
+}

@@ -1,0 +1,231 @@
+// Sends the requests of the admin API. Any node serves queries. Changes carry a request id, so they
+// are applied exactly once even when retried or sent to several nodes.
+
+import { randomBytes } from "node:crypto";
+import type { cache } from "../../gen/messages.js";
+import { adminServiceDefinition as admin } from "../../gen/services.js";
+import { CacheError } from "../../model/cache-error.js";
+import { failureOf } from "../call/call-failure.js";
+import { askAround } from "../call/hedged.js";
+import { type BackoffOptions, nextDelay } from "../call/retry-policy.js";
+import { type CallPool, callUnary, checkArrival, type UnaryMethod } from "../call/unary-call.js";
+import { timeoutOf } from "../call-options.js";
+import type { Router } from "../map/router.js";
+import type { AdminOptions } from "./admin-options.js";
+import { asOfOf, type ChangeView, changeViewOf, clusterStatusOf } from "./admin-view.js";
+
+/** A responding node, the Raft leader that it knows, and its last applied log index. */
+type Basis = {
+  readonly address: string;
+  readonly node: string;
+  /** Empty if the node knows no leader. */
+  readonly leader: string;
+  readonly basisIndex: number;
+};
+
+type Dated = { readonly asOf?: cache.v1.AsOf.$Properties | null | undefined };
+
+export type AdminParts = {
+  readonly pool: CallPool;
+  readonly router: Router;
+  readonly backoff: BackoffOptions;
+  readonly settings: { readonly timeoutMs: number; readonly attemptsMax: number };
+  readonly now: () => number;
+  readonly sleep: (ms: number, signal?: AbortSignal) => Promise<void>;
+};
+
+/** The longest delay that a Node.js timer supports. */
+const timeoutMsMax = 2 ** 31 - 1;
+/** Milliseconds without a response after which a query is also sent to another node. */
+const hedgeMs = 300;
+/** Milliseconds that one node gets to make a change. */
+const changeTryMs = 2000;
+/** Milliseconds that an attempt needs. A shorter one could leave the outcome unknown. */
+const tryMsMin = 250;
+
+export class AdminCalls {
+  readonly #parts: AdminParts;
+  /** The address of the last known leader of the control plane. */
+  #leader: string | undefined;
+
+  constructor(parts: AdminParts) {
+    this.#parts = parts;
+  }
+
+  /** Queries the nodes in turn and returns the first successful response. */
+  async ask<Request extends object, Reply extends object>(
+    method: UnaryMethod<Request, Reply>,
+    request: Request,
+    options: AdminOptions,
+    askOthersMs = hedgeMs,
+  ): Promise<Reply> {
+    checkArrival(method, request);
+    const { pool, router, now, settings } = this.#parts;
+    const reply = await askAround(
+      (address, timeoutMs, signal) =>
+        callUnary(method, request, { pool, address, timeoutMs, signal }),
+      {
+        addresses: router.addresses,
+        hedgeMs: askOthersMs,
+        timeoutMs: waitOf(options, settings),
+        now,
+        signal: options.signal,
+      },
+    );
+    const asOf = asOfOf((reply as Dated).asOf);
+    if (asOf !== undefined) options.onAnswer?.(asOf);
+    return reply;
+  }
+
+  /** Sends a request to one node at a time, and retries transient errors. */
+  retried<Request, Reply>(
+    method: UnaryMethod<Request, Reply>,
+    request: Request,
+    options: AdminOptions,
+  ): Promise<Reply> {
+    return this.repeat({ options, tryMs: changeTryMs }, (address, timeoutMs) => {
+      const target = { pool: this.#parts.pool, address, timeoutMs, signal: options.signal };
+      return callUnary(method, request, target);
+    });
+  }
+
+  /** Checks the types of a change's fields, and submits it. */
+  async change<Request extends object>(
+    method: UnaryMethod<Request & { requestId: string; basisIndex: number }, cache.v1.AdminChange>,
+    request: Request,
+    options: AdminOptions,
+  ): Promise<ChangeView> {
+    checkArrival(method, { ...request, requestId: "", basisIndex: 0 });
+    return this.submit(method, request, options);
+  }
+
+  /** Repeats a change with the same request id until its outcome is known. */
+  async submit<Request extends object>(
+    method: UnaryMethod<Request & { requestId: string; basisIndex: number }, cache.v1.AdminChange>,
+    request: Request,
+    options: AdminOptions,
+  ): Promise<ChangeView> {
+    const { pool } = this.#parts;
+    const requestId = options.requestId ?? randomBytes(16).toString("hex");
+    checkArrival(method, { requestId } as never);
+    const { address: first, basisIndex } = await this.#basis(options);
+    const identified = { ...request, requestId, basisIndex };
+    const silent = () => this.#silent(options);
+    const how = { options, tryMs: changeTryMs, first, silent };
+    return this.repeat(how, async (address, timeoutMs) => {
+      const target = { pool, address, timeoutMs, signal: options.signal };
+      return changeViewOf(await callUnary(method, identified, target));
+    });
+  }
+
+  /**
+   * Finds the current log index and the node to send a change to first, preferably the leader. The
+   * node must have just responded: one that hangs would leave the outcome unknown, even if all
+   * others reject the change.
+   */
+  async #basis(options: AdminOptions): Promise<Basis> {
+    const { router, settings } = this.#parts;
+    const { addresses } = router;
+    const lastLeader = this.#leader;
+    const order = lastLeader === undefined ? addresses : [...new Set([lastLeader, ...addresses])];
+    const any = await this.#basisAt(order, waitOf(options, settings), options);
+    this.#leader = any.leader === "" ? undefined : router.addressOf(any.leader);
+    if (this.#leader === undefined || any.node === any.leader) return any;
+    try {
+      return await this.#basisAt([this.#leader], hedgeMs, options);
+    } catch (error) {
+      if (options.signal?.aborted) throw error;
+      this.#leader = undefined;
+      return any;
+    }
+  }
+
+  /** The addresses of unresponsive nodes; empty if the status is unavailable. */
+  async #silent(options: AdminOptions): Promise<readonly string[]> {
+    try {
+      const { nodes } = clusterStatusOf(await this.ask(admin.getStatus, {}, options));
+      return nodes.filter(({ pid }) => pid === null).map(({ address }) => address);
+    } catch {
+      return [];
+    }
+  }
+
+  #basisAt(
+    addresses: readonly string[],
+    timeoutMs: number,
+    { signal }: AdminOptions,
+  ): Promise<Basis> {
+    const { pool, now } = this.#parts;
+    return askAround(
+      async (address, timeoutMs, signal) => {
+        const target = { pool, address, timeoutMs, signal };
+        const { node, leader, appliedIndex } = await callUnary(admin.raftStatus, {}, target);
+        return { address, node, leader: leader ?? "", basisIndex: appliedIndex };
+      },
+      { addresses, hedgeMs, timeoutMs, now, signal },
+    );
+  }
+
+  /** Tries the nodes in turn until success, a permanent error, or the deadline. */
+  async repeat<Result>(
+    how: {
+      readonly options: AdminOptions;
+      readonly tryMs: number;
+      /** The node to begin with. Default: any. */
+      readonly first?: string;
+      /** Finds unresponsive nodes once a retry is needed. They are tried last. */
+      readonly silent?: () => Promise<readonly string[]>;
+    },
+    attemptAt: (address: string, timeoutMs: number) => Promise<Result>,
+  ): Promise<Result> {
+    const { router, now, sleep, settings, backoff } = this.#parts;
+    const { options, tryMs } = how;
+    const deadline = now() + waitOf(options, settings);
+    let silent = new Set<string>();
+    const tried = new Set<string>();
+    let uncertain = false;
+    let refusal: CacheError | undefined;
+    for (let attempt = 1; ; attempt++) {
+      const isFirst = attempt === 1 && how.first !== undefined;
+      const address = isFirst ? how.first : router.any(new Set([...silent, ...tried]), now());
+      try {
+        return await attemptAt(address, Math.min(tryMs, deadline - now()));
+      } catch (error) {
+        if (!(error instanceof CacheError)) throw error;
+        if (error.outcome === "indeterminate") uncertain = true;
+        const answered = failureOf(error)?.kind === "answered";
+        if (answered && error.outcome === "refused") refusal = error;
+        if (!answered) silent.clear();
+        const lastStart = deadline - tryMsMin;
+        const { attemptsMax } = settings;
+        const question = { attempt, attemptsMax, now: now(), deadline: lastStart };
+        const again = repeatable(error) && !options.signal?.aborted;
+        const delay = again ? nextDelay(question, backoff) : undefined;
+        if (delay === undefined) throw final(again ? (refusal ?? error) : error, uncertain);
+        if (attempt === 1 && answered && how.silent) silent = new Set(await how.silent());
+        const others = router.addresses.filter((one) => !silent.has(one));
+        if (tried.size >= others.length - 1) tried.clear();
+        if (failureOf(error) !== undefined && others.length > 1) tried.add(address);
+        await sleep(delay, options.signal);
+      }
+    }
+  }
+}
+
+/** @throws {CacheError} INVALID_ARGUMENT if the caller's timeout is not above 0 */
+export function waitOf(options: AdminOptions, settings: AdminParts["settings"]): number {
+  return Math.min(timeoutOf(options) ?? settings.timeoutMs, timeoutMsMax);
+}
+
+/** Whether to retry. A CONFLICT returned by a node is for an operator to resolve. */
+function repeatable(error: CacheError): boolean {
+  if (!error.retryable) return false;
+  return error.code !== "CONFLICT" || failureOf(error) === undefined;
+}
+
+/** INDETERMINATE once any attempt may have taken effect; otherwise the last error. */
+function final(error: CacheError, uncertain: boolean): CacheError {
+  if (!uncertain || error.outcome === "indeterminate") return error;
+  const text = `the change may or may not have been applied: ${error.message}`;
+  return new CacheError("INDETERMINATE", text, { cause: error, details: error.details });
+}

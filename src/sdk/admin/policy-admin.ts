@@ -1,0 +1,79 @@
+// The admin client for policies: the declarative configuration of a cluster.
+
+import type { cache } from "../../gen/messages.js";
+import { adminServiceDefinition as admin } from "../../gen/services.js";
+import type { Policy, PolicyChange, PolicyUser } from "../../model/policy.js";
+import type { AdminCalls } from "./admin-calls.js";
+import type { AdminOptions } from "./admin-options.js";
+import type { ChangeView } from "./admin-view.js";
+import { settingTexts } from "./setting-values.js";
+
+/** Options of `diff` and `apply`. */
+export type PolicyOptions = AdminOptions & {
+  /**
+   * Deletes the namespaces and users that the policy's sections do not list, except `default`,
+   * automatically created namespaces and `admin`. Default: false.
+   */
+  readonly prune?: boolean | undefined;
+  /** Prunes unevictable namespaces even if they hold items. Default: false. */
+  readonly force?: boolean | undefined;
+};
+
+/** Available as `client.admin.policy`. Requires `operator` on `*`, or `admin` for users. */
+export class PolicyAdmin {
+  readonly #calls: AdminCalls;
+
+  /** @internal Use `client.admin.policy`. */
+  constructor(calls: AdminCalls) {
+    this.#calls = calls;
+  }
+
+  /** Returns the current policy. `users: false` omits that section. */
+  async export(options: AdminOptions & { readonly users?: boolean } = {}): Promise<Policy> {
+    const includeUsers = options.users ?? true;
+    const reply = await this.#calls.retried(admin.exportPolicy, { includeUsers }, options);
+    const namespaces = reply.namespaces.map(({ name, settings }) => {
+      return { name: name ?? "", settings: { ...settings } };
+    });
+    const users = (reply.users as PolicyUser[]).map(({ name, grants }) => {
+      return { name, grants: grants.map(({ role, namespaces }) => ({ role, namespaces })) };
+    });
+    return { cluster: { ...reply.cluster }, namespaces, ...(includeUsers && { users }) };
+  }
+
+  /** Returns what {@link apply} would change, or rejects as it would. */
+  async diff(policy: Policy, options: PolicyOptions = {}): Promise<readonly PolicyChange[]> {
+    const reply = await this.#calls.retried(admin.diffPolicy, requestOf(policy, options), options);
+    return (reply.changes as PolicyChange[]).map(({ kind, name, action, fields }) => {
+      return {
+        kind,
+        name,
+        action,
+        fields: fields.map(({ name, from, to }) => ({ name, from, to })),
+      };
+    });
+  }
+
+  /** Applies the whole policy as one linearizable change, or nothing. Idempotent. */
+  async apply(policy: Policy, options: PolicyOptions = {}): Promise<ChangeView> {
+    return this.#calls.submit(admin.applyPolicy, requestOf(policy, options), options);
+  }
+}
+
+function requestOf(
+  { cluster = {}, namespaces, users }: Policy,
+  { prune, force }: PolicyOptions,
+): cache.v1.ApplyPolicyRequest.$Properties {
+  return {
+    policy: {
+      cluster: settingTexts(cluster),
+      namespaces: (namespaces ?? []).map(({ name, settings }) => {
+        return { name, settings: settingTexts(settings) };
+      }),
+      users: (users ?? []).map(({ name, grants }) => ({ name, grants: [...grants] })),
+    },
+    pruneNamespaces: prune === true && namespaces !== undefined,
+    pruneUsers: prune === true && users !== undefined,
+    force: force === true,
+  };
+}

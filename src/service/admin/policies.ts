@@ -1,0 +1,167 @@
+// Exports, previews and applies policies. A preview runs the real command on a copy of the state,
+// so it reports exactly the changes and errors that applying would.
+
+import type { Instant } from "../../base/time.js";
+import { type ApplyPolicy, firstVersionOf } from "../../control/commands/command.js";
+import { differingSettings, endangeredBy } from "../../control/commands/policy.js";
+import type { ControlState } from "../../control/state/control-state.js";
+import { policyChanges, policyOf } from "../../control/state/policy-view.js";
+import { CacheError } from "../../model/cache-error.js";
+import type { SettingsChange } from "../../model/cluster-settings.js";
+import { needsVersion } from "../../model/cluster-version.js";
+import { limits } from "../../model/limits.js";
+import { checkNamespaceConfig } from "../../model/namespace-schema.js";
+import { type Policy, type PolicyChange, parsePolicy } from "../../model/policy.js";
+import {
+  type AdminService,
+  type AdminServiceOptions,
+  type Changed,
+  type ChangeTerms,
+  rehearsed,
+  rememberedOf,
+} from "./admin-service.js";
+import type { ChangesEverywhere } from "./changes-everywhere.js";
+import type { ClusterAdmin } from "./cluster-admin.js";
+
+export type PolicyRequest = {
+  readonly policy: Policy;
+  readonly prunesNamespaces: boolean;
+  readonly prunesUsers: boolean;
+  /** Prunes unevictable namespaces even if they hold items. */
+  readonly force: boolean;
+};
+
+type Plan = {
+  readonly command: ApplyPolicy;
+  /** The cluster settings that change. */
+  readonly settings: SettingsChange;
+  readonly changes: readonly PolicyChange[];
+};
+
+type Respond<T> = (result: T | CacheError) => void;
+
+type Parts = {
+  readonly admin: Pick<AdminService, "read">;
+  readonly cluster: Pick<ClusterAdmin, "prepare">;
+  readonly users: Pick<ChangesEverywhere, "change">;
+  readonly hasKeys: NonNullable<AdminServiceOptions["hasKeys"]>;
+};
+
+/** The problems that one error lists; it has to fit into a gRPC trailer. */
+const problemsMax = 3;
+
+export class Policies {
+  readonly #parts: Parts;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  export(deadline: Instant, respond: Respond<Policy>): void {
+    this.#read(deadline, respond, (state) => respond(policyOf(state)));
+  }
+
+  diff(request: PolicyRequest, deadline: Instant, respond: Respond<readonly PolicyChange[]>): void {
+    this.#read(deadline, respond, (state) => {
+      this.#prepare(request, state, { deadline, dryRun: true }, (plan) => {
+        respond(plan instanceof CacheError ? plan : plan.changes);
+      });
+    });
+  }
+
+  apply(request: PolicyRequest, terms: ChangeTerms, respond: (changed: Changed) => void): void {
+    const fail = (error: CacheError): void => respond({ ok: false, error });
+    this.#read(terms.deadline, fail, (state) => {
+      const remembered = rememberedOf(state, terms.requestId);
+      if (remembered !== undefined) {
+        respond(remembered);
+        return;
+      }
+      this.#prepare(request, state, terms, (plan) => {
+        if (plan instanceof CacheError) fail(plan);
+        else this.#parts.users.change(plan.command, terms, respond);
+      });
+    });
+  }
+
+  /** Unlike status queries, this needs a leader: a stale "no changes" would hide drift. */
+  #read(deadline: Instant, fail: Respond<never>, use: (state: ControlState) => void): void {
+    this.#parts.admin.read(deadline, (state, { confirmed }) => {
+      if (confirmed) use(state);
+      else fail(new CacheError("NO_LEADER", "cannot read the policy without a Raft leader"));
+    });
+  }
+
+  #prepare(
+    request: PolicyRequest,
+    state: ControlState,
+    terms: Pick<ChangeTerms, "deadline" | "dryRun">,
+    respond: Respond<Plan>,
+  ): void {
+    const plan = planOf(request, state);
+    if (plan instanceof CacheError) {
+      respond(plan);
+      return;
+    }
+    this.#requireEmpty(mustBeEmpty(plan.command, state, request.force), terms.deadline, (error) => {
+      if (error !== undefined) respond(error);
+      else this.#parts.cluster.prepare(plan.settings, terms, (refusal) => respond(refusal ?? plan));
+    });
+  }
+
+  #requireEmpty(checks: readonly EmptyCheck[], deadline: Instant, done: Respond<undefined>): void {
+    const [check, ...others] = checks;
+    if (check === undefined) {
+      done(undefined);
+      return;
+    }
+    this.#parts.hasKeys(check.name, deadline, (hasKeys) => {
+      if (hasKeys === false) this.#requireEmpty(others, deadline, done);
+      else done(hasKeys === true ? new CacheError("CONFLICT", check.message) : hasKeys);
+    });
+  }
+}
+
+/** A namespace, and the error message if it holds items. */
+type EmptyCheck = { readonly name: string; readonly message: string };
+
+function mustBeEmpty(command: ApplyPolicy, state: ControlState, force: boolean): EmptyCheck[] {
+  return endangeredBy(command, state.namespaces).flatMap(({ name }) => {
+    const isPruned = !command.namespaces.some((declared) => declared.name === name);
+    const message = isPruned
+      ? `namespace ${name} holds items that cannot be evicted; use --force to prune it`
+      : `namespaces.${name}.one_slot: cannot change while the namespace has keys; flush it first`;
+    return isPruned && force ? [] : [{ name, message }];
+  });
+}
+
+function planOf(request: PolicyRequest, state: ControlState): Plan | CacheError {
+  const { policy, prunesNamespaces, prunesUsers } = request;
+  const versions = { needed: firstVersionOf("apply-policy"), present: state.clusterVersion };
+  if (versions.present < versions.needed) return needsVersion("applying a policy", versions);
+  const { namespacesMax, usersMax } = limits;
+  if ((policy.namespaces?.length ?? 0) > namespacesMax || (policy.users?.length ?? 0) > usersMax) {
+    return invalid([`a policy can have at most ${namespacesMax} namespaces and ${usersMax} users`]);
+  }
+  const { problems, ...parsed } = parsePolicy(policy);
+  if (problems.length > 0) return invalid(problems);
+  const pruning = { prunesNamespaces, prunesUsers, discards: [] };
+  const declared: ApplyPolicy = { kind: "apply-policy", ...parsed, ...pruning };
+  const discards = endangeredBy(declared, state.namespaces).map(({ id }) => id);
+  const command = { ...declared, discards };
+  const after = rehearsed(state, command);
+  if (after instanceof CacheError) return after;
+  // Automatic sizes are known only now.
+  const conflicts = [...after.state.namespaces.values()]
+    .filter(({ version }) => version > state.appliedIndex)
+    .flatMap(({ name, config }) =>
+      checkNamespaceConfig(config).map((problem) => `namespaces.${name}.${problem}`),
+    );
+  if (conflicts.length > 0) return invalid(conflicts);
+  const settings = differingSettings(parsed.settings, state.settings);
+  return { command, settings, changes: policyChanges(state, after.state) };
+}
+
+function invalid(problems: readonly string[]): CacheError {
+  return new CacheError("INVALID_ARGUMENT", problems.slice(0, problemsMax).join("; "));
+}
