@@ -34,7 +34,7 @@ export type RateLimitOptions<Request extends LimitedRequest> = Pick<
    * Returns the key to limit by, such as a user id, or undefined to exempt the request. Default:
    * the client's IPv4 address or IPv6 /64 network.
    */
-  readonly key?: ((request: Request) => Key | undefined) | undefined;
+  readonly key?: ((request: Request) => Key | undefined | PromiseLike<Key | undefined>) | undefined;
   /** Fails requests while the cache is unavailable. Default: false, which lets them pass. */
   readonly strict?: boolean | undefined;
 };
@@ -59,39 +59,33 @@ export function rateLimit<Request extends LimitedRequest = LimitedRequest>(
   const { max, per, timeoutMs = usualTimeoutMs, strict = false } = options;
   const keyOf = options.key ?? (({ ip }: Request) => networkOf(ip || "unknown"));
   const prefix = `${options.name ?? `${max}/${per}`}:`;
+  /** Returns undefined if the request is exempt, or passes because the cache is unavailable. */
+  const count = async (request: Request): Promise<LimitResult | undefined> => {
+    const key = await keyOf(request);
+    if (key === undefined) return undefined;
+    return limits.limit(withPrefix(prefix, key), { max, per, timeoutMs }).catch((error) => {
+      // Invalid arguments and credentials are the application's errors, so they never fail open.
+      if (strict || mistakes.includes(error.code)) throw error;
+      return undefined;
+    });
+  };
   return (request, answer, next) => {
-    let key: Key | undefined;
-    try {
-      key = keyOf(request);
-    } catch (error) {
-      next(error as Error);
-      return;
-    }
-    if (key === undefined) {
-      next();
-      return;
-    }
-    const named = typeof key === "string" ? prefix + key : withPrefix(prefix, key);
-    limits.limit(named, { max, per, timeoutMs }).then(
-      (result) => {
-        // Something else, such as a timeout, has answered meanwhile.
-        if (((isReply(answer) ? answer.raw : answer) as Answer).headersSent) return;
-        const headers = headersOf(result, max);
-        if (result.allowed) {
-          for (const [name, value] of headers) addHeader(answer, name, value);
-          next();
-        } else refuse(answer, [...headers, ["retry-after", secondsOf(result.retryAfterMs)]]);
-      },
-      (error: Error & { readonly code?: string }) => {
-        // Invalid arguments and credentials are the application's errors, so they never fail open.
-        next(strict || mistakes.includes(error.code) ? error : undefined);
-      },
-    );
+    const respond = (result: LimitResult | undefined): void => {
+      // Something else, such as a timeout, has responded in the meantime.
+      if (result && ((isReply(answer) ? answer.raw : answer) as Answer).headersSent) return;
+      if (result !== undefined) setHeaders(answer, result, max);
+      if (result === undefined || result.allowed) next();
+      else refuse(answer);
+    };
+    // Without an error, `next` would let the request pass.
+    count(request).then(respond, (error) => next(error || new Error("rateLimit: key failed")));
   };
 }
 
-/** One visitor may have all addresses of a network of IPv6, so its first 64 bits stand for them. */
-function networkOf(address: string): string {
+/** Identifies a visitor, who can choose any port and any address of an IPv6 /64 network. */
+function networkOf(ip: string): string {
+  // Some proxies append the client's port in X-Forwarded-For.
+  const address = isIPv6(ip) ? ip : ip.replace(/:\d+$/, "").replace(/^\[(.*)\]$/, "$1");
   if (!isIPv6(address)) return address;
   if (address.includes(".")) return address.slice(address.lastIndexOf(":") + 1);
   const [head = [], tail = []] = address.split("::").map((part) => part.split(":").filter(Boolean));
@@ -101,17 +95,29 @@ function networkOf(address: string): string {
 }
 
 function withPrefix(prefix: string, key: Key): Key {
-  return key instanceof Uint8Array ? Buffer.concat([Buffer.from(prefix), key]) : prefix + key;
+  if (key instanceof Uint8Array) return Buffer.concat([Buffer.from(prefix), key]);
+  const text = String(key);
+  // All users would share one counter. Numbers and objects such as database ids have usable text.
+  if (typeof key !== "string" && text.startsWith("[object ")) {
+    throw new TypeError(`rateLimit: key must return a string or Uint8Array, not ${text}`);
+  }
+  return prefix + text;
 }
 
-type Header = readonly [name: string, value: string];
+/** The result that each response's headers describe, since a route may have several limiters. */
+const reported = new WeakMap<object, LimitResult>();
 
-function headersOf({ remaining, resetMs }: LimitResult, max: number): Header[] {
-  return [
-    ["ratelimit-limit", `${max}`],
-    ["ratelimit-remaining", `${remaining}`],
-    ["ratelimit-reset", secondsOf(resetMs)],
-  ];
+/** Describes this limit in the headers, unless an earlier one is closer to being exceeded. */
+function setHeaders(answer: object, result: LimitResult, max: number): void {
+  const { allowed, remaining, resetMs, retryAfterMs } = result;
+  const earlier = reported.get(answer);
+  if (allowed && earlier && (remaining - earlier.remaining || earlier.resetMs - resetMs) > 0)
+    return;
+  reported.set(answer, result);
+  addHeader(answer, "ratelimit-limit", `${max}`);
+  addHeader(answer, "ratelimit-remaining", `${remaining}`);
+  addHeader(answer, "ratelimit-reset", secondsOf(allowed ? resetMs : retryAfterMs));
+  if (!allowed) addHeader(answer, "retry-after", secondsOf(retryAfterMs));
 }
 
 function secondsOf(ms: number): string {
@@ -127,8 +133,7 @@ function addHeader(answer: object, name: string, value: string): void {
   else (answer as Answer).setHeader(name, value);
 }
 
-function refuse(answer: object, headers: readonly Header[]): void {
-  for (const [name, value] of headers) addHeader(answer, name, value);
+function refuse(answer: object): void {
   const body = { error: "Too Many Requests" };
   if (isReply(answer)) {
     answer.code(429).send(body);

@@ -14,9 +14,9 @@ afterEach(async () => {
 
 type Options = RateLimitOptions<{ readonly ip?: string | undefined; readonly headers?: object }>;
 
-async function withExpress(cache: FakeCache, options: Options): Promise<string> {
+async function withExpress(cache: FakeCache, ...limiters: Options[]): Promise<string> {
   const app = express();
-  app.use(rateLimit(cache.namespace("limits"), options));
+  for (const options of limiters) app.use(rateLimit(cache.namespace("limits"), options));
   app.get("/", (_request: unknown, response: { send(body: string): void }) =>
     response.send("hello"),
   );
@@ -31,9 +31,10 @@ async function withExpress(cache: FakeCache, options: Options): Promise<string> 
   return `http://127.0.0.1:${port}/`;
 }
 
-async function withFastify(cache: FakeCache, options: Options): Promise<string> {
+async function withFastify(cache: FakeCache, ...limiters: Options[]): Promise<string> {
   const app = fastify();
-  app.addHook("onRequest", rateLimit(cache.namespace("limits"), options));
+  for (const options of limiters)
+    app.addHook("onRequest", rateLimit(cache.namespace("limits"), options));
   app.get("/", () => "hello");
   closing.push(() => app.close());
   return app.listen({ port: await freePort(), host: "127.0.0.1" });
@@ -71,6 +72,23 @@ describe.each([
     expect((await fetch(strict)).status).toBe(500);
   });
 
+  it("reports the limit with the least remaining, in either order", async () => {
+    const limiters = [
+      { max: 2, per: "1m" },
+      { max: 100, per: "24h" },
+    ];
+    for (const order of [limiters, limiters.toReversed()]) {
+      const cache = new FakeCache();
+      const url = await serve(cache, ...order);
+      const names = ["ratelimit-limit", "ratelimit-remaining", "ratelimit-reset", "retry-after"];
+      const visit = () => fetch(url).then(({ headers }) => names.map((name) => headers.get(name)));
+      expect(await visit()).toEqual(["2", "1", "60", null]);
+      cache.advance("20s");
+      expect(await visit()).toEqual(["2", "0", "60", null]);
+      expect(await visit()).toEqual(["2", "0", "40", "40"]);
+    }
+  });
+
   it("limits by what the application says", async () => {
     const key = (request: { readonly headers?: object }) =>
       (request.headers as { "x-user"?: string })["x-user"];
@@ -103,6 +121,30 @@ describe("rateLimit", () => {
     const passed: unknown[] = [];
     for (const address of addresses) passed.push(await passes(limiter, address));
     expect(passed).toEqual([true, false, true, true, false, true]);
+  });
+
+  it.each([
+    ["203.0.113.7", "203.0.113.7:50001"],
+    ["203.0.113.7", "[::ffff:203.0.113.7]:50001"],
+    ["203.0.113.7", "::ffff:203.0.113.7:50001"],
+    ["2001:db8::1", "[2001:db8::2]:50001"],
+    ["2001:db8::1", "[2001:db8::2]"],
+    ["2001:db8::1", "2001:db8::2:50001"],
+  ])("counts %s and %s as one visitor", async (first, second) => {
+    const limiter = rateLimit(new FakeCache().namespace("limits"), { max: 1, per: "1m" });
+    expect([await passes(limiter, first), await passes(limiter, second)]).toEqual([true, false]);
+  });
+
+  it("awaits the key, and fails a request whose key is unusable", async () => {
+    const limits = new FakeCache().namespace("limits");
+    const by = (key: () => Promise<unknown>) =>
+      passes(rateLimit(limits, { max: 1, per: "1m", key: key as never }), "10.0.0.1");
+    const passed: unknown[] = [];
+    for (const key of ["ann", 7, "ann", undefined, undefined])
+      passed.push(await by(async () => key));
+    expect(passed).toEqual([true, true, false, true, true]);
+    expect(await by(async () => ({ id: 1 }))).toBeInstanceOf(TypeError);
+    expect(await by(() => Promise.reject())).toBeInstanceOf(Error);
   });
 
   it("does not let everybody pass because its namespace is missing", async () => {
