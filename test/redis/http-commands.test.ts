@@ -97,8 +97,9 @@ describe("@upstash/redis", () => {
     expect(await plain.get("large")).toBe(large);
   });
 
-  it("hears messages", async () => {
-    const subscriber = redis.subscribe("news");
+  it("receives messages as text, although it requests base64", async () => {
+    const encoding = new Redis({ url: door.url, token: "any", responseEncoding: "base64" });
+    const subscriber = encoding.subscribe("news");
     const heard = new Promise((resolve) => subscriber.on("message", resolve));
     await new Promise((resolve) => subscriber.on("subscribe", resolve));
     expect(await redis.publish("news", { now: true })).toBe(1);

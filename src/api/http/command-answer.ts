@@ -62,7 +62,8 @@ export class CommandAnswer extends EventEmitter implements Wire {
   write(bytes: Uint8Array): boolean {
     if (this.destroyed) return true;
     const { isBase64, isRaw, form, response } = this.#options;
-    const replies = new JsonReplies(bytes, isBase64 && !isRaw);
+    // Upstash's client requests base64 everywhere, but does not decode events.
+    const replies = new JsonReplies(bytes, isBase64 && !isRaw && form !== "stream");
     while (!replies.isOver && !this.destroyed) {
       if (form === "stream") this.#tell(replies);
       else if (form === "multi-exec") this.#step(replies);
