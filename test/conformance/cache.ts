@@ -1,30 +1,9 @@
 // The promises of every cache to an application, be it a cluster or the fake in memory: one
 // suite for both. Keys are new in every test, so that it may run again at the same cluster.
-import { expect, it, vi } from "vitest";
-import {
-  type Cache,
-  CacheError,
-  json,
-  type LoadContext,
-  type SetOptions,
-  text,
-} from "../../src/sdk/index.js";
+import { expect, it } from "vitest";
+import { type Cache, CacheError, json, text } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
-
-let runs = 0;
-/** Keys that no other test uses. */
-const fresh = (...names: string[]): string[] => {
-  runs++;
-  return names.map((name) => `conformance-${process.pid}-${runs}-${name}`);
-};
-
-const code = async (promise: Promise<unknown>): Promise<string> => {
-  const error: unknown = await promise.then(
-    () => "no error",
-    (reason: unknown) => reason,
-  );
-  return error instanceof CacheError ? error.code : String(error);
-};
+import { clientConformance, code, fresh } from "./client.js";
 
 /**
  * Defines the suite; `open` gives the cache to test, whose namespaces are `default` and `other`.
@@ -32,6 +11,8 @@ const code = async (promise: Promise<unknown>): Promise<string> => {
  */
 export function cacheConformance(open: () => Cache, pass: (ms: number) => void = () => {}): void {
   const items = () => open().namespace("default", { codec: text });
+
+  clientConformance(open, { json, text }, pass);
 
   it("gives back what was written, and misses what was not", async () => {
     const [a = "", b = ""] = fresh("a", "ü{tag}");
@@ -46,16 +27,6 @@ export function cacheConformance(open: () => Cache, pass: (ms: number) => void =
     expect(await items().get(Buffer.from(b))).toBe("");
   });
 
-  it("translates values by the codec, and copies bytes", async () => {
-    const [key = ""] = fresh("user");
-    const users = open().namespace("default", { codec: json<{ name: string }>() });
-    await users.set(key, { name: "Ada" });
-    expect(await users.get(key)).toEqual({ name: "Ada" });
-    const raw = await open().namespace("default").get(key);
-    expect(raw).toEqual(new Uint8Array(Buffer.from('{"name":"Ada"}')));
-    expect(raw?.buffer.byteLength).toBe(raw?.length);
-  });
-
   it("keeps what it was given, whatever the caller does with the bytes then", async () => {
     const keys = fresh(...Array.from({ length: 3000 }, (_, at) => `${at}`));
     const bytes = Buffer.alloc(4);
@@ -68,22 +39,6 @@ export function cacheConformance(open: () => Cache, pass: (ms: number) => void =
     expect(values.map((value) => Buffer.from(value ?? []).readUInt32LE())).toEqual([
       ...keys.keys(),
     ]);
-  });
-
-  it("takes a codec that is an object of a class", async () => {
-    class Marked {
-      readonly #mark = "m:";
-      encode(value: string): Uint8Array {
-        return Buffer.from(this.#mark + value);
-      }
-      decode(stored: Uint8Array): string {
-        return Buffer.from(stored).toString().slice(this.#mark.length);
-      }
-    }
-    const [key = ""] = fresh("marked");
-    const marked = open().namespace("default", { codec: new Marked() });
-    await marked.set(key, "one");
-    expect(await marked.get(key)).toBe("one");
   });
 
   it("names what is wrong with the arguments of a call", async () => {
@@ -104,30 +59,6 @@ export function cacheConformance(open: () => Cache, pass: (ms: number) => void =
     expect(pair).toMatchObject({ code: "INVALID_ARGUMENT" });
     expect(() => open().on(wrong("bogus"), () => {})).toThrow(/one of topology/);
     expect(() => open().session(wrong(5))).toThrow(/must be a string/);
-  });
-
-  it("rejects what its codec cannot read, and knows that nothing was changed", async () => {
-    const [key = ""] = fresh("broken");
-    await items().set(key, "{no");
-    const read = open().namespace("default", { codec: json<unknown>() }).get(key);
-    await expect(read).rejects.toMatchObject({ code: "INVALID_ARGUMENT", outcome: "refused" });
-  });
-
-  it("keeps conditions", async () => {
-    const [key = ""] = fresh("c");
-    expect((await items().set(key, "0", { ifPresent: true })).stored).toBe(false);
-    const { version } = await items().set(key, "1", { ifAbsent: true });
-    expect(await items().set(key, "2", { ifAbsent: true })).toMatchObject({
-      stored: false,
-      version,
-    });
-    expect((await items().set(key, "3", { ifVersion: version })).stored).toBe(true);
-    expect((await items().set(key, "4", { ifVersion: version })).stored).toBe(false);
-    // The version that a set reports when it found nothing is none that an item could have.
-    expect((await items().set(`${key}?`, "4", { ifVersion: 0 })).stored).toBe(false);
-    expect((await items().set(key, "5", { sourceVersion: 7 })).stored).toBe(true);
-    expect((await items().set(key, "6", { sourceVersion: 6 })).stored).toBe(false);
-    expect(await items().get(key)).toBe("5");
   });
 
   it("tells and changes expiries", async () => {
@@ -210,16 +141,6 @@ export function cacheConformance(open: () => Cache, pass: (ms: number) => void =
     }
   });
 
-  it("has nothing stale without a grace, or after a hard invalidation", async () => {
-    const [both = "", graceless = "", tag = ""] = fresh("both", "graceless", "tag");
-    await items().set(both, "old", { tags: [both, tag], graceMs: 600_000 });
-    await items().set(graceless, "old", { tags: [tag] });
-    await items().invalidateTags([tag], { soft: true });
-    await items().invalidateTags([both]);
-    expect(await items().getOrLoad(both, () => "new")).toBe("new");
-    expect(await items().getOrLoad(graceless, () => "new")).toBe("new");
-  });
-
   it("lets a session read what it wrote, also in the next process", async () => {
     const [key = ""] = fresh("s");
     const session = open().session();
@@ -229,16 +150,6 @@ export function cacheConformance(open: () => Cache, pass: (ms: number) => void =
     expect(await items().get(key, { maxStalenessMs: 500 })).toBe("mine");
     expect(() => open().session("!")).toThrow(CacheError);
     expect(() => open().session("AQ")).toThrow(CacheError);
-  });
-
-  it("loads what all miss once, whoever asks, and keeps it", async () => {
-    const [key = ""] = fresh("l");
-    let loads = 0;
-    const load = async () => `${++loads}`;
-    const callers = Array.from({ length: 5 }, () => items());
-    const values = await Promise.all(callers.map((caller) => caller.getOrLoad(key, load)));
-    expect(values).toEqual(Array(5).fill("1"));
-    expect(await items().get(key)).toBe("1");
   });
 
   it("loads many keys with one call, each once", async () => {
@@ -266,78 +177,6 @@ export function cacheConformance(open: () => Cache, pass: (ms: number) => void =
       "of b",
     ]);
     expect(await items().get(b)).toBe("of b");
-  });
-
-  it("remembers that there is no such thing until it is written", async () => {
-    const [key = ""] = fresh("none");
-    const origin = vi.fn(({ notFound }: LoadContext<string>) => notFound({ ttl: "1m" }));
-    const load = () => items().getOrLoad(key, origin);
-    expect([await load(), await load()]).toEqual([undefined, undefined]);
-    expect(origin).toHaveBeenCalledTimes(1);
-    expect(await items().get(key)).toBeUndefined();
-    await items().set(key, "there");
-    expect(await load()).toBe("there");
-  });
-
-  it("stores nothing that an invalidation overtook, and gives it to its own caller", async () => {
-    const overtaking = [
-      (key: string) => items().delete(key),
-      (key: string) => items().set(key, "newer"),
-      (key: string) => items().invalidateTags([key]),
-    ];
-    for (const overtake of overtaking) {
-      const [key = ""] = fresh("late");
-      const loaded = await items().getOrLoad(key, async ({ setTags }) => {
-        setTags([key]);
-        await overtake(key);
-        return "old";
-      });
-      expect(loaded).toBe("old");
-      expect(await items().get(key)).not.toBe("old");
-    }
-  });
-
-  it("rejects with the loader's error, after which the next one loads", async () => {
-    const [key = ""] = fresh("fails");
-    const fails = () => Promise.reject(new Error("no database"));
-    await expect(items().getOrLoad(key, fails)).rejects.toThrow("no database");
-    expect(await items().getOrLoad(key, () => "good")).toBe("good");
-  });
-
-  it("serves what has expired within its grace, and loads it anew", async () => {
-    const [key = ""] = fresh("g");
-    const options = { ttl: 20, grace: "10m" };
-    await items().getOrLoad(key, () => "old", options);
-    pass(20);
-    await eventually(async () => expect(await items().get(key)).toBeUndefined());
-    const fails = () => Promise.reject(new Error("no database"));
-    expect(await items().getOrLoad(key, fails, { ...options, softTimeout: "5s" })).toBe("old");
-    const load = vi.fn(({ stale }: { stale: string | undefined }) => `${stale}, then new`);
-    await eventually(async () => {
-      expect(await items().getOrLoad(key, load, { grace: "10m" })).toBe("old, then new");
-    });
-    expect(load).toHaveBeenCalledTimes(1);
-  });
-
-  it("refuses what is out of range, also of a load before it begins", async () => {
-    const [key = ""] = fresh("range");
-    const tags = Array.from({ length: 17 }, (_, index) => `${index}`);
-    const wrong: Pick<SetOptions, "tags" | "ttlJitterPct" | "graceMs">[] = [
-      { tags },
-      { tags: [""] },
-      { tags: ["ü".repeat(129)] },
-      { ttlJitterPct: 101 },
-      { ttlJitterPct: -1 },
-      { graceMs: -1 },
-      { graceMs: 0.5 },
-    ];
-    for (const options of wrong) {
-      expect(await code(items().set(key, "v", options))).toBe("INVALID_ARGUMENT");
-    }
-    expect(await code(items().getOrLoad(key, () => "v", { tags }))).toBe("INVALID_ARGUMENT");
-    expect(await items().get(key)).toBeUndefined();
-    const allowed = { tags: tags.slice(1), ttlJitterPct: 100, graceMs: 0 };
-    expect((await items().set(key, "v", allowed)).stored).toBe(true);
   });
 
   it("rejects what is malformed, unknown or called off by its code", async () => {

@@ -65,7 +65,7 @@ it("has types for compilers that do not know its exports", () => {
 
 it("has a client for edge functions that is small and needs nothing", () => {
   const code = readFileSync(join(installed, "fetch.js"), "utf8");
-  expect(code.length).toBeLessThan(12_000);
+  expect(code.length).toBeLessThan(16_000);
   expect(code).not.toMatch(/\bimport\b|\brequire\(|\bprocess\.|\bBuffer\b/);
   const program = `
     import { CacheError, connect } from "holdfast-client/fetch";

@@ -1,8 +1,9 @@
 // The client for `fetch` against a real node: the same answers as from the SDK, and what it does
 // when nodes or loaders fail.
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { CacheError, connect, type FetchOptions, json, text } from "../../src/sdk/fetch.js";
 import { connect as connectFully } from "../../src/sdk/index.js";
+import { clientConformance } from "../conformance/client.js";
 import { eventually } from "../eventually.js";
 import { type RedisNode, startRedisNode } from "../redis/redis-node.js";
 import { freePort } from "../support/port-block.js";
@@ -14,6 +15,8 @@ beforeAll(async () => {
 afterAll(async () => door[Symbol.asyncDispose]());
 
 const here = (more: Partial<FetchOptions> = {}) => connect({ endpoints: [door.url], ...more });
+
+describe("conformance", () => clientConformance(() => here({ timeoutMs: 60_000 }), { json, text }));
 
 it("reads and writes what the SDK does", async () => {
   const items = here().namespace("default", { codec: text });
@@ -104,10 +107,39 @@ it("gives nobody the value of a load that began before an invalidation", async (
   expect([await early, await late]).toEqual(["old", "new"]);
 });
 
-it("asks the origin for a value that its codec cannot read", async () => {
-  await here().namespace("default", { codec: text }).set("broken", "{");
-  const items = here().namespace("default", { codec: json<number>() });
-  expect(await items.getOrLoad("broken", () => 1)).toBe(1);
+it("fails over from an endpoint that does not respond, and later clients avoid it", async () => {
+  const hung: (() => void)[] = [];
+  const send: typeof fetch = (url, request) =>
+    `${url}`.startsWith(door.url)
+      ? fetch(url, request)
+      : new Promise((_, reject) => hung.push(reject));
+  const options = { endpoints: ["http://127.0.0.1/silent", door.url], fetch: send };
+  const items = () =>
+    connect({ ...options, timeoutMs: 60_000 }).namespace("default", { codec: text });
+  await Promise.all([items().set("s1", "1"), items().getOrLoad("s2", () => "2", { strict: true })]);
+  const attempts = hung.length;
+  const reading = Promise.all([items().get("s1"), items().get("s2")]);
+  expect(hung).toHaveLength(attempts);
+  expect(await reading).toEqual(["1", "2"]);
+  for (const fail of hung) fail();
+});
+
+it("loads once while the cache is unavailable, and gives each caller its own value", async () => {
+  const options = { fetch: () => Promise.reject(new Error("down")), timeoutMs: 10 };
+  const load = vi.fn(async () => ({ id: 1 }));
+  const visit = () => here(options).namespace("default", { codec: json() }).getOrLoad("k", load);
+  const values = await Promise.all(Array.from({ length: 20 }, visit));
+  expect([...new Set(values)]).toEqual(Array(20).fill({ id: 1 }));
+  expect(load).toHaveBeenCalledTimes(1);
+});
+
+it("releases the lease when the node rejects the loaded value", async () => {
+  const items = here({ timeoutMs: 60_000 }).namespace("default");
+  const huge = new Uint8Array(9 * 1024 * 1024);
+  expect((await items.getOrLoad("huge", () => huge, { hardTimeout: "1m" }))?.length).toBe(
+    huge.length,
+  );
+  expect(await items.getOrLoad("huge", () => Uint8Array.of(1))).toEqual(Uint8Array.of(1));
 });
 
 it("leaves a proxy whose node is gone, and takes no other page for an answer", async () => {

@@ -18,7 +18,7 @@ export type FetchOptions = {
   /**
    * The `waitUntil` function that edge platforms pass to each request. With it, `getOrLoad` returns
    * a stale value at once and revalidates in the background. Without it, `getOrLoad` waits for the
-   * load.
+   * load, or for `softTimeout` if that is set.
    */
   readonly waitUntil?: ((work: Promise<unknown>) => void) | undefined;
   /** The `fetch` implementation. Default: the global one. */
@@ -28,6 +28,31 @@ export type FetchOptions = {
 const usualTimeoutMs = 5000;
 const attemptsMax = 4;
 const pauseMs = 50;
+/** Milliseconds without a response after which the next endpoint is tried as well. */
+const hedgeMsMax = 1000;
+/** Milliseconds for which new clients avoid an endpoint that did not respond. */
+const avoidMs = 30_000;
+/** By URL. It outlives clients, because edge functions often create one for each request. */
+const avoidedUntil = new Map<string, number>();
+
+type RequestOptions = CallOptions & {
+  /** How long the node may hold the request before it responds. */
+  readonly waitMs?: number;
+  /** Receives the responses to hedged attempts that lost the race. */
+  readonly onUnused?: (reply: ProtoMessage) => void;
+};
+
+/** Resolves with the first result of `promises`, or with undefined after `ms`. */
+export function firstWithin<Result>(
+  ms: number,
+  promises: Iterable<Promise<Result>> = [],
+): Promise<Result | undefined> {
+  let timer: ReturnType<typeof setTimeout>;
+  const timeout = new Promise<undefined>((resolve) => {
+    timer = setTimeout(() => resolve(undefined), Math.max(0, ms));
+  });
+  return Promise.race([...promises, timeout]).finally(() => clearTimeout(timer));
+}
 
 type ErrorBody = {
   readonly error?: {
@@ -44,7 +69,8 @@ export class FetchCalls {
   /** Namespaces that this client wrote to. Their reads go to primaries, since replicas may lag. */
   readonly written = new Set<string>();
   readonly #targets: readonly HttpTarget[];
-  #next = 0;
+  /** The index of the endpoint to try first. */
+  #preferred: number;
 
   constructor(options: FetchOptions) {
     this.options = options;
@@ -58,40 +84,93 @@ export class FetchCalls {
     if (token !== undefined && this.#targets.some(({ authorization }) => authorization)) {
       throw invalid("set either token or a password in the endpoint URLs, not both");
     }
+    const isUsable = ({ url }: HttpTarget) => (avoidedUntil.get(url) ?? 0) <= Date.now();
+    this.#preferred = Math.max(0, this.#targets.findIndex(isUsable));
+  }
+
+  get timeoutMs(): number {
+    return this.options.timeoutMs ?? usualTimeoutMs;
   }
 
   /**
-   * Sends a request, and retries it after a connection failure or a retryable error.
-   * @param waitMs how long the node may hold the request before it responds
+   * Sends a request, and retries it after a connection failure or a retryable error. A slow attempt
+   * is hedged rather than cancelled, since it may be a large transfer.
    */
   async call(
     method: string,
     fields: readonly ProtoField[],
-    { timeoutMs = this.options.timeoutMs ?? usualTimeoutMs, signal, onRetry }: CallOptions = {},
-    waitMs = 0,
+    { timeoutMs = this.timeoutMs, signal, onRetry, waitMs = 0, onUnused }: RequestOptions = {},
   ): Promise<ProtoMessage> {
+    if (!(timeoutMs >= 0)) throw invalid(`timeoutMs must be milliseconds, not ${timeoutMs}`);
+    if (signal?.aborted) {
+      const text = "aborted by the caller before it was sent";
+      throw new CacheError("DEADLINE_EXCEEDED", text, { cause: signal.reason });
+    }
     const body = encodeMessage(fields);
+    const targets = this.#targets;
     const until = Date.now() + timeoutMs + waitMs;
-    for (let attempt = 1; ; attempt++) {
-      const leftMs = until - Date.now();
-      const error = await this.#attempt(method, body, leftMs, signal ?? undefined);
-      if (error instanceof ProtoMessage) return error;
-      const againMs = (error.cause as { retryAfterMs?: number })?.retryAfterMs ?? pauseMs * attempt;
-      const mayRepeat = error.retryable && attempt < attemptsMax && !signal?.aborted;
-      if (!mayRepeat || Date.now() + againMs >= until) throw error;
-      onRetry?.(error as never);
-      await new Promise((resolve) => setTimeout(resolve, againMs));
+    const hedgeMs = waitMs + Math.min(hedgeMsMax, timeoutMs / targets.length);
+    const running = new Map<number, Promise<readonly [number, ProtoMessage | CacheError]>>();
+    let isInDoubt = false;
+    try {
+      for (let attempt = 1; ; attempt++) {
+        let index = this.#preferred;
+        while (running.has(index)) index = (index + 1) % targets.length;
+        const sent = this.#attempt(index, method, body, until - Date.now(), signal ?? undefined);
+        running.set(
+          index,
+          sent.then((result) => [index, result]),
+        );
+        let mayRetry = attempt < Math.max(attemptsMax, targets.length);
+        for (;;) {
+          const first = Promise.race(running.values());
+          const mayHedge = mayRetry && running.size < targets.length;
+          const ended = await (mayHedge ? firstWithin(hedgeMs, [first]) : first);
+          if (ended === undefined) {
+            avoidedUntil.set(targets[index]?.url ?? "", Date.now() + avoidMs);
+            this.#avoid(index);
+            break;
+          }
+          const [from, result] = ended;
+          running.delete(from);
+          if (result instanceof ProtoMessage) return result;
+          isInDoubt ||= result.outcome !== "refused";
+          const backoffMs =
+            (result.cause as { retryAfterMs?: number })?.retryAfterMs ?? pauseMs * attempt;
+          mayRetry &&= result.retryable && !signal?.aborted && Date.now() + backoffMs < until;
+          if (mayRetry) {
+            onRetry?.(result as never);
+            await firstWithin(backoffMs);
+            break;
+          }
+          if (result.retryable && running.size > 0) continue;
+          // The last rejection says nothing about what other attempts have done.
+          throw isInDoubt || running.size > 0
+            ? Object.assign(result, { outcome: "indeterminate" })
+            : result;
+        }
+      }
+    } finally {
+      for (const loser of running.values()) {
+        void loser.then(([, result]) => result instanceof ProtoMessage && onUnused?.(result));
+      }
     }
   }
 
+  /** Moves on from a failed endpoint, once, however many concurrent calls have seen it fail. */
+  #avoid(index: number): void {
+    if (this.#preferred === index) this.#preferred = (index + 1) % this.#targets.length;
+  }
+
   async #attempt(
+    index: number,
     method: string,
     body: Uint8Array<ArrayBuffer>,
     leftMs: number,
     caller: AbortSignal | undefined,
   ): Promise<ProtoMessage | CacheError> {
     const { token, fetch: send = fetch } = this.options;
-    const target = this.#targets[this.#next % this.#targets.length];
+    const target = this.#targets[index];
     const url = (target?.url ?? "").replace(/\/+$/, "");
     const enough = new AbortController();
     const timer = setTimeout(() => enough.abort(), Math.max(1, leftMs));
@@ -113,10 +192,10 @@ export class FetchCalls {
         return new ProtoMessage(new Uint8Array(await response.arrayBuffer()));
       }
       // A partitioned node, or the proxy of a dead one, would return the same error again.
-      if (response.status >= 500) this.#next++;
+      if (response.status >= 500) this.#avoid(index);
       return refusalOf(await response.text(), response.status);
     } catch (cause) {
-      this.#next++;
+      this.#avoid(index);
       const isOver = enough.signal.aborted;
       const text = isOver
         ? "the request timed out or was aborted"
@@ -138,7 +217,7 @@ function refusalOf(body: string, status: number): CacheError {
     // The response came from a proxy.
   }
   const { error } = failure;
-  if (typeof error === "object") {
+  if (error?.code !== undefined) {
     const { code, message, outcome, retryable, retryAfterMs } = error;
     const cause = retryAfterMs === undefined ? undefined : { retryAfterMs };
     return new CacheError(code, message, { outcome, retryable, cause });

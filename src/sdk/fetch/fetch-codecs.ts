@@ -2,9 +2,11 @@
 
 import type { Codec } from "../codec.js";
 import { invalid } from "./fetch-error.js";
+import { wellFormed } from "./fetch-fields.js";
 
 const encoder = new TextEncoder();
-const decoder = new TextDecoder();
+// By default, a decoder drops a leading byte order mark.
+const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
 /** The identity codec for `Uint8Array` values. It is the default. */
 export const bytes: Codec<Uint8Array> = { encode: (value) => value, decode: (value) => value };
@@ -12,7 +14,7 @@ export const bytes: Codec<Uint8Array> = { encode: (value) => value, decode: (val
 /** A codec for strings, stored as UTF-8. */
 export const text: Codec<string> = {
   encode: (value) => {
-    if (typeof value === "string") return encoder.encode(value);
+    if (typeof value === "string") return encoder.encode(wellFormed("value", value));
     throw invalid(`expected a string, not ${typeof value}`);
   },
   decode: (stored) => decoder.decode(stored),
@@ -26,6 +28,29 @@ export function json<Value>(): Codec<Value> {
       if (written !== undefined) return encoder.encode(written);
       throw invalid(`cannot serialize ${typeof value} as JSON`);
     },
-    decode: (stored) => JSON.parse(decoder.decode(stored)) as Value,
+    decode: (stored) => JSON.parse(new TextDecoder().decode(stored)) as Value,
   };
+}
+
+/** @throws {CacheError} INVALID_ARGUMENT if the codec cannot encode the value */
+export function encoded<Value>(codec: Codec<Value>, value: Value): Uint8Array {
+  try {
+    const stored: unknown = codec.encode(value);
+    // Not `instanceof`: an edge runtime may have its own Uint8Array class.
+    return ArrayBuffer.isView(stored) ? (stored as Uint8Array) : text.encode(stored as string);
+  } catch (cause) {
+    throw invalid(`the codec cannot encode the value: ${cause}`, cause);
+  }
+}
+
+/**
+ * Decodes a copy, so that the value shares no memory with a response or another caller.
+ * @throws {CacheError} INVALID_ARGUMENT if the codec cannot decode them
+ */
+export function decoded<Value>(codec: Codec<Value>, stored: Uint8Array): Value {
+  try {
+    return codec.decode(new Uint8Array(stored));
+  } catch (cause) {
+    throw invalid(`the codec cannot decode the value: ${cause}`, cause);
+  }
 }

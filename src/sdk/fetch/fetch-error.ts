@@ -39,6 +39,6 @@ export class CacheError extends Error {
   }
 }
 
-export function invalid(message: string): CacheError {
-  return new CacheError("INVALID_ARGUMENT", message);
+export function invalid(message: string, cause?: unknown): CacheError {
+  return new CacheError("INVALID_ARGUMENT", message, { cause });
 }

@@ -7,17 +7,40 @@ import { invalid } from "./fetch-error.js";
 import type { ProtoField } from "./proto-bytes.js";
 
 const concerns: readonly unknown[] = [undefined, "async", "coherent", "insync"];
+// Importing model/limits.ts would bundle all limits. The conformance suite checks these.
+const tagsPerItemMax = 16;
+const tagBytesMax = 256;
+const durationMsMax = 10 * 365 * 86_400_000;
 
+/** Rejects unpaired surrogates, since different ones would be encoded as the same bytes. */
+export function wellFormed(name: string, text: string): string {
+  if (/\p{Cs}/u.test(text)) throw invalid(`${name} has an unpaired surrogate`);
+  return text;
+}
+
+/** Checks a number that may be absent. */
+export function numberOf(
+  name: string,
+  given: number | undefined,
+  max = Number.MAX_SAFE_INTEGER,
+): number | undefined {
+  if (given === undefined || (Number.isInteger(given) && given >= 0 && given <= max)) return given;
+  throw invalid(`${name} must be an integer from 0 to ${max}, not ${JSON.stringify(given)}`);
+}
+
+/** Checks a key, and copies its bytes so that the caller may reuse them. */
 export function keyOf(key: Key): Key {
   const isBytes = ArrayBuffer.isView(key) && key.BYTES_PER_ELEMENT === 1;
-  if ((typeof key === "string" || isBytes) && key.length > 0) return key;
+  if (isBytes && key.length > 0) return new Uint8Array(key);
+  if (typeof key === "string" && key !== "") return wellFormed("key", key);
   throw invalid(`a key must be a non-empty string or Uint8Array, not ${JSON.stringify(key)}`);
 }
 
 /** Milliseconds. @throws {CacheError} INVALID_ARGUMENT when it is no duration */
-export function msOf(name: string, given: number | string): number {
+export function msOf(name: string, given: number | string, min = 0): number {
   const ms = typeof given === "string" ? parseDuration(given) : given;
-  if (ms !== undefined && Number.isSafeInteger(ms) && ms >= 0) return ms;
+  if (ms !== undefined && ms > durationMsMax) return durationMsMax;
+  if (ms !== undefined && Number.isInteger(ms) && ms >= min) return ms;
   throw invalid(
     `${name} must be milliseconds or a string such as "10m", not ${JSON.stringify(given)}`,
   );
@@ -26,7 +49,7 @@ export function msOf(name: string, given: number | string): number {
 /** @param at the number of `ttl_ms`, which `no_ttl` follows */
 export function ttlFields(ttl: Ttl | undefined, at: number): ProtoField[] {
   if (ttl === undefined || ttl === "default") return [];
-  return ttl === "none" ? [[at + 1, true]] : [[at, msOf("ttl", ttl)]];
+  return ttl === "none" ? [[at + 1, true]] : [[at, msOf("ttl", ttl, 1)]];
 }
 
 export function concernOf({
@@ -39,9 +62,19 @@ export function concernOf({
   );
 }
 
-export function tagsOf(tags: readonly string[]): readonly string[] {
-  if (Array.isArray(tags) && tags.every((tag) => typeof tag === "string")) return tags;
-  throw invalid(`tags must be an array of strings, not ${JSON.stringify(tags)}`);
+/** Checks the tags of one item, or with `countMax` those of an invalidation. */
+export function tagsOf(tags: readonly string[], countMax = tagsPerItemMax): readonly string[] {
+  if (!Array.isArray(tags) || !tags.every((tag) => typeof tag === "string")) {
+    throw invalid(`tags must be an array of strings, not ${JSON.stringify(tags)}`);
+  }
+  if (tags.length > countMax) throw invalid(`an item has at most ${countMax} tags`);
+  for (const tag of tags) {
+    const { length } = new TextEncoder().encode(wellFormed("a tag", tag));
+    if (length < 1 || length > tagBytesMax) {
+      throw invalid(`a tag has ${length} bytes; allowed are 1 to ${tagBytesMax}`);
+    }
+  }
+  return tags;
 }
 
 /** The number and value of the condition; undefined = there is none. */
@@ -50,8 +83,8 @@ export function conditionOf(options: SetOptions): ProtoField | undefined {
   const given: ProtoField[] = [
     [1, ifAbsent || undefined],
     [2, ifPresent || undefined],
-    [3, ifVersion],
-    [4, sourceVersion],
+    [3, numberOf("ifVersion", ifVersion)],
+    [4, numberOf("sourceVersion", sourceVersion)],
   ];
   const named = given.filter(([, value]) => value !== undefined);
   if (named.length > 1)

@@ -9,9 +9,18 @@ import type { Loader, LoadOptions } from "../load/load-options.js";
 import type { Receipt, ShardReceipt } from "../receipt.js";
 import type { SetOptions } from "../set-fields.js";
 import type { FetchCalls } from "./fetch-calls.js";
+import { decoded, encoded } from "./fetch-codecs.js";
 import { invalid } from "./fetch-error.js";
-import { concernOf, conditionOf, keyOf, msOf, tagsOf, ttlFields } from "./fetch-fields.js";
-import { FetchLoads } from "./fetch-loads.js";
+import {
+  concernOf,
+  conditionOf,
+  keyOf,
+  msOf,
+  numberOf,
+  tagsOf,
+  ttlFields,
+} from "./fetch-fields.js";
+import { FetchLoad } from "./fetch-load.js";
 import { encodeMessage, type ProtoField, type ProtoMessage } from "./proto-bytes.js";
 
 const linearizable = 1;
@@ -35,7 +44,6 @@ export class FetchNamespace<Value> {
   readonly name: string;
   readonly #calls: FetchCalls;
   readonly #codec: Codec<Value>;
-  readonly #loads: FetchLoads<Value>;
 
   /** @internal */
   constructor(name: string, codec: Codec<Value>, calls: FetchCalls) {
@@ -44,7 +52,6 @@ export class FetchNamespace<Value> {
     this.name = name;
     this.#codec = codec;
     this.#calls = calls;
-    this.#loads = new FetchLoads(this.name, codec, calls);
   }
 
   /** Returns the value of a key, or undefined on a miss. */
@@ -57,7 +64,9 @@ export class FetchNamespace<Value> {
     ];
     const reply = await this.#calls.call("CacheService/Get", fields, options);
     const status = reply.number(1);
-    return status === hit || status === staleValue ? this.#codec.decode(reply.bytes(2)) : undefined;
+    return status === hit || status === staleValue
+      ? decoded(this.#codec, reply.bytes(2))
+      : undefined;
   }
 
   /**
@@ -65,12 +74,17 @@ export class FetchNamespace<Value> {
    * Prevents cache stampedes: of all concurrent callers in all processes, one loads the value and
    * the others receive its result.
    */
-  getOrLoad(
+  async getOrLoad(
     key: Key,
     loader: Loader<Value>,
     options: LoadOptions<Value> = {},
   ): Promise<Value | undefined> {
-    return this.#loads.load(key, loader, options);
+    return new FetchLoad(
+      { name: this.name, codec: this.#codec, calls: this.#calls },
+      key,
+      loader,
+      options,
+    ).run();
   }
 
   /** Writes an item. Retries never apply the write twice. */
@@ -80,14 +94,14 @@ export class FetchNamespace<Value> {
     const fields: ProtoField[] = [
       [1, this.name],
       [2, keyOf(key)],
-      [3, this.#codec.encode(value)],
+      [3, encoded(this.#codec, value)],
       ...ttlFields(options.ttl, 4),
-      [6, ttlJitterPct],
+      [6, numberOf("ttlJitterPct", ttlJitterPct, 100)],
       [7, tagsOf(tags)],
       [8, graceMs === undefined ? undefined : msOf("graceMs", graceMs)],
       [9, condition && encodeMessage([condition])],
       [10, concernOf(options)],
-      [11, loadStamp],
+      [11, numberOf("loadStamp", loadStamp)],
     ];
     const reply = await this.#write("CacheService/Set", fields, options);
     const isStored = reply.number(1) === stored;
@@ -110,7 +124,8 @@ export class FetchNamespace<Value> {
     const { soft, wait } = options;
     const until = waits.indexOf(wait);
     if (until < 0) throw invalid(`wait must be primary, in-sync, region or all, not ${wait}`);
-    for (let from = 0; from < tagsOf(tags).length; from += targetsMax) {
+    tagsOf(tags, Number.POSITIVE_INFINITY);
+    for (let from = 0; from < tags.length; from += targetsMax) {
       this.#calls.written.add(this.name);
       const fields: ProtoField[] = [
         [1, this.name],

@@ -1,0 +1,260 @@
+// The behaviour that the SDK, the fetch client and FakeCache have in common. cache.ts adds the
+// operations that the fetch client lacks.
+import { expect, it, vi } from "vitest";
+import { limits } from "../../src/model/limits.js";
+import type * as fetchClient from "../../src/sdk/fetch.js";
+import { CacheError, type Codec, type LoadContext, type SetOptions } from "../../src/sdk/index.js";
+import { eventually } from "../eventually.js";
+
+type Items<Value> = Pick<
+  fetchClient.FetchNamespace<Value>,
+  "get" | "set" | "delete" | "getOrLoad" | "invalidateTags"
+>;
+type Client = Pick<fetchClient.FetchCache, "invalidateTags"> & {
+  namespace(name: string): Items<Uint8Array>;
+  namespace<Value>(name: string, options: { readonly codec: Codec<Value> }): Items<Value>;
+};
+
+let runs = 0;
+/** Keys that no other test uses. */
+export const fresh = (...names: string[]): string[] => {
+  runs++;
+  return names.map((name) => `conformance-${process.pid}-${runs}-${name}`);
+};
+
+export const code = async (promise: Promise<unknown>): Promise<string> => {
+  const error: unknown = await promise.then(
+    () => "no error",
+    (reason: unknown) => reason,
+  );
+  return error instanceof CacheError ? error.code : String(error);
+};
+
+/** Defines the suite for a client and its codecs. `pass` advances a fake clock. */
+export function clientConformance(
+  open: () => Client,
+  { json, text }: Pick<typeof fetchClient, "json" | "text">,
+  pass: (ms: number) => void = () => {},
+): void {
+  const items = () => open().namespace("default", { codec: text });
+
+  it("translates values by the codec, and copies bytes", async () => {
+    const [key = ""] = fresh("user");
+    const users = open().namespace("default", { codec: json<{ name: string }>() });
+    await users.set(key, { name: "Ada" });
+    expect(await users.get(key)).toEqual({ name: "Ada" });
+    const raw = await open().namespace("default").get(key);
+    expect(raw).toEqual(new Uint8Array(Buffer.from('{"name":"Ada"}')));
+    expect(raw?.buffer.byteLength).toBe(raw?.length);
+  });
+
+  it("takes a codec that is an object of a class", async () => {
+    class Marked {
+      readonly #mark = "m:";
+      encode(value: string): Uint8Array {
+        return Buffer.from(this.#mark + value);
+      }
+      decode(stored: Uint8Array): string {
+        return Buffer.from(stored).toString().slice(this.#mark.length);
+      }
+    }
+    const [key = ""] = fresh("marked");
+    const marked = open().namespace("default", { codec: new Marked() });
+    await marked.set(key, "one");
+    expect(await marked.get(key)).toBe("one");
+  });
+
+  it("rejects what its codec cannot read, and knows that nothing was changed", async () => {
+    const [key = ""] = fresh("broken");
+    await items().set(key, "{no");
+    const read = open().namespace("default", { codec: json<unknown>() }).get(key);
+    await expect(read).rejects.toMatchObject({ code: "INVALID_ARGUMENT", outcome: "refused" });
+  });
+
+  it("keeps conditions", async () => {
+    const [key = ""] = fresh("c");
+    expect((await items().set(key, "0", { ifPresent: true })).stored).toBe(false);
+    const { version } = await items().set(key, "1", { ifAbsent: true });
+    expect(await items().set(key, "2", { ifAbsent: true })).toMatchObject({
+      stored: false,
+      version,
+    });
+    expect((await items().set(key, "3", { ifVersion: version })).stored).toBe(true);
+    expect((await items().set(key, "4", { ifVersion: version })).stored).toBe(false);
+    // The version that a set reports when it found nothing is none that an item could have.
+    expect((await items().set(`${key}?`, "4", { ifVersion: 0 })).stored).toBe(false);
+    expect((await items().set(key, "5", { sourceVersion: 7 })).stored).toBe(true);
+    expect((await items().set(key, "6", { sourceVersion: 6 })).stored).toBe(false);
+    expect(await items().get(key)).toBe("5");
+  });
+
+  it("has nothing stale without a grace, or after a hard invalidation", async () => {
+    const [both = "", graceless = "", tag = ""] = fresh("both", "graceless", "tag");
+    await items().set(both, "old", { tags: [both, tag], graceMs: 600_000 });
+    await items().set(graceless, "old", { tags: [tag] });
+    await items().invalidateTags([tag], { soft: true });
+    await items().invalidateTags([both]);
+    expect(await items().getOrLoad(both, () => "new")).toBe("new");
+    expect(await items().getOrLoad(graceless, () => "new")).toBe("new");
+  });
+
+  it("loads what all miss once, whoever asks, and keeps it", async () => {
+    const [key = ""] = fresh("l");
+    let loads = 0;
+    const load = async () => `${++loads}`;
+    const callers = Array.from({ length: 5 }, () => items());
+    const values = await Promise.all(callers.map((caller) => caller.getOrLoad(key, load)));
+    expect(values).toEqual(Array(5).fill("1"));
+    expect(await items().get(key)).toBe("1");
+  });
+
+  it("remembers that there is no such thing until it is written", async () => {
+    const [key = ""] = fresh("none");
+    const origin = vi.fn(({ notFound }: LoadContext<string>) => notFound({ ttl: "1m" }));
+    const load = () => items().getOrLoad(key, origin);
+    expect([await load(), await load()]).toEqual([undefined, undefined]);
+    expect(origin).toHaveBeenCalledTimes(1);
+    expect(await items().get(key)).toBeUndefined();
+    await items().set(key, "there");
+    expect(await load()).toBe("there");
+  });
+
+  it("stores nothing that an invalidation overtook, and gives it to its own caller", async () => {
+    const overtaking = [
+      (key: string) => items().delete(key),
+      (key: string) => items().set(key, "newer"),
+      (key: string) => items().invalidateTags([key]),
+    ];
+    for (const overtake of overtaking) {
+      const [key = ""] = fresh("late");
+      const loaded = await items().getOrLoad(key, async ({ setTags }) => {
+        setTags([key]);
+        await overtake(key);
+        return "old";
+      });
+      expect(loaded).toBe("old");
+      expect(await items().get(key)).not.toBe("old");
+    }
+  });
+
+  it("rejects with the loader's error, after which the next one loads", async () => {
+    const [key = ""] = fresh("fails");
+    const fails = () => Promise.reject(new Error("no database"));
+    await expect(items().getOrLoad(key, fails)).rejects.toThrow("no database");
+    expect(await items().getOrLoad(key, () => "good")).toBe("good");
+  });
+
+  it("serves what has expired within its grace, and loads it anew", async () => {
+    const [key = ""] = fresh("g");
+    const options = { ttl: 20, grace: "10m" };
+    await items().getOrLoad(key, () => "old", options);
+    pass(20);
+    await eventually(async () => expect(await items().get(key)).toBeUndefined());
+    const fails = () => Promise.reject(new Error("no database"));
+    expect(await items().getOrLoad(key, fails, { ...options, softTimeout: "5s" })).toBe("old");
+    const load = vi.fn(({ stale }: { stale: string | undefined }) => `${stale}, then new`);
+    await eventually(async () => {
+      expect(await items().getOrLoad(key, load, { grace: "10m" })).toBe("old, then new");
+    });
+    expect(load).toHaveBeenCalledTimes(1);
+  });
+
+  it("refuses what is out of range, also of a load before it begins", async () => {
+    const [key = ""] = fresh("range");
+    const tags = Array.from({ length: 17 }, (_, index) => `${index}`);
+    const wrong: Pick<SetOptions, "tags" | "ttlJitterPct" | "graceMs">[] = [
+      { tags },
+      { tags: [""] },
+      { tags: ["ü".repeat(129)] },
+      { ttlJitterPct: 101 },
+      { ttlJitterPct: -1 },
+      { graceMs: -1 },
+      { graceMs: 0.5 },
+    ];
+    for (const options of wrong) {
+      expect(await code(items().set(key, "v", options))).toBe("INVALID_ARGUMENT");
+    }
+    expect(await code(items().getOrLoad(key, () => "v", { tags }))).toBe("INVALID_ARGUMENT");
+    expect(await items().get(key)).toBeUndefined();
+    const allowed = { tags: tags.slice(1), ttlJitterPct: 100, graceMs: 0 };
+    expect((await items().set(key, "v", allowed)).stored).toBe(true);
+  });
+
+  it.each(["", "\ufeffname;city", "\0\r\n", "grüße 🌍"])(
+    "stores, invalidates and deletes %j",
+    async (value) => {
+      const [key = ""] = fresh(value);
+      const tags = [key, "t".repeat(limits.tagBytesMax)];
+      await items().set(key, value, { tags, ttl: Number.POSITIVE_INFINITY });
+      expect(await items().get(key)).toBe(value);
+      await open().invalidateTags([key]);
+      expect(await items().get(key)).toBeUndefined();
+      expect(await items().getOrLoad(key, () => value)).toBe(value);
+      expect([await items().delete(key), await items().delete(key)]).toEqual([true, false]);
+    },
+  );
+
+  it("calls a failing loader once for concurrent callers", async () => {
+    const [key = ""] = fresh("stampede");
+    const cache = items();
+    const load = vi.fn(() => Promise.reject(new Error("no database")));
+    const calls = Array.from({ length: 20 }, () => code(cache.getOrLoad(key, load)));
+    expect(await Promise.all(calls)).toEqual(Array(20).fill("Error: no database"));
+    expect(load).toHaveBeenCalledTimes(1);
+  });
+
+  it("waits for a fresh value until softTimeout, and then returns the stale one", async () => {
+    const [key = ""] = fresh("soft");
+    const options = { tags: [key], grace: "10m", hardTimeout: "1m" };
+    const reload = async (load: () => Promise<string>, softTimeout: string) => {
+      await items().invalidateTags([key], { soft: true });
+      return items().getOrLoad(key, load, { ...options, softTimeout });
+    };
+    await items().getOrLoad(key, () => "first", options);
+    expect(await reload(async () => "second", "1m")).toBe("second");
+    let finish = (_value: string): void => {};
+    const slow = new Promise<string>((resolve) => {
+      finish = resolve;
+    });
+    expect(await reload(() => slow, "5ms")).toBe("second");
+    finish("third");
+    await eventually(async () => expect(await items().get(key)).toBe("third"));
+  });
+
+  it("releases the lease of a value that cannot be stored", async () => {
+    const [key = ""] = fresh("unstorable");
+    const options = { hardTimeout: "1m", tags: () => ["t".repeat(limits.tagBytesMax + 1)] };
+    await code(items().getOrLoad(key, () => "bad", options));
+    expect(await items().getOrLoad(key, () => "good")).toBe("good");
+  });
+
+  it("replaces a value that its codec cannot decode", async () => {
+    const [key = ""] = fresh("undecodable");
+    await items().set(key, "{");
+    const numbers = open().namespace("default", { codec: json<number>() });
+    expect(await numbers.getOrLoad(key, () => 1)).toBe(1);
+    expect(await numbers.get(key)).toBe(1);
+  });
+
+  it("has no effect if an argument is invalid or the call is already aborted", async () => {
+    const [key = ""] = fresh("invalid");
+    const load = vi.fn(() => "v");
+    const calls = [
+      () => items().set(`${key}\ud800`, "v"),
+      () => items().set(key, "\ud800"),
+      () => items().set(key, "v", { ifVersion: -1 }),
+      () => items().set(key, "v", { timeoutMs: Number.NaN }),
+      () => open().namespace("default", { codec: json() }).set(key, 1n),
+      () => items().getOrLoad(key, undefined as never),
+      ...[{ ttl: 0 }, { softTimeout: "soon" }, { ttlJitterPct: 101 }, { tags: [""] }].map(
+        (options) => () => items().getOrLoad(key, load, options),
+      ),
+    ];
+    for (const call of calls) expect(await code(call()), `${call}`).toBe("INVALID_ARGUMENT");
+    const signal = AbortSignal.abort(new Error("enough"));
+    await expect(items().getOrLoad(key, load, { signal })).rejects.toThrow("enough");
+    await expect(items().set(key, "v", { signal })).rejects.toMatchObject({ outcome: "refused" });
+    expect(await items().get(key)).toBeUndefined();
+    expect(load).not.toHaveBeenCalled();
+  });
+}
