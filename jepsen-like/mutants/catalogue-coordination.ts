@@ -44,6 +44,20 @@ export const coordinationMutants: readonly Mutant[] = [
     test,
   },
   {
+    name: "lock-granted-to-blocked-request",
+    rule: "§17 a request that was blocked acquires nothing",
+    at: "woken-waiter-takes-nothing",
+    change: replaced("isIdle || items.hasWaited", "isIdle"),
+    test: "test/cache/locks.test.ts",
+  },
+  {
+    name: "lock-flushed",
+    rule: "§17 a lock in use survives the invalidation of its namespace",
+    at: "locks-survive-flushes",
+    change: replaced("isLockInUse(items.fields(item).value)", "false"),
+    test: "test/cache/locks.test.ts",
+  },
+  {
     name: "lock-evicted",
     rule: "§17 a namespace that may evict takes no locks",
     at: "locks-are-never-evicted",

@@ -4,6 +4,7 @@
 import { assert } from "../base/assert.js";
 import { hashIn } from "../base/hash.js";
 import type { ValueOf } from "../base/shape.js";
+import { isLockInUse } from "../model/coordination/coordinate.js";
 import type { namespaceSettings } from "../model/data-record.js";
 import type { NamespaceId, Sequence, ShardTime } from "../model/ids.js";
 import type { EvictionPolicy, StoredConfig } from "../model/namespace-config.js";
@@ -38,6 +39,9 @@ const sampledPolicies: ReadonlySet<EvictionPolicy> = new Set(["adaptive", "none"
 
 /** How much of the node's order is evicted until a shard that was full is like the others. */
 const turnedParts = { alone: 1 / 4, exempt: 1 / 2 };
+
+/** Above the size of any lock, even with a full queue. Larger values are not inspected. */
+const lockBytesMax = 512 * 1024;
 
 /** The part of a CONFIG record that a namespace keeps. */
 export type NamespaceSettings = ValueOf<typeof namespaceSettings>;
@@ -271,7 +275,17 @@ export class Namespace {
 
   /** The record that killed the item, or 0 while it is alive. Expiry does not count. */
   killOf(item: Handle): Sequence {
-    return this.droppedAt === 0 ? this.stamps.killOf(this.#items, item) : this.droppedAt;
+    if (this.droppedAt !== 0) return this.droppedAt;
+    const kill = this.stamps.killOf(this.#items, item);
+    return kill !== 0 && this.#survivesFlush(item) ? (0 as Sequence) : kill;
+  }
+
+  /** A lock is not cached data: removing it would admit a second holder while the first works. */
+  #survivesFlush(item: Handle): boolean {
+    const items = this.#items;
+    if (this.evicts || items.expiresAt(item) === 0 || items.isTagged(item)) return false;
+    // ⚑ locks-survive-flushes
+    return items.bytes(item) <= lockBytesMax && isLockInUse(items.fields(item).value);
   }
 
   /** The soft invalidation that made the item stale, or undefined. */
@@ -281,7 +295,8 @@ export class Namespace {
     if (soft.newest === 0) return undefined;
     const stamp = this.#items.stamp(item);
     if (stamp >= soft.newest) return undefined;
-    return soft.of(stamp, this.#items.isTagged(item) ? this.#items.tags(item) : []);
+    const mark = soft.of(stamp, this.#items.isTagged(item) ? this.#items.tags(item) : []);
+    return mark !== undefined && this.#survivesFlush(item) ? undefined : mark;
   }
 
   /** Whether an invalidation has affected values with this stamp and these tags. */

@@ -10824,7 +10824,10 @@ export namespace cache {
             /** LockRequest want. */
             want: cache.v1.LockRequest.Want;
 
-            /** Milliseconds for which the lock is held unless it is renewed. */
+            /**
+             * Milliseconds for which the lock is held unless it is renewed. With LEAVE, any value but 0
+             * retires `owner` for 5 seconds, so that a delayed TAKE cannot acquire the lock again.
+             */
             ttlMs: number;
 
             /** With TAKE: how long a waiter keeps its place in the queue without polling; 0 = do not queue. */
@@ -10832,6 +10835,12 @@ export namespace cache {
 
             /** LockRequest epoch. */
             epoch: number;
+
+            /**
+             * With TAKE by a queued caller: blocks for up to this many milliseconds, until it is the caller's
+             * turn or its place needs renewal. Follow it with a TAKE without `wait_ms`, which does either.
+             */
+            waitMs: number;
 
             /**
              * Creates a new LockRequest instance using the specified properties.
@@ -10877,7 +10886,10 @@ export namespace cache {
                 /** LockRequest want */
                 want?: (cache.v1.LockRequest.Want|null)|undefined;
 
-                /** Milliseconds for which the lock is held unless it is renewed. */
+                /**
+                 * Milliseconds for which the lock is held unless it is renewed. With LEAVE, any value but 0
+                 * retires `owner` for 5 seconds, so that a delayed TAKE cannot acquire the lock again.
+                 */
                 ttlMs?: (number|null)|undefined;
 
                 /** With TAKE: how long a waiter keeps its place in the queue without polling; 0 = do not queue. */
@@ -10885,6 +10897,12 @@ export namespace cache {
 
                 /** LockRequest epoch */
                 epoch?: (number|null)|undefined;
+
+                /**
+                 * With TAKE by a queued caller: blocks for up to this many milliseconds, until it is the caller's
+                 * turn or its place needs renewal. Follow it with a TAKE without `wait_ms`, which does either.
+                 */
+                waitMs?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -16013,6 +16013,7 @@ export const cache = $root.cache = (() => {
             LockRequest.prototype.ttlMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             LockRequest.prototype.placeMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             LockRequest.prototype.epoch = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            LockRequest.prototype.waitMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
 
             LockRequest.create = function(properties) {
                 return new LockRequest(properties);
@@ -16039,6 +16040,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(48).uint64(message.placeMs);
                 if (message.epoch != null && $Object.hasOwnProperty.call(message, "epoch") && (typeof message.epoch === "object" ? message.epoch.low || message.epoch.high : message.epoch !== 0))
                     writer.uint32(56).uint64(message.epoch);
+                if (message.waitMs != null && $Object.hasOwnProperty.call(message, "waitMs") && (typeof message.waitMs === "object" ? message.waitMs.low || message.waitMs.high : message.waitMs !== 0))
+                    writer.uint32(64).uint64(message.waitMs);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -16133,6 +16136,15 @@ export const cache = $root.cache = (() => {
                                 message.epoch = value;
                             else
                                 delete message.epoch;
+                            continue;
+                        }
+                    case 8: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.waitMs = value;
+                            else
+                                delete message.waitMs;
                             continue;
                         }
                     }

@@ -38,6 +38,10 @@ export type StepWait = {
    * behind it. Empty = it only reads.
    */
   readonly line: string;
+  /** The only line that can proceed at present, if the step knows it. Others are not woken. */
+  readonly nextLine?: string;
+  /** Ends the wait after this many milliseconds, even if the caller would wait longer. */
+  readonly msMax?: number;
 };
 
 /**

@@ -1,12 +1,35 @@
 // Locks and limits in a real cluster whose nodes die: what an application's database sees of them.
+import { readFileSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
-import { expect, it } from "vitest";
+import { Redis } from "ioredis";
+import { expect, it, onTestFinished } from "vitest";
 import { slotOfText } from "../../src/model/slot.js";
 import { connect } from "../../src/sdk/index.js";
 import { clusterOfFile } from "../support/real-cluster.js";
 
 const cluster = clusterOfFile();
 const forLocks = { eviction: "none", write_concern: "insync", min_in_sync: "2", max_bytes: "16mb" };
+
+it("runs the guide's Redis example, keeps its lock through FLUSHALL, and reuses its name", async () => {
+  const guide = readFileSync(new URL("../../docs/guides/locks.md", import.meta.url), "utf8");
+  const settings = /namespace create locks (.*)/.exec(guide)?.[1]?.split(" ") ?? [];
+  const [, db, line = ""] = /redis-cli -p 7451 -n (\d+) HOLDFAST.LOCK (.*)/.exec(guide) ?? [];
+  const { admin } = cluster().client;
+  const config = Object.fromEntries(settings.map((setting) => setting.split("=")));
+  const { index } = await admin.createNamespace("guide", config);
+  await admin.waitEffective("guide", index, { timeoutMs: 60_000 });
+  const redis = new Redis(cluster().redisPort("n1", "proxy"), "127.0.0.1", { db: Number(db) });
+  onTestFinished(() => redis.disconnect());
+  const lock = async (...args: string[]) =>
+    ((await redis.call("HOLDFAST.LOCK", args)) as [number])[0];
+  const [, key = "", owner = ""] = line.split(" ");
+  expect(await lock(...line.split(" "))).toBeGreaterThan(0);
+  await lock("LEAVE", key, owner);
+  const fence = await lock("TAKE", key, owner, "1h");
+  await redis.flushall();
+  expect(await lock("TAKE", key, "another", "1h")).toBe(0);
+  expect(await lock("RENEW", key, owner, "1h")).toBe(fence);
+});
 
 it("holds locks through the death of their primary, and no late write gets through", async () => {
   const { client, endpoints } = cluster();

@@ -67,9 +67,9 @@ it("notices that others had the lock while this process stood still", async () =
     // For the cluster, the time of this holder is over.
     cache.advance("2s");
     await locks.lock("a", {}, ({ fence }) => void fences.push(fence));
-    await untilAborted(held);
+    await delay(600_000, undefined, { signal: held.signal });
   });
-  await expect(call).rejects.toMatchObject({ code: "CONFLICT" });
+  await expect(call).rejects.toMatchObject({ code: "CONFLICT", cause: { name: "AbortError" } });
   expect(fences[1]).toBeGreaterThan(fences[0] ?? 0);
 });
 

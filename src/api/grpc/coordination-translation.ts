@@ -11,6 +11,7 @@ import {
   lockQuestion,
 } from "../../model/coordination/coordinate.js";
 import type { DataReply, StepRequest } from "../../model/data-request.js";
+import { limits } from "../../model/limits.js";
 import { fenced } from "./reply-fence.js";
 import { keyField, namespaceName } from "./request-fields.js";
 
@@ -23,7 +24,10 @@ export function limitRequest(message: cache.v1.LimitRequest): StepRequest {
 
 /** @throws {CacheError} when a field is out of range */
 export function lockRequest(message: cache.v1.LockRequest): StepRequest {
-  return coordinationStep(named(message), lockQuestion(message));
+  const question = lockQuestion(message);
+  const isTake = question.kind === "lock" && question.want === "take";
+  const waitMs = isTake ? Math.min(message.waitMs, limits.loadWaitMsMax) : 0;
+  return { waitMs, ...coordinationStep(named(message), question) };
 }
 
 function named({ namespace, key }: Named): Named {

@@ -25,6 +25,7 @@ type Waiting = {
   readonly call: ShardCall;
   /** See {@link StepWait}. */
   readonly line: string;
+  readonly nextLine: string | undefined;
   /** The hashes of its keys. */
   readonly hashes: readonly number[];
   /** When its caller began to wait, here or elsewhere. */
@@ -43,7 +44,7 @@ export class ShardWaits {
   /** Who runs again now. It keeps its place if it has to wait on. */
   #returning: Waiting | undefined;
   /** The last call that had to wait. */
-  #latest: ShardCall | undefined;
+  #latest: Waiting | undefined;
   #now: Instant = longAgo;
 
   constructor(options: ShardWaitsOptions) {
@@ -55,7 +56,7 @@ export class ShardWaits {
   }
 
   /** Lets a step wait until one of the keys changes, or its time is over. */
-  add(request: StepRequest, call: ShardCall, { keys, line }: StepWait): void {
+  add(request: StepRequest, call: ShardCall, { keys, line, nextLine, msMax }: StepWait): void {
     const { store, waiters } = this.#options;
     const namespace = store.resolve(request.namespace)?.id;
     if (namespace === undefined || !waiters.enter()) {
@@ -64,9 +65,9 @@ export class ShardWaits {
     }
     const hashes = [...new Set(keys.map((key) => store.hashOf({ namespace, key })))];
     const since = this.#returning?.since ?? after(call.now, -(request.waitedMs ?? 0));
-    const until = after(call.now, request.waitMs ?? 0);
-    const one = { request, call, line, hashes, since, until };
-    this.#latest = call;
+    const until = after(call.now, Math.min(request.waitMs ?? 0, msMax ?? Number.POSITIVE_INFINITY));
+    const one = { request, call, line, nextLine, hashes, since, until };
+    this.#latest = one;
     this.#all.add(one);
     for (const hash of hashes) {
       const queue = this.#queues.get(hash) ?? [];
@@ -136,7 +137,9 @@ export class ShardWaits {
   #serveKey(hash: number): void {
     /** Lines whose first one has found nothing. */
     const empty = new Set<string>();
+    let nextLine: string | undefined;
     for (const one of [...(this.#queues.get(hash) ?? [])]) {
+      if (nextLine !== undefined && one.line !== nextLine) continue;
       if (!this.#all.has(one) || empty.has(one.line)) continue;
       this.#remove(one);
       // ⚑ who-left-takes-nothing
@@ -146,6 +149,7 @@ export class ShardWaits {
       }
       const isBack = this.#again(one, Math.max(1, one.until - this.#now));
       if (isBack && one.line !== "") empty.add(one.line);
+      if (isBack) nextLine = this.#latest?.nextLine;
     }
   }
 
@@ -164,7 +168,7 @@ export class ShardWaits {
     const isTaken = this.#options.run({ ...request, waitMs, waitedMs }, later);
     this.#returning = undefined;
     if (!isTaken) call.respond({ ok: false, error: changedHands() });
-    return this.#latest === later;
+    return this.#latest?.call === later;
   }
 
   #remove(one: Waiting): void {

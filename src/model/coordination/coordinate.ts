@@ -17,8 +17,15 @@ import { demand, numberProblem } from "../argument-check.js";
 import { CacheError } from "../cache-error.js";
 import type { StepRequest } from "../data-request.js";
 import { limits } from "../limits.js";
-import type { PlainItems } from "../step.js";
-import { decide, free, lockState } from "./lock-queue.js";
+import type { PlainItems, StepItems } from "../step.js";
+import {
+  decide,
+  free,
+  type LockState,
+  type LockWish,
+  lockState,
+  positionOf,
+} from "./lock-queue.js";
 import { type Limit, passedMarks, take } from "./sliding-window.js";
 
 /** The first byte of each message here: the steps of the Redis door begin with lower ones. */
@@ -121,25 +128,55 @@ export function isCoordination(bytes: Uint8Array): boolean {
   return bytes[0] === format;
 }
 
+/** Whether an item's value is a lock that has a holder or waiters. */
+export function isLockInUse(bytes: Uint8Array): boolean {
+  const value = decoded(bytes);
+  if (value?.kind !== "lock") return false;
+  return value.state.holder !== undefined || value.state.waiting.length > 0;
+}
+
+/** A store that cannot block requests omits `wait`; its callers poll. */
+type CoordinationItems = PlainItems & Partial<Pick<StepItems, "wait" | "hasWaited">>;
+
 /** The program: see {@link StepProgram}. */
-export function coordinate(call: Uint8Array, items: PlainItems): Uint8Array {
+export function coordinate(call: Uint8Array, items: CoordinationItems): Uint8Array {
   const asked = questions.decode(call);
-  const { key, now } = items;
-  const present = items.get(key);
-  const value = present === undefined ? undefined : contentOf(present.value);
+  const present = items.get(items.key);
+  const value = present === undefined ? undefined : decoded(present.value);
+  if (present !== undefined && value === undefined) throw taken("limit or lock");
   if (value !== undefined && value.kind !== asked.kind) throw taken(asked.kind);
   if (asked.kind === "limit") {
     return limit(value?.kind === "limit" ? value.windows : [], asked, items);
   }
   const obstacle = asked.want === "take" ? lockObstacle(items.namespace) : undefined;
   if (obstacle !== undefined) throw obstacle;
-  const before = value?.kind === "lock" ? value.state : free;
+  return lock(value?.kind === "lock" ? value.state : free, asked, items);
+}
+
+function lock(before: LockState, asked: LockWish, items: CoordinationItems): Uint8Array {
+  const { key, now } = items;
+  const position = asked.want === "take" ? positionOf(before, asked, now) : undefined;
+  const isIdle = position !== undefined && position.idleMs > 0;
+  if (isIdle) {
+    items.wait?.({
+      keys: [key],
+      line: asked.owner,
+      nextLine: position.first,
+      msMax: position.idleMs,
+    });
+  }
+  // The caller may have died or left while its request was blocked, so it has to ask again.
+  // ⚑ woken-waiter-takes-nothing
+  if (isIdle || items.hasWaited) {
+    const { ahead = 0, heldMs = 0 } = position ?? {};
+    return answers.encode({ kind: "lock", fenceToken: 0, ahead, heldMs });
+  }
   // ⚑ fence-above-all-records
   const nextFence = items.last + 1;
   const { state, fence, ahead, heldMs } = decide(before, asked, { now, nextFence });
   if (state !== undefined) {
     const { holder, waiting, gone } = state;
-    const ends = [...waiting, ...gone, ...(holder ? [holder] : [])].map(({ until }) => until);
+    const ends = [waiting.lastExpiry, holder?.until ?? 0, ...gone.map(({ until }) => until)];
     keep(items, { kind: "lock", state }, Math.max(...ends));
   }
   return answers.encode({ kind: "lock", fenceToken: fence, ahead, heldMs });
@@ -182,13 +219,13 @@ function keep(items: PlainItems, value: ValueOf<typeof stored>, until: number): 
   items.set(items.key, values.encode(value), { ttl: Math.min(ttl, limits.ttlMsMax), tags: [] });
 }
 
-function contentOf(bytes: Uint8Array): ValueOf<typeof stored> {
+function decoded(bytes: Uint8Array): ValueOf<typeof stored> | undefined {
   try {
     if (isCoordination(bytes)) return values.decode(bytes);
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
   }
-  throw taken("limit or lock");
+  return undefined;
 }
 
 function taken(what: string): CacheError {

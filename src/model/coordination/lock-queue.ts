@@ -4,6 +4,7 @@
 import { counter, list, optional, struct, text, type ValueOf } from "../../base/shape.js";
 import { CacheError } from "../cache-error.js";
 import { limits } from "../limits.js";
+import { LockWaiters } from "./lock-waiters.js";
 
 export const lockState = struct({
   holder: optional(
@@ -16,25 +17,28 @@ export const lockState = struct({
       until: counter(),
     }),
   ),
-  /** Callers in the order in which they came, and until when they keep their place. */
-  waiting: list(struct({ owner: text(), until: counter() })),
+  waiting: LockWaiters.shape,
   /** Callers that have left. A request of theirs that arrives late must not take the lock. */
   gone: list(struct({ owner: text(), until: counter() })),
 });
 export type LockState = ValueOf<typeof lockState>;
 
-export const free: LockState = { holder: undefined, waiting: [], gone: [] };
+export const free: LockState = { holder: undefined, waiting: LockWaiters.none, gone: [] };
 
 /** How long callers that have left are remembered, in milliseconds, and how many. */
 const goneMs = 5000;
 const goneMax = 16;
+
+/** A queue above this length is long: its head renews all places, for `longPlaceMs`. */
+export const shortQueueMax = 32;
+export const longPlaceMs = 15_000;
 
 /** What a caller wants of a lock. */
 export type LockWish = {
   readonly owner: string;
   /** `take` it, or wait; `renew` it while the caller has it; `leave` it, or the queue. */
   readonly want: "take" | "renew" | "leave";
-  /** Milliseconds that the lock is held if nobody renews it. */
+  /** Milliseconds until the lock expires. With `leave`, 0 lets the owner return. */
   readonly ttlMs: number;
   /** Milliseconds for which a caller that waits keeps its place; 0 = it does not wait. */
   readonly placeMs: number;
@@ -62,11 +66,8 @@ export function decide(
   { now, nextFence }: { readonly now: number; readonly nextFence: number },
 ): LockAnswer {
   const { owner, want } = wish;
-  const holder =
-    before.holder !== undefined && before.holder.until > now ? before.holder : undefined;
-  const waiting = before.waiting.filter(({ until }) => until > now);
-  const gone = before.gone.filter(({ until }) => until > now);
-  if (want === "leave") return left({ holder, waiting, gone }, owner, now);
+  const { holder, waiting, gone } = unexpired(before, now);
+  if (want === "leave") return left({ holder, waiting, gone }, wish, now);
   const until = Math.floor(now + wish.ttlMs);
   if (holder?.owner === owner) {
     const state = { holder: { ...holder, until }, waiting, gone };
@@ -78,24 +79,75 @@ export function decide(
   // ⚑ who-left-does-not-come-back
   if (gone.some((one) => one.owner === owner))
     return { fence: 0, ahead: 0, heldMs, state: undefined };
-  const index = waiting.findIndex((one) => one.owner === owner);
+  const index = waiting.indexOf(owner);
   const ahead = (index < 0 ? waiting.length : index) + (holder === undefined ? 0 : 1);
   // ⚑ locks-wait-in-order
   if (ahead === 0) {
-    const others = waiting.filter((one) => one.owner !== owner);
+    const others = renewedByHead(waiting.without(owner), now);
     const state = { holder: { owner, fence: nextFence, until }, waiting: others, gone };
     return { fence: nextFence, ahead, heldMs: wish.ttlMs, state };
   }
   return { fence: 0, ahead, heldMs, state: queued({ holder, waiting, gone }, wish, index, now) };
 }
 
-function left({ holder, waiting, gone }: LockState, owner: string, now: number): LockAnswer {
+/** A caller's position in the queue, and how long it can block there. */
+export type QueuePosition = Pick<LockAnswer, "ahead" | "heldMs"> & {
+  /** The owner at the head of the queue. */
+  readonly first: string;
+  /** Milliseconds until the caller must act even if nobody changes the lock; 0 = now. */
+  readonly idleMs: number;
+};
+
+/** Finds a caller in the queue. Returns undefined if it is not queued. */
+export function positionOf(
+  state: LockState,
+  { owner, placeMs }: LockWish,
+  now: number,
+): QueuePosition | undefined {
+  const { holder, waiting } = unexpired(state, now);
+  const index = waiting.indexOf(owner);
+  const [first, own] = [waiting.get(0), waiting.get(index)];
+  if (first === undefined || own === undefined) return undefined;
+  // Expiry writes nothing, so it wakes nobody: waiters watch the time of whoever blocks the queue.
+  const watched = index < shortQueueMax ? first : own;
+  const blockedUntil = index === 0 ? (holder?.until ?? now) : watched.until;
+  const actAt = Math.min(renewalTime(waiting, index, placeMs), blockedUntil);
+  return {
+    ahead: index + (holder === undefined ? 0 : 1),
+    heldMs: holder === undefined ? 0 : Math.ceil(holder.until - now),
+    first: first.owner,
+    idleMs: Math.max(0, Math.ceil(actAt - now)),
+  };
+}
+
+/** When the waiter at `index` has to renew its place. */
+function renewalTime(waiting: LockWaiters, index: number, placeMs: number): number {
+  const own = (waiting.get(index)?.until ?? 0) - placeMs / 2;
+  if (index > 0 || waiting.length <= shortQueueMax) return own;
+  // The head acts well before the others would.
+  return Math.min(own, (waiting.get(1)?.until ?? 0) - 0.7 * longPlaceMs);
+}
+
+function unexpired({ holder, waiting, gone }: LockState, now: number): LockState {
+  return {
+    holder: holder !== undefined && holder.until > now ? holder : undefined,
+    waiting: waiting.unexpired(now),
+    gone: gone.filter(({ until }) => until > now),
+  };
+}
+
+function left(
+  { holder, waiting, gone }: LockState,
+  { owner, ttlMs }: LockWish,
+  now: number,
+): LockAnswer {
   const isHolder = holder?.owner === owner;
-  const until = Math.ceil(now + goneMs);
+  const others = gone.filter((one) => one.owner !== owner);
+  const retired = ttlMs === 0 ? [] : [{ owner, until: Math.ceil(now + goneMs) }];
   const state = {
     holder: isHolder ? undefined : holder,
-    waiting: waiting.filter((one) => one.owner !== owner),
-    gone: [...gone.filter((one) => one.owner !== owner), { owner, until }].slice(-goneMax),
+    waiting: waiting.without(owner),
+    gone: [...others, ...retired].slice(-goneMax),
   };
   return { fence: isHolder ? holder.fence : 0, ahead: 0, heldMs: 0, state };
 }
@@ -108,15 +160,27 @@ function queued(
   now: number,
 ): LockState | undefined {
   if (placeMs === 0) return undefined;
-  const until = Math.ceil(now + placeMs);
-  const present = waiting[index];
+  const isFarBack = (index < 0 ? waiting.length : index) >= shortQueueMax;
+  const until = Math.ceil(now + Math.max(placeMs, isFarBack ? longPlaceMs : 0));
+  const present = waiting.get(index);
   if (present === undefined) {
     if (waiting.length >= limits.lockWaitersMax) {
       throw new CacheError("OVERLOADED", `${waiting.length} callers wait for this lock already`);
     }
-    return { holder, waiting: [...waiting, { owner, until }], gone };
+    return { holder, waiting: waiting.with(waiting.length, { owner, until }), gone };
   }
   // Each change is a record for all copies, so not every question makes one.
-  if (present.until - now > placeMs / 2) return undefined;
-  return { holder, waiting: waiting.with(index, { owner, until }), gone };
+  if (now < renewalTime(waiting, index, placeMs)) return undefined;
+  const renewed = waiting.with(index, { owner, until });
+  return { holder, waiting: index === 0 ? renewedByHead(renewed, now) : renewed, gone };
+}
+
+/**
+ * Every write replicates the whole queue, so renewals by each waiter would have quadratic cost. A
+ * dead waiter does no harm until it reaches the head. Then these renewals stop, live waiters renew
+ * their own places, and the dead ones expire together.
+ */
+function renewedByHead(waiting: LockWaiters, now: number): LockWaiters {
+  if (waiting.length <= shortQueueMax) return waiting;
+  return waiting.extended({ soon: now + 0.8 * longPlaceMs, until: Math.ceil(now + longPlaceMs) });
 }

@@ -251,6 +251,7 @@ export class RareOperation<Kind extends keyof RareRequests, Result> implements O
   readonly slot: Slot;
   readonly requestSeq: number;
   readonly isLarge: boolean;
+  readonly waitMs?: number;
   readonly #request: RareRequests[Kind];
   readonly #result: (reply: RareReplies[Kind]) => Result;
 
@@ -264,6 +265,7 @@ export class RareOperation<Kind extends keyof RareRequests, Result> implements O
     this.slot = slot;
     this.requestSeq = "requestSeq" in request ? (request.requestSeq ?? 0) : 0;
     this.isLarge = "value" in request && (request.value?.length ?? 0) >= largeBytes;
+    if ("waitMs" in request && request.waitMs) this.waitMs = request.waitMs;
     this.#request = request;
     this.#result = result;
   }

@@ -2,9 +2,10 @@
 // it, and are notified when it is lost. A paused process cannot notice the loss, so each holder
 // gets a fencing token with which a database can reject writes from earlier holders.
 
-import { randomUUID } from "node:crypto";
+import { randomBytes } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import { CacheError } from "../../model/cache-error.js";
+import { longPlaceMs, shortQueueMax } from "../../model/coordination/lock-queue.js";
 import { limits } from "../../model/limits.js";
 import { isAccessError } from "../access-errors.js";
 import { RareOperation } from "../call/operation.js";
@@ -41,7 +42,7 @@ const names: Names<LockOptions> = { ttl: true, wait: true, signal: true };
 const usualTtlMs = 10_000;
 const ttlMsMin = 1000;
 const usualWaitMs = 60_000;
-/** A waiter pauses this many milliseconds per caller ahead of it. */
+/** A polling waiter pauses this many milliseconds per caller ahead of it. */
 const pauseMsMin = 2;
 const pauseMsMax = 250;
 /** Milliseconds for which a waiter keeps its place in the queue without polling. */
@@ -77,7 +78,8 @@ export class LockCall {
   readonly #ask: Ask;
   readonly #key: Key;
   readonly #settings: LockSettings;
-  readonly #owner = randomUUID();
+  /** Short, because every change of the lock replicates the names of all waiters. */
+  readonly #owner = randomBytes(12).toString("base64url");
   /** The `performance.now()` time until which the lock is certainly held. */
   #until = 0;
 
@@ -90,7 +92,8 @@ export class LockCall {
   /**
    * Acquires the lock and runs the work while holding it. Errors of the work are passed on.
    * @throws {CacheError} DEADLINE_EXCEEDED if the lock was not acquired in time
-   * @throws {CacheError} CONFLICT if the lock was lost while the work ran
+   * @throws {CacheError} CONFLICT if the lock was lost while the work ran. If the work then failed,
+   * its error is the `cause`.
    */
   async run<Result>(work: (held: Held) => Promise<Result> | Result): Promise<Result> {
     if (typeof work !== "function") {
@@ -107,6 +110,11 @@ export class LockCall {
       lost.signal.throwIfAborted();
       if (performance.now() > this.#until) throw lostError(this.#key);
       return result;
+    } catch (error) {
+      // Libraries report an aborted signal with errors of their own.
+      if (!lost.signal.aborted || error === lost.signal.reason) throw error;
+      const { message, outcome } = lost.signal.reason as CacheError;
+      throw new CacheError("CONFLICT", message, { outcome, cause: error });
     } finally {
       ended.abort();
       const leaving = renewing.then(() => this.#leave());
@@ -129,12 +137,8 @@ export class LockCall {
         const isFresh = performance.now() - asked < ttlMs / 3;
         if (answer.fence > 0 && (isFresh || performance.now() > last)) return answer.fence;
         if (answer.fence > 0) continue;
-        const leftMs = last - performance.now();
-        if (leftMs <= 0) throw busyError(this.#key, waitMs, answer);
-        // Callers far back in the queue poll rarely, but never sleep past the holder's expiry.
-        const restMs = Math.min(pace.pauseMs(answer.ahead), placeMs / 5);
-        const pause = answer.heldMs > 0 ? Math.min(restMs, answer.heldMs + 1) : restMs;
-        await delay(Math.min(leftMs, pause), undefined, signal === undefined ? {} : { signal });
+        if (performance.now() >= last) throw busyError(this.#key, waitMs, answer);
+        await this.#awaitTurn(answer, last, pace);
       }
     } catch (error) {
       // A response may have been lost, so this call may hold the lock.
@@ -144,13 +148,33 @@ export class LockCall {
     }
   }
 
+  /** Blocks at the primary until it is this caller's turn, or its place needs renewal. */
+  async #awaitTurn(before: Answer, last: number, pace: Pace): Promise<void> {
+    const { signal } = this.#settings;
+    const asked = performance.now();
+    const blockMs = before.ahead > shortQueueMax ? longPlaceMs : placeMs / 2 + pauseMsMax;
+    const { ahead, heldMs } = await this.#attempt(last, blockMs);
+    if (ahead === 0) return;
+    // Earlier releases and FakeCache respond at once, so this becomes polling. Callers far back in
+    // the queue poll rarely, but never sleep past the holder's expiry.
+    const intervalMs = Math.min(
+      pace.pauseMs(ahead),
+      placeMs / 5,
+      heldMs > 0 ? heldMs + 1 : placeMs,
+    );
+    const pauseMs = Math.min(last, asked + intervalMs) - performance.now();
+    if (pauseMs > 0) await delay(pauseMs, undefined, signal === undefined ? {} : { signal });
+  }
+
   /** Requests the lock, retrying through failovers until `last`. */
-  async #attempt(last: number): Promise<Answer> {
+  async #attempt(last: number, blockMsMax = 0): Promise<Answer> {
     const { waitMs, signal } = this.#settings;
     for (;;) {
       try {
         const options = signal === undefined ? {} : { signal };
-        return await this.#question(take, waitMs > 0 ? placeMs : 0, options);
+        const blockMs = Math.max(0, Math.min(blockMsMax, Math.ceil(last - performance.now())));
+        const queueing = { placeMs: waitMs > 0 ? placeMs : 0, waitMs: blockMs };
+        return await this.#question(take, options, queueing);
       } catch (error) {
         const mayEnd =
           error instanceof CacheError && (error.retryable || error.outcome !== "refused");
@@ -179,7 +203,7 @@ export class LockCall {
       const asked = performance.now();
       try {
         const timeoutMs = Math.ceil(Math.max(1, Math.min(placeMs, this.#until - asked)));
-        const { fence } = await this.#question(renew, 0, { timeoutMs });
+        const { fence } = await this.#question(renew, { timeoutMs });
         restMs = usualMs;
         denial = undefined;
         if (fence === 0) lose();
@@ -196,10 +220,14 @@ export class LockCall {
 
   /** Releases the lock. If that fails, the lock expires. */
   async #leave(): Promise<void> {
-    await this.#question(leave, 0).catch(() => undefined);
+    await this.#question(leave).catch(() => undefined);
   }
 
-  #question(want: number, keepMs: number, options: CallOptions = {}): Promise<Answer> {
+  #question(
+    want: number,
+    options: CallOptions = {},
+    queueing = { placeMs: 0, waitMs: 0 },
+  ): Promise<Answer> {
     const { ttlMs } = this.#settings;
     return this.#ask.run(options, () => {
       const request = {
@@ -208,7 +236,7 @@ export class LockCall {
         owner: this.#owner,
         want,
         ttlMs,
-        placeMs: keepMs,
+        ...queueing,
       };
       return new RareOperation("lock", slotOfKey(this.#key), request, (reply) => {
         return { fence: reply.fenceToken, ahead: reply.ahead, heldMs: reply.heldMs };
