@@ -134,13 +134,24 @@ function bundlePage(target) {
   cpSync(licence, join(folder, "PREACT-LICENSE.txt"));
 }
 
+const isPackage = (id) => !id.startsWith(".") && !isAbsolute(id);
+
 /**
  * Joins the modules of a node into its `program.js`. V8 takes a constant of the same file for
  * constant, but loads and checks an import at every use. esbuild would make variables of them all.
  */
 async function bundleNode(target) {
-  const file = join(target, "src/server/program.js");
-  if (!existsSync(file)) return;
+  const program = join(target, "src/server/program.js");
+  if (!existsSync(program)) return;
+  // A node uses a small part of zod, whose modules would add a tenth of a second to every start.
+  const fields = join(target, "src/server/config/node-fields.js");
+  await bundleInPlace(fields, (id, importer) => importer === fields && id.startsWith("."));
+  const zod = createRequire(join(root, "package.json")).resolve("zod/package.json");
+  cpSync(join(dirname(zod), "LICENSE"), join(dirname(program), "ZOD-LICENSE.txt"));
+  await bundleInPlace(program, isPackage);
+}
+
+async function bundleInPlace(file, external) {
   const { build } = await import("rolldown");
   const load = (id) => {
     if (!existsSync(`${id}.map`)) return null;
@@ -150,7 +161,7 @@ async function bundleNode(target) {
     input: file,
     platform: "node",
     tsconfig: false,
-    external: (id) => !id.startsWith(".") && !isAbsolute(id),
+    external,
     plugins: [{ name: "maps-of-tsc", load }],
     output: { file, sourcemap: true, sourcemapExcludeSources: true, comments: false },
   });

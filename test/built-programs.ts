@@ -57,7 +57,7 @@ export function launch(program: string, words: readonly string[], folder = home)
   return {
     child,
     output: () => said.output,
-    errors: () => said.errors.replace(/^holdfast: not every shard serves yet; .*\n/m, ""),
+    errors: () => said.errors.replace(/^holdfast: some shards are unavailable; .*\n/m, ""),
     isOver: () => said.isOver,
   };
 }

@@ -9,4 +9,4 @@ export function firstShardsFor(nodes: number): number {
 }
 
 /** The same in a flag's help. */
-export const firstShardsHelp = "shards of a new cluster (default 16, or 64 from five nodes on)";
+export const firstShardsHelp = "shards of a new cluster (default: 16, or 64 with 5 or more nodes)";

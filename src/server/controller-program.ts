@@ -9,25 +9,32 @@ import { openPinoLogger } from "../platform/pino-logger.js";
 import { issue, makeAuthority } from "./certificates/authority.js";
 import { defaultDays } from "./certificates/certificate-files.js";
 import { printFailure } from "./config/failure.js";
-import { type FlagSpecs, type Flags, helpText, parseFlags, UsageError } from "./config/flags.js";
+import {
+  type FlagSpecs,
+  type Flags,
+  helpFlag,
+  helpText,
+  parseFlags,
+  UsageError,
+} from "./config/flags.js";
 
 const specs: FlagSpecs = {
-  name: { value: "NAME", help: "of the StatefulSet, and of its headless service" },
-  namespace: { value: "NAME", help: "in Kubernetes" },
-  domain: { value: "NAME", help: "of the cluster's DNS, for certificates (default cluster.local)" },
+  name: { value: "NAME", help: "name of the StatefulSet and its headless service" },
+  namespace: { value: "NAME", help: "Kubernetes namespace" },
+  domain: { value: "NAME", help: "cluster DNS domain, for certificates (default: cluster.local)" },
   credentials: {
     value: "DIR",
-    help: "holds ca.pem, client-admin.pem and client-admin.key (default: no TLS)",
+    help: "directory with ca.pem, client-admin.pem and client-admin.key (default: no TLS)",
   },
-  issue: { value: undefined, help: "fill the secrets NAME-authority, NAME-tls and NAME-admin" },
-  help: { value: undefined, help: "shows this" },
+  issue: { help: "issue certificates into the secrets NAME-authority, NAME-tls and NAME-admin" },
+  help: helpFlag,
 };
-const summary = "holdfast controller: in Kubernetes, issues certificates and removes spare nodes.";
+const summary = "Issue certificates and remove scaled-down nodes in Kubernetes.";
 
 async function run(words: readonly string[]): Promise<void> {
   const flags = parseFlags(words, specs);
   if (flags.has("help")) {
-    process.stdout.write(helpText(summary, specs));
+    process.stdout.write(helpText("controller", summary, specs));
     return;
   }
   const [name, namespace] = [labelIn(flags, "name"), labelIn(flags, "namespace")];
@@ -64,9 +71,9 @@ async function run(words: readonly string[]): Promise<void> {
 /** @throws {UsageError} unless the flag is there and names something in Kubernetes */
 function labelIn(flags: Flags, flag: string): string {
   const text = flags.get(flag);
-  if (text === undefined) throw new UsageError(`--${flag} NAME is missing; see --help`);
+  if (text === undefined) throw new UsageError(`--${flag} NAME is required; see --help`);
   if (/^[a-z0-9][a-z0-9-]{0,62}$/.test(text)) return text;
-  throw new UsageError(`--${flag} "${text}" is not 1-63 of a-z 0-9 -`);
+  throw new UsageError(`--${flag} "${text}" is not 1-63 characters of a-z 0-9 -`);
 }
 
 for (const stream of [process.stdout, process.stderr]) stream.on("error", () => undefined);

@@ -15,6 +15,7 @@ import {
   exitCodeOfStart,
   type FlagSpecs,
   type Flags,
+  helpFlag,
   helpText,
   parseFlags,
   UsageError,
@@ -37,15 +38,15 @@ import { watchParent } from "./local/parent-watch.js";
 import { regionsOf, settleAtHome } from "./local/regions.js";
 
 const flagSpecs: FlagSpecs = {
-  nodes: { value: "N", help: "how many nodes (default 3)" },
-  regions: { value: "NAME:N,…", help: "their regions, as eu:2,us:2,ap:1; the first is home" },
+  nodes: { value: "N", help: "number of nodes (default: 3)" },
+  regions: { value: "NAME:N,…", help: "nodes per region, such as eu:2,us:2; home region first" },
   shards: { value: "N", help: firstShardsHelp },
-  data: { value: "DIR", help: "where the data lives (default ./.holdfast)" },
-  "base-port": { value: "PORT", help: `gRPC port of n1 (default ${defaultBasePort})` },
-  memory: { value: "SIZE", help: "memory of each node (default 1gb, less on a small machine)" },
-  "lease-ms": { value: "MS", help: "lease of a new cluster (default 1000)" },
-  secure: { value: undefined, help: "TLS and users; credentials are written to DATA/credentials" },
-  help: { value: undefined, help: "print this text and exit" },
+  data: { value: "DIR", help: "data directory (default: ./.holdfast)" },
+  "base-port": { value: "PORT", help: `gRPC port of n1 (default: ${defaultBasePort})` },
+  memory: { value: "SIZE", help: "memory per node (default: 1gb, less on a small machine)" },
+  "lease-ms": { value: "MS", help: "lease duration of a new cluster (default: 1000)" },
+  secure: { help: "enable TLS and authentication; credentials are written to DATA/credentials" },
+  help: helpFlag,
 };
 
 /** The most nodes of a local cluster, since HTTP ports start 100 above the gRPC ports. */
@@ -76,7 +77,11 @@ async function run(words: readonly string[]): Promise<void> {
   const flags = parseFlags(words, flagSpecs);
   if (flags.has("help")) {
     process.stdout.write(
-      helpText("holdfast dev [flags], npm start -- [flags]: a cluster on this machine.", flagSpecs),
+      helpText(
+        "dev",
+        "Run a local development cluster. In a checkout: npm start -- [options]",
+        flagSpecs,
+      ),
     );
     return;
   }
@@ -199,7 +204,7 @@ class LocalCluster {
     const { signal } = this.#waiting;
     const obstacle = await settleAtHome({ address, regions, secured, signal });
     if (obstacle === undefined) return true;
-    process.stderr.write(`holdfast: ${regions[0]} is not home: ${obstacle}\n`);
+    process.stderr.write(`holdfast: cannot make ${regions[0]} the home region: ${obstacle}\n`);
     return false;
   }
 
@@ -207,13 +212,13 @@ class LocalCluster {
     if (this.#stopping) return;
     process.stdout.write(deathNotice(one.node, reason, one.storeIsLost));
     if (this.#whole || this.#processes.some((other) => other.alive)) return;
-    process.stderr.write("holdfast: every node ended before the cluster was up\n");
+    process.stderr.write("holdfast: all nodes exited before the cluster was up\n");
     process.exit(1);
   }
 
   #sayNotWhole(): void {
     const logs = `${this.#wish.data}/n*/node.log`;
-    process.stderr.write(`holdfast: not every shard serves yet; still waiting. Logs: ${logs}\n`);
+    process.stderr.write(`holdfast: some shards are unavailable; still waiting. Logs: ${logs}\n`);
   }
 
   #stop(): void {

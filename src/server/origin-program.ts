@@ -10,31 +10,31 @@ import { onEndSignal } from "../platform/end-signals.js";
 import { openPinoLogger } from "../platform/pino-logger.js";
 import { PrometheusMetrics } from "../platform/prometheus-metrics.js";
 import { printFailure } from "./config/failure.js";
-import { type FlagSpecs, helpText, parseFlags, UsageError } from "./config/flags.js";
+import { type FlagSpecs, helpFlag, helpText, parseFlags, UsageError } from "./config/flags.js";
 import { readWorkerFile, type WorkerFile } from "./config/worker-file.js";
 
 const flags: FlagSpecs = {
   config: { value: "FILE", help: "YAML file with cache, postgres, publication and tables" },
-  "read-only": { value: undefined, help: "for check: tries no writes, not even undone ones" },
-  help: { value: undefined, help: "shows this" },
+  "read-only": { help: "with check: skip the trial writes, which are rolled back" },
+  help: helpFlag,
 };
 
 const summary =
-  "holdfast origin: invalidates in the cache what changes in a PostgreSQL database.\n" +
-  "holdfast origin check: prints the SQL that the database still needs for that.";
+  "Run an origin worker: invalidate items when PostgreSQL rows change, and serve read-through " +
+  "and write-through namespaces. With check, print the SQL that the database still needs.";
 
 async function run(words: readonly string[]): Promise<void> {
   const isCheck = words[0] === "check";
   const given = parseFlags(isCheck ? words.slice(1) : words, flags);
   if (given.has("help")) {
-    process.stdout.write(helpText(summary, flags));
+    process.stdout.write(helpText("origin [check]", summary, flags));
     return;
   }
   const path = given.get("config");
-  if (path === undefined) throw new UsageError("--config FILE is missing; see --help");
+  if (path === undefined) throw new UsageError("--config FILE is required; see --help");
   const file = readWorkerFile(path, process.env, originSettings);
   const isReadOnly = given.has("read-only");
-  if (isReadOnly && !isCheck) throw new UsageError("--read-only is for holdfast origin check");
+  if (isReadOnly && !isCheck) throw new UsageError("--read-only requires holdfast origin check");
   if (isCheck) await check(file, isReadOnly);
   else await work(file);
 }

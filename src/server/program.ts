@@ -55,14 +55,14 @@ function main(): void {
 async function run(words: readonly string[]): Promise<void> {
   const flags = parseFlags(words, nodeFlags);
   if (flags.has("help")) {
-    process.stdout.write(helpText("holdfast: runs one node of a Holdfast cluster.", nodeFlags));
+    process.stdout.write(helpText("", "Run one node of a Holdfast cluster.", nodeFlags));
     process.stdout.write(
-      "\nOther programs, each with --help:\n" +
-        "  holdfast dev         a whole cluster on this machine, to try it\n" +
-        "  holdfast cert        certificates for nodes and users\n" +
-        "  holdfast controller  what the Helm chart runs beside the nodes\n" +
-        "  holdfast origin      a worker that follows a database\n" +
-        "  holdfast purge       a worker that keeps caches in front right\n",
+      "\nOther commands, each with its own --help:\n" +
+        "  holdfast dev         run a local development cluster\n" +
+        "  holdfast cert        create a CA and certificates for nodes and users\n" +
+        "  holdfast controller  run the Kubernetes controller of the Helm chart\n" +
+        "  holdfast origin      run a worker for PostgreSQL CDC, read-through and write-through\n" +
+        "  holdfast purge       purge CDN and proxy caches on invalidation\n",
     );
     return;
   }
@@ -70,26 +70,26 @@ async function run(words: readonly string[]): Promise<void> {
     process.stdout.write(`${releaseVersion()}\n`);
     return;
   }
-  const wish = readNodeConfig(flags, process.cwd());
+  const configured = readNodeConfig(flags, process.cwd());
   if (flags.has("format")) {
-    process.stdout.write(`${await formatStore(wish.data)}\n`);
+    process.stdout.write(`${await formatStore(configured.data)}\n`);
     return;
   }
   const lost = flags.get("recover-from");
   if (lost !== undefined) {
-    const recovered = await recoverStore(resolve(lost), wish.data, wish.id);
+    const recovered = await recoverStore(resolve(lost), configured.data, configured.id);
     process.stdout.write(`${JSON.stringify(recovered)}\n`);
     return;
   }
   const say = (line: string): void => {
     process.stderr.write(`holdfast: ${line}\n`);
   };
-  const insecurity = insecurityOf(wish);
+  const insecurity = insecurityOf(configured);
   if (insecurity !== undefined) say(insecurity);
-  if (wish.rejoins && (await discardIfRemoved(wish.data))) {
-    say(`${wish.id} was removed from its cluster, and joins as a new node`);
+  if (configured.rejoins && (await discardIfRemoved(configured.data))) {
+    say(`${configured.id} was removed from its cluster, and joins as a new node`);
   }
-  const config = await joined(wish, say);
+  const config = await joined(configured, say);
   const ended = (reason: string): void => {
     // Like a node with a damaged store, a removed node must start again with an empty one.
     const isRemoved = reason.includes("was removed");

@@ -8,23 +8,23 @@ import { PrometheusMetrics } from "../platform/prometheus-metrics.js";
 import { type PurgeOptions, purgeSettings } from "../purge/purge-options.js";
 import { type PurgeStatus, PurgeWorker } from "../purge/purge-worker.js";
 import { printFailure } from "./config/failure.js";
-import { type FlagSpecs, helpText, parseFlags, UsageError } from "./config/flags.js";
+import { type FlagSpecs, helpFlag, helpText, parseFlags, UsageError } from "./config/flags.js";
 import { readWorkerFile } from "./config/worker-file.js";
 
 const flags: FlagSpecs = {
   config: { value: "FILE", help: "YAML file with cache, purge and namespaces" },
-  help: { value: undefined, help: "shows this" },
+  help: helpFlag,
 };
-const summary = "holdfast purge: caches in front forget the pages whose tags are invalidated.";
+const summary = "Purge pages from CDN and proxy caches when their tags are invalidated.";
 
 async function run(words: readonly string[]): Promise<void> {
   const given = parseFlags(words, flags);
   if (given.has("help")) {
-    process.stdout.write(helpText(summary, flags));
+    process.stdout.write(helpText("purge", summary, flags));
     return;
   }
   const path = given.get("config");
-  if (path === undefined) throw new UsageError("--config FILE is missing; see --help");
+  if (path === undefined) throw new UsageError("--config FILE is required; see --help");
   const { options, http } = readWorkerFile(path, process.env, purgeSettings);
   await work(options, http);
 }

@@ -59,7 +59,7 @@ describe("holdfast cert", () => {
     await expect(cert("node", "N1")).rejects.toThrow('"N1" is not');
     await expect(cert("client", "a/b")).rejects.toThrow("user name");
     await expect(cert("client")).rejects.toThrow("needs a name");
-    await expect(cert("node", "n1", "--hosts", "a b")).rejects.toThrow('"a b" is no host');
+    await expect(cert("node", "n1", "--hosts", "a b")).rejects.toThrow('"a b" is not a host');
   });
 });
 

@@ -172,7 +172,7 @@ describe("the starter", () => {
     const cluster = run(programs.starter, ["--nodes", "many"]);
     expect(await endOf(cluster)).toBe(2);
     expect(cluster.errors()).toBe(
-      'holdfast: --nodes is "many"; allowed are whole numbers from 1 to 64\n',
+      'holdfast: --nodes is "many"; it must be an integer from 1 to 64\n',
     );
   });
 });
@@ -181,7 +181,7 @@ describe("one node", () => {
   it("refuses a bad flag with one line and exit 2", async () => {
     const node = run(programs.node, ["--id", "n1"]);
     expect(await endOf(node)).toBe(2);
-    expect(node.errors()).toBe("holdfast: the node needs a data directory: --data DIR\n");
+    expect(node.errors()).toBe("holdfast: a data directory is required: --data DIR\n");
   });
 
   it("waits for a leader where it joins, says so, and ends when it is asked to", async () => {

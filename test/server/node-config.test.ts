@@ -81,9 +81,11 @@ it("fills variables of the environment in, and refuses those that nobody has fil
   expect(read(`--id n1 --data d ${file({ zone })}`).zone).toBe("rack-7");
   delete process.env["TEST_ZONE"];
   const lacking = mistake(() => read(`--id n1 --data d ${file({ zone })}`));
-  expect(lacking).toMatch(/config.json needs TEST_ZONE, which the environment does not have/);
+  expect(lacking).toMatch(
+    /config.json needs TEST_ZONE, but that environment variable is unset or empty/,
+  );
   const unfilled = mistake(() => read("--id n1 --data d --zone $(ZONE)"));
-  expect(unfilled).toBe('--zone is "$(ZONE)", but nobody has filled in $(ZONE)');
+  expect(unfilled).toBe('--zone is "$(ZONE)", but the variable $(ZONE) was not expanded');
 });
 
 it("reads the number of processes from the file, too", () => {
@@ -142,31 +144,33 @@ it("tells others an address that they can call when it listens on all of them", 
 describe("one clear line for", () => {
   const given = "--id n1 --data d";
   const cases: [words: string, text: RegExp][] = [
-    ["--data d", /needs a name: --id/],
-    ["--id n1", /needs a data directory: --data/],
+    ["--data d", /node ID is required: --id/],
+    ["--id n1", /data directory is required: --data/],
     ["--id N_1 --data d", /--id "N_1" is not/],
-    [`${given} --oops 1`, /unknown flag --oops; see --help/],
+    [`${given} --oops 1`, /unknown option '--oops'; see --help/],
+    [`${given} --memroy 1gb`, /Did you mean --memory/],
+    [`${given} --token=kiwi`, /^unknown option '--token'; see --help$/],
     [`${given} --id n2`, /--id is given twice/],
-    [`${given} --zone`, /--zone needs a value/],
-    [`${given} --zone --id`, /--zone needs a value/],
-    [`${given} loose`, /unexpected word "loose"/],
+    [`${given} --zone`, /'--zone <NAME>' argument missing/],
+    [`${given} --zone --id`, /--zone requires a value/],
+    [`${given} loose`, /unexpected argument "loose"/],
     [`${given} --format=yes`, /--format takes no value/],
     [`${given} --listen 7401`, /--listen is "7401"; it must be host:port/],
     [`${given} --listen 127.0.0.1:99999`, /host:port/],
-    [`${given} --listen 0.0.0.0:7401`, /nothing is authenticated.*--tls-cert.*--insecure/],
-    [`${given} --http 10.0.0.1:80`, /nothing is authenticated/],
+    [`${given} --listen 0.0.0.0:7401`, /has no authentication.*--tls-cert.*--insecure/],
+    [`${given} --http 10.0.0.1:80`, /has no authentication/],
     [`${given} --memory much`, /--memory is "much"; it must be a size/],
-    [`${given} --memory 1mb`, /is "1mb", which is less; it must be a size of at least 16mb/],
-    [`${given} --advertise 0.0.0.0:7401`, /--advertise is "0.0.0.0:7401", which no other machine/],
-    [`${given} --advertise [::]:7401`, /which no other machine can call; give the address/],
+    [`${given} --memory 1mb`, /is "1mb"; it must be a size of at least 16mb/],
+    [`${given} --advertise 0.0.0.0:7401`, /--advertise is "0.0.0.0:7401", a wildcard address/],
+    [`${given} --advertise [::]:7401`, /a wildcard address; give the address/],
     [`${given} --advertise n1:0`, /--advertise is "n1:0"; it needs a port/],
-    [`${given} --lease-ms 5`, /--lease-ms is "5"; allowed are 200 to 60000/],
-    [`${given} --shards 0`, /--shards is "0"; allowed are whole numbers from 1 to 16384/],
+    [`${given} --lease-ms 5`, /--lease-ms is "5"; it must be from 200 to 60000/],
+    [`${given} --shards 0`, /--shards is "0"; it must be an integer from 1 to 16384/],
     [`${given} --peers n2`, /--peers: n2 is ""; it must be host:port/],
     [`${given} --voters n1=short@h:1`, /--voters: .*id=storeId@host:port/],
-    [`${given} --voters n1@a:1,n2=${store}@b:2`, /name a store id for every voter, or for none/],
-    [`${given} --voters n1@a:1,n1@b:2`, /--voters: n1 is named twice/],
-    [`${given} --voters n1@0.0.0.0:1`, /n1 is "0.0.0.0:1", which no other machine can call/],
+    [`${given} --voters n1@a:1,n2=${store}@b:2`, /give a store ID for every voter, or for none/],
+    [`${given} --voters n1@a:1,n1@b:2`, /--voters: n1 is listed twice/],
+    [`${given} --voters n1@0.0.0.0:1`, /n1 is "0.0.0.0:1", a wildcard address/],
     ["--config missing.json", /cannot read .*missing.json: ENOENT/],
   ];
   it.each(cases)("%s", (words, text) => {
@@ -175,9 +179,9 @@ describe("one clear line for", () => {
 
   const files: [name: string, content: unknown, text: RegExp][] = [
     ["text that is not JSON", "{", /cannot read .*config.json/],
-    ["a list", [], /config.json must hold a JSON object/],
-    ["an unknown field", { idd: "n1" }, /unknown field "idd"; known are id, data/],
-    ["a number for a text", { id: 1 }, /config.json: id must be a text/],
+    ["a list", [], /config.json must contain a JSON object/],
+    ["an unknown field", { idd: "n1" }, /unknown field "idd"; valid fields are id, data/],
+    ["a number for a text", { id: 1 }, /config.json: id must be a string/],
     ["text for a number", { leaseMs: "x" }, /config.json: leaseMs must be a number/],
     ["peers that are a list", { peers: [] }, /peers must be an object of id: address/],
     [
@@ -190,15 +194,11 @@ describe("one clear line for", () => {
       '{"peers":{"n1":"h:1","n1":"h:2"}}',
       /"n1" is given twice, in lines 1 and 1/,
     ],
-    [
-      "an empty zone",
-      { id: "n1", data: "d", zone: "" },
-      /zone is empty; give a value, or leave it/,
-    ],
+    ["an empty zone", { id: "n1", data: "d", zone: "" }, /zone is empty; give a value or omit it/],
     ["an empty directory", { id: "n1", data: " " }, /data is empty; give a value/],
     ["nothing", "\n", /cannot read .*config.json: it is empty/],
     ["a comma too many", '{"id": "n1",\n}', /it is not valid JSON; line 2 has an unexpected }/],
-    ["its end missing", '{"id": "n1"\n', /it is not valid JSON; it ends too early/],
+    ["its end missing", '{"id": "n1"\n', /it is not valid JSON; unexpected end of file/],
     [
       "text of another encoding",
       Buffer.from('{"zone":"z\xfcrich"}', "latin1"),
@@ -217,6 +217,6 @@ it("listens elsewhere when told", () => {
 });
 
 it("explains every flag", () => {
-  const text = helpText("summary", nodeFlags);
+  const text = helpText("", "summary", nodeFlags);
   for (const name of Object.keys(nodeFlags)) expect(text).toContain(`--${name}`);
 });

@@ -40,14 +40,14 @@ it("takes an address for probes and metrics", () => {
 });
 
 it.each([
-  [whole, "needs DATABASE_URL, which the environment does not have"],
+  [whole, "needs DATABASE_URL, but that environment variable is unset or empty"],
   [whole.replace("cache:", "cash:"), "cash is unknown; valid fields are cache, "],
   [whole.replace("cache.internal:7401", "cache"), '"cache" is not host:port'],
   [whole.replace('"{id}"', '"{id"'), 'tables.users.key is invalid: "{id" has a single {'],
   [whole.replace("namespace: users", "namespace: a b"), 'namespace name "a b" is not'],
   [whole.replace("publication: holdfast", "publication: a'b"), "publication must be a name"],
   ["tables: [", "it is not valid YAML"],
-  ["just text", "must have fields"],
+  ["just text", "must contain a YAML mapping"],
 ])("says what is wrong in %j", (text, reason) => {
   const environment = reason.startsWith("needs") ? {} : { DATABASE_URL: "postgres://db/app" };
   expect(() => read(text, environment)).toThrow(reason);

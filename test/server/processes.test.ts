@@ -45,11 +45,11 @@ it("shares memory out and gives each node its own name, ports, folder and certif
 });
 
 it("refuses what cannot be shared, and says why", () => {
-  expect(() => planned(2, "--zone", "rack-1")).toThrow(/leave out the zone/);
-  expect(() => planned(8, "--memory", "64mb")).toThrow(/too little for 8 processes/);
-  expect(() => planned(2, "--http", "127.0.0.1:7402")).toThrow(/would have port 7402/);
+  expect(() => planned(2, "--zone", "rack-1")).toThrow(/omit --zone/);
+  expect(() => planned(8, "--memory", "64mb")).toThrow(/too small for 8 processes/);
+  expect(() => planned(2, "--http", "127.0.0.1:7402")).toThrow(/would use port 7402/);
   const tls = ["--tls-cert", "/c/mine.pem", "--tls-key", "/c/mine.key", "--tls-ca", "/c/ca.pem"];
-  expect(() => planned(2, ...tls)).toThrow(/a certificate of its own.*as node-a\.pem/);
+  expect(() => planned(2, ...tls)).toThrow(/its own certificate.*as node-a\.pem/);
   expect(() => processesOf("many")).toThrow(/--processes is "many"/);
 });
 
@@ -75,7 +75,7 @@ it("runs two nodes of one cluster, starts one that dies again, and ends both on 
     const second = await eventually(() => whole());
     process.kill(second ?? 0, "SIGKILL");
     await eventually(() => whole(second));
-    expect(group.errors()).toContain("holdfast: a-2 ended (SIGKILL); restarting it\n");
+    expect(group.errors()).toContain("holdfast: a-2 exited (SIGKILL); restarting it\n");
     await client.close();
     group.child.kill("SIGTERM");
     expect(await endOf(group)).toBe(0);

@@ -5,6 +5,7 @@ import { isNodeId } from "../../model/ids.js";
 import { userNameProblem } from "../../model/user.js";
 import {
   type FlagSpecs,
+  helpFlag,
   helpText,
   parseFlags,
   UsageError,
@@ -18,35 +19,40 @@ import {
   writeCertificate,
 } from "./certificate-files.js";
 
-const dir = { value: "DIR", help: "folder of the authority and its files (default ./certs)" };
+const dir = { value: "DIR", help: "directory of the CA and certificates (default: ./certs)" };
 const daysMax = 36_500;
 
-const verbs: Readonly<Record<string, { readonly summary: string; readonly flags: FlagSpecs }>> = {
+type Verb = { readonly usage: string; readonly summary: string; readonly flags: FlagSpecs };
+
+const verbs: Readonly<Record<string, Verb>> = {
   init: {
-    summary: "holdfast cert init: makes the authority that signs a cluster's certificates.",
+    usage: "cert init",
+    summary: "Create the CA that signs a cluster's certificates.",
     flags: {
       dir,
-      days: { value: "N", help: `days that it is valid (default ${defaultDays.authority})` },
-      renew: { value: undefined, help: "add a new authority; ca.pem keeps the old one, too" },
-      retire: { value: undefined, help: "remove the old authorities from ca.pem" },
+      days: { value: "N", help: `validity in days (default: ${defaultDays.authority})` },
+      renew: { help: "rotate the CA; ca.pem also keeps the old one" },
+      retire: { help: "remove the old CAs from ca.pem" },
     },
   },
   node: {
-    summary: "holdfast cert node NAME: makes node-NAME.pem and node-NAME.key.",
+    usage: "cert node NAME",
+    summary: "Create node-NAME.pem and node-NAME.key.",
     flags: {
       dir,
       hosts: {
         value: "HOST,…",
-        help: "names and addresses of the node, for programs that check them",
+        help: "host names and IP addresses (subject alternative names)",
       },
-      days: { value: "N", help: `days that it is valid (default ${defaultDays.certificate})` },
+      days: { value: "N", help: `validity in days (default: ${defaultDays.certificate})` },
     },
   },
   client: {
-    summary: "holdfast cert client USER: makes client-USER.pem and client-USER.key.",
+    usage: "cert client USER",
+    summary: "Create client-USER.pem and client-USER.key.",
     flags: {
       dir,
-      days: { value: "N", help: `days that it is valid (default ${defaultDays.certificate})` },
+      days: { value: "N", help: `validity in days (default: ${defaultDays.certificate})` },
     },
   },
 };
@@ -59,18 +65,18 @@ export async function runCertificates(words: readonly string[]): Promise<string>
   const [verb = "", ...rest] = words;
   const spec = Object.hasOwn(verbs, verb) ? verbs[verb] : undefined;
   if (spec === undefined) {
-    if (verb !== "--help") throw new UsageError("say holdfast cert init, node or client");
+    if (verb !== "--help") throw new UsageError("usage: holdfast cert init, node or client");
     return Object.values(verbs)
-      .map(({ summary, flags }) => helpText(summary, flags))
+      .map(({ usage, summary, flags }) => helpText(usage, summary, flags))
       .join("\n");
   }
   const takesName = verb !== "init";
   const name = takesName && rest[0]?.startsWith("--") === false ? rest[0] : undefined;
   const flags = parseFlags(name === undefined ? rest : rest.slice(1), {
     ...spec.flags,
-    help: { value: undefined, help: "print this text and exit" },
+    help: helpFlag,
   });
-  if (flags.has("help")) return helpText(spec.summary, spec.flags);
+  if (flags.has("help")) return helpText(spec.usage, spec.summary, spec.flags);
   const folder = resolve(flags.get("dir") ?? "certs");
   const days = (fallback: number): number =>
     wholeNumberFlag("--days", flags.get("days") ?? String(fallback), 1, daysMax);
@@ -86,7 +92,7 @@ export async function runCertificates(words: readonly string[]): Promise<string>
     if (problem !== undefined) throw new UsageError(problem);
     return `${await writeCertificate(folder, { kind: "user", name }, how)}\n`;
   }
-  if (!isNodeId(name)) throw new UsageError(`"${name}" is not 1-64 of a-z 0-9 -`);
+  if (!isNodeId(name)) throw new UsageError(`"${name}" is not 1-64 characters of a-z 0-9 -`);
   const hosts = hostsOf(flags.get("hosts") ?? "");
   return `${await writeCertificate(folder, { kind: "node", name, hosts }, how)}\n`;
 }
@@ -97,6 +103,7 @@ const hostPattern = /^(?:\*\.)?[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?$|^[0-9A-F
 function hostsOf(text: string): string[] {
   const given = text.split(",").flatMap((one) => one.trim() || []);
   const wrong = given.find((one) => !hostPattern.test(one));
-  if (wrong !== undefined) throw new UsageError(`--hosts: "${wrong}" is no host name or address`);
+  if (wrong !== undefined)
+    throw new UsageError(`--hosts: "${wrong}" is not a host name or address`);
   return [...new Set([...given, "localhost", "127.0.0.1", "::1"])];
 }

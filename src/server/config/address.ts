@@ -19,8 +19,8 @@ export function address(text: string, origin: string): string {
 export function reachable(text: string, origin: string): string {
   const checked = address(text, origin);
   if (wildcards.has(hostOf(checked))) {
-    const name = "the address or name by which they reach this machine";
-    throw new UsageError(`${origin} is "${text}", which no other machine can call; give ${name}`);
+    const name = "the address or host name that other machines connect to";
+    throw new UsageError(`${origin} is "${text}", a wildcard address; give ${name}`);
   }
   if (checked.endsWith(":0")) throw new UsageError(`${origin} is "${text}"; it needs a port`);
   return checked;
@@ -59,7 +59,7 @@ function isLinkLocal(one: string): boolean {
 }
 
 /**
- * Where others reach another door of a node: at the node's name for them, unless it has its own.
+ * Where others reach another listener: at the node's advertised host, unless it has its own.
  */
 export function advertisedListener(listen: string, advertise: string): string {
   if (!wildcards.has(hostOf(listen))) return listen;
@@ -73,9 +73,9 @@ export function demandLoopback(one: string): void {
     return;
   }
   throw new UsageError(
-    `${one} is reachable from other machines and nothing is authenticated; ` +
-      "give it certificates (--tls-cert, --tls-key, --tls-ca; `holdfast cert` makes them), " +
-      "listen on 127.0.0.1, or say --insecure",
+    `${one} is reachable from other machines and has no authentication; ` +
+      "enable TLS (--tls-cert, --tls-key, --tls-ca; see `holdfast cert --help`), " +
+      "listen on 127.0.0.1, or pass --insecure",
   );
 }
 

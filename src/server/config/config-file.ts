@@ -15,7 +15,7 @@ export function readConfigObject(path: string): Readonly<Record<string, unknown>
   if (typeof value === "object" && value !== null && !Array.isArray(value)) {
     return value as Readonly<Record<string, unknown>>;
   }
-  throw new UsageError(`${path} must hold a JSON object`);
+  throw new UsageError(`${path} must contain a JSON object`);
 }
 
 /** @throws {UsageError} when the file is not readable JSON, or an object repeats a field */
@@ -53,7 +53,7 @@ function parsed(text: string, path: string): { body: ValueNode; value: unknown }
 /** The problem at the place where the parser stopped. */
 function faultOf(text: string, error: unknown): string {
   const { line, offset } = error as { readonly line?: number; readonly offset?: number };
-  if (/end of input/i.test(messageOf(error))) return "it ends too early";
+  if (/end of input/i.test(messageOf(error))) return "unexpected end of file";
   if (line === undefined || offset === undefined) return messageOf(error);
   return `line ${line} has an unexpected ${[...text.slice(offset, offset + 2)][0]}`;
 }

@@ -32,13 +32,13 @@ export function firstVotersOf(text: string | undefined, origin: string): FirstVo
       throw new UsageError(`${origin}: "${part}" is not of the form ${form}`);
     }
     const isKnown = [...voters, ...founders].some((one) => one.id === id);
-    if (isKnown) throw new UsageError(`${origin}: ${id} is named twice`);
+    if (isKnown) throw new UsageError(`${origin}: ${id} is listed twice`);
     const name = `${origin}: ${id}`;
     if (store === undefined) founders.push({ id, address: reachable(where, name) });
     else voters.push({ id, storeId: storeId(store), address: address(where, name) });
   }
   if (voters.length > 0 && founders.length > 0) {
-    throw new UsageError(`${origin}: name a store id for every voter, or for none`);
+    throw new UsageError(`${origin}: give a store ID for every voter, or for none`);
   }
   return { voters, founders };
 }

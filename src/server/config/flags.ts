@@ -1,6 +1,7 @@
-// Parses the flags of both programs in this folder: `--name value` or `--name=value`, checked
-// against a table. Every mistake gives an error of one clear line.
+// The flags of every `holdfast` command, as tables that commander parses and prints. Every mistake
+// gives an error of one line.
 
+import { Command, CommanderError, type Option } from "commander";
 import { redacted } from "../../base/redaction.js";
 import { DataDirectoryError } from "../../platform/data-directory-error.js";
 
@@ -15,8 +16,13 @@ export function exitCodeOfStart(error: unknown): 1 | 2 {
   return error instanceof DataDirectoryError && error.trouble === "unusable" ? 2 : 1;
 }
 
-/** A flag's help. `value` undefined = the flag takes no value. */
-export type FlagSpec = { readonly value: string | undefined; readonly help: string };
+export type FlagSpec = {
+  /** The placeholder for its value; undefined = the flag takes no value. */
+  readonly value?: string | undefined;
+  readonly help: string;
+  /** Shown in the help. The caller applies it, because a file may give the value instead. */
+  readonly default?: string;
+};
 
 /** Flags by name, without the dashes. */
 export type FlagSpecs = Readonly<Record<string, FlagSpec>>;
@@ -24,43 +30,69 @@ export type FlagSpecs = Readonly<Record<string, FlagSpec>>;
 /** The flags given, with their values; "" for flags without one. */
 export type Flags = ReadonlyMap<string, string>;
 
-/** @throws {UsageError} on unknown or repeated flags, missing values and other words */
-export function parseFlags(words: readonly string[], specs: FlagSpecs): Flags {
-  const flags = new Map<string, string>();
-  for (let at = 0; at < words.length; at++) {
-    const word = words[at] ?? "";
-    if (!word.startsWith("--"))
-      throw new UsageError(`unexpected word "${redacted(word)}"; flags begin with --`);
-    const equals = word.indexOf("=");
-    const name = word.slice(2, equals < 0 ? undefined : equals);
-    const spec = Object.hasOwn(specs, name) ? specs[name] : undefined;
-    if (spec === undefined) throw new UsageError(`unknown flag --${name}; see --help`);
-    if (flags.has(name)) throw new UsageError(`--${name} is given twice`);
-    if (spec.value === undefined) {
-      if (equals >= 0) throw new UsageError(`--${name} takes no value`);
-      flags.set(name, "");
-      continue;
-    }
-    const given = equals < 0 ? words[++at] : word.slice(equals + 1);
-    if (given === undefined || given === "" || (equals < 0 && given.startsWith("--"))) {
-      throw new UsageError(`--${name} needs a value: ${spec.value}`);
-    }
-    flags.set(name, given);
-  }
-  return flags;
+export const helpFlag: FlagSpec = { help: "show this help and exit" };
+
+export function flagUsage(name: string, { value }: FlagSpec): string {
+  return value === undefined ? `--${name}` : `--${name} ${value}`;
 }
 
-export function helpText(summary: string, specs: FlagSpecs): string {
-  const rows = Object.entries(specs).map(([name, { value, help }]) => {
-    return [`--${name}${value === undefined ? "" : ` ${value}`}`, help] as const;
-  });
-  const width = Math.max(...rows.map(([left]) => left.length));
-  return `${summary}\n\n${rows.map(([l, help]) => `  ${l.padEnd(width)}  ${help}`).join("\n")}\n`;
+export function flagDescription(spec: FlagSpec): string {
+  return spec.default === undefined ? spec.help : `${spec.help} (default: ${spec.default})`;
+}
+
+function commandOf(specs: FlagSpecs): Command {
+  const command = new Command("holdfast").helpOption(false).allowExcessArguments().exitOverride();
+  for (const [name, spec] of Object.entries(specs)) {
+    command.option(`--${name}${spec.value ? ` <${spec.value}>` : ""}`, flagDescription(spec));
+  }
+  return command.configureOutput({ outputError: () => undefined });
+}
+
+/** @throws {UsageError} on unknown or repeated flags, missing values and positional arguments */
+export function parseFlags(args: readonly string[], specs: FlagSpecs): Flags {
+  const flags = new Map<string, string>();
+  const command = commandOf(specs);
+  for (const [name, spec] of Object.entries(specs)) {
+    command.on(`option:${name}`, (value?: string) => {
+      if (flags.has(name)) throw new UsageError(`--${name} is given twice`);
+      // After an unset shell variable, commander would take the next flag for the value.
+      const isNextFlag = value?.startsWith("--") && !args.includes(`--${name}=${value}`);
+      if (value === "" || isNextFlag)
+        throw new UsageError(`--${name} requires a value: ${spec.value}`);
+      flags.set(name, value ?? "");
+    });
+  }
+  try {
+    command.parse(args, { from: "user" });
+  } catch (error) {
+    throw error instanceof CommanderError ? usageErrorOf(error, specs) : error;
+  }
+  const [extra] = command.args;
+  if (extra === undefined) return flags;
+  throw new UsageError(`unexpected argument "${redacted(extra)}"; see --help`);
+}
+
+function usageErrorOf({ message }: CommanderError, specs: FlagSpecs): UsageError {
+  const name = /'--([^=']+)=/.exec(message)?.[1] ?? "";
+  if (Object.hasOwn(specs, name)) return new UsageError(`--${name} takes no value`);
+  // The value of an unknown flag may be a secret.
+  const line = message.replace(/^error: /, "").replace(/^(unknown[^=]*)=.*'/s, "$1'");
+  return new UsageError(`${line.replaceAll("\n", " ")}; see --help`);
+}
+
+/** @param usage what follows `holdfast` on the command line, without the options */
+export function helpText(usage: string, summary: string, specs: FlagSpecs): string {
+  const optionTerm = ({ flags }: Option): string => flags.replace(/[<>]/g, "");
+  return commandOf(specs)
+    .usage(`${usage} [options]`.trim())
+    .description(summary)
+    .configureHelp({ optionTerm, helpWidth: process.stdout.columns || 120 })
+    .helpInformation();
 }
 
 /** @throws {UsageError} when the text is not a whole number in the range */
 export function wholeNumberFlag(name: string, text: string, low: number, high: number): number {
   const value = /^\d{1,15}$/.test(text) ? Number(text) : Number.NaN;
   if (value >= low && value <= high) return value;
-  throw new UsageError(`${name} is "${text}"; allowed are whole numbers from ${low} to ${high}`);
+  throw new UsageError(`${name} is "${text}"; it must be an integer from ${low} to ${high}`);
 }

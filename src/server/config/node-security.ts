@@ -1,4 +1,4 @@
-// The security of a node, from its configuration: certificates, doors with TLS, and the guard.
+// The security of a node, from its configuration: certificates, TLS listeners, and the guard.
 
 import { Guard } from "../../api/admission/guard.js";
 import type { NodeDriver } from "../../driver/node.js";
@@ -35,7 +35,7 @@ export async function openMaterial(config: Pick<NodeConfig, "id" | "tls">): Prom
   if (name?.kind === "node" && name.name === id) return material;
   throw new UsageError(
     `${tls.cert} is for ${nameText(name)}, not for node ${id}; ` +
-      `make a certificate with \`holdfast cert node ${id}\``,
+      `create a certificate with \`holdfast cert node ${id}\``,
   );
 }
 
@@ -59,7 +59,7 @@ export async function openTls(
   };
 }
 
-/** The guard of all doors. Without TLS it asks for nothing, since tokens could be read. */
+/** The guard of all listeners. Without TLS it asks for nothing, since tokens could be read. */
 export function guardOf(
   tls: NodeTls | undefined,
   node: Pick<NodeDriver, "state" | "machine" | "onTick">,
@@ -77,12 +77,12 @@ export function guardOf(
  */
 export function insecurityOf({ tls, insecureListen }: NodeConfig): string | undefined {
   if (tls?.optional === true) {
-    return "--tls-optional: callers without TLS and credentials may still do everything";
+    return "--tls-optional: unauthenticated plaintext connections still have full access";
   }
   if (tls !== undefined || !insecureListen) return undefined;
-  return "INSECURE: anybody who reaches this node may read and change everything (--insecure)";
+  return "INSECURE: anyone who can reach this node has full access (--insecure)";
 }
 
 function nameText(name: CertifiedName | undefined): string {
-  return name === undefined ? "nobody that Holdfast knows" : `${name.kind} ${name.name}`;
+  return name === undefined ? "an unrecognized identity" : `${name.kind} ${name.name}`;
 }

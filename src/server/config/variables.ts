@@ -15,7 +15,9 @@ export function withVariables(
     return value.replace(/\$\{([A-Za-z_]\w*)\}/g, (_, name: string) => {
       const value = environment[name];
       if (value !== undefined && value !== "") return value;
-      throw new UsageError(`${path} needs ${name}, which the environment does not have`);
+      throw new UsageError(
+        `${path} needs ${name}, but that environment variable is unset or empty`,
+      );
     });
   }
   if (Array.isArray(value)) return value.map((one) => withVariables(one, path, environment));

@@ -14,7 +14,7 @@ export function readYaml(
 ): object {
   const value = withVariables(parsed(path), path, environment);
   if (typeof value === "object" && value !== null && !Array.isArray(value)) return value;
-  throw new UsageError(`${path} must have fields, as cache: 127.0.0.1:7401`);
+  throw new UsageError(`${path} must contain a YAML mapping, such as cache: 127.0.0.1:7401`);
 }
 
 function parsed(path: string): unknown {

@@ -10,7 +10,7 @@ import type { NodeNotice } from "../local/notices.js";
 
 /** Milliseconds before a node that ended is started again. */
 const restartMs = 1000;
-/** A node that ends so many times within this time does not mend itself. */
+/** A node that ends so many times within this time will not recover. */
 const endsMax = 5;
 const endsMs = 60_000;
 
@@ -64,7 +64,7 @@ export class ProcessGroup {
       this.#exitWhenAllEnded();
       return;
     }
-    const what = `${child.flags.get("id")} ended (${why})`;
+    const what = `${child.flags.get("id")} exited (${why})`;
     const now = performance.now();
     child.ends = [...child.ends.filter((at) => now - at < endsMs), now];
     if (!child.hasStarted || child.ends.length >= endsMax) {

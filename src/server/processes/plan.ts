@@ -27,11 +27,11 @@ export function planProcesses(given: Flags, config: NodeConfig, processes: numbe
   const { id, memoryBytes, zone, voters, founders, join: joined } = config;
   if (zone !== id) {
     const why = "so that replicas of a shard never share it";
-    throw new UsageError(`--processes makes this machine a zone, ${why}; leave out the zone`);
+    throw new UsageError(`--processes makes this machine a zone, ${why}; omit --zone`);
   }
   const memory = Math.floor(memoryBytes / processes);
   if (memory < memoryMin) {
-    throw new UsageError(`--memory is too little for ${processes} processes of at least 16mb each`);
+    throw new UsageError(`--memory is too small for ${processes} processes of at least 16mb each`);
   }
   const first = voters.length + founders.length;
   const isAlone = joined === undefined && first === 0;
@@ -45,7 +45,7 @@ export function planProcesses(given: Flags, config: NodeConfig, processes: numbe
     if (config.nodes === Math.max(1, first)) flags.set("nodes", `${config.nodes * processes}`);
     if (at === 0) return flags;
     const own = `${id}-${at + 1}`;
-    if (!isNodeId(own)) throw new UsageError(`"${own}" is too long for the name of a node`);
+    if (!isNodeId(own)) throw new UsageError(`"${own}" is too long for a node ID`);
     flags.set("id", own).set("data", join(config.data, own));
     for (const name of ["listen", "advertise", "http", "redis"] as const) {
       if (config[name] !== "") flags.set(name, later(config[name], at));
@@ -75,8 +75,8 @@ function ownFile(path: string, id: string, own: string): string {
   const file = basename(path);
   if (file.includes(id)) return join(dirname(path), file.replace(id, own));
   throw new UsageError(
-    "each process needs a certificate of its own, so its files must have the node's name in " +
-      `theirs, as node-${id}.pem; ${file} has not`,
+    "each process needs its own certificate, so the file names must contain the node ID, " +
+      `such as node-${id}.pem; ${file} does not`,
   );
 }
 
@@ -89,6 +89,6 @@ function demandDistinct(all: readonly Flags[], first: NodeConfig): void {
   const twice = numbers.find((port, at) => numbers.indexOf(port) !== at);
   if (twice === undefined) return;
   throw new UsageError(
-    `two of these ${all.length} nodes would have port ${twice}; choose others for the first`,
+    `two of these ${all.length} nodes would use port ${twice}; choose ports further apart`,
   );
 }
