@@ -11,7 +11,8 @@ import { ChannelPool } from "../../src/sdk/call/channel-pool.js";
 import { NodeHealth } from "../../src/sdk/call/node-health.js";
 import type { ClusterMap, NamespaceClient } from "../../src/sdk/index.js";
 import { Router } from "../../src/sdk/map/router.js";
-import { NearCache, type NearConnect, nearTickMs } from "../../src/sdk/near/near-cache.js";
+import type { NearConnect } from "../../src/sdk/near/invalidation-follower.js";
+import { NearCache, nearTickMs } from "../../src/sdk/near/near-cache.js";
 import { nearConnections } from "../../src/sdk/near/near-connection.js";
 import { BenchCluster, patiently } from "../support/cluster.js";
 import {

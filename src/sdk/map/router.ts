@@ -285,11 +285,7 @@ export class Router {
 
   /** The address of a shard's primary, or undefined when it is not known. */
   primaryAddress(shard: ShardView | undefined): string | undefined {
-    if (shard?.primary === undefined) return undefined;
-    const node = this.#map.nodes.get(shard.primary.node);
-    const current = node !== undefined && node.incarnation >= shard.primary.incarnation;
-    if (current && node.address !== "") return node.address;
-    return shard.primaryAddress === "" ? this.addressOf(shard.primary.node) : shard.primaryAddress;
+    return primaryAddressIn(this.#map, shard);
   }
 
   /** A node's address, or undefined when it is not known. */
@@ -343,4 +339,16 @@ function rotated<T>(values: readonly T[], by: number): readonly T[] {
   if (values.length === 0) return values;
   const start = by % values.length;
   return [...values.slice(start), ...values.slice(0, start)];
+}
+
+/** The address of a shard's primary, or undefined when it is not known. */
+export function primaryAddressIn(
+  map: ClusterMap,
+  shard: ShardView | undefined,
+): string | undefined {
+  if (shard?.primary === undefined) return undefined;
+  const node = map.nodes.get(shard.primary.node);
+  const current = node !== undefined && node.incarnation >= shard.primary.incarnation;
+  if (current && node.address !== "") return node.address;
+  return shard.primaryAddress || node?.address || undefined;
 }

@@ -7,15 +7,20 @@ import { slotRangeOf } from "../map/wire-records.js";
 import type { NearShard } from "./near-shard.js";
 import type { NearEvent, NearNews, NearTable } from "./near-table.js";
 
+type InvalidationConsumer = Pick<NearTable, "shard" | "apply" | "forgetAll"> & {
+  /** Resolves when all events so far have taken effect. Absent = `apply` is synchronous. */
+  readonly flushed?: () => Promise<unknown>;
+};
+
 export type NearStreamParts = {
-  readonly table: NearTable;
+  readonly consumer: InvalidationConsumer;
   readonly send: (request: cache.v1.SubscribeRequest.$Properties) => void;
   /** Monotonic milliseconds. */
   readonly now: () => number;
   /** For how long after a probe was sent its answer proves freshness. */
   readonly stalenessMs: number;
   /** Sent with the first message. */
-  readonly greeting: { readonly clientId: string; readonly namespaces: readonly string[] };
+  readonly greeting: cache.v1.SubscribeRequest.$Properties;
 };
 
 /** Unanswered probes that are remembered. Older ones would prove nothing any more. */
@@ -35,6 +40,8 @@ export class NearStream {
   #arrived = 0;
   #probes = 0;
   #greeted = false;
+  /** The latest mark that waits for an asynchronous consumer; 0 = none. */
+  #pendingMark = 0;
 
   constructor(parts: NearStreamParts) {
     this.#parts = parts;
@@ -42,6 +49,11 @@ export class NearStream {
 
   follows(shard: NearShard): boolean {
     return this.#followed.get(shard.id)?.shard === shard;
+  }
+
+  /** Whether the node has started to send the shard's events. */
+  receives(shard: NearShard): boolean {
+    return this.#begun.has(shard);
   }
 
   get isIdle(): boolean {
@@ -100,7 +112,7 @@ export class NearStream {
         ended.push(shard);
         continue;
       }
-      this.#parts.table.apply(shard, newsOf(news));
+      this.#parts.consumer.apply(shard, newsOf(news));
       this.#begun.add(shard);
       this.#interrupted.delete(shard);
     }
@@ -123,7 +135,22 @@ export class NearStream {
       if (shard.freshUntil <= freshUntil) shard.freshUntil = Number.NEGATIVE_INFINITY;
     }
     this.#interrupted.clear();
-    this.#send({ reached: mark });
+    const { flushed } = this.#parts.consumer;
+    if (flushed === undefined) this.#send({ reached: mark });
+    else void this.#confirmAfter(flushed, mark);
+  }
+
+  /** A mark covers all earlier ones, so a stalled consumer accumulates only the latest. */
+  async #confirmAfter(flushed: () => Promise<unknown>, mark: number): Promise<void> {
+    const isWaiting = this.#pendingMark !== 0;
+    this.#pendingMark = mark;
+    if (isWaiting) return;
+    for (let reached = 0; reached !== this.#pendingMark; ) {
+      reached = this.#pendingMark;
+      await flushed();
+      this.#send({ reached });
+    }
+    this.#pendingMark = 0;
   }
 
   /** The answer proves that all changes up to the sending of the probe are known ⚑. */
@@ -137,8 +164,7 @@ export class NearStream {
 
   #send(request: cache.v1.SubscribeRequest.$Properties): void {
     const { send, greeting } = this.#parts;
-    const { clientId, namespaces } = greeting;
-    send(this.#greeted ? request : { ...request, clientId, namespaces: [...namespaces] });
+    send(this.#greeted ? request : { ...request, ...greeting });
     this.#greeted = true;
   }
 }

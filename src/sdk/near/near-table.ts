@@ -175,6 +175,11 @@ export class NearTable {
     if (tags.length === 0) namespace.invalidateAll(moment);
   }
 
+  /** Drops the positions of the shard IDs that merges have freed. */
+  dropShardsFrom(count: number): void {
+    for (const id of this.#shards.keys()) if (id >= count) this.#shards.delete(id);
+  }
+
   /** Drops everything, because the client now follows another cluster. */
   forgetAll(): void {
     const moment = ++this.#moment;

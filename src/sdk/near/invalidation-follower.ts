@@ -1,0 +1,141 @@
+// Keeps a subscription to every shard at its primary, across failovers, moves and broken streams.
+// The near cache and the CDN purger consume its events.
+
+import type { cache } from "../../gen/messages.js";
+import type { Router } from "../map/router.js";
+import type { ShardView } from "../map/shard-view.js";
+import type { NearShard } from "./near-shard.js";
+import { NearStream, type NearStreamParts } from "./near-stream.js";
+
+/** A connection to one node's InvalidationService. */
+export type NearConnection = {
+  readonly send: (request: cache.v1.SubscribeRequest.$Properties) => void;
+  readonly close: () => void;
+};
+
+/** Opens a connection. `ended` is called once, and never before this returns. */
+export type NearConnect = (
+  address: string,
+  hear: {
+    readonly message: (response: cache.v1.SubscribeResponse) => void;
+    readonly ended: () => void;
+  },
+) => NearConnection;
+
+export type FollowerParts = Omit<NearStreamParts, "send" | "now"> & {
+  readonly router: Pick<Router, "map" | "primaryAddress">;
+  readonly connect: NearConnect;
+  /** Whether to follow a shard. Default: all are followed. */
+  readonly follows?: (shard: ShardView) => boolean;
+  /** Monotonic milliseconds. The start of the event-loop turn is precise enough. */
+  readonly now: () => number;
+  /** The delay before a node whose stream has ended is tried again. */
+  readonly reconnectMs: number;
+};
+
+export class InvalidationFollower {
+  readonly #parts: FollowerParts;
+  readonly #streams = new Map<string, { stream: NearStream; connection: NearConnection }>();
+  readonly #reconnectAt = new Map<string, number>();
+  #clusterId = "";
+  #closed = false;
+
+  constructor(parts: FollowerParts) {
+    this.#parts = parts;
+  }
+
+  /** Whether the shard has a stream, and a recent proof that no event was missed. */
+  isCurrent(shard: NearShard): boolean {
+    const hasStream = [...this.#streams.values()].some(({ stream }) => stream.receives(shard));
+    return hasStream && this.#parts.now() < shard.freshUntil;
+  }
+
+  /** Follows every shard at its primary. Call after every change of the map. */
+  settle(): void {
+    if (this.#closed) return;
+    const { router, follows } = this.#parts;
+    const { clusterId } = router.map;
+    if (clusterId !== this.#clusterId) this.#beginAnew(clusterId);
+    const moved = new Map<string, NearShard[]>();
+    for (const view of router.map.shards) {
+      if (follows?.(view) === false) {
+        this.#leave(view);
+        continue;
+      }
+      const address = router.primaryAddress(view);
+      if (address === undefined || this.#isBackingOff(address)) continue;
+      const shard = this.#parts.consumer.shard(view.id, view.slots);
+      if (this.#streams.get(address)?.stream.follows(shard)) continue;
+      for (const { stream } of this.#streams.values()) stream.leave(shard);
+      const shards = moved.get(address);
+      if (shards === undefined) moved.set(address, [shard]);
+      else shards.push(shard);
+    }
+    for (const [address, shards] of moved) this.#streamTo(address).follow(shards);
+    if (follows !== undefined) this.#closeIdle();
+  }
+
+  #leave({ id, slots }: ShardView): void {
+    if (this.#streams.size === 0) return;
+    const shard = this.#parts.consumer.shard(id, slots);
+    for (const { stream } of this.#streams.values()) stream.leave(shard);
+  }
+
+  #closeIdle(): void {
+    for (const [address, { stream, connection }] of this.#streams) {
+      if (!stream.isIdle) continue;
+      this.#streams.delete(address);
+      connection.close();
+    }
+  }
+
+  #isBackingOff(address: string): boolean {
+    const until = this.#reconnectAt.get(address) ?? Number.NEGATIVE_INFINITY;
+    return this.#parts.now() < until && !this.#streams.has(address);
+  }
+
+  /** Call periodically: reopens broken streams and asks for proofs of freshness. */
+  tick(): void {
+    this.settle();
+    for (const { stream } of this.#streams.values()) stream.probe();
+  }
+
+  /** Ends all streams. */
+  close(): void {
+    this.#closed = true;
+    for (const { connection } of this.#streams.values()) connection.close();
+    this.#streams.clear();
+  }
+
+  /** Switches to another cluster, or to the first one. */
+  #beginAnew(clusterId: string): void {
+    if (this.#clusterId !== "") {
+      for (const { connection } of this.#streams.values()) connection.close();
+      this.#streams.clear();
+      this.#parts.consumer.forgetAll();
+    }
+    this.#clusterId = clusterId;
+  }
+
+  #streamTo(address: string): NearStream {
+    const present = this.#streams.get(address);
+    if (present !== undefined) return present.stream;
+    const { connect, now, reconnectMs } = this.#parts;
+    const connection = connect(address, {
+      message: (response) => {
+        if (this.#streams.get(address) !== entry) return;
+        // A node that has stopped serving a shard may resume soon: ask it once more.
+        if (stream.receive(response).length > 0) this.settle();
+      },
+      ended: () => {
+        if (this.#streams.get(address) !== entry) return;
+        this.#streams.delete(address);
+        if (reconnectMs > 0) this.#reconnectAt.set(address, now() + reconnectMs);
+      },
+    });
+    const stream = new NearStream({ ...this.#parts, send: connection.send });
+    const entry = { stream, connection };
+    this.#streams.set(address, entry);
+    return stream;
+  }
+}
