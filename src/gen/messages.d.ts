@@ -13620,6 +13620,12 @@ export namespace cache {
             neverLapses: boolean;
 
             /**
+             * First request only: the subscriber acts only on tag and namespace events. From cluster version
+             * 4, invalidations of keys do not wait for it.
+             */
+            ignoresKeys: boolean;
+
+            /**
              * Creates a new SubscribeRequest instance using the specified properties.
              * @param [properties] Properties to set
              * @returns SubscribeRequest instance
@@ -13690,6 +13696,12 @@ export namespace cache {
                  * its stream is open, invalidations that wait for it complete only on `reached`.
                  */
                 neverLapses?: (boolean|null)|undefined;
+
+                /**
+                 * First request only: the subscriber acts only on tag and namespace events. From cluster version
+                 * 4, invalidations of keys do not wait for it.
+                 */
+                ignoresKeys?: (boolean|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -19864,6 +19864,7 @@ export const cache = $root.cache = (() => {
             SubscribeRequest.prototype.following = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             SubscribeRequest.prototype.unawaited = $util.emptyArray;
             SubscribeRequest.prototype.neverLapses = false;
+            SubscribeRequest.prototype.ignoresKeys = false;
 
             SubscribeRequest.create = function(properties) {
                 return new SubscribeRequest(properties);
@@ -19895,6 +19896,8 @@ export const cache = $root.cache = (() => {
                         writer.uint32(58).string(message.unawaited[i]);
                 if (message.neverLapses != null && $Object.hasOwnProperty.call(message, "neverLapses") && message.neverLapses !== false)
                     writer.uint32(64).bool(message.neverLapses);
+                if (message.ignoresKeys != null && $Object.hasOwnProperty.call(message, "ignoresKeys") && message.ignoresKeys !== false)
+                    writer.uint32(72).bool(message.ignoresKeys);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -19995,6 +19998,15 @@ export const cache = $root.cache = (() => {
                                 message.neverLapses = value;
                             else
                                 delete message.neverLapses;
+                            continue;
+                        }
+                    case 9: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.ignoresKeys = value;
+                            else
+                                delete message.ignoresKeys;
                             continue;
                         }
                     }

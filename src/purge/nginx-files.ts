@@ -4,7 +4,7 @@
 import type { Stats } from "node:fs";
 import { open, readdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { type FrontCache, PurgeError } from "./front-cache.js";
+import { PurgeError, type PurgeTarget } from "./purge-target.js";
 
 /** The headers of a page stand within the first bytes of its file. */
 const headBytes = 32 * 1024;
@@ -24,7 +24,7 @@ type Folder = {
 
 type Page = { readonly writtenAt: number; readonly keys: readonly string[] };
 
-export class NginxFiles implements FrontCache {
+export class NginxFiles implements PurgeTarget {
   readonly name: string;
   readonly tagsMax = 10_000;
   readonly rate = undefined;
@@ -101,8 +101,9 @@ async function pageOf(path: string, cached: Page | undefined): Promise<Page | un
     const start = head.indexOf("\nKEY: ");
     const end = head.indexOf("\r\n\r\n", start);
     const headers = head.slice(start, end < 0 ? undefined : end);
-    const line = /\r\nsurrogate-key:[ \t]*([^\r\n]*)/i.exec(headers)?.[1] ?? "";
-    return { writtenAt: mtimeMs, keys: line.split(" ").filter((key) => key !== "") };
+    // The header may be repeated, or its values joined with commas.
+    const lines = headers.match(/(?<=\nsurrogate-key:)[^\r\n]*/gi) ?? [];
+    return { writtenAt: mtimeMs, keys: lines.flatMap((line) => line.match(/[^ \t,]+/g) ?? []) };
   } finally {
     await file.close();
   }

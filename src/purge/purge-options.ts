@@ -12,14 +12,14 @@ import {
   type WorkerOptions,
   workerFields,
 } from "../sdk/worker-options.js";
-import { cloudflare, type FrontCache, fastly, varnish } from "./front-cache.js";
 import { NginxFiles } from "./nginx-files.js";
+import { cloudflare, fastly, type PurgeTarget, varnish } from "./purge-target.js";
 
-/** A cache in front. Exactly one of the first four says which it is. */
-export type FrontOptions = {
+/** A target. Exactly one of `varnish`, `nginx`, `fastly` and `cloudflare` selects its kind. */
+export type TargetOptions = {
   /** The URL of Varnish. */
   readonly varnish?: string | undefined;
-  /** How its VCL forgets pages: `bans` (the default) or `xkey`. */
+  /** How its VCL purges pages: `bans` (the default) or `xkey`. */
   readonly by?: "bans" | "xkey" | undefined;
   /** The folder of nginx's `proxy_cache_path`. */
   readonly nginx?: string | undefined;
@@ -38,14 +38,14 @@ export type FrontOptions = {
 export type PurgeOptions = WorkerOptions & {
   /** The namespaces whose invalidations count. Default: all. */
   readonly namespaces?: readonly string[] | undefined;
-  readonly purge: readonly FrontOptions[];
+  readonly purge: readonly TargetOptions[];
   /** The name in receipts and traces. Default: `purge`. */
   readonly name?: string | undefined;
-  /** A file that remembers where this program was. Without it, each start empties the caches. */
+  /** The state file. Without it, each start purges the targets completely. */
   readonly state?: string | undefined;
   /**
-   * When to forget the same pages again: one that was made from old values may arrive after the
-   * first time. Default: 5 s; 0 = never.
+   * The delay before each purge is repeated, for pages that were still being rendered from old
+   * values. Default: 5 s; 0 = never.
    */
   readonly again?: number | string | undefined;
 };
@@ -53,7 +53,7 @@ export type PurgeOptions = WorkerOptions & {
 export type PurgeSettings = {
   readonly client: ConnectOptions;
   readonly namespaces: readonly string[];
-  readonly fronts: readonly FrontCache[];
+  readonly targets: readonly PurgeTarget[];
   readonly name: string;
   readonly state: string | undefined;
   readonly againMs: number;
@@ -73,7 +73,7 @@ function withDefault<T>(schema: z.ZodType<T>, fallback: unknown): z.ZodType<T> {
 }
 
 /** By the field that selects the kind. Each kind ignores the fields of the others. */
-const frontSchemas = {
+const targetSchemas = {
   varnish: z
     .object({ varnish: url, by: z.enum(["bans", "xkey"]).default("bans") })
     .transform((fields) => varnish(fields.varnish, fields.by)),
@@ -101,22 +101,22 @@ const frontSchemas = {
     ),
 };
 
-const frontFields = Object.values(frontSchemas).flatMap((schema) => Object.keys(schema.in.shape));
+const targetFields = Object.values(targetSchemas).flatMap((schema) => Object.keys(schema.in.shape));
 
-const frontSchema = z
-  .strictObject(Object.fromEntries(frontFields.map((name) => [name, z.unknown().optional()])))
-  .transform((fields, context): FrontCache => {
-    const [kind, other] = Object.entries(frontSchemas).filter(
+const targetSchema = z
+  .strictObject(Object.fromEntries(targetFields.map((name) => [name, z.unknown().optional()])))
+  .transform((fields, context): PurgeTarget => {
+    const [kind, other] = Object.entries(targetSchemas).filter(
       ([name]) => fields[name] !== undefined,
     );
-    if (kind && !other) return parseOptions<FrontCache>(kind[1], fields, "purge");
-    return reject(context, `entries need exactly one of ${Object.keys(frontSchemas).join(", ")}`);
+    if (kind && !other) return parseOptions<PurgeTarget>(kind[1], fields, "purge");
+    return reject(context, `entries need exactly one of ${Object.keys(targetSchemas).join(", ")}`);
   });
 
 const purgeSchema = z.strictObject({
   ...workerFields,
   namespaces: withDefault(z.array(z.coerce.string()), []),
-  purge: z.array(frontSchema, "must list caches, such as - varnish: http://127.0.0.1:6081").min(1),
+  purge: z.array(targetSchema, "must list caches, such as - varnish: http://127.0.0.1:6081").min(1),
   name: text.default("purge"),
   state: text.optional(),
   again: z
@@ -130,7 +130,7 @@ const purgeSchema = z.strictObject({
 /** @throws {CacheError} INVALID_ARGUMENT naming the invalid field */
 export function purgeSettings(options: PurgeOptions): PurgeSettings {
   const fields = parseOptions(purgeSchema, options);
-  const { namespaces, purge: fronts, name, state, again: againMs } = fields;
+  const { namespaces, purge: targets, name, state, again: againMs } = fields;
   const client = { ...connectOptionsOf(fields), shared: false };
-  return { client, namespaces, fronts, name, state, againMs };
+  return { client, namespaces, targets, name, state, againMs };
 }

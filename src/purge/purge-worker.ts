@@ -1,56 +1,44 @@
-// `holdfast purge`: what is invalidated in the cluster is forgotten by the caches in front of the
-// application, too, and receipts for all copies wait for them.
+// `holdfast purge`: forwards the cluster's tag and namespace invalidations to CDNs and proxies.
 
-import { readFileSync } from "node:fs";
-import { rename, writeFile } from "node:fs/promises";
 import { type CacheClient, connect } from "../sdk/cache-client.js";
 import { surrogateKeyOf } from "../sdk/tag-headers.js";
-import { type FeedNews, type FeedPosition, InvalidationFeed } from "./invalidation-feed.js";
-import { type LaneReports, PurgeLane } from "./purge-lane.js";
+import { InvalidationFeed } from "./invalidation-feed.js";
 import { type PurgeOptions, type PurgeSettings, purgeSettings } from "./purge-options.js";
+import { everything, PurgeQueue, type QueueReports } from "./purge-queue.js";
+import { type PurgeState, StateFile } from "./state-file.js";
 
-/** Milliseconds between two notes of where the worker is. */
-const noteMs = 1000;
+const saveMs = 1000;
 
-export type PurgeReports = LaneReports & {
-  /** Hears why the caches in front forget everything. */
-  readonly onAll: (reason: string) => void;
-  readonly onTrouble: (node: string, error: unknown) => void;
+export type PurgeReports = QueueReports & {
+  readonly onWarning: (message: string, fields: Readonly<Record<string, string>>) => void;
 };
 
 export type PurgeStatus = {
   /** Shards whose invalidations are followed, of how many. */
   readonly following: { readonly shards: number; readonly of: number };
-  /** Tags that the caches in front were told to forget, each counted once a cache. */
+  /** Purged tags, counted once per target. */
   readonly purged: number;
   readonly failures: number;
-  /** By cache, why its last request has failed. */
-  readonly troubles: ReadonlyMap<string, string>;
-};
-
-type Noted = {
-  readonly clusterId: string;
-  readonly shards: Readonly<Record<string, FeedPosition>>;
+  /** By target, why its last request failed. */
+  readonly errors: ReadonlyMap<string, string>;
 };
 
 export class PurgeWorker implements AsyncDisposable {
-  readonly #settings: PurgeSettings;
   readonly #cache: CacheClient;
-  readonly #lanes: readonly PurgeLane[];
+  readonly #queues: readonly PurgeQueue[];
   readonly #feed: InvalidationFeed;
   readonly #reports: PurgeReports;
-  readonly #notes: NodeJS.Timeout | undefined;
-  readonly #again = new Set<NodeJS.Timeout>();
-  #noted = "";
-  #noting: Promise<void> = Promise.resolve();
+  readonly #stateFile: StateFile | undefined;
+  readonly #saveTimer = setInterval(() => void this.#save(), saveMs);
   readonly #counts = { purged: 0, failures: 0 };
+  #lastFullPurge = { reason: "", purged: 0 };
 
   private constructor(settings: PurgeSettings, reports: PurgeReports, cache: CacheClient) {
-    this.#settings = settings;
     this.#reports = reports;
     this.#cache = cache;
-    this.#lanes = settings.fronts.map((front) => {
-      return new PurgeLane(front, {
+    this.#queues = settings.targets.map((target) => {
+      return new PurgeQueue(target, settings.againMs, {
+        onAll: reports.onAll,
         onFailure: (name, error) => {
           this.#counts.failures++;
           reports.onFailure(name, error);
@@ -61,48 +49,51 @@ export class PurgeWorker implements AsyncDisposable {
         },
       });
     });
-    const noted = notedIn(settings.state);
-    const isSame = noted !== undefined && noted.clusterId === cache.map.clusterId;
-    const positions = Object.entries(isSame ? noted.shards : {});
+    this.#stateFile = settings.state === undefined ? undefined : new StateFile(settings.state);
+    const saved = this.#stateFile?.read();
+    const state = saved?.clusterId === cache.map.clusterId ? saved : undefined;
+    this.#resume(state);
     this.#feed = new InvalidationFeed({
       cache,
-      dial: (address) => cache.dial(address),
       name: settings.name,
       namespaces: settings.namespaces,
-      positions: new Map(positions.map(([shard, position]) => [Number(shard), position])),
-      hear: (news) => this.#hear(news),
-      onTrouble: reports.onTrouble,
+      positions: state?.shards ?? {},
+      purgeTags: (tags) => this.#purge(tags.map(surrogateKeyOf)),
+      purgeAll: (reason) => this.#purgeAll(reason),
+      flushed: () => Promise.all(this.#queues.map((queue) => queue.flushed())),
+      onError: (node, error) => {
+        reports.onWarning("cannot subscribe to invalidations", { node, reason: String(error) });
+      },
     });
-    // Nobody knows what was invalidated before.
-    if (!isSame) void this.#hear({ tags: [], all: "this program does not know where it was" });
-    if (settings.state !== undefined) this.#notes = setInterval(() => this.#note(), noteMs);
   }
 
   /**
-   * Connects to the cluster and begins to follow it.
+   * Connects to the cluster and subscribes to its invalidations.
    * @throws {CacheError} INVALID_ARGUMENT when an option is malformed
    * @throws {CacheError} NO_PRIMARY when no node can be reached
    */
   static async start(options: PurgeOptions, reports: PurgeReports): Promise<PurgeWorker> {
     const settings = purgeSettings(options);
-    const cache = await connect(settings.client);
-    return new PurgeWorker(settings, reports, cache);
+    if (settings.namespaces.length === 0) {
+      reports.onWarning("namespaces is not set: a FLUSHDB of any database purges every page", {
+        fix: "list the namespaces that pages depend on, such as namespaces: [pages]",
+      });
+    }
+    return new PurgeWorker(settings, reports, await connect(settings.client));
   }
 
   status(): PurgeStatus {
-    const troubled = this.#lanes.flatMap(({ name, trouble }) =>
-      trouble === undefined ? [] : [[name, trouble] as const],
+    const errors = this.#queues.flatMap(({ name, error }) =>
+      error === undefined ? [] : [[name, error] as const],
     );
-    return { following: this.#feed.following, ...this.#counts, troubles: new Map(troubled) };
+    return { following: this.#feed.following, ...this.#counts, errors: new Map(errors) };
   }
 
   async close(): Promise<void> {
-    clearInterval(this.#notes);
-    for (const timer of this.#again) clearTimeout(timer);
+    clearInterval(this.#saveTimer);
     this.#feed.close();
-    for (const lane of this.#lanes) lane.close();
-    if (this.#notes !== undefined) this.#note();
-    await this.#noting;
+    for (const queue of this.#queues) queue.close();
+    await this.#save();
     await this.#cache.close();
   }
 
@@ -110,44 +101,39 @@ export class PurgeWorker implements AsyncDisposable {
     return this.close();
   }
 
-  async #hear({ tags, all }: FeedNews): Promise<void> {
-    if (all !== undefined) this.#reports.onAll(all);
-    const keys = all === undefined ? tags.map(surrogateKeyOf) : undefined;
-    await Promise.all(this.#lanes.map((lane) => lane.purge(keys)));
-    const { againMs } = this.#settings;
-    if (againMs === 0) return;
-    const timer = setTimeout(() => {
-      this.#again.delete(timer);
-      for (const lane of this.#lanes) void lane.purge(keys);
-    }, againMs);
-    this.#again.add(timer);
+  #resume(state: PurgeState | undefined): void {
+    if (state === undefined || Object.values(state.shards).some(({ epoch }) => epoch === 0)) {
+      this.#purgeAll("there is no saved position to resume from");
+    }
+    for (const { target, keys } of state?.pending ?? []) {
+      // A target whose address was corrected has a new name, so all targets get its keys.
+      const named = this.#queues.filter(({ name }) => name === target);
+      for (const queue of named.length > 0 ? named : this.#queues) queue.add(keys);
+    }
   }
 
-  /** Writes down where the worker is, whole or not at all. */
-  #note(): void {
-    const { state } = this.#settings;
-    const shards = Object.fromEntries(this.#feed.positions());
-    const text = JSON.stringify({ clusterId: this.#cache.map.clusterId, shards } satisfies Noted);
-    if (state === undefined || text === this.#noted) return;
-    this.#noted = text;
-    this.#noting = this.#noting
-      .then(() => writeFile(`${state}.new`, text))
-      .then(() => rename(`${state}.new`, state))
-      .catch((error: unknown) => {
-        this.#noted = "";
-        this.#reports.onTrouble(state, error);
-      });
+  #purge(keys: readonly string[]): void {
+    for (const queue of this.#queues) queue.add(keys);
   }
-}
 
-/** Undefined = there is no file yet, or it says nothing. */
-function notedIn(path: string | undefined): Noted | undefined {
-  if (path === undefined) return undefined;
-  try {
-    const noted = JSON.parse(readFileSync(path, "utf8")) as Partial<Noted> | null;
-    if (typeof noted?.clusterId !== "string" || typeof noted.shards !== "object") return undefined;
-    return noted as Noted;
-  } catch {
-    return undefined;
+  #purgeAll(reason: string): void {
+    // Every shard reports the same event; one log line per request is enough.
+    const { purged } = this.#counts;
+    const last = this.#lastFullPurge;
+    if (last.reason !== reason || last.purged !== purged) this.#reports.onAll(reason);
+    this.#lastFullPurge = { reason, purged };
+    this.#purge([everything]);
+  }
+
+  async #save(): Promise<void> {
+    try {
+      await this.#stateFile?.write(() => ({
+        clusterId: this.#cache.map.clusterId,
+        shards: this.#feed.positions(),
+        pending: this.#queues.map((queue) => ({ target: queue.name, keys: queue.pending() })),
+      }));
+    } catch (error) {
+      this.#reports.onWarning("cannot write the state file", { reason: String(error) });
+    }
   }
 }

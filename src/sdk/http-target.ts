@@ -30,3 +30,10 @@ export function httpTargetOf(given: string): HttpTarget | undefined {
   );
   return { url, authorization: `Basic ${btoa(bytes)}` };
 }
+
+/** The delay in a `Retry-After` header, given in seconds or as a date; 0 if absent or invalid. */
+export function retryAfterMsOf(headers: Pick<Headers, "get">): number {
+  const text = headers.get("retry-after") ?? "";
+  const ms = /^\d+(?:\.\d+)?$/.test(text) ? Number(text) * 1000 : Date.parse(text) - Date.now();
+  return Math.max(0, ms || 0);
+}

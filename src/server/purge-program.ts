@@ -1,5 +1,4 @@
-// `holdfast purge`: follows the cluster's invalidations and tells the caches in front, as one
-// process.
+// `holdfast purge`: runs the purge worker with its log, health check and metrics.
 
 import { HttpServer } from "../api/http/server.js";
 import { onEndSignal } from "../platform/end-signals.js";
@@ -36,13 +35,12 @@ async function work(options: PurgeOptions, listen: string | undefined): Promise<
   });
   const reasonOf = (error: unknown) => (error instanceof Error ? error.message : String(error));
   const worker = await PurgeWorker.start(options, {
-    onAll: (reason) => logger.warn("caches in front forget everything", { reason }),
-    onFailure: (cache, error) =>
-      logger.warn("a purge has failed", { cache, reason: reasonOf(error) }),
+    onAll: (reason) => logger.warn("purging all pages", { reason }),
+    onFailure: (cache, error) => logger.warn("purge failed", { cache, reason: reasonOf(error) }),
     onPurged: (cache, keys, ms) => {
       logger.info("purged", { cache, keys: keys?.length ?? "all", ms: Math.ceil(ms) });
     },
-    onTrouble: (node, error) => logger.warn("cannot follow", { node, reason: reasonOf(error) }),
+    onWarning: (message, fields) => logger.warn(message, fields),
   });
   const server = new HttpServer({
     notReady: () => notReady(worker.status()),
@@ -68,9 +66,9 @@ async function work(options: PurgeOptions, listen: string | undefined): Promise<
   });
 }
 
-function notReady({ following, troubles }: PurgeStatus): string | undefined {
-  const [trouble] = troubles;
-  if (trouble !== undefined) return trouble.join(": ");
+function notReady({ following, errors }: PurgeStatus): string | undefined {
+  const [error] = errors;
+  if (error !== undefined) return error.join(": ");
   const { shards, of } = following;
   return shards < of ? `follows ${shards} of ${of} shards` : undefined;
 }

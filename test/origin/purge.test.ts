@@ -14,12 +14,14 @@ import { createServer, type Server } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import type { FrontOptions, PurgeOptions } from "../../src/purge/purge-options.js";
+import type { PurgeOptions, TargetOptions } from "../../src/purge/purge-options.js";
 import { PurgeWorker } from "../../src/purge/purge-worker.js";
 import { type CacheClient, connect, tagHeaders, text } from "../../src/sdk/index.js";
+import { build } from "../built-programs.js";
 import { eventually } from "../eventually.js";
 import { type RedisNode, startRedisNode } from "../redis/redis-node.js";
 import { freePort } from "../support/port-block.js";
+import { RealCluster } from "../support/real-cluster.js";
 
 let door: RedisNode;
 let cache: CacheClient;
@@ -39,8 +41,11 @@ beforeAll(async () => {
   chmodSync(folder, 0o755);
   pages = createServer((request, response) => {
     rendered++;
-    const tags = (request.url ?? "").slice(1).split("+").map(decodeURIComponent);
-    response.writeHead(200, { ...tagHeaders(tags), "cache-control": "max-age=600" });
+    // In the path, "+" separates tags, ";" header lines, and "," values joined into one line.
+    const keysOf = (tags: string): string => tagHeaders(tags.split("+"))["surrogate-key"];
+    const lines = (request.url ?? "").slice(1).split(";");
+    const keys = lines.map((line) => line.split(",").map(keysOf).join(", "));
+    response.writeHead(200, { "surrogate-key": keys, "cache-control": "max-age=600" });
     response.end(`page ${rendered}`);
   });
   pagesPort = await freePort();
@@ -63,14 +68,14 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-async function follow(front: FrontOptions, more: Partial<PurgeOptions> = {}) {
+async function follow(front: TargetOptions, more: Partial<PurgeOptions> = {}) {
   const lines: string[] = [];
   const options = { cache: door.endpoint, purge: [front], again: 0, ...more };
   const worker = await PurgeWorker.start(options, {
     onAll: (reason) => lines.push(`all: ${reason}`),
     onFailure: (_name, error) => lines.push(`failed: ${String(error)}`),
     onPurged: (_name, keys) => lines.push(keys === undefined ? "purged all" : keys.join(" ")),
-    onTrouble: (node, error) => lines.push(`${node}: ${String(error)}`),
+    onWarning: (message) => lines.push(message),
   });
   workers.push(worker);
   await eventually(() => {
@@ -101,7 +106,7 @@ async function run(program: string, words: readonly string[], port: number): Pro
 const bodyOf = async (url: string) => (await fetch(url)).text();
 
 /** Whatever the cache is: a page stays until one of its tags is invalidated, and others stay. */
-async function keepsRight(url: string, front: FrontOptions): Promise<void> {
+async function keepsRight(url: string, front: TargetOptions): Promise<void> {
   const { lines } = await follow(front);
   // A new worker cannot know what it has missed.
   await eventually(() => expect(lines).toContain("purged all"));
@@ -119,6 +124,13 @@ async function keepsRight(url: string, front: FrontOptions): Promise<void> {
   await cache.namespace("default").invalidateTags(["a.b"], { wait: "all" });
   expect(await bodyOf(first)).not.toBe(after);
   expect(await bodyOf(other)).toBe(before[1]);
+  for (const tag of ["layout", "menu", "route"]) {
+    const page = `${url}/layout;menu,route`;
+    const cached = await bodyOf(page);
+    expect(await bodyOf(page)).toBe(cached);
+    await cache.namespace("default").invalidateTags([tag], { wait: "all" });
+    expect(await bodyOf(page), tag).not.toBe(cached);
+  }
   await cache.namespace("default").invalidateAll({ wait: "all" });
   expect(await bodyOf(other)).not.toBe(before[1]);
 }
@@ -168,7 +180,8 @@ it("runs as a program, which says when it is ready", async () => {
   mkdirSync(pagesOf);
   const lines = [`cache: ${door.endpoint}`, `http: 127.0.0.1:${port}`, "purge:"];
   writeFileSync(config, [...lines, `  - nginx: ${pagesOf}`].join("\n"));
-  const program = ["--import", "tsx", "src/server/main.ts", "purge", "--config", config];
+  build();
+  const program = ["dist/src/server/main.js", "purge", "--config", config];
   const url = await run(process.execPath, program, port);
   await eventually(async () => expect((await fetch(`${url}/readyz`)).status).toBe(200));
   expect(await bodyOf(`${url}/metrics`)).toMatch(/^holdfast_purged_total /m);
@@ -224,7 +237,7 @@ describe("content delivery networks", () => {
       headers: { "fastly-soft-purge": "1" },
     });
     expect(lines.some((line) => line.includes("HTTP 429"))).toBe(true);
-    expect(worker.status().troubles.size).toBe(0);
+    expect(worker.status().errors.size).toBe(0);
     // A restart goes on from where it was.
     await worker.close();
     workers.length = 0;
@@ -247,10 +260,40 @@ describe("content delivery networks", () => {
     const unconfirmed = cache.namespace("default").invalidateTags(["page"], { wait: "all" });
     await expect(unconfirmed).rejects.toThrow("near cache purge");
     await eventually(() => cache.namespace("queries").invalidateTags(["row"], { wait: "all" }));
+    expect(lines[0]).toContain("namespaces is not set");
     refusals.length = 0;
     await cache.namespace("default").invalidateTags(["last"]);
     await eventually(() => expect(lines.join(" ")).toContain("last"));
     expect(lines.join(" ")).not.toContain("row");
+  });
+
+  it("isolates a failing target, and resumes its purges after a restart", async () => {
+    await using cluster = await RealCluster.start({
+      flags: ["--shards", "3", "--lease-ms", "10000"],
+    });
+    const { client } = cluster;
+    const { index } = await client.admin.createNamespace("pages", {});
+    await client.admin.waitEffective("pages", index, { timeoutMs: 60_000 });
+    const refusals = [{ status: 429, headers: { "retry-after": "3600" } }];
+    using failing = await mock(refusals);
+    using healthy = await mock();
+    const purge = [failing, healthy].map(({ api }, at) => ({ fastly: `${at}`, token: "t", api }));
+    const state = join(folder, "two.json");
+    const options = { cache: cluster.endpoints, namespaces: ["pages"], state, purge, again: 50 };
+    const { worker, lines } = await follow({}, options);
+    const count = (line: string): number => lines.filter((one) => one === line).length;
+    await eventually(() => expect(count("purged all")).toBeGreaterThanOrEqual(2));
+    await client.namespace("pages").invalidateTags(["page"]);
+    await eventually(() => expect(count("page")).toBeGreaterThanOrEqual(2));
+    // These keys have primaries on several nodes.
+    await client.namespace("pages").invalidateKeys(many.slice(0, 20), patiently);
+    await client.namespace("default").invalidateTags(["other"], patiently);
+    expect(lines.join()).not.toContain("namespaces is not set");
+    await worker.close();
+    workers.length = 0;
+    expect(failing.asked).toHaveLength(1);
+    await follow({}, options);
+    await eventually(() => expect(failing.asked[1]?.path).toBe("/service/0/purge_all"));
   });
 
   it("asks Cloudflare in batches of 100 tags", async () => {

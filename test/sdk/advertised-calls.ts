@@ -161,7 +161,7 @@ const calls: Readonly<Record<string, (trial: Trial) => Promise<void>>> = {
   },
   "a purge worker": async ({ worker, name }) => {
     const ignore = (): void => undefined;
-    const reports = { onAll: ignore, onFailure: ignore, onPurged: ignore, onTrouble: ignore };
+    const reports = { onAll: ignore, onFailure: ignore, onPurged: ignore, onWarning: ignore };
     const purge = [{ fastly: "service", token: "token", api: webUrl }];
     await using running = await PurgeWorker.start({ ...worker, purge, again: 0 }, reports);
     await eventually(() => expect(running.status().following).toEqual({ shards: 6, of: 6 }));

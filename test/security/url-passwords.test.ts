@@ -11,9 +11,9 @@ import { redacted } from "../../src/base/redaction.js";
 import { type OriginOptions, originSettings } from "../../src/origin/origin-options.js";
 import { sourcesOf } from "../../src/origin/sources/sources.js";
 import {
-  type FrontOptions,
   type PurgeOptions,
   purgeSettings,
+  type TargetOptions,
 } from "../../src/purge/purge-options.js";
 import { connect as connectByFetch } from "../../src/sdk/fetch.js";
 import { resolveOptions } from "../../src/sdk/options.js";
@@ -61,7 +61,7 @@ async function shownBy(action: () => unknown): Promise<string> {
 }
 
 const origin = (fields: object) => originSettings({ cache, ...fields } as OriginOptions);
-const frontOf = (front: FrontOptions) => purgeSettings({ cache, purge: [front] }).fronts[0];
+const frontOf = (front: TargetOptions) => purgeSettings({ cache, purge: [front] }).targets[0];
 const signal = new AbortController().signal;
 
 describe("a password in an HTTP URL", () => {

@@ -31,6 +31,8 @@ sub vcl_recv {
 }
 
 sub vcl_backend_response {
+  # VCL sees only the first of repeated headers.
+  std.collect(beresp.http.surrogate-key, " ");
   set beresp.http.xkey = beresp.http.surrogate-key;
 }
 

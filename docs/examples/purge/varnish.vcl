@@ -25,6 +25,11 @@ sub vcl_recv {
   }
 }
 
+sub vcl_backend_response {
+  # A ban sees only the first of repeated headers.
+  std.collect(beresp.http.surrogate-key, " ");
+}
+
 sub vcl_deliver {
   # Visitors need not know them.
   unset resp.http.surrogate-key;

@@ -137,7 +137,8 @@ function decoded(frame: Buffer): cache.v1.SubscribeRequest {
 }
 
 /** @throws {CacheError} INVALID_ARGUMENT when a field is out of range */
-function subscriberOf({ clientId, namespaces, unawaited, neverLapses }: cache.v1.SubscribeRequest) {
+function subscriberOf(request: cache.v1.SubscribeRequest) {
+  const { clientId, namespaces, unawaited, neverLapses, ignoresKeys } = request;
   if (clientId.length > limits.clientIdMax) {
     const text = `client_id has ${clientId.length} characters`;
     throw refusal(`${text}; at most ${limits.clientIdMax} are allowed`);
@@ -145,6 +146,7 @@ function subscriberOf({ clientId, namespaces, unawaited, neverLapses }: cache.v1
   return {
     name: clientId,
     neverLapses,
+    ignoresKeys,
     namespaces: namespaces.length === 0 ? undefined : new Set(namespaces.map(namespaceName)),
     unawaited: new Set(unawaited.map(namespaceName)),
   };

@@ -4,6 +4,7 @@
 import CachePolicy from "http-cache-semantics";
 import { LRUCache } from "lru-cache";
 import { limits } from "../../model/limits.js";
+import { retryAfterMsOf } from "../../sdk/http-target.js";
 import type { Source, SourceItem } from "./source.js";
 
 export type ServiceSettings = {
@@ -64,7 +65,7 @@ export class ServiceSource implements Source {
       return undefined;
     }
     // An older request may be answered last.
-    const until = performance.now() + restMsOf(response.headers.get("retry-after"));
+    const until = performance.now() + Math.min(retryAfterMsOf(response.headers), restMsMax);
     this.#restsUntil = Math.max(this.#restsUntil, until);
     const isRedirect = status >= 300 && status < 400 && status !== 304;
     throw new Error(
@@ -138,15 +139,6 @@ async function bodyOf({ body }: Response, signal: AbortSignal): Promise<Uint8Arr
   }
   if (size > limits.valueBytesMax) throw new Error("the origin service's response exceeds 8 MiB");
   return Buffer.concat(chunks);
-}
-
-/** The pause that a header Retry-After asks for: seconds, or a date. */
-function restMsOf(header: string | null): number {
-  if (header === null) return 0;
-  const ms = /^\d+(?:\.\d+)?$/.test(header)
-    ? Number(header) * 1000
-    : Date.parse(header) - Date.now();
-  return Math.min(Math.max(0, ms || 0), restMsMax);
 }
 
 /**

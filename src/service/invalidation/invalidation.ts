@@ -175,7 +175,8 @@ export class InvalidationService {
     const waits = wait === "REGION" || wait === "ALL";
     const region = wait === "REGION" ? this.#regionOf(invalidation) : undefined;
     const until = after(waits ? deadline : began, waits ? -answerMs : traceMs);
-    const what = { namespace, began, parts: reached, region };
+    const isKeysOnly = invalidation.tags.length === 0 && !invalidation.wholeNamespace;
+    const what = { namespace, isKeysOnly, began, parts: reached, region };
     const followed = { ...what, isAwaited: waits, deadline: until };
     const id = this.receipts.follow(followed, (receiptId, missing, trace) => {
       if (!waits) return;

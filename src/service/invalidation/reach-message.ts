@@ -28,7 +28,11 @@ const question = struct({
   /** What was invalidated; empty = it is not known. */
   namespace: lackable(since(3, text(), ""), ""),
 });
-export type ReachQuestion = ValueOf<typeof question>;
+export type ReachQuestion = ValueOf<typeof question> & {
+  /** Whether no tag and no whole namespace was invalidated. Sent from cluster version 4. */
+  readonly isKeysOnly?: boolean;
+};
+export type InvalidationScope = Pick<ReachQuestion, "namespace" | "isKeysOnly">;
 export const reachQuestion = message(question);
 /** Earlier ones begin with the number of their positions, which is never 0. */
 const newestQuestion = message(
@@ -39,10 +43,18 @@ const newestQuestion = message(
 
 /** @param clusterVersion says what all nodes can read */
 export function encodeQuestion(asked: ReachQuestion, clusterVersion: number): Uint8Array {
-  return (clusterVersion < 3 ? reachQuestion : newestQuestion).encode(asked);
+  const bytes = (clusterVersion < 3 ? reachQuestion : newestQuestion).encode(asked);
+  if (clusterVersion < 4 || !asked.isKeysOnly) return bytes;
+  // A second leading 0 means keys only.
+  const marked = new Uint8Array(1 + bytes.length);
+  marked.set(bytes, 1);
+  return marked;
 }
 
 export function decodeQuestion(bytes: Uint8Array): ReachQuestion {
+  if (bytes[0] === 0 && bytes[1] === 0) {
+    return { isKeysOnly: true, ...newestQuestion.decode(bytes.subarray(1)) };
+  }
   return (bytes[0] === 0 ? newestQuestion : reachQuestion).decode(bytes);
 }
 

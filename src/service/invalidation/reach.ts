@@ -62,9 +62,9 @@ export class ReachObserver {
   }
 
   /** This node's near caches, and those that may still trust a former primary. */
-  #listeners({ positions, namespace = "" }: ReachQuestion): Listener[] {
+  #listeners({ positions, ...scope }: ReachQuestion): Listener[] {
     const now = this.#node.clock.now();
-    const listeners = this.#subscriptions.audience(now, namespace);
+    const listeners = this.#subscriptions.audience(now, scope);
     for (const { shard } of positions) {
       const driver = this.#node.shard(shard);
       const lapsesAt = driver && after(driver.predecessorGoneAt, lapseMs);

@@ -40,6 +40,7 @@ export const traceAnswer = message(optional(trace));
 /** An invalidation to follow. */
 export type Followed = {
   readonly namespace: string;
+  readonly isKeysOnly: boolean;
   readonly began: Instant;
   readonly parts: readonly (Pick<TracedPart, "shard" | "epoch" | "sequence"> & {
     readonly slots: SlotRange;
@@ -178,8 +179,14 @@ export class Receipts {
     const { clock, calls, self } = this.#node;
     const askedAt = clock.now();
     const deadline = earlier(receipt.followed.deadline, after(askedAt, askMs));
-    const { region, isAwaited, namespace } = receipt.followed;
-    const question = { positions: receipt.positions(shards), region, isAwaited, namespace };
+    const { region, isAwaited, namespace, isKeysOnly } = receipt.followed;
+    const question = {
+      positions: receipt.positions(shards),
+      region,
+      isAwaited,
+      namespace,
+      isKeysOnly,
+    };
     receipt.asking++;
     const heard = (reach: Reach | undefined): void => {
       receipt.asking--;

@@ -8,6 +8,7 @@ import type { Epoch, Sequence, ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { isReplaced } from "../../model/shard-map.js";
 import type { DataNode } from "../data-node.js";
+import type { InvalidationScope } from "./reach-message.js";
 import type { NamespaceFilter, ShardNews, ShardReader } from "./shard-news.js";
 
 /** A message to a subscriber. An empty one is a sign of life. */
@@ -30,6 +31,8 @@ export type Subscriber = {
   readonly unawaited?: ReadonlySet<string>;
   /** Whether what it keeps is used however long it is silent. */
   readonly neverLapses?: boolean;
+  /** Whether it acts only on tag and namespace events. */
+  readonly ignoresKeys?: boolean;
   /** Sends news. False = send no more until {@link Subscription.drained}. */
   tell(telling: Telling): boolean;
 };
@@ -103,9 +106,12 @@ export class Subscription {
   }
 
   /** Until when a receipt for a namespace waits for it, unless it confirms. */
-  awaitedUntil(namespace: string): Instant {
-    const { unawaited, neverLapses } = this.#subscriber;
-    if (unawaited?.has(namespace)) return longAgo;
+  awaitedUntil({ namespace = "", isKeysOnly }: InvalidationScope): Instant {
+    const { unawaited, neverLapses, ignoresKeys } = this.#subscriber;
+    if (unawaited?.has(namespace) || (ignoresKeys && isKeysOnly)) return longAgo;
+    // It confirms in order, so a stalled CDN would block namespaces that it does not even follow.
+    if (neverLapses && namespace !== "" && this.namespaces?.has(namespace) === false)
+      return longAgo;
     // ⚑ pages-never-lapse
     return neverLapses ? never : this.lapsesAt;
   }

@@ -6,6 +6,7 @@ import { CacheError } from "../../model/cache-error.js";
 import type { ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { DataNode } from "../data-node.js";
+import type { InvalidationScope } from "./reach-message.js";
 import { type NamespaceFilter, ShardReader } from "./shard-news.js";
 import { type ReadPosition, type Subscriber, Subscription } from "./subscription.js";
 
@@ -71,12 +72,12 @@ export class Subscriptions {
     };
   }
 
-  /** All near caches that may still use their values. @param namespace what was invalidated */
-  audience(now: Instant, namespace: string): Listener[] {
+  /** All near caches that may still use their values. */
+  audience(now: Instant, scope: InvalidationScope): Listener[] {
     const listeners: Listener[] = this.#departed.filter(({ lapsesAt }) => lapsesAt > now);
     for (const subscription of this.#open) {
       const { name } = subscription;
-      const lapsesAt = subscription.awaitedUntil(namespace);
+      const lapsesAt = subscription.awaitedUntil(scope);
       // ⚑ silent-near-cache-awaited
       if (lapsesAt <= now) continue;
       const whenReached: Listener["whenReached"] = (done, isAwaited) =>

@@ -1,30 +1,33 @@
-// Caches in front of an application: how each one is told to forget pages by their tags.
+// The purge APIs of Varnish, Fastly and Cloudflare, with their documented limits.
 
 import { redacted } from "../base/redaction.js";
-import type { HttpTarget } from "../sdk/http-target.js";
+import { type HttpTarget, retryAfterMsOf } from "../sdk/http-target.js";
 
-/** A cache that can forget pages. */
-export type FrontCache = {
-  /** For the log. */
+export type RequestRate = { readonly perSecond: number; readonly burst: number };
+
+/** A CDN or reverse proxy. */
+export type PurgeTarget = {
+  /** For the log and the state file. */
   readonly name: string;
-  /** Tags that one request takes. */
+  /** The most tags in one request. */
   readonly tagsMax: number;
-  /** Requests a second, and how many may come at once; undefined = any number. */
-  readonly rate: { readonly perSecond: number; readonly burst: number } | undefined;
+  /** undefined = unlimited. */
+  readonly rate: RequestRate | undefined;
+  /** An additional limit on full purges. */
+  readonly fullPurgeRate?: RequestRate;
   /**
-   * Forgets all pages with one of these keys. Undefined = all pages.
-   * @throws {PurgeError} when it has not done so
+   * Purges the pages that have one of the keys; undefined = all pages.
+   * @throws {PurgeError} when the purge is not confirmed
    */
   purge(keys: readonly string[] | undefined, signal: AbortSignal): Promise<void>;
 };
 
-/** A purge that did not happen. */
 export class PurgeError extends Error {
   override readonly name = "PurgeError";
-  /** Milliseconds after which the cache wants to be asked again; undefined = it did not say. */
-  readonly retryAfterMs: number | undefined;
+  /** The delay that the target requested; 0 = none. */
+  readonly retryAfterMs: number;
 
-  constructor(message: string, retryAfterMs?: number) {
+  constructor(message: string, retryAfterMs = 0) {
     super(message);
     this.retryAfterMs = retryAfterMs;
   }
@@ -36,7 +39,7 @@ type Request = {
   readonly body?: unknown;
 };
 
-/** @throws {PurgeError} when there is no answer, or a refusal */
+/** @throws {PurgeError} when there is no response, or an error status */
 async function send(target: HttpTarget, request: Request, signal: AbortSignal): Promise<string> {
   const { url, authorization } = target;
   const { method, headers = {}, body } = request;
@@ -52,14 +55,27 @@ async function send(target: HttpTarget, request: Request, signal: AbortSignal): 
     });
   } catch (error) {
     const { cause, message } = error as Error;
-    throw new PurgeError(`no answer: ${cause instanceof Error ? cause.message : message}`);
+    throw new PurgeError(`no response: ${cause instanceof Error ? cause.message : message}`);
   }
   const text = await response.text().catch(() => "");
   if (response.ok) return text;
-  const seconds = Number(response.headers.get("retry-after") ?? Number.NaN);
-  const retryAfterMs = Number.isFinite(seconds) ? Math.ceil(seconds * 1000) : undefined;
-  const said = text.replace(/\s+/g, " ").slice(0, 300);
-  throw new PurgeError(`HTTP ${response.status}: ${said}`, retryAfterMs);
+  const resetMs = response.status === 429 ? quotaResetMsOf(response.headers) : 0;
+  const excerpt = text.replace(/\s+/g, " ").slice(0, 300);
+  const delayMs = retryAfterMsOf(response.headers) || resetMs;
+  throw new PurgeError(`HTTP ${response.status}: ${excerpt}`, delayMs);
+}
+
+/** The time until an exhausted quota is reset; 0 if the headers name none. */
+function quotaResetMsOf(headers: Headers): number {
+  if (headers.get("fastly-ratelimit-remaining") === "0") {
+    return Math.max(0, Number(headers.get("fastly-ratelimit-reset")) * 1000 - Date.now() || 0);
+  }
+  // Cloudflare lists its quotas as `"name";r=REMAINING;t=SECONDS`.
+  const quotas = headers.get("ratelimit")?.split(",") ?? [];
+  const exhausted = quotas.filter((quota) => /;\s*r=0\b/.test(quota));
+  return (
+    1000 * Math.max(0, ...exhausted.map((quota) => Number(/;\s*t=(\d+)/.exec(quota)?.[1] ?? 0)))
+  );
 }
 
 /** Headers of a request have room for so many characters of keys in Varnish. */
@@ -69,7 +85,7 @@ const headerLengthMax = 6000;
  * Varnish, whose VCL takes `PURGE` with the keys in `xkey-purge` (vmod xkey), or `BAN` with a
  * pattern in `x-ban` that is compared with `Surrogate-Key`.
  */
-export function varnish(target: HttpTarget, way: "bans" | "xkey"): FrontCache {
+export function varnish(target: HttpTarget, way: "bans" | "xkey"): PurgeTarget {
   const ask = (method: string, headers: Readonly<Record<string, string>>, signal: AbortSignal) =>
     send(target, { method, headers }, signal).then(() => undefined);
   return {
@@ -107,10 +123,10 @@ function fitting(keys: readonly string[]): string[][] {
   return lists;
 }
 
-/** A pattern that finds a whole key in a list with spaces. */
+/** A pattern that finds a whole key in a list. Repeated headers are often joined with commas. */
 function patternOf(keys: readonly string[]): string {
   const quoted = keys.map((key) => key.replace(/[\\^$.*+?()[\]{}|"]/g, "\\$&"));
-  return `(^|\\s)(${quoted.join("|")})(\\s|$)`;
+  return `(^|[\\s,])(${quoted.join("|")})([\\s,]|$)`;
 }
 
 export type CdnOptions = {
@@ -121,7 +137,7 @@ export type CdnOptions = {
 };
 
 /** Fastly: one service, by its keys. Documented: 256 keys in a request. */
-export function fastly({ id, token, api }: CdnOptions, isSoft: boolean): FrontCache {
+export function fastly({ id, token, api }: CdnOptions, isSoft: boolean): PurgeTarget {
   const at = (action: string): HttpTarget => ({
     ...api,
     url: `${api.url}/service/${encodeURIComponent(id)}/${action}`,
@@ -133,6 +149,8 @@ export function fastly({ id, token, api }: CdnOptions, isSoft: boolean): FrontCa
     tagsMax: 256,
     // 100,000 an hour.
     rate: { perSecond: 27, burst: 1000 },
+    // These count against the 1,000 API writes per hour of the token's user.
+    fullPurgeRate: { perSecond: 0.25, burst: 50 },
     purge: async (keys, signal) => {
       if (keys === undefined) await send(at("purge_all"), { method: "POST", headers }, signal);
       else {
@@ -147,7 +165,7 @@ export function fastly({ id, token, api }: CdnOptions, isSoft: boolean): FrontCa
  * Cloudflare: one zone, by its tags. Documented: 100 tags in a request; how many requests it takes
  * depends on the plan.
  */
-export function cloudflare({ id, token, api }: CdnOptions, perSecond: number): FrontCache {
+export function cloudflare({ id, token, api }: CdnOptions, perSecond: number): PurgeTarget {
   const target = { ...api, url: `${api.url}/zones/${encodeURIComponent(id)}/purge_cache` };
   const headers = { authorization: `Bearer ${token}` };
   return {
