@@ -43,7 +43,7 @@ export function addImport(program: Command, register: RegisterVerb): void {
     .description("import from a server or an RDB file (`from` is optional)")
     .argument("<source>", "redis://user:password@host:6379, rediss://…, or a file path")
     .option("--follow", "live migration: keep both sides in sync until `import finish`")
-    .option("--databases <numbers>", "e.g. 0,2 (default: from the URL, or all non-empty)", numbers)
+    .option("--databases <numbers>", "e.g. 0,2 (default: from the URL, or all)", numbers)
     .option("--replace", "overwrite keys that already exist in the cluster")
     .option("--ca <file>", "CA certificate for verifying the source server")
     .option("--cert <file>", "client certificate for the source server (mTLS)")
@@ -106,7 +106,9 @@ async function run(context: Context, source: string, given: FromOptions): Promis
   const work = isServer ? importServer(options, parts) : importFile(source, options, parts);
   const reports = await work.finally(() => progress?.[Symbol.dispose]());
   context.emit(reports, () => reportText(reports));
-  return reports.some(({ skipped }) => skipped > 0) ? exitCodes.failed : exitCodes.ok;
+  return reports.some(({ skipped, missing }) => skipped + missing > 0)
+    ? exitCodes.failed
+    : exitCodes.ok;
 }
 
 function reportText(reports: readonly DatabaseReport[]): string {
@@ -118,10 +120,11 @@ function reportText(reports: readonly DatabaseReport[]): string {
     one.namespace,
     ...counts.map((name) => one[name]),
   ]);
-  const remarks = reports.flatMap(({ namespace, kept, evicted, skippedKeys }) => [
+  const remarks = reports.flatMap(({ namespace, kept, evicted, missing, skippedKeys }) => [
     ...skippedKeys.map((example) => `${namespace}: skipped ${example}`),
     ...(kept > 0 ? [`${namespace}: ${kept} existing keys kept; --replace overwrites them`] : []),
     ...(evicted > 0 ? [`${namespace}: evicted ${evicted} items; increase its max_bytes`] : []),
+    ...(missing > 0 ? [`${namespace}: ${missing} keys of the source are missing`] : []),
   ]);
   return [table([{ head: "DB" }, { head: "NAMESPACE" }, ...heads], rows), ...remarks].join("\n");
 }
@@ -171,7 +174,8 @@ function linesOf(status: ImportStatus): string[] {
   const copy = isComplete
     ? `all ${keys} keys are copied`
     : `copied ${scanned} of about ${keys} keys`;
-  const isReady = phase === "following" && isComplete && oldClients?.length === 0;
+  const isReady =
+    phase === "following" && isComplete && oldClients?.length === 0 && !status.trouble;
   return [
     `${namespace}: ${source} ${role}`,
     `${copy}; ${pending} changes pending; ${status.relayed} requests forwarded`,
@@ -223,6 +227,9 @@ async function turnAll(context: Context, turn: "switch" | "back", { force = fals
         throw error;
       },
     );
+    // A database may have joined the migration meanwhile.
+    const present = await namespacesUnderWay(context);
+    namespaces.push(...present.filter((name) => !namespaces.includes(name)));
   }
   const phase = turn === "switch" ? "switched" : "following";
   return context.emit({ namespaces, phase }, () => `${namespaces.join(", ")}: ${who}`);

@@ -3,7 +3,7 @@
 
 import { CacheError } from "../model/cache-error.js";
 import type { ImportPhase } from "../model/namespace-config.js";
-import { importsNamespace } from "../model/relay.js";
+import { importsNamespace, noteKey } from "../model/relay.js";
 import type { CacheClient } from "../sdk/cache-client.js";
 import { json } from "../sdk/codec.js";
 
@@ -56,6 +56,14 @@ export type Wish = {
 
 /** What outlasts an importer. */
 export type ImportRecord = { readonly source: string; readonly switchedAt: string | null };
+
+/** Identifies the latest flushes of a namespace. Each number grows with a flush of its kind. */
+export type Flushes = {
+  /** For `cachectl namespace flush`. */
+  readonly generation: number;
+  /** For flushes by clients: the version of the nodes' note, or 0. */
+  readonly note: number;
+};
 
 const boardConfig = {
   max_bytes: "4mb",
@@ -123,6 +131,52 @@ export class Board {
 
   async setRecord(namespace: string, record: ImportRecord): Promise<void> {
     await this.#items().set(`record:${namespace}`, record, { ttl: "none" });
+  }
+
+  /** Records a new migration, and discards what an earlier one has left. */
+  async begin(namespace: string, source: string): Promise<void> {
+    const stale = [
+      noteKey("script", namespace),
+      noteKey("flush", namespace),
+      `flushed:${namespace}`,
+    ];
+    await Promise.all(stale.map((key) => this.#items().delete(key)));
+    await this.setRecord(namespace, { source, switchedAt: null });
+  }
+
+  /** The databases of a source that were empty on both sides when its migration began. */
+  unused(address: string): Promise<readonly number[] | undefined> {
+    return this.#get(`unused:${address}`);
+  }
+
+  async setUnused(address: string, databases: readonly number[]): Promise<void> {
+    await this.#items().set(`unused:${address}`, databases, { ttl: "none" });
+  }
+
+  /** Why a relayed script would fail after the cutover, with the way to dismiss the finding. */
+  async scriptProblem(namespace: string): Promise<string | undefined> {
+    const key = noteKey("script", namespace);
+    const problem = await this.#get<string>(key);
+    return (
+      problem && `${problem}; after fixing it, run cachectl delete -n ${importsNamespace} ${key}`
+    );
+  }
+
+  async latestFlushes(namespace: string): Promise<Flushes> {
+    const [{ generation }, note] = await Promise.all([
+      this.#cache.admin.namespace(namespace),
+      this.#items().lookup(noteKey("flush", namespace)),
+    ]);
+    return { generation, note: note.status === "HIT" ? note.version : 0 };
+  }
+
+  /** The flushes that have reached the source server. */
+  appliedFlushes(namespace: string): Promise<Flushes | undefined> {
+    return this.#get(`flushed:${namespace}`);
+  }
+
+  async setAppliedFlushes(namespace: string, flushes: Flushes): Promise<void> {
+    await this.#items().set(`flushed:${namespace}`, flushes, { ttl: "none" });
   }
 
   wish(namespace: string): Promise<Wish | undefined> {

@@ -31,7 +31,7 @@ const openMsMax = 7000;
 
 /** Connects to any node that answers, and to another one when that has gone. */
 export function clusterSide(cluster: Cluster, opening: Opening): RedisServer {
-  return new RedisServer("the cluster", async (_address, version) => {
+  const server = new RedisServer("the cluster", async (_address, version) => {
     const addresses = livingNodes(cluster);
     let failure: unknown = new Unreachable("no node of the cluster is reachable", false);
     while (addresses.length > 0) {
@@ -46,6 +46,8 @@ export function clusterSide(cluster: Cluster, opening: Opening): RedisServer {
     }
     throw failure;
   });
+  server.lacks.add("DUMP");
+  return server;
 }
 
 /**
@@ -56,6 +58,19 @@ export function clusterSide(cluster: Cluster, opening: Opening): RedisServer {
 export async function settleNodes(cluster: Cluster, opening: Opening): Promise<void> {
   const settle = async (address: string) => (await open(cluster, address, opening)).close();
   await Promise.all(livingNodes(cluster).map(settle));
+}
+
+/** Whether nodes accept this importer for a namespace, which need not exist. */
+export async function mayImportInto(cluster: Cluster, namespace: string): Promise<boolean> {
+  const side = clusterSide(cluster, { namespace, term: 0, configVersion: 0 });
+  try {
+    await side.everywhere("PING");
+    return true;
+  } catch {
+    return false;
+  } finally {
+    side.close();
+  }
 }
 
 function livingNodes({ cache }: Cluster): string[] {

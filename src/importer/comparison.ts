@@ -3,44 +3,33 @@
 
 import { createHash } from "node:crypto";
 import { bytesOf, textOf, type Word } from "./connection.js";
-import type { Copier } from "./copier.js";
 import type { Part } from "./key-content.js";
 import { readKey } from "./key-reader.js";
-import type { RedisServer } from "./redis-server.js";
-
-export type Sides = { readonly from: RedisServer; readonly to: RedisServer };
+import type { RedisServer, Sides } from "./redis-server.js";
+import { isPlaceholder } from "./stream-content.js";
 
 /** Larger keys are not compared. */
-const elementsMax = 10_000;
+const elementsMax = 1000;
 /** Milliseconds by which a copy may live longer: it, and the questions, took their time. */
 const expiryMsMax = 60_000;
 /** Words of an element, by the command that adds it in any order. */
 const unordered: Readonly<Record<string, number>> = { HSET: 2, ZADD: 2, SADD: 1 };
 
-/**
- * Compares one key. undefined = nobody can tell, as when it has changed meanwhile.
- * @param hasChanged whether a change of the key was heard since before this call
- */
-export async function isEqual(
-  { from, to }: Sides,
-  key: Uint8Array,
-  copier: Copier,
-  hasChanged: () => boolean,
-): Promise<boolean | undefined> {
-  if (copier.isPending(key)) return undefined;
+/** Compares one key. undefined = it is too large, or one side lacks it. */
+export async function isEqual({ from, to }: Sides, key: Uint8Array): Promise<boolean | undefined> {
   const [original, copy] = await Promise.all([summaryOf(from, key), summaryOf(to, key)]);
-  await copier.heard();
-  if (!original || !copy || hasChanged() || !copier.isComplete) return undefined;
+  if (!original || !copy) return undefined;
   // Namespaces may shorten lives, but no copy may outlive its original.
   return original.digest === copy.digest && copy.expiresAt <= original.expiresAt + expiryMsMax;
 }
 
 /** undefined = it is too large, or is not there: a cache may lack any key. */
 async function summaryOf(server: RedisServer, key: Uint8Array) {
-  const content = await readKey(server, key);
-  if (content === undefined) return undefined;
+  const content = await readKey(server, key, { isTracked: true });
+  if (content === undefined || content.length > elementsMax) return undefined;
   const [ordered, others] = [[] as string[], new Set<string>()];
   for await (const part of content.parts) {
+    if (isPlaceholder(part)) continue;
     for (const element of elementsOf(part)) {
       if (Object.hasOwn(unordered, part[0])) others.add(element);
       else ordered.push(element);

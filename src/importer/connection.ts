@@ -75,6 +75,17 @@ export class Connection {
     return contentOf(await this.send(command));
   }
 
+  /** Subscribes to a pattern. The connection must use RESP3. @throws {ServerError} */
+  async subscribe(pattern: string, onMessage: (message: ParsedReply) => void): Promise<void> {
+    this.onPush = (message) => {
+      if (textOf(listOf(message)[0]) === "pmessage") onMessage(message);
+    };
+    const reply = this.call("PSUBSCRIBE", pattern);
+    // Success is confirmed by a push, so the reply to this command stands in for it.
+    encodeInto(this.#unsent, ["PING"]);
+    await reply;
+  }
+
   close(reason = "connection closed by the importer"): void {
     if (this.#endReason !== undefined) return;
     this.#endReason = `${this.#name}: ${reason}`;

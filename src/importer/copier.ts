@@ -3,20 +3,20 @@
 // up for missed change notifications.
 
 import { setTimeout as delay } from "node:timers/promises";
+import { limits } from "../model/limits.js";
 import { ServerError } from "../resp/reply-parser.js";
 import { ChangeWatch } from "./change-watch.js";
 import { messageOf, shownKey, textOf } from "./connection.js";
-import { NotCopyable } from "./key-content.js";
+import { type KeyContent, NotCopyable, type Part } from "./key-content.js";
 import { readKey } from "./key-reader.js";
 import { isPassing, writeKey } from "./key-writer.js";
-import type { RedisServer } from "./redis-server.js";
+import { MemberCopies, membersOf } from "./member-copies.js";
+import type { RedisServer, Sides } from "./redis-server.js";
 
-export type CopierOptions = {
-  readonly from: RedisServer;
-  readonly to: RedisServer;
+export type CopierOptions = Sides & {
   /**
-   * Whether `to` is the cluster, which nobody needs before a pass has ended. A pass then comes
-   * before changes, and also removes the keys that `from` lacks. Otherwise only `prune` does that.
+   * Whether `to` is the cluster. The first pass then takes priority over changes, and every pass
+   * removes the keys that `from` lacks. Otherwise only `prune` does that.
    */
   readonly isForward: boolean;
   /** Hears of every key that has changed; undefined = any may have. */
@@ -33,8 +33,18 @@ const turnMs = 20;
 const checkMs = 1000;
 /** Milliseconds for which a failure is shown. */
 const troubleMs = 6000;
-/** A key whose copy takes longer than this many milliseconds rests five times as long. */
+/** After a whole copy of a large or slow key, the next one waits five times as long as it took. */
 const slowMs = 250;
+const largeLength = 1000;
+/** Milliseconds for which a key is updated by members alone. */
+const memberwiseMsMax = 60_000;
+/** Commands that may write keys which they do not declare. */
+const opaqueCommands = /^(?:eval|sort|georadius(?:bymember)?)$/i;
+
+type RelayedWrite = {
+  readonly commands: readonly (readonly Uint8Array[])[];
+  readonly written: readonly Uint8Array[];
+};
 
 export class Copier {
   /** Keys that could not be copied, with the reason. The other server does not have them. */
@@ -43,11 +53,17 @@ export class Copier {
   scanned = 0;
   /** Why the server tells of no changes; undefined = it does. */
   deafness: string | undefined;
-  /** Whether `to` may still have keys that were deleted unheard. */
-  mayKeepDeleted = false;
+  /** How many passes over all keys have begun. */
+  passes = 0;
+  readonly isForward: boolean;
   readonly #options: CopierOptions;
   readonly #end = new AbortController();
-  readonly #changed = new Set<string>();
+  /** The keys to copy, and how much of each. */
+  readonly #changed = new Map<string, "whole" | "members">();
+  readonly #members: MemberCopies;
+  /** For each running `findUnchanged`, its keys that have not changed. */
+  readonly #unchanged = new Set<Set<string>>();
+  #targetDisconnects: number;
   readonly #running = new Map<string, Promise<void>>();
   readonly #restsUntil = new Map<string, number>();
   #watch: ChangeWatch | undefined;
@@ -59,6 +75,9 @@ export class Copier {
 
   constructor(options: CopierOptions) {
     this.#options = options;
+    this.isForward = options.isForward;
+    this.#members = new MemberCopies(options);
+    this.#targetDisconnects = options.to.disconnects;
   }
 
   /** Whether a pass has covered everything that was not heard. */
@@ -77,6 +96,13 @@ export class Copier {
     return this.#changed.size + this.#running.size;
   }
 
+  /** Up to `count` skipped keys, each with the reason. */
+  skippedExamples(count: number): string[] {
+    return [...this.skipped]
+      .slice(0, count)
+      .map(([name, reason]) => `${shownKey(Buffer.from(name, "latin1"))}: ${reason}`);
+  }
+
   /** Listens for changes. If that fails, a pass follows when it works. Never rejects. */
   async listen(): Promise<void> {
     await this.#check();
@@ -89,6 +115,7 @@ export class Copier {
     void this.#repeat(turnMs, () => this.#copyChanged());
     void this.#repeat(turnMs, () => this.#passIfDue());
     void this.#repeat(checkMs, () => this.#check());
+    void this.#repeat(checkMs, () => this.#checkTarget());
   }
 
   /** Resolves once nothing is being written any more. */
@@ -98,25 +125,53 @@ export class Copier {
     await Promise.all(this.#running.values());
   }
 
-  changed(key: Uint8Array): void {
-    this.#options.onChange?.(key);
-    this.#changed.add(textOf(key));
+  changed(key: Uint8Array, extent: "whole" | "members" = "whole"): void {
+    const name = textOf(key);
+    this.#announce(key);
+    if (extent === "whole" || !this.#changed.has(name)) this.#changed.set(name, extent);
     if (this.#changed.size <= changedMax) return;
     this.#changed.clear();
     this.doubt();
+  }
+
+  /** Call before relayed commands run, and call the result when they have ended. */
+  beginWrite({ commands, written }: RelayedWrite): (mayHaveChanged: boolean) => void {
+    const members = written.length > 0 ? membersOf(commands) : undefined;
+    const ends = new Map(
+      Array.from(members ?? [], ([name, some]) => [name, this.#members.beginWrite(name, some)]),
+    );
+    return (mayHaveChanged) => {
+      for (const [name, end] of ends)
+        this.changed(Buffer.from(name, "latin1"), end?.() ? "members" : "whole");
+      if (members === undefined && mayHaveChanged) for (const key of written) this.changed(key);
+      if (!commands.some(([name]) => opaqueCommands.test(textOf(name)))) return;
+      for (const name of this.#members.uncertain()) this.#changed.set(name, "whole");
+    };
   }
 
   /** Anything may have changed. */
   doubt(): void {
     this.#options.onChange?.(undefined);
     this.#doubts++;
-    this.mayKeepDeleted = true;
+    this.#targetDisconnects = this.#options.to.disconnects;
+    for (const names of this.#unchanged) names.clear();
   }
 
-  /** Whether a key has a change that is not copied yet. */
-  isPending(key: Uint8Array): boolean {
-    const name = textOf(key);
-    return this.#changed.has(name) || this.#running.has(name) || this.skipped.has(name);
+  /** Tests the keys that have no pending change, and returns the matches that stayed unchanged. */
+  async findUnchanged(
+    keys: readonly Uint8Array[],
+    test: (key: Uint8Array) => Promise<boolean>,
+  ): Promise<Uint8Array[]> {
+    const copied = keys.filter((key) => !this.#isPending(textOf(key)));
+    const names = new Set(copied.map(textOf));
+    this.#unchanged.add(names);
+    try {
+      const results = await Promise.all(copied.map(test));
+      if (results.includes(true)) await this.heard();
+      return copied.filter((key, at) => results[at] && names.has(textOf(key)));
+    } finally {
+      this.#unchanged.delete(names);
+    }
   }
 
   /** Resolves once all earlier changes are heard. @throws {Error} when they cannot be */
@@ -145,11 +200,12 @@ export class Copier {
     try {
       await this.heard();
       await Promise.all(this.#running.values());
-      const names = [...this.#changed].values();
+      const names = [...this.#changed.keys()].values();
       let failure: string | undefined;
       const copyAll = async (): Promise<void> => {
         for (const name of names) {
-          await this.#running.get(name);
+          while (this.#running.has(name)) await this.#running.get(name);
+          if (!this.#changed.has(name)) continue;
           const trouble = await this.#copy(name);
           failure ??= trouble;
         }
@@ -163,20 +219,30 @@ export class Copier {
   }
 
   /** Removes the keys that `from` lacks, unless they could never have been there. */
-  async prune(): Promise<void> {
+  async prune(throwIfCancelled?: () => void): Promise<void> {
     const { from, to } = this.#options;
-    const doubts = this.#doubts;
     await this.#eachKey(to, async (key) => {
-      if (key.length === 0 || (await from.call(key, "EXISTS", key)) !== 0) return;
+      throwIfCancelled?.();
+      const isValid = key.length > 0 && key.length <= limits.keyBytesMax;
+      if (!isValid || (await from.call(key, "EXISTS", key)) !== 0) return;
       try {
-        await readKey(to, key);
+        await readKey(to, key, { isTracked: true });
       } catch (error) {
         if (error instanceof NotCopyable) return;
         throw error;
       }
       await this.#copySoon(textOf(key));
     });
-    if (doubts === this.#doubts) this.mayKeepDeleted = false;
+  }
+
+  #isPending(name: string): boolean {
+    const isQueued = this.#changed.has(name) || this.#running.has(name);
+    return isQueued || this.skipped.has(name) || this.#members.isUncertain(name);
+  }
+
+  #announce(key: Uint8Array): void {
+    this.#options.onChange?.(key);
+    for (const names of this.#unchanged) names.delete(textOf(key));
   }
 
   #failed(reason: string): string {
@@ -210,9 +276,21 @@ export class Copier {
     }
   }
 
+  /** A target that has restarted may be empty, or may have loaded an old snapshot. */
+  async #checkTarget(): Promise<void> {
+    const { to } = this.#options;
+    try {
+      if (to.isCluster) await to.discover();
+      await to.everywhere("PING");
+    } finally {
+      if (this.#targetDisconnects !== to.disconnects) this.doubt();
+    }
+  }
+
   async #beginWatch(): Promise<void> {
     const listener = {
-      changed: (key: Uint8Array) => this.changed(key),
+      changed: (key: Uint8Array) =>
+        this.#members.attribute(textOf(key)) ? this.#announce(key) : this.changed(key),
       missed: () => this.doubt(),
     };
     try {
@@ -226,10 +304,12 @@ export class Copier {
 
   async #passIfDue(): Promise<void> {
     if (this.isComplete) return;
+    this.passes++;
     // What changes from here on is heard, or is another doubt.
     await this.heard();
     const doubts = this.#doubts;
     this.scanned = 0;
+    this.skipped.clear();
     await this.#eachKey(this.#options.from, async (key) => {
       await this.#copySoon(textOf(key));
       this.scanned++;
@@ -239,64 +319,74 @@ export class Copier {
   }
 
   async #eachKey(server: RedisServer, visit: (key: Uint8Array) => Promise<void>): Promise<void> {
-    let cursor = 0;
-    do {
+    for await (const keys of server.keyPages()) {
       this.#end.signal.throwIfAborted();
-      const page = await server.scan(cursor, "COUNT", atOnce);
-      await Promise.all(page.keys.map(visit));
-      cursor = page.cursor;
-    } while (cursor !== 0);
+      await Promise.all(keys.map(visit));
+    }
   }
 
   /** Copies a key now, or once more if its copy has begun before. */
   async #copySoon(name: string): Promise<void> {
-    if (this.#running.has(name)) this.#changed.add(name);
-    else if ((await this.#copy(name)) !== undefined) await delay(checkMs);
+    this.#changed.set(name, "whole");
+    if (!this.#running.has(name) && (await this.#copy(name)) !== undefined) await delay(checkMs);
   }
 
   async #copyChanged(): Promise<void> {
     // Keys that change all the time would hold the pass up.
     const mayWait = this.#options.isForward && this.#changed.size < changedMax / 2;
-    if (mayWait && !this.isComplete) return;
+    if (mayWait && this.#covered === 0) return;
     const now = performance.now();
     for (const [name, until] of this.#restsUntil) if (until <= now) this.#restsUntil.delete(name);
+    if (this.#drains > 0) return;
+    for (const name of this.#members.overdue(memberwiseMsMax)) this.#changed.set(name, "whole");
     let left = this.#changed.size;
-    for (const name of this.#changed) {
+    for (const name of this.#changed.keys()) {
       while (this.#running.size >= 2 * atOnce) await delay(1);
       if (left-- === 0 || this.#drains > 0 || this.#end.signal.aborted) return;
-      if (!this.#running.has(name) && !this.#restsUntil.has(name)) void this.#copy(name);
+      const extent = this.#changed.get(name);
+      const isDue = extent === "members" || (extent === "whole" && !this.#restsUntil.has(name));
+      if (isDue && !this.#running.has(name)) void this.#copy(name);
     }
   }
 
   /** Resolves with the reason if the key has to be tried again. Never rejects. */
   #copy(name: string): Promise<string | undefined> {
     if (this.#end.signal.aborted) return Promise.resolve("copying was stopped");
+    const isWhole = this.#changed.get(name) !== "members";
     this.#changed.delete(name);
-    const begunAt = performance.now();
-    const copying = this.#write(name).then(
+    const copying = (isWhole ? this.#write(name) : this.#writeMembers(name)).then(
       () => undefined,
       (error: unknown) => {
-        this.#changed.add(name);
+        this.#changed.set(name, "whole");
+        this.#restsUntil.set(name, performance.now() + slowMs);
         return this.#failed(`${shownKey(Buffer.from(name, "latin1"))}: ${messageOf(error)}`);
       },
     );
-    const ended = copying.then((trouble) => {
-      const tookMs = performance.now() - begunAt;
-      const restMs = trouble !== undefined ? slowMs : tookMs > slowMs ? 5 * tookMs : 0;
-      if (restMs > 0) this.#restsUntil.set(name, performance.now() + restMs);
-      this.#running.delete(name);
-    });
+    const ended = copying.then(() => void this.#running.delete(name));
     this.#running.set(name, ended);
     return ended.then(() => copying);
+  }
+
+  async #writeMembers(name: string): Promise<void> {
+    if (!(await this.#members.copy(name, () => this.heard()))) await this.#write(name);
   }
 
   async #write(name: string): Promise<void> {
     const { from, to } = this.#options;
     const key = Buffer.from(name, "latin1");
+    const begunAt = performance.now();
+    const commands = new Set<string>();
     this.skipped.delete(name);
+    this.#members.beginWhole(name);
     try {
-      const content = await readKey(from, key);
-      if (content && (await writeKey(to, key, content, "in-place")) === "written") return;
+      const content = await readKey(from, key, { isTracked: true });
+      const isLarge = content !== undefined && content.length >= largeLength;
+      const observed = isLarge ? { ...content, parts: recording(content, commands) } : content;
+      const end = observed && (await writeKey(to, key, observed, "in-place"));
+      this.#members.endWhole(name, commands);
+      const tookMs = performance.now() - begunAt;
+      if (isLarge || tookMs > slowMs) this.#restsUntil.set(name, performance.now() + 5 * tookMs);
+      if (end === "written") return;
     } catch (error) {
       if (isPassing(error)) throw error;
       if (this.skipped.size < skippedMax) this.skipped.set(name, messageOf(error));
@@ -305,5 +395,13 @@ export class Copier {
     await to.call(key, "UNLINK", key).catch((error: unknown) => {
       if (isPassing(error)) throw error;
     });
+  }
+}
+
+/** Passes the parts of a key through, and collects the names of their commands. */
+async function* recording({ parts }: KeyContent, commands: Set<string>): AsyncIterable<Part> {
+  for await (const part of parts) {
+    commands.add(part[0]);
+    yield part;
   }
 }

@@ -8,19 +8,23 @@ import type { ImportPhase } from "../model/namespace-config.js";
 import type { NamespaceView } from "../sdk/admin/admin-view.js";
 import type { Board, ImportStatus, Wish } from "./board.js";
 import { type Cluster, clusterSide, settleNodes } from "./cluster-side.js";
-import { isEqual, type Sides } from "./comparison.js";
-import { bytesOf, messageOf, shownKey, textOf } from "./connection.js";
+import { isEqual } from "./comparison.js";
+import { bytesOf, messageOf, shownKey } from "./connection.js";
 import { Copier } from "./copier.js";
-import { evictionsOf } from "./databases.js";
+import { EventForwarder } from "./event-forwarder.js";
 import { oldClientsOf } from "./old-clients.js";
-import type { RedisServer } from "./redis-server.js";
+import type { RedisServer, Sides } from "./redis-server.js";
 import { Relay } from "./relay.js";
+import { clusterTarget, forceHint, sourceTarget, Verification } from "./verification.js";
 
 export type DatabaseImportParts = {
   readonly cluster: Cluster;
   readonly board: Board;
   readonly old: RedisServer;
   readonly source: string;
+  readonly database: number;
+  /** Looks for new databases, and returns why one of them cannot be migrated. */
+  readonly checkDatabases: () => Promise<string | undefined>;
   readonly term: number;
   /** Ends the term. */
   readonly signal: AbortSignal;
@@ -35,11 +39,8 @@ export class Refusal extends Error {
 
 /** Milliseconds for which requests are held at most. They wait for five seconds. */
 const holdMsMax = 3000;
-/** The share of the old server's keys that the cluster may lack at the switch. */
-const lackingMax = 0.02;
 const comparedAtOnce = 10;
 const examplesMax = 5;
-const forced = "; use --force to continue anyway";
 
 export class DatabaseImport {
   readonly relay: Relay;
@@ -47,10 +48,8 @@ export class DatabaseImport {
   readonly #own: RedisServer;
   #namespace: NamespaceView;
   #copier: Copier;
-  /** The key that is being compared, until it changes. */
-  #comparing: string | undefined;
-  /** Of the namespace, when the old server last had no key that the cluster lacked. */
-  #evictions: number | undefined;
+  readonly #events: EventForwarder;
+  #scriptProblem: string | undefined;
   readonly #facts = {
     keys: 0,
     compared: 0,
@@ -65,9 +64,11 @@ export class DatabaseImport {
     this.#namespace = namespace;
     this.#own = clusterSide(parts.cluster, this.#opening());
     this.#copier = this.#copierFor(namespace.config.import);
+    this.#events = new EventForwarder(this.#sides("following"), parts.database);
     this.relay = new Relay({
       old: parts.old,
       onWritten: (key) => (key === undefined ? this.#copier.doubt() : this.#copier.changed(key)),
+      beginWrite: (write) => this.#copier.beginWrite(write),
       heard: () => this.#copier.heard(),
       lives: () => this.#namespace.config,
     });
@@ -82,6 +83,7 @@ export class DatabaseImport {
     const { board, cluster } = this.#parts;
     // The old server has answered nothing since the way back began, and may lack the last changes.
     if (this.#namespace.config.import === "returning") await this.#enter("switched");
+    await this.forwardEvents().catch(() => undefined);
     this.#openRelay();
     this.#facts.switchedAt = (await board.record(this.#namespace.name))?.switchedAt ?? null;
     // A node that does not answer now has to before the next turn.
@@ -92,6 +94,7 @@ export class DatabaseImport {
 
   async close(): Promise<void> {
     this.relay.close("the importer has stopped");
+    this.#events.stop();
     const stopped = this.#copier.stop();
     this.#own.close();
     await stopped;
@@ -99,9 +102,7 @@ export class DatabaseImport {
 
   progress(): Progress {
     const { isComplete, scanned, pending, skipped, trouble, deafness } = this.#copier;
-    const skippedKeys = [...skipped].slice(0, examplesMax).map(([name, reason]) => {
-      return `${shownKey(Buffer.from(name, "latin1"))}: ${reason}`;
-    });
+    const skippedKeys = this.#copier.skippedExamples(examplesMax);
     return {
       ...this.#facts,
       ...{ isComplete, scanned, pending, skipped: skipped.size, skippedKeys },
@@ -109,7 +110,7 @@ export class DatabaseImport {
       phase: this.#namespace.config.import,
       relayed: this.relay.relayed,
       deafness: deafness ?? null,
-      trouble: trouble ?? null,
+      trouble: trouble ?? this.#scriptProblem ?? null,
     };
   }
 
@@ -123,23 +124,52 @@ export class DatabaseImport {
     return true;
   }
 
+  /** Keeps the source's keyspace notifications flowing while it is authoritative. */
+  forwardEvents(): Promise<void> {
+    return this.#events.update(this.#namespace);
+  }
+
+  /** After the cutover, removes flushed keys from the source server. */
+  async applyFlushes(): Promise<void> {
+    const [{ board }, { name }, copier] = [this.#parts, this.#namespace, this.#copier];
+    if (copier.isForward) return;
+    const latest = await board.latestFlushes(name);
+    const applied = await board.appliedFlushes(name);
+    // A note that has disappeared indicates lost data, which the source server must keep.
+    const isFlushed =
+      applied !== undefined &&
+      (latest.generation > applied.generation || (latest.note > 0 && latest.note !== applied.note));
+    if (isFlushed) {
+      await copier.prune();
+      await copier.drain();
+    }
+    if (isFlushed || applied === undefined) await board.setAppliedFlushes(name, latest);
+  }
+
   /** Counts keys and clients, and compares a few keys. */
   async inspect(): Promise<void> {
-    const sides = this.#sides(this.#namespace.config.import);
+    const copier = this.#copier;
+    const sides = this.#sides(copier.isForward ? "following" : "switched");
     const facts = this.#facts;
+    const { name } = this.#namespace;
+    this.#scriptProblem = copier.isForward
+      ? await this.#parts.board.scriptProblem(name)
+      : undefined;
     facts.oldClients = await oldClientsOf(this.#parts.old);
     // The cluster's own count would read small namespaces whole.
     facts.keys = this.#isSwitched() ? await this.#itemCount() : await sides.from.count();
-    const copier = this.#copier;
     for (let turn = 0; turn < comparedAtOnce; turn++) {
       if (!copier.isComplete || copier.deafness !== undefined) return;
       const keys = (await sides.from.everywhere("RANDOMKEY")).filter((one) => one !== null);
       if (keys.length === 0) return;
       const key = bytesOf(keys[turn % keys.length]);
-      this.#comparing = textOf(key);
-      const verdict = await isEqual(sides, key, copier, () => this.#comparing === undefined);
-      if (verdict !== undefined) facts.compared++;
-      if (verdict !== false) continue;
+      const different = await copier.findUnchanged([key], async () => {
+        const verdict = await isEqual(sides, key);
+        if (verdict === true) facts.compared++;
+        return verdict === false;
+      });
+      if (different.length === 0 || !copier.isComplete || copier !== this.#copier) continue;
+      facts.compared++;
       facts.different++;
       facts.differentKeys = [...facts.differentKeys, shownKey(key)].slice(-examplesMax);
       copier.changed(key);
@@ -153,14 +183,14 @@ export class DatabaseImport {
       this.#parts.signal.throwIfAborted();
       if (!isWanted()) throw new Refusal("the operator's request was cancelled or expired");
     };
-    await refusing(async () => {
-      if (turn === "switch") await this.#prepareSwitch(isForced, wanted);
-      else if (!isForced) await this.#prepareReturn(wanted);
+    const verification = await refusing(async () => {
+      const prepared = await this.#prepare(isForced, wanted);
       await settleNodes(this.#parts.cluster, this.#opening());
       wanted();
+      return prepared;
     });
     try {
-      await (turn === "switch" ? this.#switch() : this.#return(isForced));
+      await (turn === "switch" ? this.#switch(verification) : this.#return(verification));
       this.#openRelay();
     } catch (error) {
       // Otherwise nobody knows which side decides: requests wait for the next term.
@@ -174,62 +204,62 @@ export class DatabaseImport {
     await board.setRecord(name, { source, switchedAt }).catch(() => undefined);
   }
 
-  async #prepareSwitch(isForced: boolean, wanted: () => void): Promise<void> {
-    const { old } = this.#parts;
-    const clients = isForced ? [] : ((await oldClientsOf(old)) ?? []);
-    if (clients.length > 0) {
-      const named = clients.slice(0, examplesMax).join(", ");
-      throw new Refusal(`clients are still using the source server directly: ${named}${forced}`);
+  /** Returns the verification to confirm while requests are held; undefined if it is forced. */
+  async #prepare(
+    isForced: boolean,
+    throwIfCancelled: () => void,
+  ): Promise<Verification | undefined> {
+    const { old, cluster } = this.#parts;
+    const { name, config } = this.#namespace;
+    const copier = this.#copier;
+    const target = copier.isForward ? clusterTarget(cluster.cache, name) : sourceTarget(old);
+    const verification = new Verification({
+      ...this.#sides(config.import),
+      copier,
+      target,
+      throwIfCancelled,
+    });
+    if (isForced) {
+      await this.#parts.checkDatabases();
+      // A forced rollback must not remove the keys that the cluster has lost.
+      if (copier.isForward) await verification.recopy();
+      return undefined;
     }
-    const lacking = async () => {
-      const keys = await old.count();
-      const missing = keys - (await this.#itemCount()) - this.#copier.pending;
-      return missing > Math.max(lackingMax * keys, 50) ? `${missing} of ${keys} keys` : undefined;
-    };
-    await this.#complete(wanted);
-    // Only a pass finds what a deaf server's clients wrote, and what the cluster has lost.
-    if (this.#copier.deafness !== undefined || (!isForced && (await lacking()))) {
-      this.#copier.doubt();
-      await this.#complete(wanted);
-    }
-    if (isForced) return;
-    const { skipped, skippedKeys } = this.progress();
-    if (skipped > 0) {
-      throw new Refusal(`${skipped} keys cannot be copied, for example ${skippedKeys[0]}${forced}`);
-    }
-    const missing = await lacking();
-    if (missing === undefined) return;
-    throw new Refusal(
-      `the namespace is missing ${missing}; its max_bytes may be too small${forced}`,
-    );
+    // The verification may take long, so the conditions are checked on both sides of it.
+    await this.#checkConditions();
+    await verification.recopy();
+    await verification.check();
+    await this.#checkConditions();
+    return verification;
   }
 
-  async #prepareReturn(wanted: () => void): Promise<void> {
-    if (!this.#namespace.config.nearAllowed) {
-      throw new Refusal(
-        `changes to the namespace cannot be tracked with near_allowed=false${forced}`,
-      );
-    }
-    await this.#complete(wanted);
-    // Removing a field of an evicted hash is no change here, but would be one there.
-    const evictions = await evictionsOf(this.#parts.cluster.cache, this.#namespace.name);
-    if (this.#copier.mayKeepDeleted || evictions !== this.#evictions) await this.#copier.prune();
-    this.#evictions = evictions;
+  async #checkConditions(): Promise<void> {
+    const problem = (await this.#parts.checkDatabases()) ?? (await this.#obstacle());
+    if (problem !== undefined) throw new Refusal(`${problem}${forceHint}`);
   }
 
-  /** Waits for the pass, and leaves little for the time in which requests are held. */
-  async #complete(wanted: () => void): Promise<void> {
-    do {
-      wanted();
-      await delay(50);
-    } while (!this.#copier.isComplete);
+  async #obstacle(): Promise<string | undefined> {
+    const { name, config } = this.#namespace;
+    if (this.#isSwitched()) {
+      if (config.nearAllowed) return undefined;
+      return "changes to the namespace cannot be tracked with near_allowed=false";
+    }
+    const clients = (await oldClientsOf(this.#parts.old))?.slice(0, examplesMax).join(", ");
+    if (clients) return `clients are still using the source server directly: ${clients}`;
+    return this.#parts.board.scriptProblem(name);
+  }
+
+  async #copyLastChanges(verification: Verification | undefined): Promise<void> {
     await this.#copier.drain();
+    await verification?.confirm();
   }
 
-  async #switch(): Promise<void> {
-    const { cache } = this.#parts.cluster;
-    const evictions = await refusing(() => evictionsOf(cache, this.#namespace.name));
-    await refusing(() => inTime(this.relay.hold().then(() => this.#copier.drain())));
+  async #switch(verification: Verification | undefined): Promise<void> {
+    const [{ board }, { name }] = [this.#parts, this.#namespace];
+    await refusing(async () => {
+      await board.setAppliedFlushes(name, await board.latestFlushes(name));
+      await inTime(this.relay.hold().then(() => this.#copyLastChanges(verification)));
+    });
     // A late copy, as of a key that expires now, would replace what clients write from here on.
     await this.#copier.stop();
     const next = this.#copierFor("switched");
@@ -240,18 +270,18 @@ export class DatabaseImport {
       await next.stop();
       throw error;
     }
-    this.#evictions = evictions;
+    this.#events.stop();
     this.#copier = next;
     next.start(true);
   }
 
-  async #return(isForced: boolean): Promise<void> {
+  async #return(verification: Verification | undefined): Promise<void> {
     await this.relay.hold();
     await this.#enter("returning");
     try {
       await inTime(settleNodes(this.#parts.cluster, this.#opening()));
-      await inTime(this.#copier.drain()).catch((error: unknown) => {
-        if (!isForced) throw error;
+      await inTime(this.#copyLastChanges(verification)).catch((error: unknown) => {
+        if (verification !== undefined) throw error;
       });
     } catch (error) {
       await this.#enter("switched");
@@ -261,6 +291,7 @@ export class DatabaseImport {
     await this.#copier.stop();
     await this.#enter("following");
     this.#copier = this.#copierFor("following");
+    await this.forwardEvents().catch(() => undefined);
     await this.#copier.listen();
     this.#copier.start(false);
   }
@@ -291,7 +322,6 @@ export class DatabaseImport {
 
   #copierFor(phase: ImportPhase): Copier {
     const onChange = (key: Uint8Array | undefined): void => {
-      if (key === undefined || textOf(key) === this.#comparing) this.#comparing = undefined;
       if (phase === "following") this.relay.items.changed(key);
     };
     // If the cluster loses its items, the old server keeps them until an operator goes back.

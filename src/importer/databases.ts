@@ -1,16 +1,15 @@
-// Finds the databases of a source Redis server and maps them to namespaces, creating those that are
-// missing.
+// Maps the databases of a source Redis server to namespaces, creating those that are missing.
 
 import { CacheError } from "../model/cache-error.js";
-import { defaultNamespaceName } from "../model/namespace-config.js";
-import { ServerError } from "../resp/reply-parser.js";
+import { defaultNamespaceName, type ImportPhase } from "../model/namespace-config.js";
+import type { NamespaceView } from "../sdk/admin/admin-view.js";
 import type { CacheClient } from "../sdk/cache-client.js";
-import { messageOf, textOf } from "./connection.js";
+import { messageOf } from "./connection.js";
 import { type OldAddress, oldDial } from "./old-address.js";
 import { RedisServer } from "./redis-server.js";
 
 export type DatabaseChoice = {
-  /** Default: that of the URL; without one, all that have keys. */
+  /** Default: that of the URL; without one, all. */
   readonly databases?: readonly number[] | undefined;
   /** For one database. Default: the namespace that clients of Redis select by its number. */
   readonly namespace?: string | undefined;
@@ -31,18 +30,29 @@ export async function openOld(old: OldAddress, database: number): Promise<RedisS
   }
 }
 
-/** The databases with keys. A server that does not tell has only the first. */
-export async function usedDatabases(old: OldAddress): Promise<number[]> {
-  const server = await openOld(old, 0);
-  try {
-    const lines = (await server.everywhere("INFO", "keyspace")).map(textOf).join("\n");
-    return [...new Set([...lines.matchAll(/^db(\d+):/gm)].map(([, number]) => Number(number)))];
-  } catch (error) {
-    if (error instanceof ServerError) return [0];
-    throw error;
-  } finally {
-    server.close();
-  }
+/** The namespace that Redis clients select by a number, if it exists. */
+export function namespaceOf(
+  views: readonly NamespaceView[],
+  database: number,
+): NamespaceView | undefined {
+  return views.find(({ name, config }) =>
+    database === 0 ? name === defaultNamespaceName : config.redisDb === database,
+  );
+}
+
+/** Creates the namespace of a database, with the settings that a node would give it. */
+export async function createDatabase(
+  { admin }: CacheClient,
+  database: number,
+  phase: ImportPhase,
+): Promise<void> {
+  const name = `db${database}`;
+  const events = namespaceOf(await admin.namespaces(), 0)?.config.keyspaceEvents ?? "none";
+  const config = { redis_db: String(database), max_bytes_pct: partPct, keyspace_events: events };
+  await admin.createNamespace(name, { ...config, import: phase }).catch(async (error: unknown) => {
+    // Another importer may have been faster.
+    if (namespaceOf(await admin.namespaces(), database)?.name !== name) throw error;
+  });
 }
 
 /**
@@ -50,28 +60,22 @@ export async function usedDatabases(old: OldAddress): Promise<number[]> {
  * @throws {CacheError} INVALID_ARGUMENT when one namespace is named for several databases
  */
 export async function namespacesOf(
-  { admin }: CacheClient,
+  cache: CacheClient,
   databases: readonly number[],
   named: string | undefined,
 ): Promise<ReadonlyMap<number, string>> {
   if (named !== undefined) {
-    await admin.namespace(named);
+    await cache.admin.namespace(named);
     if (databases.length <= 1) return new Map(databases.map((database) => [database, named]));
     const text = `namespace ${named} takes one database; choose one of ${databases.join(", ")}`;
     throw new CacheError("INVALID_ARGUMENT", text);
   }
   const names = new Map<number, string>();
-  const owner = async (database: number) =>
-    (await admin.namespaces()).find(({ config }) => config.redisDb === database)?.name;
+  const views = await cache.admin.namespaces();
   for (const database of databases.toSorted((a, b) => a - b)) {
-    const name = database === 0 ? defaultNamespaceName : await owner(database);
+    const name = database === 0 ? defaultNamespaceName : namespaceOf(views, database)?.name;
     names.set(database, name ?? `db${database}`);
-    if (name !== undefined) continue;
-    const config = { redis_db: String(database), max_bytes_pct: partPct };
-    await admin.createNamespace(`db${database}`, config).catch(async (error: unknown) => {
-      // Another importer may have been faster.
-      if ((await owner(database)) !== `db${database}`) throw error;
-    });
+    if (name === undefined) await createDatabase(cache, database, "none");
   }
   return names;
 }

@@ -7,32 +7,28 @@ import { setMaxListeners } from "node:events";
 import { hostname } from "node:os";
 import { setTimeout as delay } from "node:timers/promises";
 import type { cache } from "../gen/messages.js";
-import { CacheError } from "../model/cache-error.js";
 import { type RelayAnswer, relayAnswer, relayQuestion } from "../model/relay.js";
 import type { Logger } from "../ports/logger.js";
-import type { NamespaceView } from "../sdk/admin/admin-view.js";
 import { NodeLinks } from "../sdk/node-links.js";
 import { Board, type ImportStatus, type Wish } from "./board.js";
-import type { Cluster } from "./cluster-side.js";
-import { listOf, messageOf, textOf } from "./connection.js";
+import { messageOf } from "./connection.js";
 import { DatabaseImport, type Progress, Refusal } from "./database-import.js";
-import { type DatabaseChoice, namespacesOf, openOld, usedDatabases } from "./databases.js";
-import { type OldAddress, type OldServerOptions, oldAddressOf } from "./old-address.js";
-import type { RedisServer } from "./redis-server.js";
+import type { DatabaseChoice } from "./databases.js";
+import {
+  demandSource,
+  type EnrolledDatabase,
+  Enrollment,
+  type EnrollmentParts,
+  isUnderWay,
+} from "./enrollment.js";
+import { type OldServerOptions, oldAddressOf } from "./old-address.js";
 
 export type ImportOptions = OldServerOptions & DatabaseChoice;
 
-export type ImporterParts = Cluster & {
-  readonly logger?: Logger | undefined;
-  /** Whether an import that was finished begins again. A program that restarts must not do so. */
-  readonly isAsked?: boolean;
-};
+export type ImporterParts = EnrollmentParts & { readonly logger?: Logger | undefined };
 
 /** One database, whether or not this importer has it now. */
-type Seat = {
-  readonly namespace: string;
-  readonly source: string;
-  readonly old: RedisServer;
+type Seat = EnrolledDatabase & {
   term: { readonly number: number; readonly work: DatabaseImport } | undefined;
   answer: ImportStatus["answer"];
   trouble: string | undefined;
@@ -42,6 +38,8 @@ type Seat = {
 /** Milliseconds between two claims, and between two inspections. */
 const claimMs = 250;
 const inspectionMs = 1000;
+/** The term for a reserved namespace, which any claim exceeds. */
+const reservationTerm = 1;
 
 const noProgress: Progress = {
   ...{ phase: "none", isComplete: false, scanned: 0, keys: 0, pending: 0, relayed: 0 },
@@ -55,18 +53,20 @@ export class Importer implements AsyncDisposable {
   readonly #name = `${hostname()}.${process.pid}.${randomBytes(2).toString("hex")}`;
   readonly #parts: ImporterParts;
   readonly #board: Board;
-  readonly #seats: readonly Seat[];
+  readonly #enrollment: Enrollment;
+  readonly #seats: Seat[] = [];
+  readonly #campaigns: Promise<void>[] = [];
   readonly #links: NodeLinks;
   readonly #end = new AbortController();
 
-  private constructor(parts: ImporterParts, seats: readonly Seat[]) {
+  private constructor(parts: ImporterParts, enrollment: Enrollment) {
     this.#parts = parts;
     this.#board = new Board(parts.cache);
-    this.#seats = seats;
+    this.#enrollment = enrollment;
     setMaxListeners(0, this.#end.signal);
     const describe = () => this.#described();
     this.#links = new NodeLinks({ ...parts, describe, perform: (task) => this.#perform(task) });
-    this.ended = Promise.all(seats.map((seat) => this.#campaign(seat)));
+    this.ended = this.#run();
   }
 
   /**
@@ -75,33 +75,12 @@ export class Importer implements AsyncDisposable {
    * @throws {CacheError} INVALID_ARGUMENT when a namespace cannot take the import
    */
   static async start(options: ImportOptions, parts: ImporterParts): Promise<Importer> {
-    const old = oldAddressOf(options);
-    const board = new Board(parts.cache);
-    const databases = await databasesOf(old, options, parts);
-    const seats: Seat[] = [];
+    const enrollment = new Enrollment(oldAddressOf(options), options, parts);
     try {
-      const namespaces = await namespacesOf(parts.cache, databases, options.namespace);
-      for (const [database, namespace] of namespaces) {
-        const fresh = { term: undefined, answer: null, trouble: undefined, isFinished: false };
-        const source = `${old.address}/${database}`;
-        seats.push({ namespace, source, old: await openOld(old, database), ...fresh });
-      }
-      await board.create();
-      const views = await Promise.all(seats.map((seat) => checked(seat, parts)));
-      for (const [at, { namespace, source }] of seats.entries()) {
-        const expectVersion = views[at]?.configVersion;
-        if (expectVersion === undefined) continue;
-        await board.setRecord(namespace, { source, switchedAt: null });
-        await parts.cache.admin
-          .setNamespace(namespace, { import: "following" }, { expectVersion })
-          .catch((error: unknown) => {
-            // Another importer has begun at the same time.
-            if (!(error instanceof CacheError) || error.code !== "CONFLICT") throw error;
-          });
-      }
-      return new Importer(parts, seats);
+      await enrollment.start();
+      return new Importer(parts, enrollment);
     } catch (error) {
-      for (const seat of seats) seat.old.close();
+      await enrollment.close();
       throw error;
     }
   }
@@ -120,17 +99,57 @@ export class Importer implements AsyncDisposable {
     this.#end.abort();
     await this.ended;
     this.#links.close();
-    for (const { old } of this.#seats) old.close();
+    await this.#enrollment.close();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
 
+  async #run(): Promise<void> {
+    const { signal } = this.#end;
+    this.#seatNewDatabases();
+    for (;;) {
+      await delay(inspectionMs, undefined, { signal }).catch(() => undefined);
+      if (signal.aborted || this.#seats.every(({ isFinished }) => isFinished)) break;
+      await this.#checkDatabases();
+    }
+    await Promise.all(this.#campaigns);
+  }
+
+  /** Enrolls new databases. Returns why one of them cannot be migrated. */
+  async #checkDatabases(): Promise<string | undefined> {
+    if (this.#end.signal.aborted) return undefined;
+    const before = this.#enrollment.reserved.join();
+    await this.#enrollment.refresh();
+    this.#seatNewDatabases();
+    if (before !== this.#enrollment.reserved.join()) this.#links.tell();
+    return this.#enrollment.problem;
+  }
+
+  #seatNewDatabases(): void {
+    for (const database of this.#enrollment.databases.slice(this.#seats.length)) {
+      const seat = {
+        term: undefined,
+        answer: null,
+        trouble: undefined,
+        isFinished: false,
+        ...database,
+      };
+      this.#seats.push(seat);
+      this.#campaigns.push(this.#campaign(seat));
+    }
+  }
+
   #statusOf({ namespace, source, term, answer, trouble }: Seat): ImportStatus {
     const progress = term?.work.progress() ?? noProgress;
     const whose = { namespace, source, importer: this.#name };
-    return { ...whose, ...progress, answer, trouble: trouble ?? progress.trouble };
+    return {
+      ...whose,
+      ...progress,
+      answer,
+      trouble: trouble ?? this.#enrollment.problem ?? progress.trouble,
+    };
   }
 
   #described(): cache.v1.OriginWorker.$Properties {
@@ -140,21 +159,27 @@ export class Importer implements AsyncDisposable {
     const terms = this.#seats.flatMap(({ namespace, term }) =>
       term === undefined ? [] : [[namespace, term.number] as const],
     );
+    const reserved = this.#enrollment.reserved.map((name) => [name, reservationTerm] as const);
     return {
       name: this.#name,
       state: statuses.length > 0 ? "importing" : "waiting",
       trouble: statuses.find(({ trouble }) => trouble !== null)?.trouble ?? "",
       ...{ loads: sum("relayed"), inspected: sum("compared"), wrong: sum("different") },
-      relaysFor: Object.fromEntries(terms),
+      relaysFor: Object.fromEntries([...reserved, ...terms]),
     };
   }
 
   async #perform(task: cache.v1.OriginTask): Promise<cache.v1.TaskResult.$Properties> {
-    const relay = this.#seats.find(({ namespace }) => namespace === task.namespace)?.term?.work
-      .relay;
+    const seat = this.#seats.find(({ namespace }) => namespace === task.namespace);
+    const relay = seat?.term?.work.relay;
+    let reason = "the importer has stopped";
+    if (seat === undefined && this.#enrollment.reserved.includes(task.namespace)) {
+      this.#enrollment.request(task.namespace);
+      reason = (await this.#checkDatabases()) ?? "the importer is not ready";
+    }
     try {
       const question = relayQuestion.decode(task.relay ?? new Uint8Array());
-      const stopped: RelayAnswer = { kind: "again", reason: "the importer has stopped" };
+      const stopped: RelayAnswer = { kind: "again", reason };
       const answer = (await relay?.answer(question, task.deadlineMs)) ?? stopped;
       const value = relayAnswer.encode(answer);
       if (value.length <= answerBytesMax) return { item: { value } };
@@ -190,7 +215,10 @@ export class Importer implements AsyncDisposable {
     const over = new AbortController();
     const signal = AbortSignal.any([over.signal, this.#end.signal]);
     const parts = { ...seat, cluster: this.#parts, board: this.#board, term: number, signal };
-    const work = new DatabaseImport(parts, namespace);
+    const work = new DatabaseImport(
+      { checkDatabases: () => this.#checkDatabases(), ...parts },
+      namespace,
+    );
     let wish: Wish | undefined;
     seat.term = { number, work };
     seat.trouble = undefined;
@@ -201,10 +229,11 @@ export class Importer implements AsyncDisposable {
       if ((await this.#board.claim(this.#statusOf(seat))) === undefined) over.abort();
       wish = await this.#board.wish(seat.namespace);
     });
-    let inspecting: Promise<void> | undefined;
+    let inspecting: Promise<void>[] = [];
     try {
       await work.begin();
-      inspecting = this.#every(inspectionMs, signal, seat, () => work.inspect());
+      const duties = [() => work.inspect(), () => work.applyFlushes(), () => work.forwardEvents()];
+      inspecting = duties.map((duty) => this.#every(inspectionMs, signal, seat, duty));
       while (!signal.aborted && (await work.isCurrent().catch(() => true))) {
         if (wish !== undefined && wish.id !== seat.answer?.id) {
           const { id } = wish;
@@ -218,13 +247,15 @@ export class Importer implements AsyncDisposable {
       this.#links.tell();
       // What has begun is answered, so that a planned end costs no client an error.
       await work.relay.hold();
-      await Promise.all([work.close(), claiming, inspecting]);
+      await Promise.all([work.close(), claiming, ...inspecting]);
     }
   }
 
   async #grant(work: DatabaseImport, wish: Wish, isWanted: () => boolean) {
     try {
       await work.turn(wish, isWanted);
+      // Reservations depend on the phase.
+      await this.#checkDatabases();
       this.#parts.logger?.info("import phase changed", { phase: work.progress().phase });
       return { id: wish.id, refusal: null };
     } catch (error) {
@@ -256,61 +287,3 @@ export class Importer implements AsyncDisposable {
 
 /** As much as the Redis door answers by itself. */
 const answerBytesMax = 32 * 1024 * 1024;
-
-export function isUnderWay({ config }: NamespaceView): boolean {
-  return config.import !== "none" && config.import !== "finished";
-}
-
-/** Also those that an earlier importer has begun, and that are empty now. */
-async function databasesOf(old: OldAddress, choice: DatabaseChoice, { cache }: Cluster) {
-  if (choice.databases !== undefined) return choice.databases;
-  if (old.database !== undefined) return [old.database];
-  const board = new Board(cache);
-  const running = (await cache.admin.namespaces()).filter(isUnderWay);
-  const records = await Promise.all(running.map(({ name }) => board.record(name)));
-  const prefix = `${old.address}/`;
-  const begun = records.flatMap((record) =>
-    record?.source.startsWith(prefix) ? Number(record.source.slice(prefix.length)) : [],
-  );
-  const databases = [...new Set([...begun, ...(await usedDatabases(old))])];
-  return databases.length > 0 ? databases : [0];
-}
-
-/** The namespace, if its import has yet to begin. @throws {CacheError} when it cannot */
-async function checked(seat: Seat, { cache, isAsked }: ImporterParts) {
-  const { namespace: name, old } = seat;
-  const roles = await old.everywhere("ROLE").catch(() => []);
-  if (roles.some((role) => textOf(listOf(role)[0]) !== "master")) {
-    throw invalid(
-      `${seat.source} is a read-only replica; use the primary that applications write to`,
-    );
-  }
-  const namespace = await cache.admin.namespace(name);
-  const { config } = namespace;
-  if (isUnderWay(namespace)) await demandSource(seat, new Board(cache));
-  if (isUnderWay(namespace) || (config.import === "finished" && !isAsked)) return undefined;
-  if (config.origin !== "none" || config.writePolicy !== "cache" || !config.nearAllowed) {
-    const needed = "origin=none write_policy=cache near_allowed=true";
-    throw invalid(`namespace ${name} needs ${needed} to follow a source server`);
-  }
-  for await (const _key of cache.namespace(name).keys({ pageSize: 1 })) {
-    // They may be the first copies of an importer that has begun meanwhile.
-    if (isUnderWay(await cache.admin.namespace(name))) return undefined;
-    const cure = `run cachectl namespace flush ${name}, or choose another namespace`;
-    throw invalid(
-      `namespace ${name} is not empty, and the import would replace its contents; ${cure}`,
-    );
-  }
-  return namespace;
-}
-
-/** Copies would overwrite the keys of a server that has nothing to do with the import. */
-async function demandSource({ namespace, source }: Seat, board: Board): Promise<void> {
-  const record = await board.record(namespace);
-  if (record === undefined || record.source === source) return;
-  throw invalid(`namespace ${namespace} is being imported from ${record.source}, not ${source}`);
-}
-
-function invalid(message: string): CacheError {
-  return new CacheError("INVALID_ARGUMENT", message);
-}

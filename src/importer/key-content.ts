@@ -61,36 +61,3 @@ export function* fieldParts(fields: readonly Field[]): Iterable<Part> {
     if (expiresAt !== undefined) yield ["HPEXPIRE", expiresAt - now, "FIELDS", 1, name];
   }
 }
-
-/** What a stream remembers beside its entries. Servers before Redis 7 know only the last id. */
-export type StreamState = {
-  readonly isEmpty: boolean;
-  readonly lastId: Word;
-  readonly counts: { readonly added: Word; readonly deletedId: Word } | undefined;
-};
-
-/** Commands that follow the entries of a stream. */
-export function* streamParts({ isEmpty, lastId, counts }: StreamState): Iterable<Part> {
-  if (isEmpty) yield ["XADD", "MAXLEN", 0, "0-1", "none", ""];
-  const more = counts ? ["ENTRIESADDED", counts.added, "MAXDELETEDID", counts.deletedId] : [];
-  yield ["XSETID", lastId, ...more];
-}
-
-/** An entry that a consumer has got, and has not acknowledged. */
-export type Pending = {
-  readonly group: Word;
-  readonly consumer: Word;
-  readonly id: Word;
-  readonly idleMs: number;
-  readonly deliveries: number;
-};
-
-export function pendingPart({ group, consumer, id, idleMs, deliveries }: Pending): Part {
-  const state = ["IDLE", Math.max(0, idleMs), "RETRYCOUNT", deliveries];
-  return ["XCLAIM", group, consumer, 0, id, ...state, "JUSTID", "FORCE"];
-}
-
-/** @param read how many entries the group has read; undefined = nobody knows */
-export function groupPart(name: Word, lastId: Word, read: number | undefined): Part {
-  return ["XGROUP CREATE", name, lastId, ...(read === undefined ? [] : ["ENTRIESREAD", read])];
-}

@@ -1,43 +1,44 @@
-// Reads a key from a running Redis server with ordinary commands, in chunks if it is large. DUMP
-// would block the server for the whole key, and managed services may disable it. A key that changes
-// meanwhile may be read inconsistently; a live import then copies it again.
+// Reads a key from a running Redis server. A collection is read atomically with DUMP where that is
+// available and cheap enough, and otherwise in pages with ordinary commands.
 
 import { limits } from "../model/limits.js";
 import { type ParsedReply, ServerError } from "../resp/reply-parser.js";
 import { bytesOf, type Command, contentOf, listOf, textOf } from "./connection.js";
-import {
-  fieldParts,
-  groupPart,
-  inParts,
-  type KeyContent,
-  NotCopyable,
-  type Part,
-  pendingPart,
-  streamParts,
-} from "./key-content.js";
+import { fieldParts, inParts, type KeyContent, NotCopyable, type Part } from "./key-content.js";
+import { dumpParts } from "./rdb/rdb-values.js";
 import type { RedisServer } from "./redis-server.js";
+import { type ConsumerGroup, type PendingEntry, StreamContent } from "./stream-content.js";
 
 /** Elements in one reply. */
 const pageSize = 500;
 
-type Reader = (server: RedisServer, key: Uint8Array) => AsyncIterable<Part>;
+/** DUMP blocks the server, so longer collections are read in pages if that omits no element. */
+const dumpedLengthMax = 100_000;
 
-const readers: Readonly<Record<string, Reader>> = {
-  hash: readHash,
-  set: readSet,
-  zset: readSortedSet,
-  list: readList,
-  stream: readStream,
+export type ReadOptions = {
+  /** Whether the caller reads the key again if it changes meanwhile. */
+  readonly isTracked: boolean;
 };
 
+type Reader = (server: RedisServer, key: Uint8Array, options: ReadOptions) => AsyncIterable<Part>;
+
+const collections = new Map<string, { readonly count: string; readonly read: Reader }>([
+  ["hash", { count: "HLEN", read: readHash }],
+  ["set", { count: "SCARD", read: readSet }],
+  ["zset", { count: "ZCARD", read: readSortedSet }],
+  ["list", { count: "LLEN", read: readList }],
+  ["stream", { count: "XLEN", read: readStream }],
+]);
+
 /**
- * undefined = there is no such key.
+ * Returns the content and the number of elements; undefined = there is no such key.
  * @throws {NotCopyable} @throws {ServerError} @throws {Unreachable}, also while its parts are read
  */
 export async function readKey(
   server: RedisServer,
   key: Uint8Array,
-): Promise<KeyContent | undefined> {
+  options: ReadOptions,
+): Promise<(KeyContent & { readonly length: number }) | undefined> {
   // Counted from before the question, the end of its life is never too late.
   const askedAt = Date.now();
   const [type, ttlMs] = (
@@ -50,20 +51,58 @@ export async function readKey(
   if (name === "none") return undefined;
   const expiresAt = Number(ttlMs) < 0 ? undefined : askedAt + Number(ttlMs);
   if (name !== "string") {
-    const reader = Object.hasOwn(readers, name) ? readers[name] : undefined;
-    if (reader === undefined) throw new NotCopyable(`type ${name} is not supported`);
-    return { expiresAt, parts: reader(server, key) };
+    const collection = collections.get(name);
+    if (collection === undefined) throw new NotCopyable(`type ${name} is not supported`);
+    const length = Number(await server.call(key, collection.count, key));
+    const paged = collection.read(server, key, options);
+    const isDumped = name === "list" || length <= dumpedLengthMax;
+    return { expiresAt, length, parts: isDumped ? readDump(server, key, paged) : paged };
   }
   // A string may have 512 MiB, which nobody should read in vain.
   const commands = [
     ["GETRANGE", key, 0, limits.valueBytesMax],
     ["PTTL", key],
   ];
-  const [reply, left] = (await server.run(key, commands, { isAtomic: true })).map(contentOf);
-  if (left === -2) return undefined;
+  // A read-only user may not use MULTI. GET tells an empty string from a key that was just deleted.
+  const [range, left] = (await server.run(key, commands)).map(contentOf);
+  const reply = bytesOf(range).length > 0 ? range : await server.call(key, "GET", key);
+  if (left === -2 || reply === null) return undefined;
   const value = bytesOf(reply);
   if (value.length > limits.valueBytesMax) throw new NotCopyable("the value exceeds 8 MiB");
-  return { expiresAt: left === -1 ? undefined : askedAt + Number(left), parts: [["SET", value]] };
+  return {
+    expiresAt: left === -1 ? undefined : askedAt + Number(left),
+    length: 1,
+    parts: [["SET", value]],
+  };
+}
+
+async function* readDump(
+  server: RedisServer,
+  key: Uint8Array,
+  fallback: AsyncIterable<Part>,
+): AsyncIterable<Part> {
+  const payload = await callIfAvailable(server, key, "DUMP");
+  if (payload === null) return;
+  yield* (payload instanceof Uint8Array ? dumpParts(payload) : undefined) ?? fallback;
+}
+
+/** undefined = the server does not offer the command. */
+async function callIfAvailable(
+  server: RedisServer,
+  key: Uint8Array,
+  name: "DUMP" | "HPTTL",
+  ...args: Command
+): Promise<ParsedReply | undefined> {
+  if (server.lacks.has(name)) return undefined;
+  try {
+    return await server.call(key, name, key, ...args);
+  } catch (error) {
+    // Ignoring a denied HPTTL would silently make fields permanent.
+    const unavailable = name === "DUMP" ? /^(?:ERR|NOPERM) / : /^ERR (?!max number)/;
+    if (!(error instanceof ServerError) || !unavailable.test(error.message)) throw error;
+    server.lacks.add(name);
+    return undefined;
+  }
 }
 
 async function* scanned(server: RedisServer, key: Uint8Array, name: string) {
@@ -95,14 +134,8 @@ async function* readHash(server: RedisServer, key: Uint8Array): AsyncIterable<Pa
 
 /** Empty if the server is too old for fields that expire. */
 async function fieldTtls(server: RedisServer, key: Uint8Array, names: readonly Uint8Array[]) {
-  if (names.length === 0 || server.lacks.has("HPTTL")) return [];
-  try {
-    return listOf(await server.call(key, "HPTTL", key, "FIELDS", names.length, ...names));
-  } catch (error) {
-    if (!(error instanceof ServerError) || !error.message.startsWith("ERR ")) throw error;
-    server.lacks.add("HPTTL");
-    return [];
-  }
+  if (names.length === 0) return [];
+  return listOf(await callIfAvailable(server, key, "HPTTL", "FIELDS", names.length, ...names));
 }
 
 async function* readSet(server: RedisServer, key: Uint8Array): AsyncIterable<Part> {
@@ -123,14 +156,20 @@ async function* readSortedSet(server: RedisServer, key: Uint8Array): AsyncIterab
   }
 }
 
-async function* readList(server: RedisServer, key: Uint8Array): AsyncIterable<Part> {
+/** A push or pop shifts the pages, so a list that will not be read again needs one reply. */
+async function* readList(
+  server: RedisServer,
+  key: Uint8Array,
+  { isTracked }: ReadOptions,
+): AsyncIterable<Part> {
   for (let from = 0; ; from += pageSize) {
-    const elements = listOf(await server.call(key, "LRANGE", key, from, from + pageSize - 1));
+    const to = isTracked ? from + pageSize - 1 : -1;
+    const elements = listOf(await server.call(key, "LRANGE", key, from, to));
     yield* inParts(
       "RPUSH",
       elements.map((element) => [bytesOf(element)]),
     );
-    if (elements.length < pageSize) return;
+    if (!isTracked || elements.length < pageSize) return;
   }
 }
 
@@ -151,29 +190,38 @@ function fieldsOf(reply: ParsedReply): ReadonlyMap<string, ParsedReply> {
 
 async function* readStream(server: RedisServer, key: Uint8Array): AsyncIterable<Part> {
   const ask = (...command: Command) => server.call(key, ...command);
-  let isEmpty = true;
-  for await (const [id, words] of byId((from) =>
-    ask("XRANGE", key, from, "+", "COUNT", pageSize),
-  )) {
-    isEmpty = false;
-    yield ["XADD", bytesOf(id), ...listOf(words).map(bytesOf)];
+  const groups: ConsumerGroup[] = [];
+  for (const row of listOf(await ask("XINFO", "GROUPS", key))) {
+    groups.push(await readGroup(server, key, fieldsOf(row)));
   }
+  const stream = new StreamContent(groups);
+  const entries = byId((from) => ask("XRANGE", key, from, "+", "COUNT", pageSize));
+  for await (const [id, fields] of entries)
+    yield* stream.entry(textOf(id), listOf(fields).map(bytesOf));
   const info = fieldsOf(await ask("XINFO", "STREAM", key));
-  const word = (name: string) => bytesOf(info.get(name));
-  const counts = { added: word("entries-added"), deletedId: word("max-deleted-entry-id") };
-  const lastId = word("last-generated-id");
-  yield* streamParts({ isEmpty, lastId, counts: info.has("entries-added") ? counts : undefined });
-  for (const fields of listOf(await ask("XINFO", "GROUPS", key)).map(fieldsOf)) {
-    const [group, read] = [bytesOf(fields.get("name")), fields.get("entries-read")];
-    const deliveredId = bytesOf(fields.get("last-delivered-id"));
-    yield groupPart(group, deliveredId, typeof read === "number" ? read : undefined);
-    for (const consumer of listOf(await ask("XINFO", "CONSUMERS", key, group)).map(fieldsOf)) {
-      yield ["XGROUP CREATECONSUMER", group, bytesOf(consumer.get("name"))];
-    }
-    const pending = byId((from) => ask("XPENDING", key, group, from, "+", pageSize));
-    for await (const [id, consumer, idleMs, deliveries] of pending) {
-      const times = { idleMs: Number(idleMs), deliveries: Number(deliveries) };
-      yield pendingPart({ group, consumer: bytesOf(consumer), id: bytesOf(id), ...times });
-    }
+  const [added, deletedId] = [info.get("entries-added"), bytesOf(info.get("max-deleted-entry-id"))];
+  const counts = typeof added === "number" ? { added, deletedId } : undefined;
+  yield* stream.end({ lastId: bytesOf(info.get("last-generated-id")), counts });
+}
+
+async function readGroup(
+  server: RedisServer,
+  key: Uint8Array,
+  info: ReadonlyMap<string, ParsedReply>,
+): Promise<ConsumerGroup> {
+  const [name, read] = [bytesOf(info.get("name")), info.get("entries-read")];
+  const consumers = listOf(await server.call(key, "XINFO", "CONSUMERS", key, name));
+  const pending: PendingEntry[] = [];
+  const rows = byId((from) => server.call(key, "XPENDING", key, name, from, "+", pageSize));
+  for await (const [id, consumer, idleMs, deliveries] of rows) {
+    const counts = { idleMs: Number(idleMs), deliveries: Number(deliveries) };
+    pending.push({ id: textOf(id), consumer: bytesOf(consumer), ...counts });
   }
+  return {
+    name,
+    deliveredId: bytesOf(info.get("last-delivered-id")),
+    read: typeof read === "number" ? read : undefined,
+    consumers: consumers.map((row) => bytesOf(fieldsOf(row).get("name"))),
+    pending,
+  };
 }

@@ -29,7 +29,8 @@ export async function oldClientsOf(old: RedisServer): Promise<string[] | null> {
     // Those that wait for a job or a message are idle, and will be waiting in vain.
     const isActive = Number(field("idle")) < quietSeconds || /[bP]/.test(flags);
     const isOwn = field("name") === clientName || /[MS]/.test(flags);
-    if (command === "" || isOwn || !isActive) return [];
+    const isSentinel = /^sentinel-\w+-(?:cmd|pubsub)$/.test(field("name"));
+    if (command === "" || isSentinel || isOwn || !isActive) return [];
     const isHarmless = harmless.has(command.split("|")[0] ?? "") && !flags.includes("P");
     return isHarmless ? [] : `${field("addr")} (${command})`;
   });

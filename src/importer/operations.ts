@@ -7,7 +7,7 @@ import { CacheError } from "../model/cache-error.js";
 import type { ImportPhase } from "../model/namespace-config.js";
 import type { CacheClient } from "../sdk/cache-client.js";
 import { Board, type ImportStatus, type Wish } from "./board.js";
-import { isUnderWay } from "./importer.js";
+import { isUnderWay } from "./enrollment.js";
 
 export type ImportView = {
   readonly namespace: string;

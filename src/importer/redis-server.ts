@@ -2,7 +2,7 @@
 // the node that owns their key, follows redirections and opens connections on demand.
 
 import { slotCount, slotOf } from "../model/slot.js";
-import { errorIn, type ParsedReply, repliesIn, ServerError } from "../resp/reply-parser.js";
+import { errorIn, type ParsedReply, repliesIn } from "../resp/reply-parser.js";
 import { bytesOf, type Command, type Connection, contentOf, listOf, textOf } from "./connection.js";
 
 export type Version = 2 | 3;
@@ -17,10 +17,14 @@ export type RunOptions = {
   readonly version?: Version;
 };
 
-export type KeyPage = { readonly cursor: number; readonly keys: readonly Uint8Array[] };
+/** The authoritative server, and the one that is kept in sync with it. */
+export type Sides = { readonly from: RedisServer; readonly to: RedisServer };
+
+export type KeyPage = { readonly cursor: bigint; readonly keys: readonly Uint8Array[] };
 
 /** A cursor of a cluster names the node, too. */
-const nodesMax = 1024;
+const nodesMax = 1024n;
+const pageSize = 128;
 const redirectionsMax = 5;
 
 export class RedisServer {
@@ -30,7 +34,9 @@ export class RedisServer {
   /** The primary of each slot; undefined = it is no cluster. */
   #owners: string[] | undefined;
   #isClosed = false;
-  /** The commands that it has called unknown. */
+  /** How many connections have ended. Each time, the server may have restarted. */
+  disconnects = 0;
+  /** The commands that it does not know or allow. */
   readonly lacks = new Set<string>();
 
   constructor(address: string, dial: Dial) {
@@ -110,18 +116,28 @@ export class RedisServer {
   }
 
   /** Some keys from a cursor on; 0 = the beginning, and the end. */
-  async scan(cursor: number, ...options: Command): Promise<KeyPage> {
+  async scan(cursor: bigint, ...options: Command): Promise<KeyPage> {
     const { primaries } = this;
-    const nodes = this.isCluster ? nodesMax : 1;
+    const nodes = this.isCluster ? nodesMax : 1n;
     const node = cursor % nodes;
-    const connection = await this.#connection(primaries[node] ?? this.#address, 2);
-    const reply = await connection.call("SCAN", Math.floor(cursor / nodes), ...options);
+    const connection = await this.#connection(primaries[Number(node)] ?? this.#address, 2);
+    const reply = await connection.call("SCAN", `${cursor / nodes}`, ...options);
     const [nodeCursor, keys] = listOf(reply);
-    const next = Number(textOf(nodeCursor)) * nodes;
-    if (!Number.isSafeInteger(next))
-      throw new ServerError("ERR the source server's SCAN cursors are too large");
-    const following = next > 0 ? next + node : (node + 1) % primaries.length;
+    const next = BigInt(textOf(nodeCursor)) * nodes;
+    const following = next !== 0n ? next + node : (node + 1n) % BigInt(primaries.length);
     return { cursor: following, keys: listOf(keys).map(bytesOf) };
+  }
+
+  /** Scans all keys. @param attempt runs each request, and may retry it */
+  async *keyPages(
+    attempt = (request: () => Promise<KeyPage>): Promise<KeyPage> => request(),
+  ): AsyncIterable<readonly Uint8Array[]> {
+    let cursor = 0n;
+    do {
+      const page = await attempt(() => this.scan(cursor, "COUNT", pageSize));
+      yield page.keys;
+      cursor = page.cursor;
+    } while (cursor !== 0n);
   }
 
   ownerOf(key: Uint8Array): string {
@@ -148,7 +164,10 @@ export class RedisServer {
     const forget = (): void => void this.#connections.delete(name);
     this.#connections.set(name, opening);
     opening.then((connection) => {
-      connection.onClose = forget;
+      connection.onClose = () => {
+        this.disconnects++;
+        forget();
+      };
       if (connection.isClosed) forget();
       if (this.#isClosed) connection.close();
     }, forget);

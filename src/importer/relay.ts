@@ -1,7 +1,8 @@
 // Forwards requests from the cluster's clients to the source server during an import, and holds
 // them during cutover and rollback.
 
-import { createHash } from "node:crypto";
+import { createHash, randomInt } from "node:crypto";
+import { LRUCache } from "lru-cache";
 import { CacheError } from "../model/cache-error.js";
 import type { RelayAnswer, RelayQuestion } from "../model/relay.js";
 import { ServerError } from "../resp/reply-parser.js";
@@ -13,6 +14,8 @@ export type RelayParts = {
   readonly old: RedisServer;
   /** Hears of keys that may have been changed; undefined = all. */
   readonly onWritten: (key: Uint8Array | undefined) => void;
+  /** Called instead for Redis commands, before they run. Its result is called afterwards. */
+  readonly beginWrite: (write: Commands) => (mayHaveChanged: boolean) => void;
   /** Resolves once all earlier changes of the old server were heard. */
   readonly heard: () => Promise<void>;
   /** Of the namespace: milliseconds, 0 = none. */
@@ -28,6 +31,8 @@ type Commands = Extract<RelayQuestion, { kind: "commands" }>;
 const answerMs = 200;
 /** Idle connections for transactions that watch keys. */
 const sparesMax = 16;
+/** Nodes accept SCAN cursors below 2^52. From this value on, they stand for longer ones. */
+const firstAlias = 2 ** 51;
 const mayBlock = /^(?:B[LRZ]|XREAD)/i;
 
 export class Relay {
@@ -37,6 +42,7 @@ export class Relay {
   readonly #parts: RelayParts;
   readonly #running = new Set<Promise<unknown>>();
   readonly #spares: { readonly name: string; readonly connection: Connection }[] = [];
+  readonly #cursors = new LRUCache<number, bigint>({ max: 10_000 });
   /** undefined = requests are held. */
   #route: Route | undefined;
   #held: (() => void)[] = [];
@@ -102,7 +108,10 @@ export class Relay {
       case "scan": {
         const { cursor, count, pattern, type } = question;
         const options = ["MATCH", pattern, "COUNT", count, ...(type === "" ? [] : ["TYPE", type])];
-        return { kind: "keys", ...(await old.scan(cursor, ...options)) };
+        // An unknown alias, as from another importer, restarts the scan so that no key is missed.
+        const from = cursor < firstAlias ? BigInt(cursor) : (this.#cursors.get(cursor) ?? 0n);
+        const page = await old.scan(from, ...options);
+        return { kind: "keys", keys: page.keys, cursor: this.#shortCursor(page.cursor) };
       }
       case "delete": {
         const { keys } = question;
@@ -113,6 +122,13 @@ export class Relay {
         return { kind: "replies", isAborted: false, replies: [] };
       }
     }
+  }
+
+  #shortCursor(cursor: bigint): number {
+    if (cursor >= 0 && cursor < firstAlias) return Number(cursor);
+    const alias = firstAlias + randomInt(2 ** 47);
+    this.#cursors.set(alias, cursor);
+    return alias;
   }
 
   /** Notes the keys before, which ends loads, and afterwards, which copies the result. */
@@ -134,13 +150,21 @@ export class Relay {
         "tags are not available until the import has switched; see cachectl import switch",
       );
     }
+    const isPoll = commands.length === 1 && mayBlock.test(names[0] ?? "");
     // Nothing blocks inside a transaction.
-    const isAtomic = commands.length > 1 || mayBlock.test(names[0] ?? "");
-    const replies = await this.#writing(written, () =>
+    const isAtomic = commands.length > 1 || isPoll;
+    for (const one of written) this.items.changed(one);
+    const ended = this.#parts.beginWrite(question);
+    const running =
       watched.length > 0
         ? this.#runWatched(question)
-        : this.#parts.old.run(key, commands, { isAtomic, version }),
-    );
+        : this.#parts.old.run(key, commands, { isAtomic, version });
+    const replies = await running.catch((error: unknown) => {
+      ended(true);
+      throw error;
+    });
+    // An idle worker polls its queue, which must not be copied each time.
+    ended(!(isPoll && isNull(replies?.[0])));
     return { kind: "replies", isAborted: replies === undefined, replies: replies ?? [] };
   }
 
@@ -178,8 +202,11 @@ export class Relay {
 /** A text that changes with the reply of DUMP. @throws {ServerError} when that is an error */
 function markOf(dump: Uint8Array = new Uint8Array()): string {
   if (dump[0] === 0x2d) throw new ServerError(textOf(dump.subarray(1, -2)));
-  const isNull = dump[0] === 0x5f || dump[1] === 0x2d;
-  return isNull ? "" : createHash("sha1").update(dump).digest("hex");
+  return isNull(dump) ? "" : createHash("sha1").update(dump).digest("hex");
+}
+
+function isNull(reply: Uint8Array | undefined): boolean {
+  return reply?.[0] === 0x5f || reply?.[1] === 0x2d;
 }
 
 function failure(error: unknown, question: RelayQuestion): RelayAnswer {

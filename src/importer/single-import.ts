@@ -6,13 +6,7 @@ import { CacheError } from "../model/cache-error.js";
 import { limits } from "../model/limits.js";
 import { type Cluster, clusterSide } from "./cluster-side.js";
 import { messageOf, shownKey } from "./connection.js";
-import {
-  type DatabaseChoice,
-  evictionsOf,
-  namespacesOf,
-  openOld,
-  usedDatabases,
-} from "./databases.js";
+import { type DatabaseChoice, evictionsOf, namespacesOf, openOld } from "./databases.js";
 import type { ImportOptions } from "./importer.js";
 import { type KeyContent, NotCopyable, type Part, partBytesMax, sizeOf } from "./key-content.js";
 import { readKey } from "./key-reader.js";
@@ -20,6 +14,7 @@ import { isPassing, writeKey } from "./key-writer.js";
 import { oldAddressOf } from "./old-address.js";
 import { RdbFile } from "./rdb/rdb-file.js";
 import type { RedisServer } from "./redis-server.js";
+import { SourceCatalog } from "./source-catalog.js";
 
 /** What has become of the keys of one database. */
 export type DatabaseReport = {
@@ -34,6 +29,8 @@ export type DatabaseReport = {
   readonly skippedKeys: string[];
   /** Items that have left the namespace meanwhile, for want of room. */
   evicted: number;
+  /** Keys of the source that the namespace lacks after these evictions, including skipped ones. */
+  missing: number;
 };
 
 export type SingleImportParts = Cluster & {
@@ -55,8 +52,9 @@ export async function importServer(
   const old = oldAddressOf(options);
   const named = options.databases ?? (old.database === undefined ? undefined : [old.database]);
   const servers = new Map<number, RedisServer>();
+  const catalog = new SourceCatalog(old);
   try {
-    for (const database of named ?? (await usedDatabases(old))) {
+    for (const database of named ?? (await catalog.used())) {
       servers.set(database, await openOld(old, database));
     }
     const counts = await Promise.all(
@@ -65,16 +63,13 @@ export async function importServer(
     using intake = await Intake.open([...servers.keys()], options, parts);
     intake.begin(counts);
     for (const [database, server] of servers) {
-      let cursor = 0;
-      do {
-        const page = await patiently(() => server.scan(cursor, "COUNT", atOnce));
-        const copy = (key: Uint8Array) => intake.take(database, key, () => readKey(server, key));
-        await Promise.all(page.keys.map(copy));
-        cursor = page.cursor;
-      } while (cursor !== 0);
+      const copy = (key: Uint8Array) =>
+        intake.take(database, key, () => readKey(server, key, { isTracked: false }));
+      for await (const keys of server.keyPages(patiently)) await Promise.all(keys.map(copy));
     }
-    return await intake.reports();
+    return await intake.reports((database) => servers.get(database)?.keyPages(patiently) ?? []);
   } finally {
+    catalog.close();
     for (const server of servers.values()) server.close();
   }
 }
@@ -85,7 +80,7 @@ export async function importFile(
   choice: DatabaseChoice,
   parts: SingleImportParts,
 ): Promise<DatabaseReport[]> {
-  using file = new RdbFile(path);
+  using file = await RdbFile.open(path);
   const databases = choice.databases ?? [...file.counts.keys()];
   using intake = await Intake.open(databases, choice, parts);
   intake.begin(databases.map((database) => file.counts.get(database) ?? 0));
@@ -107,7 +102,16 @@ export async function importFile(
     if (small.length === atOnce || bytes > 16 * partBytesMax) await flush();
   }
   await flush();
-  return await intake.reports();
+  return await intake.reports((database) => liveKeysIn(file, database));
+}
+
+function* liveKeysIn(file: RdbFile, wanted: number): Iterable<readonly Uint8Array[]> {
+  const page: Uint8Array[] = [];
+  for (const { database, key, expiresAt = Number.POSITIVE_INFINITY } of file.keys()) {
+    if (database !== wanted || expiresAt <= Date.now()) continue;
+    if (page.push(key) === atOnce) yield page.splice(0);
+  }
+  yield page;
 }
 
 /** Reads the first parts of a key. If these are all, it can be written again after a failure. */
@@ -141,6 +145,7 @@ function headOf(unread: Iterable<Part>) {
   return { parts, bytes, isWhole };
 }
 
+type KeyPages = AsyncIterable<readonly Uint8Array[]> | Iterable<readonly Uint8Array[]>;
 type Target = { readonly server: RedisServer; readonly report: DatabaseReport };
 
 /** Writes keys into the namespaces of their databases, and counts. */
@@ -165,7 +170,15 @@ class Intake implements Disposable {
       const { configVersion } = await cache.admin.namespace(namespace);
       const server = clusterSide(parts, { namespace, configVersion, term: 0 });
       const evicted = -(await evictionsOf(cache, namespace));
-      const counts = { copied: 0, kept: 0, expired: 0, skipped: 0, skippedKeys: [], evicted };
+      const counts = {
+        copied: 0,
+        kept: 0,
+        expired: 0,
+        skipped: 0,
+        skippedKeys: [],
+        evicted,
+        missing: 0,
+      };
       intake.#targets.set(database, { server, report: { database, namespace, ...counts } });
     }
     try {
@@ -205,9 +218,18 @@ class Intake implements Disposable {
     this.#onProgress(++this.#done);
   }
 
-  reports(): Promise<DatabaseReport[]> {
-    const reports = [...this.#targets.values()].map(async ({ report }) => {
+  /** After evictions, looks up every key, because the victims may or may not be imported ones. */
+  reports(keysOf: (database: number) => KeyPages): Promise<DatabaseReport[]> {
+    const reports = [...this.#targets.values()].map(async ({ server, report }) => {
       const evicted = report.evicted + (await evictionsOf(this.#parts.cache, report.namespace));
+      const lookUp = async (key: Uint8Array): Promise<void> => {
+        const isValid = key.length > 0 && key.length <= limits.keyBytesMax;
+        if (!isValid || (await patiently(() => server.call(key, "EXISTS", key))) === 0)
+          report.missing++;
+      };
+      if (evicted !== 0) {
+        for await (const keys of keysOf(report.database)) await Promise.all(keys.map(lookUp));
+      }
       return { ...report, evicted: Math.max(0, evicted) };
     });
     return Promise.all(reports);

@@ -34,6 +34,9 @@ describe.skipIf(!hasRedis7())("an import that follows (needs redis-server 7 or n
   afterEach(async () => {
     await run("finish", "--force");
     await ours.flushall();
+    for (const { name } of await cache.admin.namespaces()) {
+      if (name.startsWith("db")) await cache.admin.deleteNamespace(name);
+    }
   });
   afterAll(async () => {
     await cache.close();
@@ -193,6 +196,62 @@ describe.skipIf(!hasRedis7())("an import that follows (needs redis-server 7 or n
     },
   );
 
+  it("refills a restarted source, applies flushes to it, and does not roll back to a full one", async () => {
+    await using old = await RedisProcess.start();
+    await using _importer = await follow(old.url);
+    await turn("switch");
+    const theirs = old.client();
+    for (const flush of [() => ours.flushdb(), () => cache.admin.flushNamespace("default")]) {
+      await ours.set("flushed", 1);
+      await eventually(async () => expect(await theirs.get("flushed")).toBe("1"));
+      await flush();
+      await eventually(async () => expect(await theirs.keys("*")).toEqual([]));
+    }
+    await eventually(async () => expect(await ours.get("flushed")).toBeNull());
+    await ours.set("kept", 1);
+    await eventually(async () => expect(await theirs.get("kept")).toBe("1"));
+    process.kill(old.pid, "SIGKILL");
+    await old.restart();
+    await eventually(async () => expect(await theirs.get("kept")).toBe("1"));
+    await theirs.config("SET", "maxmemory", 1);
+    await eventually(async () => expect((await run("back")).err).toMatch(/"kept": OOM/));
+    await theirs.config("SET", "maxmemory", 0);
+    await turn("back");
+    expect(await theirs.get("kept")).toBe("1");
+  });
+
+  it("includes databases that either side first uses during the migration", async () => {
+    await using old = await RedisProcess.start();
+    await using _importer = await follow(old.url);
+    await eventually(() => ours.set("k", 0));
+    expect(await eventually(() => door.client({ db: 1 }).setnx("lock", "moved"))).toBe(1);
+    expect(await old.client({ db: 1 }).setnx("lock", "direct")).toBe(0);
+    await old.client({ db: 2 }).set("k", 2);
+    await turn("switch", "--force");
+    expect(await door.client({ db: 2 }).get("k")).toBe("2");
+    await door.client({ db: 3 }).set("k", 3);
+    await turn("back");
+    expect(await old.client({ db: 3 }).get("k")).toBe("3");
+  });
+
+  it("delivers the source's keyspace events, and none for copying", async () => {
+    await using old = await RedisProcess.start({ flags: ["--notify-keyspace-events", "KA"] });
+    await old.client().hset("session", "user", "ada");
+    await ours.config("SET", "notify-keyspace-events", "KA");
+    const events: string[] = [];
+    const subscriber = door.client().on("message", (_channel, event) => events.push(event));
+    await subscriber.subscribe("__keyspace@0__:session");
+    await using _importer = await follow(old.url);
+    await untilCopied();
+    await ours.hincrby("session", "visits", 1);
+    await ours.expire("session", 3600);
+    await eventually(() => expect(events).toContain("expire"));
+    await turn("switch", "--force");
+    await ours.del("session");
+    await eventually(() => expect(events).toEqual(["hincrby", "expire", "del"]));
+    await ours.config("SET", "notify-keyspace-events", "");
+  });
+
   it("aborts a transaction whose watched key was changed on the old server", async () => {
     await using old = await RedisProcess.start();
     await using _importer = await follow(old.url);
@@ -209,7 +268,10 @@ describe.skipIf(!hasRedis7())("an import that follows (needs redis-server 7 or n
     await ours.set("precious", 1);
     await expect(follow(old.url)).rejects.toThrow(/is not empty/);
     await ours.del("precious");
-    await using _importer = await follow(old.url);
+    await using _importer = await follow(`${old.url}/0`);
+    await old
+      .client({ connectionName: "sentinel-0a1b2c3d-pubsub" })
+      .subscribe("__sentinel__:hello");
     const theirs = old.client();
     await theirs.setrange("huge", 9_000_000, "x");
     theirs.blpop("jobs", 0).catch(() => undefined);
@@ -220,6 +282,18 @@ describe.skipIf(!hasRedis7())("an import that follows (needs redis-server 7 or n
     await refusal(/1 keys cannot be copied, for example "huge"/);
     expect((await run("finish")).err).toContain("run cachectl import switch first");
     await ours.del("huge");
+    for (const [script, cause] of [
+      ["return redis.call('INCR', KEYS[1] .. ':count')", /calls INCR on a key in another slot/],
+      [
+        "return redis.call('MOVE', KEYS[1], 2)",
+        /calls MOVE.*cachectl delete -n imports script:default/,
+      ],
+    ] as const) {
+      await ours.eval(script, 1, "index");
+      await refusal(cause);
+    }
+    await cachectl(["delete", "-n", "imports", "script:default", "--endpoints", door.endpoint]);
+    await turn("switch");
     await cache.admin.createNamespace("small", { max_bytes: "64kb" });
     const filler = old.client({ db: 1 });
     await filler.eval("for i = 1, 500 do redis.call('SET', i, string.rep('x', 500)) end", 0);

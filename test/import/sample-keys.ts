@@ -39,6 +39,16 @@ export async function writeSamples(redis: Redis): Promise<void> {
   all.xack("stream", "mailers", "1-1").xclaim("stream", "mailers", "bob", 0, "3-0");
   all.xgroup("CREATE", "stream:empty", "waiting", "$", "MKSTREAM");
   all.xadd("stream:emptied", "5-5", "a", "b").xdel("stream:emptied", "5-5");
+  for (const [key, length] of [
+    ["stream:trimmed", 3],
+    ["stream:drained", 0],
+  ] as const) {
+    for (let at = 8; at <= 14; at++) all.xadd(key, `${at}-0`, "job", at);
+    all
+      .xgroup("CREATE", key, "workers", 0)
+      .xreadgroup("GROUP", "workers", "ann", "STREAMS", key, ">");
+    all.xdel(key, "12-0", "14-0").xtrim(key, "MAXLEN", length);
+  }
   const failure = (await all.exec())?.find(([error]) => error !== null)?.[0];
   if (failure) throw failure;
 }
@@ -86,6 +96,9 @@ async function streamOf(redis: Redis, key: Buffer): Promise<unknown> {
     const deliveries = pending.map(([id, consumer, , times]) => [id, consumer, times]);
     return [name, field(group, "last-delivered-id"), field(group, "consumers"), deliveries];
   });
-  const lastId = field(await redis.xinfo("STREAM", key), "last-generated-id");
-  return { lastId, entries: await redis.xrange(key, "-", "+"), groups: await Promise.all(groups) };
+  const info = await redis.xinfo("STREAM", key);
+  const state = ["last-generated-id", "entries-added", "max-deleted-entry-id"].map((name) =>
+    field(info, name),
+  );
+  return { state, entries: await redis.xrange(key, "-", "+"), groups: await Promise.all(groups) };
 }

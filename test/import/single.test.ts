@@ -1,6 +1,6 @@
 // `cachectl import` without --follow: servers and their files, as real programs have written them.
 import { execFileSync } from "node:child_process";
-import { readFileSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
@@ -66,7 +66,7 @@ describe.skipIf(!hasRedis7())("a single import (needs redis-server 7 or newer)",
         await client.call("HEXPIRE", key, 3600, "FIELDS", 1, "hour");
         await client.call("HEXPIRE", key, 86_400, "FIELDS", 1, "day");
       }
-      using file = new RdbFile(await saved(old));
+      using file = await RdbFile.open(await saved(old));
       const read = Array.from(file.keys(), ({ parts }) => {
         const [fields = [], ...lives] = [...parts];
         const hours = lives.map(([, ms, , , field]) => `${field} ${Math.round(Number(ms) / 36e5)}`);
@@ -75,6 +75,98 @@ describe.skipIf(!hasRedis7())("a single import (needs redis-server 7 or newer)",
       expect(read).toEqual([0, 1].map(() => [7, "day 24", "hour 1"]));
     },
   );
+
+  it("reads zipmaps and the hashes of Redis 7.4 release candidates from a gzip file", async () => {
+    await using files = await RedisProcess.start();
+    const time = Buffer.alloc(8);
+    time.writeBigUInt64BE(BigInt(Date.now() + 3_600_000));
+    const [big, little] = [time.toString("latin1"), time.reverse().toString("latin1")];
+    const string = (text: string) =>
+      String.fromCharCode(0x40 | (text.length >> 8), text.length & 0xff) + text;
+    const long = "x".repeat(300);
+    const zipmap = `\x02\x01a\x01\x021..\x01b\xfe\x2c\x01\0\0\0${long}\xff`;
+    const fields = `\x81a\x02\x811\x02\xf4${little}\x09\x81b\x02\x812\x02\0\x01`;
+    const listpack = `\x1f\0\0\0\x06\0${fields}\xff`;
+    const values = [
+      `\x09\x06zipmap${string(zipmap)}`,
+      `\x16\x05table\x02\x81${big}\x01a\x011\0\x01b\x012`,
+      `\x17\x06packed${string(listpack)}`,
+    ];
+    const file = join(files.folder, "backup");
+    writeFileSync(
+      file,
+      gzipSync(Buffer.from(`REDIS0012${values.join("")}\xff${"\0".repeat(8)}`, "latin1")),
+    );
+    expect(await run(file)).toMatchObject({ code: 0 });
+    const ours = door.client();
+    expect(await ours.hgetall("zipmap")).toEqual({ a: "1", b: long });
+    for (const key of ["table", "packed"]) {
+      expect(await ours.hgetall(key)).toEqual({ a: "1", b: "2" });
+      expect(await ours.call("HTTL", key, "FIELDS", 2, "a", "b")).toEqual([
+        expect.closeTo(3600, -3),
+        -1,
+      ]);
+    }
+  });
+
+  it("rejects the base file of an AOF", async () => {
+    await using old = await RedisProcess.start({ flags: ["--appendonly", "yes"] });
+    const folder = join(old.folder, "appendonlydir");
+    const base = readdirSync(folder).find((name) => name.endsWith(".rdb")) ?? "";
+    expect(await run(join(folder, base))).toMatchObject({
+      code: 1,
+      err: expect.stringContaining("base of an append-only file"),
+    });
+  });
+
+  it.each(["+dump", "-dump"])(
+    "copies a list in use, and all databases, as a reader with %s",
+    async (rule) => {
+      await using old = await RedisProcess.start();
+      const theirs = old.client();
+      await theirs.call(
+        "ACL",
+        ..."SETUSER reader on >word ~* +@read +@connection".split(" "),
+        rule,
+      );
+      const jobs = Array.from({ length: 3000 }, (_, at) => at);
+      await theirs.rpush("jobs", ...jobs);
+      await old.client({ db: 3 }).mset("text", "three", "empty", "");
+      const url = old.url.replace("//", "//reader:word@");
+      let isOver = false;
+      const imported = run(url).finally(() => {
+        isOver = true;
+      });
+      while (!isOver) await theirs.rpoplpush("jobs", "jobs");
+      expect(await imported).toMatchObject({ code: 0 });
+      const copy = await door.client().lrange("jobs", 0, -1);
+      expect(copy.map(Number).sort((a, b) => a - b)).toEqual(jobs);
+      expect(await door.client({ db: 3 }).mget("text", "empty")).toEqual(["three", ""]);
+      await theirs.call("ACL", "SETUSER", "reader", "-select");
+      expect(await run(url)).toMatchObject({
+        code: 1,
+        err: expect.stringContaining("--databases"),
+      });
+      expect(await run(`${url}/0`)).toMatchObject({ code: 0 });
+    },
+  );
+
+  it("fails when the namespace has evicted imported keys", async () => {
+    await using old = await RedisProcess.start();
+    await old.client().eval("for i = 1, 500 do redis.call('SET', i, string.rep('x', 500)) end", 0);
+    await cachectl([
+      "namespace",
+      "create",
+      "small",
+      "max_bytes=64kb",
+      "--endpoints",
+      door.endpoint,
+    ]);
+    for (const source of [old.url, await saved(old)]) {
+      const { code, out } = await run(source, "-n", "small");
+      expect([code, out]).toEqual([1, expect.stringMatching(/\d+ keys of the source are missing/)]);
+    }
+  });
 
   it("keeps what the cluster has unless told otherwise, and drops what has expired", async () => {
     await using old = await RedisProcess.start();
@@ -145,7 +237,8 @@ describe.skipIf(!hasRedis7())("a single import (needs redis-server 7 or newer)",
     for (const [bytes, cause] of [
       [whole.subarray(0, -20), "unexpected end of file"],
       [changed, "checksum mismatch"],
-      [gzipSync(whole), "run gunzip first"],
+      [gzipSync(whole).subarray(0, -9), "failed: unexpected end of file"],
+      [gzipSync(changed), "checksum mismatch"],
       [Buffer.from(""), "the file is empty"],
       [Buffer.from("*2\r\n$6\r\nSELECT\r\n"), "this is an append-only file"],
       [Buffer.concat([whole, Buffer.from("*2\r\n")]), "followed by append-only file"],
@@ -158,7 +251,7 @@ describe.skipIf(!hasRedis7())("a single import (needs redis-server 7 or newer)",
     expect(await door.client().dbsize()).toBe(0);
     for (let at = 0; at < whole.length; at++) {
       writeFileSync(file, whole.with(at, (whole[at] ?? 0) ^ 0xc5));
-      expect(() => new RdbFile(file), `byte ${at}`).toThrow(/^cannot read /);
+      await expect(RdbFile.open(file), `byte ${at}`).rejects.toThrow(/^cannot read /);
     }
   });
 

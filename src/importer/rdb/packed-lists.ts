@@ -1,5 +1,5 @@
-// Decodes Redis' compact encodings of small collections: listpack, ziplist and intset. Integers are
-// returned as text, as clients see them.
+// Decodes Redis' compact encodings of small collections: listpack, ziplist, zipmap and intset.
+// Integers are returned as text, as clients see them.
 
 import { DamagedFile } from "./rdb-input.js";
 
@@ -61,6 +61,23 @@ export function ziplist(bytes: Buffer): Buffer[] {
         entries.push(width === 0 ? digits(first - 0xf1) : integer(bytes, at + 1, width));
         at += 1 + width;
       }
+    }
+    return entries;
+  });
+}
+
+/** A small hash before Redis 2.6: its fields and values in turn. */
+export function zipmap(bytes: Buffer): Buffer[] {
+  return checked("zipmap", () => {
+    const entries: Buffer[] = [];
+    for (let at = 1; bytes.readUInt8(at) !== endMark; ) {
+      const isLong = bytes.readUInt8(at) === 0xfe;
+      const length = isLong ? bytes.readUInt32LE(at + 1) : bytes.readUInt8(at);
+      at += isLong ? 5 : 1;
+      // Only values have padding.
+      const padding = entries.length % 2 === 1 ? bytes.readUInt8(at++) : 0;
+      entries.push(slice(bytes, at, length));
+      at += length + padding;
     }
     return entries;
   });

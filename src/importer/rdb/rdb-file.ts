@@ -1,9 +1,10 @@
-// Reads the keys of an RDB snapshot file written by Redis 2.6 to 8.8 or Valkey up to 9.
+// Reads the keys of an RDB snapshot file written by Redis up to 8.8 or Valkey up to 9.
 
 import { CacheError } from "../../model/cache-error.js";
 import { messageOf, shownKey } from "../connection.js";
 import { type KeyContent, NotCopyable, type Part } from "../key-content.js";
 import { DamagedFile, RdbInput } from "./rdb-input.js";
+import { fileSource, type RdbSource } from "./rdb-source.js";
 import { type Maker, skipModuleData, valueReaderOf } from "./rdb-values.js";
 
 /** Its parts are read from the file: use them, or leave them, before the next key. */
@@ -27,8 +28,7 @@ const skips: Readonly<Record<number, (input: RdbInput) => unknown>> = {
   // How long ago, and how often, the next key was used.
   248: (input) => input.length(),
   249: (input) => input.byte(),
-  // A fact about the server.
-  250: (input) => [input.string(), input.string()],
+  250: checkProperty,
   // A database's sizes.
   251: (input) => [input.length(), input.length()],
 };
@@ -36,37 +36,42 @@ const skips: Readonly<Record<number, (input: RdbInput) => unknown>> = {
 export class RdbFile implements Disposable {
   /** How many keys each database has. */
   readonly counts = new Map<number, number>();
-  readonly #input: RdbInput;
+  readonly #source: RdbSource & Disposable;
+
+  private constructor(source: RdbSource & Disposable) {
+    this.#source = source;
+  }
 
   /**
    * Reads the whole file once, so that a damaged one imports nothing.
    * @throws {CacheError} INVALID_ARGUMENT naming the file, the place and the cause
    */
-  constructor(path: string) {
+  static async open(path: string): Promise<RdbFile> {
+    let file: RdbFile | undefined;
     let input: RdbInput | undefined;
     try {
-      input = new RdbInput(path);
-      this.#input = input;
+      file = new RdbFile(await fileSource(path));
+      input = new RdbInput(file.#source);
       const keys = keysIn(input);
       let next = keys.next();
       for (; next.done !== true; next = keys.next()) {
-        this.counts.set(next.value.database, 1 + (this.counts.get(next.value.database) ?? 0));
+        file.counts.set(next.value.database, 1 + (file.counts.get(next.value.database) ?? 0));
       }
       if (next.value >= checksumSince) demandChecksum(input);
+      return file;
     } catch (error) {
       const suffix = (input?.offset ?? 0) > headBytes ? ` at byte ${input?.offset}` : "";
-      input?.[Symbol.dispose]();
+      file?.[Symbol.dispose]();
       throw new CacheError("INVALID_ARGUMENT", `cannot read ${path}${suffix}: ${messageOf(error)}`);
     }
   }
 
   keys(): Iterable<RdbKey> {
-    this.#input.rewind();
-    return keysIn(this.#input);
+    return keysIn(new RdbInput(this.#source));
   }
 
   [Symbol.dispose](): void {
-    this.#input[Symbol.dispose]();
+    this.#source[Symbol.dispose]();
   }
 }
 
@@ -78,9 +83,7 @@ function headOf(input: RdbInput): { readonly maker: Maker; readonly version: num
   if (redis !== undefined) return { maker: "Redis", version: Number(redis) };
   if (valkey !== undefined) return { maker: "Valkey", version: Number(valkey) };
   if (head === "") throw new DamagedFile("the file is empty");
-  if (head.startsWith("\x1f\x8b"))
-    throw new DamagedFile("the file is compressed; run gunzip first");
-  if (/^\*\d+\r\n/.test(head))
+  if (/^(?:\*\d+\r\n|#TS:)/.test(head))
     throw new DamagedFile(`this is an append-only file (AOF); ${otherWay}`);
   throw new DamagedFile("not an RDB file: it does not begin with REDIS or VALKEY");
 }
@@ -114,6 +117,14 @@ function* keysIn(input: RdbInput): Generator<RdbKey, number> {
   return version;
 }
 
+/** The base of an append-only file still has the keys that were changed or deleted since. */
+function checkProperty(input: RdbInput): void {
+  const [name, value] = [String(input.string()), String(input.string())];
+  if (!/^aof-(?:base|preamble)$/.test(name) || value === "0") return;
+  const cause = "this is the base of an append-only file (AOF), which lacks all later changes";
+  throw new DamagedFile(`${cause}; start a server on the complete AOF, then import from that`);
+}
+
 function skipRest(parts: Iterator<Part>): void {
   try {
     while (parts.next().done !== true);
@@ -130,7 +141,7 @@ function demandChecksum(input: RdbInput): void {
     throw new DamagedFile("checksum mismatch; the file is corrupt");
   }
   // Its keys may have been changed or deleted by what follows.
-  if (input.offset < input.size && input.bytes(1).toString() === "*") {
+  if (input.offset < input.size && "*#".includes(input.bytes(1).toString())) {
     throw new DamagedFile(
       `the RDB data is followed by append-only file (AOF) commands; ${otherWay}`,
     );

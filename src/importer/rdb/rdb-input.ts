@@ -1,7 +1,7 @@
 // Buffered sequential reader for RDB files: length encoding, strings with LZF compression, and the
 // CRC-64 checksum.
 
-import { closeSync, fstatSync, openSync, readSync } from "node:fs";
+import type { RdbSource } from "./rdb-source.js";
 
 /** A file that is not what Redis writes. */
 export class DamagedFile extends Error {
@@ -14,22 +14,17 @@ const stringBytesMax = 1024 ** 3;
 /** Three bytes of LZF stand for at most 264. */
 const expansionMax = 88;
 
-export class RdbInput implements Disposable {
+export class RdbInput {
   readonly size: number;
-  readonly #file: number;
-  #buffer = Buffer.alloc(0);
+  readonly #source: RdbSource;
+  #buffer: Buffer = Buffer.alloc(0);
   /** Where the buffer begins in the file, and the next byte in it. */
   #start = 0;
   #at = 0;
 
-  /** @throws {Error} of the system when the file cannot be opened */
-  constructor(path: string) {
-    this.#file = openSync(path, "r");
-    const facts = fstatSync(this.#file);
-    this.size = facts.size;
-    if (facts.isFile()) return;
-    closeSync(this.#file);
-    throw new DamagedFile("not a regular file");
+  constructor(source: RdbSource) {
+    this.#source = source;
+    this.size = source.size;
   }
 
   get offset(): number {
@@ -45,7 +40,7 @@ export class RdbInput implements Disposable {
       if (count > stringBytesMax) throw new DamagedFile("a string exceeds 1 GiB");
       this.#start = this.offset;
       this.#at = 0;
-      this.#buffer = this.#read(this.#start, Math.min(left, Math.max(count, bufferBytes)));
+      this.#buffer = this.#source.read(this.#start, Math.min(left, Math.max(count, bufferBytes)));
     }
     this.#at += count;
     return this.#buffer.subarray(this.#at - count, this.#at);
@@ -88,7 +83,7 @@ export class RdbInput implements Disposable {
     const table = crcTable();
     let [low, high] = [0, 0];
     for (let from = 0; from < end; from += bufferBytes) {
-      const bytes = this.#read(from, Math.min(bufferBytes, end - from));
+      const bytes = this.#source.read(from, Math.min(bufferBytes, end - from));
       for (let at = 0; at < bytes.length; at++) {
         const row = 2 * ((low ^ (bytes[at] ?? 0)) & 0xff);
         low = ((low >>> 8) | (high << 24)) ^ (table[row] ?? 0);
@@ -98,15 +93,12 @@ export class RdbInput implements Disposable {
     return (BigInt(high >>> 0) << 32n) | BigInt(low >>> 0);
   }
 
-  /** Goes back to the beginning. */
-  rewind(): void {
-    this.#buffer = Buffer.alloc(0);
-    this.#start = 0;
-    this.#at = 0;
-  }
-
-  [Symbol.dispose](): void {
-    closeSync(this.#file);
+  seek(offset: number): void {
+    if (offset < this.#start || offset > this.#start + this.#buffer.length) {
+      this.#buffer = Buffer.alloc(0);
+      this.#start = offset;
+    }
+    this.#at = offset - this.#start;
   }
 
   #lengthAfter(first: number): number | bigint {
@@ -115,16 +107,6 @@ export class RdbInput implements Disposable {
     if (first === 0x80) return this.bytes(4).readUInt32BE();
     if (first === 0x81) return this.bytes(8).readBigUInt64BE();
     throw new DamagedFile("malformed length");
-  }
-
-  #read(offset: number, count: number): Buffer<ArrayBuffer> {
-    const bytes = Buffer.allocUnsafe(count);
-    for (let filled = 0; filled < count; ) {
-      const read = readSync(this.#file, bytes, filled, count - filled, offset + filled);
-      if (read === 0) throw new DamagedFile("the file was truncated while it was being read");
-      filled += read;
-    }
-    return bytes;
   }
 }
 

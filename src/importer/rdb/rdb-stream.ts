@@ -1,6 +1,7 @@
 // Decodes a stream in an RDB file, with its consumer groups, consumers and pending entries.
 
-import { groupPart, type Part, pendingPart, streamParts } from "../key-content.js";
+import type { Part } from "../key-content.js";
+import { type ConsumerGroup, type PendingEntry, StreamContent } from "../stream-content.js";
 import { listpack } from "./packed-lists.js";
 import { DamagedFile, type RdbInput } from "./rdb-input.js";
 
@@ -10,26 +11,36 @@ const unknownCount = 2n ** 64n - 1n;
 
 /** @param form 1 since Redis 5, 2 since 7.0, 3 since 7.2, 4 since 8.6, 5 since 8.8 */
 export function* streamIn(input: RdbInput, form: number): Iterable<Part> {
-  for (let nodes = input.length(); nodes > 0; nodes--) {
-    yield* entriesIn(input.string(), listpack(input.string()));
-  }
+  // The groups follow the entries but are needed first, so the entries are read twice.
+  const start = input.offset;
+  for (let strings = 2 * input.length(); strings > 0; strings--) input.string();
   const id = (): string => `${input.bigLength()}-${input.bigLength()}`;
-  const isEmpty = input.length() === 0;
-  const lastId = id();
-  const [, deletedId = "", added] = form < 2 ? [] : [id(), id(), `${input.bigLength()}`];
-  const counts = added === undefined ? undefined : { added, deletedId };
-  yield* streamParts({ isEmpty, lastId, counts });
-  for (let groups = input.length(); groups > 0; groups--) {
+  const [, lastId] = [input.length(), id()];
+  const [, deletedId = "", added] = form < 2 ? [] : [id(), id(), input.length()];
+  const groups: ConsumerGroup[] = [];
+  for (let left = input.length(); left > 0; left--) {
     const [name, deliveredId] = [input.string(), id()];
-    const read = form < 2 ? unknownCount : input.bigLength();
-    yield groupPart(name, deliveredId, read === unknownCount ? undefined : Number(read));
-    yield* pendingIn(input, name, form);
+    const count = form < 2 ? unknownCount : input.bigLength();
+    const read = count === unknownCount ? undefined : Number(count);
+    groups.push({ name, deliveredId, read, ...consumersIn(input, form) });
   }
   if (form >= 4) skipProducers(input);
+  const end = input.offset;
+  const stream = new StreamContent(groups);
+  input.seek(start);
+  for (let nodes = input.length(); nodes > 0; nodes--) {
+    yield* entriesIn(stream, input.string(), listpack(input.string()));
+  }
+  input.seek(end);
+  yield* stream.end({ lastId, counts: added === undefined ? undefined : { added, deletedId } });
 }
 
 /** Ids are counted from that of the node, and most entries have the fields of its first one. */
-function* entriesIn(nodeId: Buffer, words: readonly Buffer[]): Iterable<Part> {
+function* entriesIn(
+  stream: StreamContent,
+  nodeId: Buffer,
+  words: readonly Buffer[],
+): Iterable<Part> {
   let at = 0;
   const take = (count: number): Buffer[] => {
     if (at + count > words.length) throw malformed();
@@ -53,36 +64,39 @@ function* entriesIn(nodeId: Buffer, words: readonly Buffer[]): Iterable<Part> {
     const content =
       flags & hasFirstFields ? fields.flatMap((field) => [field, ...take(1)]) : take(2 * count());
     take(1);
-    if ((flags & isDeleted) === 0) yield ["XADD", `${time}-${number}`, ...content];
+    if ((flags & isDeleted) === 0) yield* stream.entry(`${time}-${number}`, content);
   }
 }
 
-function* pendingIn(input: RdbInput, group: Buffer, form: number): Iterable<Part> {
+function consumersIn(input: RdbInput, form: number): Pick<ConsumerGroup, "consumers" | "pending"> {
   const rawId = (): string => {
     const bytes = input.bytes(16);
     return `${bytes.readBigUInt64BE(0)}-${bytes.readBigUInt64BE(8)}`;
   };
-  const pending = new Map<string, { readonly givenAt: number; readonly deliveries: number }>();
+  const delivered = new Map<string, { readonly givenAt: number; readonly deliveries: number }>();
   for (let count = input.length(); count > 0; count--) {
-    pending.set(rawId(), { givenAt: input.time(), deliveries: input.length() });
+    delivered.set(rawId(), { givenAt: input.time(), deliveries: input.length() });
   }
-  function* claims(consumer: Buffer | string): Iterable<Part> {
+  const consumers: Buffer[] = [];
+  const pending: PendingEntry[] = [];
+  function readClaims(consumer: Buffer | string): void {
     for (let count = input.length(); count > 0; count--) {
       const id = rawId();
-      const entry = pending.get(id);
+      const entry = delivered.get(id);
       if (entry === undefined) throw malformed();
-      yield pendingPart({ group, consumer, id, ...entry, idleMs: Date.now() - entry.givenAt });
+      pending.push({ consumer, id, ...entry, idleMs: Date.now() - entry.givenAt });
     }
   }
-  for (let consumers = input.length(); consumers > 0; consumers--) {
+  for (let left = input.length(); left > 0; left--) {
     const consumer = input.string();
     // When it was last seen, and last got an entry.
     input.bytes(form >= 3 ? 16 : 8);
-    yield ["XGROUP CREATECONSUMER", group, consumer];
-    yield* claims(consumer);
+    consumers.push(consumer);
+    readClaims(consumer);
   }
   // Entries that XNACK gave back have no consumer. Others can claim them from this one.
-  if (form >= 5) yield* claims("released");
+  if (form >= 5) readClaims("released");
+  return { consumers, pending };
 }
 
 /** What XADD IDMP remembers of its producers, which is not served. */

@@ -3,8 +3,9 @@
 
 import type { Word } from "../connection.js";
 import { type Field, fieldParts, inParts, NotCopyable, type Part } from "../key-content.js";
-import { intset, listpack, ziplist } from "./packed-lists.js";
-import { DamagedFile, type RdbInput } from "./rdb-input.js";
+import { intset, listpack, ziplist, zipmap } from "./packed-lists.js";
+import { DamagedFile, RdbInput } from "./rdb-input.js";
+import { memorySource } from "./rdb-source.js";
 import { streamIn } from "./rdb-stream.js";
 
 /** From type 22 on, the same number means one thing to Redis and another to Valkey. */
@@ -77,8 +78,9 @@ function* expiring(fields: Iterable<Field>): Iterable<Part> {
   yield* fieldParts(some);
 }
 
-function* redisFields(input: RdbInput): Iterable<Field> {
-  const earliest = input.time();
+/** Release candidates of Redis 7.4 wrote absolute times, without the earliest one in front. */
+function* redisFields(input: RdbInput, hasEarliest: boolean): Iterable<Field> {
+  const earliest = hasEarliest ? input.time() : 1;
   yield* counted(input, () => {
     const later = input.length();
     const expiresAt = later === 0 ? undefined : earliest + later - 1;
@@ -86,8 +88,8 @@ function* redisFields(input: RdbInput): Iterable<Field> {
   });
 }
 
-function* redisPackedFields(input: RdbInput): Iterable<Field> {
-  input.time();
+function* redisPackedFields(input: RdbInput, hasEarliest: boolean): Iterable<Field> {
+  if (hasEarliest) input.time();
   for (const [name = "", value = "", time] of grouped(listpack(input.string()), 3)) {
     yield { name, value, expiresAt: Number(String(time)) || undefined };
   }
@@ -129,6 +131,7 @@ const common: Readonly<Record<number, ValueReader>> = {
   4: strings("HSET", 2),
   5: scored(binaryScore),
   7: moduleValue,
+  9: packed("HSET", zipmap, 2),
   10: packed("RPUSH", ziplist, 1),
   11: packed("SADD", intset, 1),
   12: packed("ZADD", ziplist, 2),
@@ -145,8 +148,10 @@ const common: Readonly<Record<number, ValueReader>> = {
 
 const own: Readonly<Record<Maker, typeof common>> = {
   Redis: {
-    24: (input) => expiring(redisFields(input)),
-    25: (input) => expiring(redisPackedFields(input)),
+    22: (input) => expiring(redisFields(input, false)),
+    23: (input) => expiring(redisPackedFields(input, false)),
+    24: (input) => expiring(redisFields(input, true)),
+    25: (input) => expiring(redisPackedFields(input, true)),
     26: (input) => streamIn(input, 4),
     27: (input) => streamIn(input, 5),
   },
@@ -156,4 +161,24 @@ const own: Readonly<Record<Maker, typeof common>> = {
 /** undefined = the type is unknown, and so is where its value ends. */
 export function valueReaderOf(type: number, maker: Maker): ValueReader | undefined {
   return common[type] ?? own[maker][type];
+}
+
+/** A DUMP payload ends with the RDB version and a checksum. */
+const dumpFooterBytes = 10;
+const firstValkeyVersion = 80;
+const fieldExpiryTypes = [22, 23, 24, 25];
+
+/**
+ * Decodes the reply of DUMP. undefined = the key must be read with commands: its encoding is
+ * unknown, or contains expiry times that are only valid on the server's clock.
+ */
+export function dumpParts({ buffer, byteOffset, length }: Uint8Array): Iterable<Part> | undefined {
+  if (length <= dumpFooterBytes) return undefined;
+  const payload = Buffer.from(buffer, byteOffset, length);
+  const version = payload.readUInt16LE(length - dumpFooterBytes);
+  const input = new RdbInput(memorySource(payload.subarray(0, -dumpFooterBytes)));
+  const type = input.byte();
+  // Some compatible servers have a format of their own.
+  if (version === 0 || version > 0xff || fieldExpiryTypes.includes(type)) return undefined;
+  return valueReaderOf(type, version >= firstValkeyVersion ? "Valkey" : "Redis")?.(input);
 }

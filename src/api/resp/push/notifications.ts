@@ -51,7 +51,9 @@ export class Notifications implements RemovalListener {
   /** Publishes it after this turn, so that no subscriber is served in the middle of a change. */
   announce(namespace: string, { letter, name, key }: KeyEvent): void {
     const { databases } = this.#options;
-    const letters = databases.configOf(namespace).keyspaceEvents;
+    const { keyspaceEvents: letters, import: phase } = databases.configOf(namespace);
+    // These changes only copy keys. The importer forwards the source server's events instead.
+    if (phase === "following") return;
     const database = databases.numberOf(namespace);
     if (database === undefined || !announces(letters, letter)) return;
     const add = (channel: Uint8Array, message: Uint8Array): void =>

@@ -1,0 +1,267 @@
+// Decides which databases belong to a live migration, and prepares their namespaces. Unless the
+// operator chose databases, an empty one joins when either side first uses it. Creating all
+// namespaces in advance would divide the cluster's memory among them.
+
+import { CacheError } from "../model/cache-error.js";
+import type { NamespaceView } from "../sdk/admin/admin-view.js";
+import type { CacheClient } from "../sdk/cache-client.js";
+import { Board } from "./board.js";
+import { type Cluster, mayImportInto } from "./cluster-side.js";
+import { listOf, messageOf, textOf } from "./connection.js";
+import {
+  createDatabase,
+  type DatabaseChoice,
+  namespaceOf,
+  namespacesOf,
+  openOld,
+} from "./databases.js";
+import type { OldAddress } from "./old-address.js";
+import type { RedisServer } from "./redis-server.js";
+import { SourceCatalog } from "./source-catalog.js";
+
+export type EnrolledDatabase = {
+  readonly database: number;
+  readonly namespace: string;
+  /** "host:port/database". */
+  readonly source: string;
+  readonly old: RedisServer;
+};
+
+export type EnrollmentParts = Cluster & {
+  /** Whether a finished import begins again. A program that restarts must not do so. */
+  readonly isAsked?: boolean;
+};
+
+type Phase = "following" | "switched";
+
+export class Enrollment {
+  /** Only grows. */
+  readonly databases: EnrolledDatabase[] = [];
+  /** Namespaces that do not exist yet. Nodes relay their requests instead of creating them. */
+  reserved: readonly string[] = [];
+  /** Why a database that is in use may be missing from the migration. */
+  problem: string | undefined;
+  readonly #old: OldAddress;
+  readonly #choice: DatabaseChoice;
+  readonly #parts: EnrollmentParts;
+  readonly #board: Board;
+  readonly #catalog: SourceCatalog;
+  readonly #chosen: readonly number[] | undefined;
+  /** Databases that were empty on both sides when the migration began. */
+  #unused: readonly number[] = [];
+  readonly #requested = new Set<string>();
+  #refreshing: Promise<void> | undefined;
+
+  constructor(old: OldAddress, choice: DatabaseChoice, parts: EnrollmentParts) {
+    this.#old = old;
+    this.#choice = choice;
+    this.#parts = parts;
+    this.#board = new Board(parts.cache);
+    this.#catalog = new SourceCatalog(old);
+    this.#chosen = choice.databases ?? (old.database === undefined ? undefined : [old.database]);
+  }
+
+  /** Checks all initial databases before it changes the phase of any. @throws {CacheError} */
+  async start(): Promise<void> {
+    const { cache } = this.#parts;
+    const numbers = this.#chosen ?? (await this.#initialDatabases());
+    for (const [database, name] of await namespacesOf(cache, numbers, this.#choice.namespace)) {
+      this.databases.push(await this.#open(database, name));
+    }
+    await this.#board.create();
+    const views = await Promise.all(this.databases.map((one) => this.#checked(one, "following")));
+    if (this.#chosen === undefined && this.#choice.namespace === undefined) {
+      this.#unused = await this.#unusedDatabases(!views.includes(undefined));
+    }
+    for (const [at, one] of this.databases.entries())
+      await this.#begin(one, views[at], "following");
+    await this.refresh();
+  }
+
+  /** Notes that a client is waiting for a reserved namespace. */
+  request(namespace: string): void {
+    this.#requested.add(namespace);
+  }
+
+  /** Enrolls the databases that came into use before this call. Never rejects. */
+  async refresh(): Promise<void> {
+    if (this.#chosen !== undefined) return;
+    await this.#refreshing;
+    this.#refreshing ??= this.#enrollNew()
+      .catch(messageOf)
+      .then((problem) => {
+        this.problem = problem;
+        this.#refreshing = undefined;
+      });
+    await this.#refreshing;
+  }
+
+  async close(): Promise<void> {
+    await this.#refreshing;
+    this.#catalog.close();
+    for (const { old } of this.databases) old.close();
+  }
+
+  async #initialDatabases(): Promise<number[]> {
+    const begun = await this.#begun(await this.#parts.cache.admin.namespaces());
+    const databases = new Set([...begun.values(), ...(await this.#catalog.used())]);
+    return databases.size > 0 ? [...databases] : [0];
+  }
+
+  /** The database of each namespace that is being imported from this source. */
+  async #begun(views: readonly NamespaceView[]): Promise<Map<string, number>> {
+    const prefix = `${this.#old.address}/`;
+    const begun = new Map<string, number>();
+    for (const { name } of views.filter(isUnderWay)) {
+      const { source = "" } = (await this.#board.record(name)) ?? {};
+      if (source.startsWith(prefix)) begun.set(name, Number(source.slice(prefix.length)));
+    }
+    return begun;
+  }
+
+  async #unusedDatabases(isNewMigration: boolean): Promise<readonly number[]> {
+    const { cache } = this.#parts;
+    const views = await cache.admin.namespaces();
+    const recorded = isNewMigration ? undefined : await this.#board.unused(this.#old.address);
+    const checks = (recorded ?? (await this.#catalog.selectable())).map(async (database) => {
+      if (this.#has(database)) return [];
+      const name = namespaceOf(views, database)?.name;
+      // A node disconnects an importer that reserves a namespace without a role there.
+      if (name === undefined)
+        return database > 0 && (await mayImportInto(this.#parts, `db${database}`))
+          ? [database]
+          : [];
+      return recorded || (await isEmpty(cache, name).catch(() => false)) ? [database] : [];
+    });
+    const unused = (await Promise.all(checks)).flat();
+    if (recorded === undefined) await this.#board.setUnused(this.#old.address, unused);
+    return unused;
+  }
+
+  /** Returns why a database could not be enrolled. */
+  async #enrollNew(): Promise<string | undefined> {
+    const views = await this.#parts.cache.admin.namespaces();
+    const active = views.filter(
+      (view) => isUnderWay(view) && this.databases.some((one) => one.namespace === view.name),
+    );
+    const phase = active.some(({ config }) => config.import === "following")
+      ? "following"
+      : "switched";
+    const absent = this.#unused.filter((one) => !this.#has(one) && !namespaceOf(views, one));
+    this.reserved = phase === "following" ? absent.map((database) => `db${database}`) : [];
+    if (active.length === 0) return undefined;
+    const [used, begun] = await Promise.all([this.#catalog.used(), this.#begun(views)]);
+    let problem: string | undefined;
+    for (const database of new Set([...used, ...begun.values(), ...this.#unused])) {
+      if (this.#has(database)) continue;
+      const view = namespaceOf(views, database);
+      const isNeeded = this.#requested.delete(`db${database}`) || used.includes(database);
+      let isDue =
+        phase === "following"
+          ? isNeeded || view !== undefined
+          : !isNeeded && view?.name === `db${database}`;
+      // Another importer has enrolled it, possibly with a namespace of its own choice.
+      if ([...begun.values()].includes(database)) {
+        isDue = this.#choice.namespace === undefined && begun.get(view?.name ?? "") === database;
+      }
+      if (!isDue) continue;
+      await this.#enroll(database, view, phase).catch((error: unknown) => {
+        if (isNeeded) problem ??= `database ${database} is not being migrated: ${messageOf(error)}`;
+      });
+    }
+    return problem;
+  }
+
+  async #enroll(database: number, view: NamespaceView | undefined, phase: Phase): Promise<void> {
+    const { namespace } = this.#choice;
+    if (namespace !== undefined) {
+      throw invalid(`namespace ${namespace} takes one database; choose it with --databases`);
+    }
+    const one = await this.#open(database, view?.name ?? `db${database}`);
+    try {
+      // Created in its phase, the namespace never serves a request by itself.
+      if (view === undefined) {
+        await createDatabase(this.#parts.cache, database, phase);
+        await this.#board.begin(one.namespace, one.source);
+      }
+      await this.#begin(one, await this.#checked(one, phase), phase);
+      this.databases.push(one);
+    } catch (error) {
+      one.old.close();
+      throw error;
+    }
+  }
+
+  #has(database: number): boolean {
+    return this.databases.some((one) => one.database === database);
+  }
+
+  async #open(database: number, namespace: string): Promise<EnrolledDatabase> {
+    const source = `${this.#old.address}/${database}`;
+    return { database, namespace, source, old: await openOld(this.#old, database) };
+  }
+
+  /** The namespace, if its import has yet to begin. @throws {CacheError} when it cannot */
+  async #checked(one: EnrolledDatabase, phase: Phase): Promise<NamespaceView | undefined> {
+    const { cache, isAsked } = this.#parts;
+    const { namespace: name, old, source } = one;
+    const roles = await old.everywhere("ROLE").catch(() => []);
+    if (roles.some((role) => textOf(listOf(role)[0]) !== "master")) {
+      throw invalid(`${source} is a read-only replica; use the primary that applications write to`);
+    }
+    const namespace = await cache.admin.namespace(name);
+    const { config } = namespace;
+    if (isUnderWay(namespace)) await demandSource(one, this.#board);
+    if (isUnderWay(namespace) || (config.import === "finished" && !isAsked)) return undefined;
+    if (config.origin !== "none" || config.writePolicy !== "cache" || !config.nearAllowed) {
+      const needed = "origin=none write_policy=cache near_allowed=true";
+      throw invalid(`namespace ${name} needs ${needed} to follow a source server`);
+    }
+    if (phase === "switched" || (await isEmpty(cache, name))) return namespace;
+    // Its keys may be the first copies of an importer that has begun meanwhile.
+    if (isUnderWay(await cache.admin.namespace(name))) return undefined;
+    const fix = `run cachectl namespace flush ${name}, or choose another namespace`;
+    throw invalid(
+      `namespace ${name} is not empty, and the import would replace its contents; ${fix}`,
+    );
+  }
+
+  async #begin(
+    { namespace, source }: EnrolledDatabase,
+    view: NamespaceView | undefined,
+    phase: Phase,
+  ): Promise<void> {
+    if (view === undefined) return;
+    const { admin } = this.#parts.cache;
+    await this.#board.begin(namespace, source);
+    try {
+      await admin.setNamespace(namespace, { import: phase }, { expectVersion: view.configVersion });
+    } catch (error) {
+      // Another importer may have begun at the same time.
+      if (!isUnderWay(await admin.namespace(namespace))) throw error;
+    }
+  }
+}
+
+export function isUnderWay({ config }: NamespaceView): boolean {
+  return config.import !== "none" && config.import !== "finished";
+}
+
+/** Copies would overwrite the keys of a server that has nothing to do with the import. */
+export async function demandSource(
+  { namespace, source }: EnrolledDatabase,
+  board: Board,
+): Promise<void> {
+  const record = await board.record(namespace);
+  if (record === undefined || record.source === source) return;
+  throw invalid(`namespace ${namespace} is being imported from ${record.source}, not ${source}`);
+}
+
+async function isEmpty(cache: CacheClient, namespace: string): Promise<boolean> {
+  for await (const _key of cache.namespace(namespace).keys({ pageSize: 1 })) return false;
+  return true;
+}
+
+function invalid(message: string): CacheError {
+  return new CacheError("INVALID_ARGUMENT", message);
+}

@@ -1,0 +1,175 @@
+// Copies single members of large hashes, sets and sorted sets. Change tracking names only keys, but
+// a relayed command also names its members, so its cost need not depend on the size of the key.
+//
+// Notifications for a key are attributed to such a command while it is open. One of them may stem
+// from a direct client, so the key is still copied whole from time to time, and before a cutover.
+
+import { ServerError } from "../resp/reply-parser.js";
+import { bytesOf, type Command, contentOf, listOf, textOf } from "./connection.js";
+import type { Sides } from "./redis-server.js";
+
+type Args = readonly Uint8Array[];
+type Access = {
+  readonly add: string;
+  readonly read: string;
+  readonly remove: string;
+  readonly count: string;
+};
+/** Relayed writes in flight, and the members of completed ones that are not copied yet. */
+type OpenKey = { writes: number; readonly members: Set<string> };
+
+const accesses: readonly Access[] = [
+  { add: "HSET", read: "HMGET", remove: "HDEL", count: "HLEN" },
+  { add: "SADD", read: "SMISMEMBER", remove: "SREM", count: "SCARD" },
+  { add: "ZADD", read: "ZMSCORE", remove: "ZREM", count: "ZCARD" },
+];
+
+/** The members among the arguments after the key. Taking an option for a member is harmless. */
+const selectors: readonly (readonly [RegExp, (args: Args) => Args])[] = [
+  [/^h(?:m?set|setnx|incrby|incrbyfloat)$/i, (args) => args.filter((_, at) => at % 2 === 0)],
+  [/^z(?:add|incrby)$/i, (args) => args.filter((_, at) => (args.length - at) % 2 === 1)],
+  [/^(?:hdel|sadd|srem|zrem)$/i, (args) => args],
+  [/^(?:p?expire(?:at)?|persist)$/i, () => []],
+];
+
+const membersAtOnce = 500;
+const membersMax = 100_000;
+const keysMax = 10_000;
+
+/** The members that commands may change, by key; undefined = they may change more than that. */
+export function membersOf(commands: readonly Args[]): ReadonlyMap<string, Args> | undefined {
+  const members = new Map<string, Uint8Array[]>();
+  for (const [name, key, ...args] of commands) {
+    const select = selectors.find(([names]) => names.test(textOf(name)))?.[1];
+    if (select === undefined) return undefined;
+    const ofKey = members.get(textOf(key)) ?? [];
+    for (const member of select(args)) ofKey.push(member);
+    members.set(textOf(key), ofKey);
+  }
+  return members;
+}
+
+/** Keys are named as by {@link textOf}. */
+export class MemberCopies {
+  readonly #sides: Sides;
+  readonly #large = new Map<string, Access>();
+  readonly #open = new Map<string, OpenKey>();
+  /** When a notification was first attributed since the key's last whole copy. */
+  readonly #attributedAt = new Map<string, number>();
+
+  constructor(sides: Sides) {
+    this.#sides = sides;
+  }
+
+  /**
+   * Opens a relayed write; undefined = the key is not large. Call the result when the write has
+   * ended. It returns false if too many members are waiting.
+   */
+  beginWrite(name: string, members: Args): (() => boolean) | undefined {
+    if (!this.#large.has(name)) return undefined;
+    const open = this.#open.get(name) ?? { writes: 0, members: new Set() };
+    this.#open.set(name, open);
+    open.writes++;
+    return () => {
+      open.writes--;
+      if (open.members.size + members.length > membersMax) return false;
+      for (const member of members) open.members.add(textOf(member));
+      return true;
+    };
+  }
+
+  /** Attributes a notification to an open write, if there is one. */
+  attribute(name: string): boolean {
+    if (!this.#open.has(name)) return false;
+    if (!this.#attributedAt.has(name)) this.#attributedAt.set(name, performance.now());
+    return true;
+  }
+
+  /** Whether the copy of a key may lack a change. */
+  isUncertain(name: string): boolean {
+    return this.#open.has(name) || this.#attributedAt.has(name);
+  }
+
+  /** All such keys. */
+  uncertain(): string[] {
+    return [...this.#open.keys(), ...this.#attributedAt.keys()];
+  }
+
+  /** The keys with a notification that was attributed more than `ms` ago. */
+  overdue(ms: number): string[] {
+    const before = performance.now() - ms;
+    return [...this.#attributedAt].flatMap(([name, at]) => (at < before ? name : []));
+  }
+
+  /** Call before a key is read whole. */
+  beginWhole(name: string): void {
+    this.#attributedAt.delete(name);
+    this.#open.get(name)?.members.clear();
+    this.#closeIfIdle(name);
+  }
+
+  /** @param commands that the whole copy of a large key consisted of; empty for any other key */
+  endWhole(name: string, commands: ReadonlySet<string>): void {
+    const access = commands.size === 1 ? accesses.find(({ add }) => commands.has(add)) : undefined;
+    this.#large.delete(name);
+    if (access !== undefined && this.#large.size < keysMax) this.#large.set(name, access);
+  }
+
+  /**
+   * Copies the waiting members and the TTL. Returns false if the key must be copied whole.
+   * @param caughtUp resolves once the notifications of completed writes have arrived
+   */
+  async copy(name: string, caughtUp: () => Promise<void>): Promise<boolean> {
+    const access = this.#large.get(name);
+    if (access === undefined) return false;
+    const waiting = this.#open.get(name)?.members;
+    const members = Array.from(waiting ?? [], (member) => Buffer.from(member, "latin1"));
+    waiting?.clear();
+    await caughtUp();
+    const key = Buffer.from(name, "latin1");
+    try {
+      for (;;) {
+        const surplus = await copyMembers(this.#sides, key, access, members.splice(-membersAtOnce));
+        if (surplus === undefined) return false;
+        // The sizes can only be compared once no write is open.
+        if (members.length === 0) return !this.#closeIfIdle(name) || surplus === 0;
+      }
+    } catch (error) {
+      if (error instanceof ServerError) return false;
+      throw error;
+    }
+  }
+
+  #closeIfIdle(name: string): boolean {
+    const open = this.#open.get(name);
+    if (open !== undefined && open.writes + open.members.size > 0) return false;
+    this.#open.delete(name);
+    return true;
+  }
+}
+
+/** Returns how many more members the target has; undefined = one side lacks the key. */
+async function copyMembers(
+  { from, to }: Sides,
+  key: Uint8Array,
+  { add, read, remove, count }: Access,
+  members: Args,
+): Promise<number | undefined> {
+  const reads: Command[] = [
+    ["PTTL", key],
+    [count, key],
+  ];
+  if (members.length > 0) reads.push([read, key, ...members]);
+  const [ttlMs, size, values] = (await from.run(key, reads, { isAtomic: true })).map(contentOf);
+  if (ttlMs === -2) return undefined;
+  const changes = members.map((member, at): Command => {
+    const value = listOf(values)[at];
+    if (value === null || value === 0) return [remove, key, member];
+    if (add === "SADD") return [add, key, member];
+    return add === "ZADD" ? [add, key, bytesOf(value), member] : [add, key, member, bytesOf(value)];
+  });
+  const expiry = ttlMs === -1 ? ["PERSIST", key] : ["PEXPIRE", key, Number(ttlMs)];
+  const writes = [["EXISTS", key], ...changes, expiry, [count, key]];
+  const replies = (await to.run(key, writes, { isAtomic: true })).map(contentOf);
+  return replies[0] === 0 ? undefined : Number(replies.at(-1)) - Number(size);
+}

@@ -1,0 +1,75 @@
+// Lists the databases of a source server, even if an ACL or a managed service withholds INFO.
+
+import { CacheError } from "../model/cache-error.js";
+import { errorIn } from "../resp/reply-parser.js";
+import { type Connection, contentOf, messageOf, textOf } from "./connection.js";
+import { type OldAddress, oldDial } from "./old-address.js";
+
+/** Redis has so many databases by default, and the cluster creates so many on demand. */
+const defaultCount = 16;
+const probedMax = 10_000;
+
+/** Its methods must not overlap. They throw ORIGIN_FAILED when the server cannot be used. */
+export class SourceCatalog {
+  readonly #old: OldAddress;
+  /** Not shared, because probing changes the selected database. */
+  #connection: Connection | undefined;
+
+  constructor(old: OldAddress) {
+    this.#old = old;
+  }
+
+  /** The databases that have keys. */
+  used(): Promise<number[]> {
+    return this.#with(async (connection) => {
+      const info = textOf(await connection.send(["INFO"]));
+      // One node of a Redis Cluster knows only its own keys.
+      if (/^cluster_enabled:1/m.test(info)) return [0];
+      if (!/^# Keyspace/im.test(info)) return probe(connection);
+      return Array.from(info.matchAll(/^db(\d+):/gm), ([, number]) => Number(number));
+    });
+  }
+
+  /** Those of the default databases that the importer can select. */
+  selectable(): Promise<number[]> {
+    return this.#with(async (connection) => {
+      const numbers = Array.from({ length: defaultCount }, (_, database) => database);
+      const replies = await Promise.all(numbers.map((one) => connection.send(["SELECT", one])));
+      return replies.flatMap((reply, at) => (at === 0 || errorIn(reply) === undefined ? at : []));
+    });
+  }
+
+  close(): void {
+    this.#connection?.close();
+  }
+
+  async #with<T>(work: (connection: Connection) => Promise<T>): Promise<T> {
+    try {
+      if (this.#connection?.isClosed !== false) {
+        this.#connection = await oldDial(this.#old, 0)(this.#old.address, 2);
+      }
+      return await work(this.#connection);
+    } catch (error) {
+      throw new CacheError("ORIGIN_FAILED", `cannot use the source server: ${messageOf(error)}`);
+    }
+  }
+}
+
+async function probe(connection: Connection): Promise<number[]> {
+  const used: number[] = [];
+  for (let database = 0; database < probedMax; database++) {
+    const [selected, size] = await Promise.all([
+      connection.send(["SELECT", database]),
+      connection.send(["DBSIZE"]),
+    ]);
+    const error = errorIn(selected);
+    if (error?.startsWith("ERR")) return database <= 1 ? [0] : used;
+    const denial = error ?? errorIn(size);
+    if (denial !== undefined) {
+      const fix = "allow INFO, or SELECT and DBSIZE, or choose databases with --databases";
+      throw new Error(`its databases cannot be listed (${denial}); ${fix}`);
+    }
+    if (contentOf(size) !== 0) used.push(database);
+  }
+  throw new Error("its databases cannot be listed; choose them with --databases");
+}

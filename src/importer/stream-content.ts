@@ -1,0 +1,106 @@
+// Builds the commands that recreate a stream. XCLAIM only accepts entries that exist, so a pending
+// entry that was trimmed or deleted is added as a placeholder, claimed, and removed again.
+
+import type { Word } from "./connection.js";
+import { inParts, type Part } from "./key-content.js";
+
+/** An entry that was delivered to a consumer and is not acknowledged. */
+export type PendingEntry = {
+  readonly id: string;
+  readonly consumer: Word;
+  readonly idleMs: number;
+  readonly deliveries: number;
+};
+
+export type ConsumerGroup = {
+  readonly name: Word;
+  readonly deliveredId: Word;
+  /** How many entries the group has read; undefined = unknown. */
+  readonly read: number | undefined;
+  readonly consumers: readonly Word[];
+  readonly pending: readonly PendingEntry[];
+};
+
+/** A stream's metadata. Servers before Redis 7 store only the last ID. */
+export type StreamState = {
+  readonly lastId: Word;
+  readonly counts: { readonly added: number; readonly deletedId: Word } | undefined;
+};
+
+const placeholder = ["none", ""];
+
+/** Whether a command adds a placeholder. The fields of real entries are bytes, not strings. */
+export function isPlaceholder(part: Part): boolean {
+  return part[0] === "XADD" && part.at(-2) === placeholder[0];
+}
+
+/** Call `entry` for each entry in ID order, then `end`. */
+export class StreamContent {
+  readonly #groups: readonly ConsumerGroup[];
+  /** The pending IDs that are still ahead, highest first. */
+  readonly #ahead: { readonly id: string; readonly rank: bigint }[];
+  /** Placeholders before the first entry are trimmed, since XDEL would change the groups' lag. */
+  #trimmed = 0;
+  readonly #deleted: [id: string][] = [];
+  #length = 0;
+
+  constructor(groups: readonly ConsumerGroup[]) {
+    this.#groups = groups;
+    const ids = new Set(groups.flatMap(({ pending }) => pending.map(({ id }) => id)));
+    this.#ahead = Array.from(ids, (id) => ({ id, rank: rankOf(id) }));
+    this.#ahead.sort((one, other) => (one.rank < other.rank ? 1 : -1));
+  }
+
+  *entry(id: string, fields: readonly Word[]): Iterable<Part> {
+    if (this.#ahead.length > 0) yield* this.#placeholdersBefore(rankOf(id));
+    this.#length++;
+    yield ["XADD", id, ...fields];
+  }
+
+  *end({ lastId, counts }: StreamState): Iterable<Part> {
+    yield* this.#placeholdersBefore(1n << 128n);
+    const placeholders = this.#trimmed + this.#deleted.length;
+    const setId = (length: number): Part => {
+      if (counts === undefined) return ["XSETID", lastId];
+      const added = Math.max(counts.added, length);
+      return ["XSETID", lastId, "ENTRIESADDED", added, "MAXDELETEDID", counts.deletedId];
+    };
+    if (this.#length + placeholders === 0) yield ["XADD", "MAXLEN", 0, "0-1", ...placeholder];
+    // Newer servers limit a group's read count to the stream's count, so that is set first.
+    yield setId(this.#length + placeholders);
+    for (const group of this.#groups) yield* groupParts(group);
+    yield* inParts("XDEL", this.#deleted);
+    if (this.#trimmed > 0) yield ["XTRIM", "MAXLEN", this.#length];
+    if (placeholders > 0) yield setId(this.#length);
+  }
+
+  *#placeholdersBefore(rank: bigint): Iterable<Part> {
+    for (let next = this.#ahead.at(-1); next && next.rank <= rank; next = this.#ahead.at(-1)) {
+      this.#ahead.pop();
+      if (next.rank === rank) return;
+      if (this.#length === 0) this.#trimmed++;
+      else this.#deleted.push([next.id]);
+      yield ["XADD", next.id, ...placeholder];
+    }
+  }
+}
+
+function* groupParts({
+  name,
+  deliveredId,
+  read,
+  consumers,
+  pending,
+}: ConsumerGroup): Iterable<Part> {
+  yield ["XGROUP CREATE", name, deliveredId, ...(read === undefined ? [] : ["ENTRIESREAD", read])];
+  for (const consumer of consumers) yield ["XGROUP CREATECONSUMER", name, consumer];
+  for (const { id, consumer, idleMs, deliveries } of pending) {
+    const state = ["IDLE", Math.max(0, idleMs), "RETRYCOUNT", deliveries];
+    yield ["XCLAIM", name, consumer, 0, id, ...state, "JUSTID", "FORCE"];
+  }
+}
+
+function rankOf(id: string): bigint {
+  const [time = 0n, sequence = 0n] = id.split("-").map(BigInt);
+  return (time << 64n) | sequence;
+}

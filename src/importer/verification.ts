@@ -1,0 +1,143 @@
+// The verification before a cutover or a rollback (PROTOCOL §19). Change tracking alone proves
+// nothing: Redis omits some changes, such as XACK and SWAPDB, and a target can lose keys.
+
+import { setTimeout as delay } from "node:timers/promises";
+import { ServerError } from "../resp/reply-parser.js";
+import type { CacheClient } from "../sdk/cache-client.js";
+import { shownKey, textOf } from "./connection.js";
+import type { Copier } from "./copier.js";
+import { evictionsOf } from "./databases.js";
+import type { RedisServer, Sides } from "./redis-server.js";
+
+/** The side that is about to become authoritative. */
+export type Target = {
+  readonly name: string;
+  /** The setting that limits its memory. */
+  readonly limit: string;
+  /** Returns a text that changes whenever it may have lost keys. */
+  readonly losses: () => Promise<string>;
+};
+
+export type VerificationParts = Sides & {
+  readonly copier: Copier;
+  readonly target: Target;
+  /** Throws once the operator no longer waits for the result. */
+  readonly throwIfCancelled: () => void;
+};
+
+export const forceHint = "; use --force to continue anyway";
+
+const passesMax = 5;
+/** Missing keys are copied again, so only a loss that recurs fails the last attempt. */
+const attemptsMax = 2;
+/** Milliseconds by which a copy may expire before its original. */
+const earlyMsMax = 2000;
+
+export function clusterTarget(cache: CacheClient, namespace: string): Target {
+  const losses = async (): Promise<string> => {
+    const [{ generation }, evictions] = await Promise.all([
+      cache.admin.namespace(namespace),
+      evictionsOf(cache, namespace),
+    ]);
+    return [generation, evictions, ...cache.map.shards.map(({ epoch }) => epoch)].join();
+  };
+  return { name: "the namespace", limit: "max_bytes", losses };
+}
+
+export function sourceTarget(server: RedisServer): Target {
+  const losses = async (): Promise<string> => {
+    const info = await server.everywhere("INFO", "all").catch((error: unknown) => {
+      if (error instanceof ServerError) return [];
+      throw error;
+    });
+    const counters = /^(?:run_id:|evicted_keys:|cmdstat_(?:flushall|flushdb|swapdb):calls=)\w+/gm;
+    return [server.disconnects, info.map(textOf).join("\n").match(counters)?.sort()].join();
+  };
+  return { name: "the source server", limit: "maxmemory", losses };
+}
+
+/** Call `recopy`, `check` and `confirm` in this order. Each throws the reason for a refusal. */
+export class Verification {
+  readonly #parts: VerificationParts;
+  #losses: string | undefined;
+
+  constructor(parts: VerificationParts) {
+    this.#parts = parts;
+  }
+
+  /** Copies every key again, and removes those that only the target has. */
+  async recopy(): Promise<void> {
+    const { copier, from, to, throwIfCancelled } = this.#parts;
+    const lastPass = copier.passes + passesMax;
+    await Promise.all([from.everywhere("PING"), to.everywhere("PING")]);
+    copier.doubt();
+    while (!copier.isComplete) {
+      throwIfCancelled();
+      if (copier.passes > lastPass) {
+        const cause =
+          copier.trouble ?? "flushes, tag invalidations or failovers keep restarting it";
+        throw new Error(`the copy of all keys does not complete: ${cause}`);
+      }
+      await Promise.all([from.everywhere("PING"), to.everywhere("PING"), delay(50)]);
+    }
+    if (!copier.isForward) await copier.prune(throwIfCancelled);
+    await copier.drain();
+  }
+
+  /** Checks that the target has kept every key. */
+  async check(): Promise<void> {
+    const { copier, target } = this.#parts;
+    for (let attempt = 1; ; attempt++) {
+      this.#throwIfSkipped();
+      this.#losses = await target.losses();
+      const problem = await this.#findMissing();
+      const isLast = attempt === attemptsMax;
+      if (isLast && problem !== undefined) throw new Error(problem);
+      await copier.drain();
+      if (isLast || (problem === undefined && this.#losses === (await target.losses()))) return;
+    }
+  }
+
+  /** Checks, while requests are held, that nothing was lost since `check` began. */
+  async confirm(): Promise<void> {
+    const { name, limit, losses } = this.#parts.target;
+    this.#throwIfSkipped();
+    if (this.#losses === (await losses())) return;
+    const event = `${name} had evictions, a flush or a failover during the verification`;
+    throw new Error(`${event}; check its ${limit} and try again${forceHint}`);
+  }
+
+  #throwIfSkipped(): void {
+    const { copier } = this.#parts;
+    const [example] = copier.skippedExamples(1);
+    if (example === undefined) return;
+    throw new Error(
+      `${copier.skipped.size} keys cannot be copied, for example ${example}${forceHint}`,
+    );
+  }
+
+  /** Queues the missing keys for copying, and describes them. */
+  async #findMissing(): Promise<string | undefined> {
+    const { from, copier, target, throwIfCancelled } = this.#parts;
+    let [total, missing, example] = [0, 0, ""];
+    for await (const keys of from.keyPages()) {
+      throwIfCancelled();
+      total += keys.length;
+      for (const key of await copier.findUnchanged(keys, (one) => this.#isMissing(one))) {
+        missing++;
+        example ||= shownKey(key);
+        copier.changed(key);
+      }
+    }
+    if (missing === 0) return undefined;
+    const finding = `${target.name} is missing ${missing} of ${total} keys, for example ${example}`;
+    return `${finding}; its ${target.limit} may be too small${forceHint}`;
+  }
+
+  async #isMissing(key: Uint8Array): Promise<boolean> {
+    const { from, to } = this.#parts;
+    if ((await to.call(key, "EXISTS", key)) === 1) return false;
+    const ttlMs = Number(await from.call(key, "PTTL", key));
+    return ttlMs === -1 || ttlMs > earlyMsMax;
+  }
+}
